@@ -1,4 +1,5 @@
 /** A member's mysqld together with the topology that decides what it does. */
+import { ADMIN_PORT } from "../api/wire/agent";
 import { hostOf, type AgentEnv } from "./env";
 import { createGroupMysqld } from "./groupReplication";
 import { GROUP_OPTIONS } from "./groupReplication/sql";
@@ -31,7 +32,7 @@ async function createGroupMember(env: AgentEnv, near: MysqldSurroundings): Promi
     // With a parent that it knows of, mysqld ends when it has taken a copy. Else it would stay half-way.
     environment: { MYSQLD_PARENT_PID: String(process.ppid) },
   });
-  const addressOf = (instance: string): string => `${hostOf(env, instance)}:${env.mysqlPort}`;
+  const addressOf = (instance: string): string => `${hostOf(env, instance)}:${ADMIN_PORT}`;
   const place = { addressOf, tls: env.paths.agentTls, ip: env.podIp };
   return { mysql: mysqld, createTopology: (around) => createGroupTopology({ ...around, ...place, mysqld }) };
 }

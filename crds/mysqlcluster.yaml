@@ -109,9 +109,6 @@ spec:
                 - rule: "self.topology != 'group' || !has(self.encryption)"
                   fieldPath: .encryption
                   message: "spec.encryption: needs topology raft or async; got group. Remove it."
-                - rule: "self.topology != 'group' || !has(self.tls) || !(has(self.tls.issuer) || has(self.tls.secretName))"
-                  fieldPath: .tls
-                  message: "spec.tls: issuer and secretName need topology raft or async; got group. Remove them."
                 - rule: "self.topology != 'group' || !has(self.failover) || self.failover.auto"
                   fieldPath: .failover
                   message: "spec.failover.auto: a group elects by itself; got false. Remove it."
@@ -2641,6 +2638,12 @@ spec:
                   }
                 lag:
                   { type: string, maxLength: 16, description: "Delay of the slowest replica, such as 12ms." }
+                commits:
+                  {
+                    type: string,
+                    maxLength: 64,
+                    description: "What the primary says of its commits where they do not wait for replicas: lossy, or certified by a group with so many writers.",
+                  }
                 version: { type: string, maxLength: 64, description: MySQL version that runs. }
                 image: { type: string, maxLength: 512, description: Image that runs. }
                 clusterId:

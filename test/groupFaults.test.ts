@@ -113,6 +113,15 @@ test("killed members are not waited for while most are there; with most of them 
   expect(next(out(A, 9), [out(B, 9)]).do).toBe("wait");
 });
 
+test("a member that takes a copy is not waited for; one whose data were lost is", () => {
+  const [copying, lost] = [out(C, 0, { has: undefined, isCopying: true }), out(C, 0, { has: undefined })];
+  expect(next(out(A, 9), [out(B, 9), copying])).toMatchObject({ do: "ask", request: { needed: [A, B, C] } });
+  const asking = heard(out(A, 9, { asks: { term: 4, since: { term: 3, view: 7 }, needed: [A, B, C] } }));
+  expect(agree(copying, [asking], NOW)).toMatchObject({ to: A });
+  expect(reasonOf(next(out(A, 9), [out(B, 9), lost]))).toMatch(/^waits for shop-2: the last commits/);
+  expect(agree(lost, [asking], NOW)).toBeUndefined();
+});
+
 test("a cluster that was stopped and started comes back by the same way as after an outage", () => {
   const others = [out(B, 9), out(C, 9)];
   expect(reasonOf(next(out(A, 9), others, { stopped: true }))).toBe(

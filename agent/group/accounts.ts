@@ -29,6 +29,9 @@ export function newestGroup(accounts: readonly Account[]): LastGroup | undefined
   return newest;
 }
 
+/** Whether anybody can tell what would be lost without its data. */
+export const isKnown = ({ has, isCopying }: Account): boolean => has !== undefined || isCopying === true;
+
 /** Whether these are more than half of the members that are wanted. */
 export function isMajority(ids: readonly MemberId[], { members }: Pick<Wanted, "members">): boolean {
   const instances = new Set(ids.map(instanceOfMember));

@@ -2,7 +2,7 @@
  * Whether a member agrees that another begins the group. Its agreement is written down, and from then on it
  * knows of no group but that one: so the choice stands until it has succeeded, or a person changes it.
  */
-import { contains, isNewer, newestGroup, recent } from "./accounts";
+import { contains, isKnown, isNewer, newestGroup, recent } from "./accounts";
 import type { Account, Heard, LastGroup, MemberId, Term } from "./types";
 
 export interface Agreement {
@@ -22,7 +22,7 @@ export const agreementOn = (to: MemberId, term: Term): Agreement => ({
 export function agree(self: Account, others: readonly Heard[], now: number): Agreement | undefined {
   const present = recent(others, now);
   // A group that anybody is in is joined, never replaced.
-  if (self.standing !== "out" || self.has === undefined) return undefined;
+  if (self.standing !== "out" || !isKnown(self)) return undefined;
   if (present.some(({ standing }) => standing === "in" || standing === "joins")) return undefined;
   const asking = present
     .filter((other) => mayHave(self, other))

@@ -1,7 +1,7 @@
 /** Nobody is in a group: who may begin one, and what it waits for until then. */
 import { instanceOfMember } from "../../api/kinds/names";
 import type { GtidText } from "../../api/mysql/gtid";
-import { contains, isMajority, isNewer, lacking, namesOf, newestGroup } from "./accounts";
+import { contains, isKnown, isMajority, isNewer, lacking, namesOf, newestGroup } from "./accounts";
 import type { Account, Heard, LastGroup, MemberId, Order, Request, Wanted } from "./types";
 
 /** A view that changes is no ground to act on. */
@@ -29,14 +29,9 @@ export function foundOrWait(outage: Outage): Order {
   if (typeof needed === "string") return wait(needed);
   const unsettled = whoIsUnsettled(all, needed);
   if (unsettled !== undefined) return wait(unsettled);
+  const heard = all.filter(isKnown).map(({ from }) => from);
+  if (!isMajority(heard, wanted)) return wait(`has heard of ${namesOf(heard)} alone, which are no majority`);
   const still = all.filter((account): account is Still => account.has !== undefined);
-  if (
-    !isMajority(
-      still.map(({ from }) => from),
-      wanted,
-    )
-  )
-    return wait(`has heard of ${namesOf(still.map(({ from }) => from))} alone, which are no majority`);
   const best = bestOf(still, needed, wanted);
   if ("reason" in best) return wait(best.reason);
   if (best.from !== self.from)
@@ -58,7 +53,7 @@ function firstMembers({ self, others, wanted }: Outage): readonly MemberId[] | s
 }
 
 function whoIsUnsettled(all: readonly Account[], needed: readonly MemberId[]): string | undefined {
-  const known = all.filter(({ has }) => has !== undefined).map(({ from }) => from);
+  const known = all.filter(isKnown).map(({ from }) => from);
   const missing = needed.filter((id) => !known.includes(id));
   if (missing.length > 0)
     return `waits for ${namesOf(missing)}: the last commits may be there alone; a person can go on without`;

@@ -52,6 +52,11 @@ export interface Account {
   readonly standing: Standing;
   /** All that it has executed or received; absent = nobody can tell. */
   readonly has?: GtidText;
+  /**
+   * It has given up its data for a copy: a group had all of them then, or a person has replaced the cluster.
+   * Nothing is there alone.
+   */
+  readonly isCopying?: boolean;
   /** Absent = it never belonged to a group. */
   readonly group?: LastGroup;
   /** Of the group that it is in: whom that lists, whatever their state. */

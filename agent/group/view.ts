@@ -15,6 +15,7 @@ export interface View {
   readonly isExpelled: boolean;
   /** Empty unless it is in a group. */
   readonly members: readonly Listed[];
+  /** Absent where every member is one. */
   readonly primary?: Listed;
 }
 
@@ -28,11 +29,11 @@ export function viewOf(listed: readonly Listed[], self: string): View {
   const there = listed.filter(({ state }) => state !== "UNREACHABLE");
   // The others' silence shows within seconds; until then its commits wait.
   const isMost = 2 * there.length > listed.length;
-  const primary = there.find(({ isPrimary }) => isPrimary);
+  const [primary, second] = there.filter(({ isPrimary }) => isPrimary);
   return {
     standing: isMost ? "in" : "lost",
     isExpelled: false,
     members: listed,
-    ...(primary && { primary }),
+    ...(primary && !second && { primary }),
   };
 }

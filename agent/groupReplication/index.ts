@@ -1,28 +1,36 @@
 /** The GroupPort over a real mysqld. */
+import { rm } from "node:fs/promises";
 import { errorText } from "../../api/kinds/errorText";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import { boot, openFenceSessions, removeDoublewriteFiles, unlogged } from "../mysqld/boot";
+import { boot, bootForClone, openFenceSessions, removeDoublewriteFiles, unlogged } from "../mysqld/boot";
 import { closeGate } from "../mysqld/gate";
 import type { MysqlOptions } from "../mysqld/options";
 import type { Session } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import { barrier, replicationAccount } from "../mysqld/sql";
+import { replicationAccount } from "../mysqld/sql";
 import { Counts } from "../replication/counts";
 import { KeptMysqld } from "../replication/keptMysqld";
 import { afterLook, UNKNOWN_LAG } from "../replication/lag";
 import { STARTS_AGAIN } from "../supervisor/protocol";
 import type { Epoch, MemberId } from "../topology/member";
-import { lookOf, type Look } from "./look";
-import type { GroupListener, GroupPort } from "./port";
+import { lookOf, namedIn, type Look, type Named } from "./look";
+import type { GroupListener, GroupPort, Terms } from "./port";
 import {
   admitToGroup,
+  AFTER_BACKLOG,
   beginGroup,
+  EVENTUAL,
   LOOK,
+  nameLeader,
+  numberBy,
+  READ_TERM,
+  refuseWrites,
   setConsistency,
   setPrimary,
   settings,
   startGroup,
   STOP_GROUP,
+  switchMode,
   type Consistency,
   type Place,
 } from "./sql";
@@ -35,7 +43,8 @@ const STOP_MS = 5_000;
 /** Transactions under way get so many seconds to end. */
 const HAND_OVER_S = 5;
 const HAND_OVER_MS = 15_000;
-const TERM = "SELECT term epoch, member AS holder FROM porpoise.term WHERE id = 1";
+/** The others must hear of this member meanwhile. */
+const ROW_MS = 500;
 
 export function createGroupMysqld(options: MysqlOptions): GroupPort {
   return new GroupMysqld(options);
@@ -45,7 +54,10 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   private listener: GroupListener | undefined;
   private epoch: Epoch | undefined;
   private entered: { readonly password: string; replacedAt?: number } | undefined;
+  /** AUTO_INCREMENT may have been set for several writers. */
+  private isNumbered = false;
   private lag = UNKNOWN_LAG;
+  private named: Named | undefined;
   private last: MysqldSnapshot = {};
   private readonly counts = new Counts(this.server);
   private asides: Promise<void> = Promise.resolve();
@@ -73,22 +85,38 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     return true;
   }
 
-  async start(): Promise<{ readonly copied: boolean }> {
+  async start({ isGivenUp }: { readonly isGivenUp: boolean }): Promise<{ readonly copied: boolean }> {
     await this.server.gone();
     const copied = (await this.server.state()).lastExit?.code === STARTS_AGAIN;
     await this.server.withoutExitReports(async () => {
       if (copied) await removeDoublewriteFiles(this.options.paths.datadir);
-      await boot(this.server);
+      await (isGivenUp ? bootForClone(this.server) : boot(this.server));
     });
     this.keeper.set();
     return { copied };
+  }
+
+  async empty(): Promise<void> {
+    // Nobody starts it anew before the last file is gone.
+    await this.server.withoutExitReports(() => this.server.kill());
+    this.forget();
+    await rm(this.options.paths.datadir, { recursive: true, force: true }).finally(() =>
+      this.listener?.exited(),
+    );
   }
 
   async look(): Promise<Look> {
     const look = lookOf(await this.server.session("observe").batch(LOOK, LOOK_MS));
     this.note(look);
     await this.counts.look().catch(() => undefined); // The next look counts again.
-    return look;
+    if (!look.isMulti || look.standing !== "in") return look;
+    this.isNumbered = true;
+    this.named = await this.readNamed("named", ROW_MS).catch(() => this.named);
+    return { ...look, named: this.named };
+  }
+
+  private async readNamed(purpose: string, limitMs: number): Promise<Named> {
+    return namedIn((await this.server.session(purpose).batch([EVENTUAL, READ_TERM], limitMs))[1]);
   }
 
   async found(place: Place): Promise<void> {
@@ -105,8 +133,9 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   }
 
   private async prepare(place: Place): Promise<void> {
+    this.named = undefined;
     await unlogged(this.server, [admitToGroup(replicationAccount(await this.options.secrets()))]);
-    const statements = [settings(place), setConsistency(place.consistency)];
+    const statements = [...settings(place), setConsistency(place.consistency)];
     await this.server.session("group").batch(statements, LOOK_MS);
   }
 
@@ -144,28 +173,50 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     }
   }
 
-  async claim(self: MemberId, above: Epoch): Promise<Epoch> {
+  async claim(self: MemberId, above: Epoch, seen?: Named): Promise<Epoch> {
     const session = this.server.session("open");
-    const [row] = await session.query(TERM, LOOK_MS);
-    const epoch = Math.max(above, Number(row?.["epoch"] ?? 0)) + 1;
-    await session.query(barrier(epoch, self), START_MS);
+    // Clients come only when it has applied all that was committed before.
+    const now = namedIn((await session.batch([AFTER_BACKLOG, READ_TERM], START_MS))[1]);
+    const from = seen ?? now;
+    const epoch = Math.max(above, from.epoch) + 1;
+    await this.name(from, { epoch, holder: self });
     return epoch;
   }
 
-  async open(epoch: Epoch): Promise<void> {
+  async name(from: Named, to: Named): Promise<void> {
+    const [answer] = await this.server.session("open").query(nameLeader(from, to), START_MS);
+    if (Number(answer?.["affectedRows"]) !== 1) throw new Error("another member was named meanwhile");
+    this.named = to;
+  }
+
+  async open(epoch: Epoch, terms?: Terms): Promise<void> {
     const { isReadOnly } = this.server;
-    const readOnly = `SET GLOBAL read_only=${isReadOnly ? "ON" : "OFF"}`;
-    await this.server.session("open").batch([readOnly, "SET GLOBAL offline_mode=OFF"], LOOK_MS);
+    await this.admit(terms, [refuseWrites(isReadOnly)]);
     this.server.openedReadOnly = isReadOnly;
     this.leads(epoch);
   }
 
-  async resume(self: MemberId): Promise<Epoch | undefined> {
-    const [row] = await this.server.session("open").query(TERM, LOOK_MS);
-    if (row?.["holder"] !== self) return undefined;
-    const epoch = Number(row["epoch"]);
+  async reopen(terms?: Terms): Promise<void> {
+    await closeGate(this.server, "fence", this.server.limits.readOnlyMs);
+    await this.admit(terms, [refuseWrites(this.server.openedReadOnly)]);
+  }
+
+  private async admit(terms: Terms | undefined, before: readonly string[]): Promise<void> {
+    const { isNumbered } = this;
+    const numbering = terms !== undefined || isNumbered ? [numberBy(terms?.slot)] : [];
+    await this.server
+      .session("open")
+      .batch([...numbering, ...before, "SET GLOBAL offline_mode=OFF"], LOOK_MS);
+    this.isNumbered = terms !== undefined;
+    // The user's own numbering may hold again.
+    if (isNumbered && terms === undefined) this.keeper.set();
+  }
+
+  async resume(own: Named): Promise<boolean> {
+    const { epoch, holder } = await this.readNamed("open", LOOK_MS);
+    if (epoch !== own.epoch || holder !== own.holder) return false;
     this.leads(epoch);
-    return epoch;
+    return true;
   }
 
   private leads(epoch: Epoch): void {
@@ -175,15 +226,15 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     this.scheduler.start();
   }
 
-  async serveReaders(): Promise<void> {
+  async serve(terms?: Terms): Promise<void> {
     this.endLeadership();
     // Those who came to write are still led here for a moment: being told so, they connect again.
-    if (this.server.lateMs === 0)
-      await this.server.session("open").query("SET GLOBAL offline_mode=OFF", LOOK_MS);
+    if (this.server.lateMs === 0) await this.admit(terms, terms ? [refuseWrites(terms.refusesWrites)] : []);
   }
 
-  async close(): Promise<void> {
+  async close({ tookWrites = false } = {}): Promise<void> {
     this.endLeadership();
+    if (tookWrites) this.server.ledUntil = performance.now();
     await closeGate(this.server, "fence", this.server.limits.readOnlyMs);
     this.writeDown();
   }
@@ -198,6 +249,10 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
 
   async handOver(uuid: string): Promise<void> {
     await this.server.session("group").query(setPrimary(uuid, HAND_OVER_S), HAND_OVER_MS);
+  }
+
+  async switchMode(isMulti: boolean): Promise<void> {
+    await this.server.session("group").query(switchMode(isMulti), START_MS);
   }
 
   protected openTerm(): Epoch | undefined {
@@ -219,6 +274,8 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
 
   private forget(): void {
     this.epoch = undefined;
+    this.named = undefined;
+    this.isNumbered = false;
     this.last = {};
     this.lag = UNKNOWN_LAG;
     this.counts.forget();
@@ -226,10 +283,12 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
 
   private note(look: Look): void {
     const { executed, received, readOnly, standing, uuid } = look;
+    // One of several writers is behind the others as a replica is.
+    const writable = !readOnly && (!look.isMulti || this.epoch !== undefined);
     this.lag = afterLook(this.lag, {
       at: performance.now(),
       connected: standing === "in",
-      writable: !readOnly,
+      writable,
       received: parseGtidSet(received),
       executed: parseGtidSet(executed),
       behindSeconds: 0,
@@ -239,7 +298,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     const { version, purged, offline } = look;
     this.last = {
       ...{ version, executed, received, purged, readOnly, offline, caughtUp, serverUuid: uuid },
-      ...{ lagMs: readOnly ? ms : undefined, ...this.counts.last },
+      ...{ lagMs: writable ? undefined : ms, ...this.counts.last },
     };
   }
 }

@@ -4,7 +4,20 @@ import { viewOf, type Listed, type View } from "../group/view";
 import { clean } from "../mysqld/server";
 import type { Row } from "../mysqld/session";
 
+/** The row of the data that says who leads. */
+export interface Named {
+  /** 0 = there is no row yet. */
+  readonly epoch: number;
+  readonly holder: string;
+}
+
 export interface Look extends View {
+  /** Every member of its group takes writes. */
+  readonly isMulti: boolean;
+  /** Read only where it decides who leads: in such a group. */
+  readonly named?: Named;
+  readonly certifying: number;
+  readonly conflicts: number;
   /** The group's own count of its changes. */
   readonly viewNumber: number;
   readonly uuid: string;
@@ -32,6 +45,9 @@ export function lookOf([
   return {
     ...viewOf(members.map(listedIn), uuid),
     viewNumber: viewNumberIn(stats[0]?.["view"]),
+    isMulti: Number(own["single"]) === 0,
+    certifying: Number(stats[0]?.["certifying"] ?? 0),
+    conflicts: Number(stats[0]?.["conflicts"] ?? 0),
     uuid,
     version: String(own["version"]),
     executed,
@@ -41,6 +57,12 @@ export function lookOf([
     offline: Number(own["offline"]) === 1,
   };
 }
+
+/** Of the answer to READ_TERM. */
+export const namedIn = ([row]: readonly Row[] = []): Named => ({
+  epoch: Number(row?.["epoch"] ?? 0),
+  holder: String(row?.["holder"] ?? ""),
+});
 
 const listedIn = ({ uuid, host, state, role }: Row): Listed => ({
   uuid: String(uuid),

@@ -1,7 +1,18 @@
 /** What mysqld is told of its group, word for word. */
 import { expect, test } from "vitest";
 import { lookOf } from "./look";
-import { beginGroup, setConsistency, setPrimary, settings, startGroup, type Place } from "./sql";
+import {
+  beginGroup,
+  nameLeader,
+  numberBy,
+  refuseWrites,
+  setConsistency,
+  setPrimary,
+  settings,
+  startGroup,
+  switchMode,
+  type Place,
+} from "./sql";
 
 const [A, B, C] = ["a", "b", "c"].map((letter) => `${letter.repeat(8)}-0000-4000-8000-000000000001`);
 
@@ -11,17 +22,23 @@ const place: Place = {
   seeds: ["shop-0:3306", "shop-1:3306", "shop-2:3306"],
   tls: "/tls",
   copies: false,
+  isMulti: false,
 };
 
 test("settings before a member enters its group", async () => {
   const text = [
-    settings(place),
-    settings({ ...place, copies: true, tls: undefined }),
+    ...settings(place),
+    ...settings({ ...place, copies: true, isMulti: true, tls: undefined }),
     beginGroup(true),
     startGroup({ username: "porpoise_repl", password: "it's" }),
     setPrimary(String(A), 5),
     setConsistency("beforeOnPrimaryFailover"),
     setConsistency(undefined),
+    ...[true, false].map(switchMode),
+    ...[2, undefined].map(numberBy),
+    refuseWrites(false),
+    nameLeader({ epoch: 0, holder: "" }, { epoch: 1, holder: "shop-0.a" }),
+    nameLeader({ epoch: 4, holder: "shop-1.b" }, { epoch: 6, holder: "shop-0.a" }),
   ];
   await expect(`${text.join("\n").replaceAll(", GLOBAL", ",\n  GLOBAL")}\n`).toMatchFileSnapshot(
     "testdata/group.sql",
@@ -52,6 +69,10 @@ test.each([
     viewNumber: 12,
     isExpelled: standing === "lost" && members.length === 1,
   });
+});
+
+test("where every member is a primary, MySQL's list names no leader", () => {
+  expect(look([row(A, "ONLINE", "PRIMARY"), row(B, "ONLINE", "PRIMARY")]).primary).toBeUndefined();
 });
 
 test("a member has what it has received, though it has not applied it", () => {

@@ -16,7 +16,7 @@ export interface DeskPorts {
   readonly address: string;
   /** As the controller wants it; undefined = it has said nothing yet. */
   readonly wanted: () => WantedCluster | undefined;
-  readonly place: () => Omit<Place, "copies" | "clusterId">;
+  readonly place: () => Omit<Place, "copies" | "clusterId" | "isMulti">;
   readonly tell: (account: GroupAccount) => void;
   readonly changed: (before: GroupState, after: GroupState) => void;
   /** The group has elected this member: who looks for the primary may be led here. */
@@ -29,6 +29,9 @@ export interface DeskPorts {
 export interface WantedCluster extends Wanted {
   readonly clusterId: string;
   readonly formerClusterIds: readonly string[];
+  /** Every member is to take writes. */
+  readonly isMulti: boolean;
+  readonly readOnly: boolean;
 }
 
 type Durable = GroupState["durable"];
@@ -64,8 +67,8 @@ export class Desk {
   }
 
   /** From here on this member knows of no group but the one that was agreed on. */
-  agree({ term, to, group }: Agreement): Promise<void> {
-    return this.save({ ...withGroup(this.now.durable, group), term, vote: to, ...this.ofCluster() });
+  agree({ term, to, group }: Agreement, ids = this.ofCluster()): Promise<void> {
+    return this.save({ ...withGroup(this.now.durable, group), term, vote: to, ...ids });
   }
 
   /** An empty volume belongs to the cluster from its first promise on. */

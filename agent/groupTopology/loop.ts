@@ -21,9 +21,7 @@ const LAST_STEP_MS = 10_000;
 export class GroupLoop {
   private readonly desk: Desk;
   private readonly orders: Orders;
-  private toldAt = -Infinity;
-  /** A person has decided that this member goes on without the others. */
-  private isAlone = false;
+  private told = { at: -Infinity, news: "" };
   private beganAt: number | undefined;
 
   constructor(private readonly ports: DeskPorts) {
@@ -54,9 +52,9 @@ export class GroupLoop {
     this.desk.set({ mysqld: "running" });
     await this.look();
     if (!isPrimary(this.state) || this.state.look?.offline !== false) return;
-    const epoch = await mysqld.resume(this.state.durable.memberId);
-    if (epoch === undefined) return;
-    await this.desk.save({ term: epoch });
+    // One of several writers is open also where it was named a moment ago, and has not led yet.
+    const { memberId, ledTerm: epoch } = this.state.durable;
+    if (!(await mysqld.resume({ epoch, holder: memberId }))) return;
     this.desk.set({ leadership: "open" });
     elected(epoch);
   }
@@ -65,6 +63,14 @@ export class GroupLoop {
     const at = this.ports.clock.now();
     const before = this.state.others.find(({ from }) => from === account.from);
     const isNews = before?.standing !== account.standing || before.has !== account.has;
+    if (account.handsOver) this.desk.set({ handedOver: { term: account.term, at } });
+    // Its mysqld may have stood still, and not know yet that the group went on without it.
+    if (
+      this.state.leadership === "open" &&
+      account.standing === "in" &&
+      account.term > this.state.durable.term
+    )
+      this.desk.set({ leadership: "ending" });
     const heard: HeardAccount = { ...account, at, since: isNews ? at : before.since };
     this.desk.set({ others: [...this.state.others.filter(({ from }) => from !== account.from), heard] });
   }
@@ -72,17 +78,16 @@ export class GroupLoop {
   /** @throws when it cannot be done now */
   async handOver(to: string | undefined): Promise<void> {
     await this.orders.idle();
-    const ended = new Promise<void>((resolve, reject) => {
+    await new Promise<void>((resolve, reject) => {
       this.orders.begin("hand over", () => this.orders.handOver(to).then(resolve, reject));
     });
-    await ended;
   }
 
   continueAs(clusterId: string): void {
-    const { durable } = this.state;
-    this.isAlone = true;
-    const former = durable.clusterId === "" ? durable.former : [...durable.former, durable.clusterId];
-    void this.desk.save({ clusterId, former }).catch(this.ports.fatal);
+    this.desk.set({ others: [], asks: undefined });
+    const { memberId, term, former, clusterId: before } = this.state.durable;
+    const ids = { clusterId, former: [...former, before] };
+    void this.desk.agree(agreementOn(memberId, term + 1), ids).catch(this.ports.fatal);
   }
 
   /** Out of the group in order: another member leads first, unless the whole cluster stops. */
@@ -96,7 +101,8 @@ export class GroupLoop {
   }
 
   private onExit(): void {
-    this.desk.set({ mysqld: "down", look: undefined, leadership: "none", cause: undefined, asks: undefined });
+    const gone = { look: undefined, cause: undefined, asks: undefined, admitted: undefined };
+    this.desk.set({ mysqld: "down", leadership: "none", ...gone });
   }
 
   private again(): void {
@@ -112,31 +118,23 @@ export class GroupLoop {
   }
 
   private async tick(): Promise<void> {
+    // What an order has done meanwhile, a look from before its end may not show.
+    const { isIdle } = this.orders;
     await this.look();
     const wanted = this.ports.wanted();
     if (wanted !== undefined) await this.writeDown(wanted);
     this.tell();
-    if (this.state.isEnding || wanted === undefined || !this.orders.mayBegin) return;
+    if (this.state.isEnding || wanted === undefined || !isIdle || !this.orders.isIdle) return;
     if (this.state.mysqld === "down") return this.orders.startMysqld();
-    const order = this.isAlone ? this.goOnAlone() : this.decide(wanted);
+    const order = this.decide(wanted);
     if (JSON.stringify(order) !== JSON.stringify(this.state.order)) this.desk.set({ order });
-    if (this.isAlone && order.do === "found")
-      await this.desk.agree(agreementOn(this.state.durable.memberId, order.term));
-    await this.orders.carryOut(order);
+    await this.orders.carryOut(order, wanted);
   }
 
   private decide(wanted: WantedCluster): Order {
     const { others, look } = this.state;
     const now = this.ports.clock.now();
     return decide({ self: accountOf(this.state), others, wanted, now, expelled: look?.isExpelled });
-  }
-
-  private goOnAlone(): Order {
-    const { look, durable } = this.state;
-    if (look?.standing === "out") return { do: "found", term: durable.term + 1 };
-    if (look?.standing === "lost") return { do: "leave", reason: "a person has decided so" };
-    if (look?.standing === "in") this.isAlone = false;
-    return { do: "wait", reason: "begins a group of its own" };
   }
 
   /** A mysqld that does not answer is as it was; its end is reported. */
@@ -158,7 +156,7 @@ export class GroupLoop {
     const { look, others, durable } = this.state;
     const now = this.ports.clock.now();
     if (look?.standing === "in") return this.rememberGroup(wanted);
-    if (wanted.formerClusterIds.includes(durable.clusterId)) return this.followRecovery(wanted.clusterId);
+    if (wanted.formerClusterIds.includes(durable.clusterId)) return this.followRecovery(wanted);
     const agreement = agree(accountOf(this.state), others, now);
     if (agreement === undefined) return;
     this.desk.set({ asks: undefined });
@@ -169,10 +167,15 @@ export class GroupLoop {
     await this.desk.agree(agreement);
   }
 
-  /** A person has continued the cluster without this member: the group that it remembers is a past one. */
-  private followRecovery(clusterId: string): Promise<void> {
-    const { former, clusterId: before } = this.state.durable;
-    return this.desk.save({ clusterId, former: [...former, before], config: undefined, vote: undefined });
+  /**
+   * A person has continued the cluster without this member, or on other data: its own are given up, once it
+   * has left the group that they were of.
+   */
+  private async followRecovery({ clusterId, formerClusterIds: former }: WantedCluster): Promise<void> {
+    if (accountOf(this.state).standing !== "out") return;
+    this.desk.set({ others: [], asks: undefined });
+    const forgotten = { config: undefined, vote: undefined, cloning: true, abstain: false };
+    await this.desk.save({ clusterId, former, ...forgotten });
   }
 
   private async rememberGroup(wanted: WantedCluster): Promise<void> {
@@ -184,16 +187,19 @@ export class GroupLoop {
     const seen = { term, view: look?.viewNumber ?? 0, lists };
     const group = remember(before, seen, { others, wanted, now: this.ports.clock.now() });
     if (!isSame(before, group)) await this.desk.remember(group);
-    // Whoever leads says in which epoch.
+    // Whoever leads says in which epoch. One that has not closed yet would publish itself in its successor's.
     const epoch = Math.max(durable.term, ...inside.map((one) => one.term));
-    if (epoch > durable.term) await this.desk.save({ term: epoch, vote: undefined });
+    if (epoch > durable.term && this.state.leadership === "none")
+      await this.desk.save({ term: epoch, vote: undefined });
     if (durable.cloning) await this.desk.save({ cloning: false });
   }
 
   private tell(): void {
-    const now = this.ports.clock.now();
-    if (now - this.toldAt < TELL_MS) return;
-    this.toldAt = now;
-    this.ports.tell(accountOf(this.state));
+    const at = this.ports.clock.now();
+    const account = accountOf(this.state);
+    const news = JSON.stringify([account.standing, account.term, account.lists, account.writes]);
+    if (at - this.told.at < TELL_MS && news === this.told.news) return;
+    this.told = { at, news };
+    this.ports.tell(account);
   }
 }

@@ -3,11 +3,11 @@ import { instanceOfMember } from "../../api/kinds/names";
 import { recent } from "../group/accounts";
 import type { Member, Reader } from "../topology/member";
 import type { Successor } from "../topology/topology";
-import { isPrimary, memberByUuid, type GroupState } from "./state";
+import { isPrimary, leaderOf, memberByUuid, type GroupState } from "./state";
 
 export function memberOf(state: GroupState): Member {
-  const { durable, look, leadership, isEnding, lagMs } = state;
-  const writer = look?.primary && memberByUuid(state, look.primary.uuid);
+  const { durable, leadership, isEnding, lagMs } = state;
+  const writer = leaderOf(state);
   return {
     id: durable.memberId,
     clusterId: durable.clusterId,
@@ -43,9 +43,20 @@ function configurationOf(state: GroupState): Member["configuration"] {
 export const servesReads = ({ look, leadership }: GroupState): boolean =>
   leadership === "none" && look?.standing === "in" && !look.offline;
 
+/** What its own mysqld lists may be old: most of those must have been heard lately, and none have dropped it. */
+export function isConfirmed(state: GroupState, now: number): boolean {
+  const { look, others, durable } = state;
+  const listed = look?.members.map(({ uuid }) => uuid) ?? [];
+  const agreeing = recent(others, now).filter(
+    ({ serverUuid = "", lists }) =>
+      listed.includes(serverUuid) && lists?.includes(durable.memberId) !== false,
+  );
+  return 2 * (agreeing.length + 1) > listed.length;
+}
+
 export const readersOf = (state: GroupState, now: number): readonly Reader[] =>
-  recent(state.others, now).map(({ from, address, serving, lagMs, standing }) => ({
-    ...{ instance: instanceOfMember(from), ip: address, serving, lagMs, follows: standing === "in" },
+  recent(state.others, now).map(({ from, address, serving, lagMs, standing, writes }) => ({
+    ...{ instance: instanceOfMember(from), ip: address, serving, lagMs, follows: standing === "in", writes },
   }));
 
 /** Writers would wait for what it has not applied yet. */

@@ -1,12 +1,15 @@
 /** Carries out what agent/group has decided: one order at a time. */
+import { isDeepStrictEqual } from "node:util";
 import { errorText } from "../../api/kinds/errorText";
 import { agreementOn } from "../group/agree";
 import { takesCopy } from "../group/copy";
 import { recent } from "../group/accounts";
 import type { Order } from "../group/types";
+import { slotOf } from "../group/writers";
+import type { Terms } from "../groupReplication/port";
 import type { Place } from "../groupReplication/sql";
 import { DataLost } from "../mysqld/boot";
-import type { Desk } from "./desk";
+import type { Desk, WantedCluster } from "./desk";
 import { accountOf, isPrimary } from "./state";
 
 /** After what failed; doubled each time. */
@@ -16,15 +19,21 @@ const CHOSEN_MS = 15_000;
 
 export class Orders {
   private working: Promise<void> | undefined;
-  private failures = 0;
-  private pauseUntil = -Infinity;
+  /** The last step that failed, how often in a row, and until when it is not tried again. */
+  private failed = { doing: "", times: 0, until: -Infinity };
   /** Why this member began the group that it is in. */
   private began: "bootstrap" | "restart" | undefined;
 
   constructor(private readonly desk: Desk) {}
 
-  get mayBegin(): boolean {
-    return this.working === undefined && this.desk.ports.clock.now() >= this.pauseUntil;
+  get isIdle(): boolean {
+    return this.working === undefined;
+  }
+
+  /** Unless that very step has just failed: no other one waits for it. */
+  private attempt(doing: string, work: () => Promise<void>): void {
+    const { failed } = this;
+    if (failed.doing !== doing || this.desk.ports.clock.now() >= failed.until) this.begin(doing, work);
   }
 
   /** Resolves when nothing is under way. */
@@ -42,13 +51,13 @@ export class Orders {
     };
     this.working = work().then(
       () => {
-        this.failures = 0;
+        this.failed = { ...this.failed, times: 0 };
         ended();
       },
       (error: unknown) => {
-        const pauseMs = Math.min(PAUSE.firstMs * 2 ** this.failures, PAUSE.mostMs);
-        this.failures += 1;
-        this.pauseUntil = clock.now() + pauseMs;
+        const times = this.failed.doing === doing ? this.failed.times : 0;
+        const pauseMs = Math.min(PAUSE.firstMs * 2 ** times, PAUSE.mostMs);
+        this.failed = { doing, times: times + 1, until: clock.now() + pauseMs };
         log.warn({ doing, error: errorText(error), pauseMs }, "the member's step in its group failed");
         ended(`${doing}: ${errorText(error)}`);
       },
@@ -57,22 +66,22 @@ export class Orders {
 
   startMysqld(): void {
     const { mysqld } = this.desk.ports;
-    this.desk.set({ mysqld: "starting" });
-    this.begin("start mysqld", async () => {
+    this.attempt("start mysqld", async () => {
+      this.desk.set({ mysqld: "starting" });
       try {
-        const { copied } = await mysqld.start();
+        const { copied } = await mysqld.start({ isGivenUp: this.desk.state.durable.cloning });
         if (copied) await this.desk.save({ cloning: false });
         this.desk.set({ mysqld: "running", startError: undefined });
       } catch (error) {
         this.desk.set({ mysqld: "down", startError: errorText(error) });
         // It begins with nothing, takes a copy, and until then counts for nobody as heard.
-        if (error instanceof DataLost) await this.desk.save({ cloning: true });
+        if (error instanceof DataLost) await this.desk.save({ cloning: true, abstain: true });
         throw error;
       }
     });
   }
 
-  async carryOut(order: Order): Promise<void> {
+  async carryOut(order: Order, wanted: WantedCluster): Promise<void> {
     const { desk } = this;
     switch (order.do) {
       case "wait":
@@ -81,15 +90,17 @@ export class Orders {
         await desk.agree(agreementOn(desk.state.durable.memberId, order.request.term));
         return desk.set({ asks: order.request });
       case "found":
-        return this.begin("found", () => this.found());
+        return this.attempt("found", () => this.found(wanted));
       case "join":
-        return this.begin("join", () => this.join());
+        return this.hasRemains
+          ? this.attempt("empty", () => desk.ports.mysqld.empty())
+          : this.attempt("join", () => this.join());
       case "leave":
-        return this.begin("leave", () => this.leave());
+        return this.attempt("leave", () => this.leave());
       case "close":
-        return this.isClosed ? undefined : this.begin("close", () => this.close());
+        return this.isClosed ? undefined : this.attempt("close", () => this.close());
       case "open":
-        return this.open();
+        return this.open(wanted);
     }
   }
 
@@ -98,12 +109,18 @@ export class Orders {
     return look?.offline === true && leadership === "none";
   }
 
+  /** Of data that were given up before: half a copy, or what a person has replaced. A group has the right ones. */
+  private get hasRemains(): boolean {
+    const { durable, look } = this.desk.state;
+    return durable.cloning && look?.received !== "";
+  }
+
   /** The agreement of the others is used up, whatever becomes of it. */
-  private async found(): Promise<void> {
+  private async found({ isMulti }: WantedCluster): Promise<void> {
     const { state, ports } = this.desk;
     this.began = state.asks?.since === undefined ? "bootstrap" : "restart";
     this.desk.set({ asks: undefined });
-    await ports.mysqld.found(this.place(false));
+    await ports.mysqld.found(this.place({ copies: false, isMulti }));
   }
 
   private async join(): Promise<void> {
@@ -111,20 +128,20 @@ export class Orders {
     const inside = recent(state.others, ports.clock.now()).filter(({ standing }) => standing === "in");
     const copies = takesCopy(accountOf(state).has, inside);
     this.began = undefined;
-    await this.desk.save({ ...this.desk.ofCluster(), cloning: copies });
-    await ports.mysqld.join(this.place(copies));
+    await this.desk.save({ ...this.desk.ofCluster(), cloning: copies, abstain: false });
+    await ports.mysqld.join(this.place({ copies, isMulti: inside.some(({ isMulti }) => isMulti) }));
   }
 
-  private place(copies: boolean): Place {
+  private place(how: Pick<Place, "copies" | "isMulti">): Place {
     const { state, ports } = this.desk;
-    return { ...ports.place(), clusterId: state.durable.clusterId, copies };
+    return { ...ports.place(), clusterId: state.durable.clusterId, ...how };
   }
 
   /** In order: another member leads first, where one can. */
   async leave(): Promise<void> {
     const { mysqld, log } = this.desk.ports;
-    const { look } = this.desk.state;
-    if (isPrimary(this.desk.state) && (look?.members.length ?? 0) > 1)
+    const { look, leadership } = this.desk.state;
+    if (leadership === "open" && isPrimary(this.desk.state) && (look?.members.length ?? 0) > 1)
       await this.handOver().catch((error: unknown) =>
         log.warn({ error: errorText(error) }, "no other member was made primary before this one leaves"),
       );
@@ -141,6 +158,12 @@ export class Orders {
     if (next?.serverUuid === undefined) throw new Error("no other member of the group can lead now");
     this.desk.set({ leadership: "ending" });
     ports.tell(accountOf(this.desk.state));
+    const named = state.look?.named;
+    if (named !== undefined) {
+      // Its clients' commits come before the row. If the row stays as it is, this member opens again.
+      await this.close();
+      return ports.mysqld.name(named, { ...named, holder: next.from });
+    }
     try {
       await ports.mysqld.handOver(next.serverUuid);
     } catch (error) {
@@ -150,39 +173,69 @@ export class Orders {
     await this.close();
   }
 
-  private async close(): Promise<void> {
-    await this.desk.ports.mysqld.close();
+  private async close(past?: { readonly tookWrites: boolean }): Promise<void> {
+    await this.desk.ports.mysqld.close(past);
     this.desk.set({ leadership: "none", cause: undefined });
   }
 
-  /** Writers come only where the group has elected its primary; to the others come readers. */
-  private open(): void {
-    const { leadership, look } = this.desk.state;
-    if (isPrimary(this.desk.state)) {
-      if (leadership !== "open" && look?.readOnly === false) this.begin("open", () => this.lead());
-    } else if (leadership !== "none") this.begin("close", () => this.close());
-    else if (look?.offline === true) this.begin("serve readers", () => this.desk.ports.mysqld.serveReaders());
+  /** Clients come where the group lets them write, and read at the other members. */
+  private open(wanted: WantedCluster): void {
+    const { state } = this.desk;
+    const { leadership, look, durable } = state;
+    const slot = slotOf(durable.memberId, wanted);
+    const terms = look?.isMulti ? { slot, refusesWrites: wanted.readOnly } : undefined;
+    // Of the agent before this one.
+    if (state.admitted === undefined && look?.offline === false) this.desk.set({ admitted: { terms } });
+    if (!isPrimary(state) || leadership === "ending") return this.serve(terms);
+    if (leadership === "open") return this.keepLeading(terms, wanted);
+    if (look?.readOnly === false) this.attempt("open", () => this.lead(terms));
   }
 
-  private async lead(): Promise<void> {
+  private serve(terms: Terms | undefined): void {
+    const { state, ports } = this.desk;
+    if (state.leadership !== "none") return this.attempt("close", () => this.close());
+    if (state.look?.offline === true)
+      return this.attempt("serve", async () => {
+        await ports.mysqld.serve(terms);
+        this.desk.set({ admitted: { terms } });
+      });
+    // A session keeps the numbering that it began with, and one that came to write stays where it is refused.
+    if (!isDeepStrictEqual(state.admitted?.terms, terms))
+      this.attempt("close", () => this.close({ tookWrites: terms === undefined }));
+  }
+
+  private keepLeading(terms: Terms | undefined, { isMulti }: WantedCluster): void {
+    const { look, admitted } = this.desk.state;
+    const { mysqld } = this.desk.ports;
+    if (admitted?.terms?.slot !== terms?.slot || look?.offline === true)
+      return this.attempt("reopen", async () => {
+        await mysqld.reopen(terms);
+        this.desk.set({ admitted: { terms } });
+      });
+    // MySQL refuses it while a member is on its way in, or out of reach.
+    if (look?.isMulti !== isMulti && look?.members.every(({ state }) => state === "ONLINE"))
+      this.attempt("switch mode", () => mysqld.switchMode(isMulti));
+  }
+
+  private async lead(terms: Terms | undefined): Promise<void> {
     const { mysqld, elected } = this.desk.ports;
-    const { durable, others } = this.desk.state;
+    const { durable, others, look } = this.desk.state;
     const above = Math.max(durable.term, ...others.map(({ term }) => term));
-    const epoch = await mysqld.claim(durable.memberId, above);
-    await this.desk.save({ term: epoch, vote: undefined });
-    this.desk.set({ leadership: "won", cause: this.causeOfElection() });
+    const epoch = await mysqld.claim(durable.memberId, above, look?.named);
+    await this.desk.save({ term: epoch, ledTerm: epoch, vote: undefined });
+    this.desk.set({ leadership: "won", cause: this.causeOfElection(above) });
     elected(epoch);
-    await mysqld.open(epoch);
-    this.desk.set({ leadership: "open" });
+    await mysqld.open(epoch, terms);
+    this.desk.set({ leadership: "open", admitted: { terms } });
     elected(epoch);
   }
 
-  private causeOfElection(): "bootstrap" | "restart" | "transfer" | "leader-silent" {
-    const { others } = this.desk.state;
+  private causeOfElection(before: number): "bootstrap" | "restart" | "transfer" | "leader-silent" {
+    const { handedOver } = this.desk.state;
     const since = this.desk.ports.clock.now() - CHOSEN_MS;
     const { began } = this;
     this.began = undefined;
     if (began !== undefined) return began;
-    return others.some(({ handsOver, at }) => handsOver && at > since) ? "transfer" : "leader-silent";
+    return handedOver?.term === before && handedOver.at > since ? "transfer" : "leader-silent";
   }
 }

@@ -4,7 +4,7 @@ import type { PeerStatus } from "../../api/wire/memberStatus";
 import { contains, lacking, recent } from "../group/accounts";
 import type { WantedCluster } from "./desk";
 import type { MemberReport } from "../topology/member";
-import { isPrimary, memberByUuid, type GroupState, type HeardAccount } from "./state";
+import { isPrimary, leaderOf, memberByUuid, takesWrites, type GroupState, type HeardAccount } from "./state";
 
 export interface ReportInput {
   readonly state: GroupState;
@@ -17,14 +17,27 @@ export function reportOf({ state, wanted, now }: ReportInput): MemberReport {
   const others = recent(state.others, now);
   const leads = isPrimary(state);
   return {
-    closed: wanted?.stopped === true,
+    closed: wanted?.stopped === true && !takesWrites(state),
+    group: groupOf(state, others),
     waitsFor: leads && wanted ? missingOf(state, wanted, others) : undefined,
     peers: leads ? state.others.map((other) => peerOf(other, now)) : undefined,
     phase: phaseOf(state),
     cause: state.startError,
-    mysqld: state.mysqld,
+    mysqld: state.durable.cloning && state.look?.standing === "joins" ? "cloning" : state.mysqld,
     errant: errantOf(state, others),
     quorum: quorumOf(state),
+  };
+}
+
+function groupOf(state: GroupState, others: readonly HeardAccount[]): MemberReport["group"] {
+  const { look, durable } = state;
+  if (look?.standing !== "in") return undefined;
+  const writers = others.filter(({ writes }) => writes).map(({ from }) => from);
+  if (takesWrites(state)) writers.push(durable.memberId);
+  return {
+    writers: writers.map(instanceOfMember).sort(),
+    certifying: look.certifying,
+    conflicts: look.conflicts,
   };
 }
 
@@ -37,10 +50,10 @@ function quorumOf({ look }: GroupState): MemberReport["quorum"] {
 }
 
 /** What it has and the group lacks: it stays out, and nothing of it is deleted. */
-function errantOf({ look }: GroupState, others: readonly HeardAccount[]): string {
+function errantOf({ look, durable }: GroupState, others: readonly HeardAccount[]): string {
   const inside = others.filter(({ standing }) => standing === "in");
   const [one] = inside;
-  if (look?.standing !== "out" || one === undefined) return "";
+  if (look?.standing !== "out" || one === undefined || durable.cloning) return "";
   if (inside.some(({ has = "" }) => contains(has, look.received))) return "";
   return lacking(one.has ?? "", look.received);
 }
@@ -77,6 +90,8 @@ export function phaseOf(state: GroupState): string {
 const DOING: Readonly<Record<string, string>> = {
   found: "begins the group with its data",
   join: "joins the group, and takes what it lacks",
+  empty: "deletes data that were given up, to take a copy",
+  "switch mode": "changes how many members of the group take writes",
   leave: "leaves what is left of its group",
   open: "was elected by the group; opens for writes",
   "hand over": "hands over to another member; lets transactions end",
@@ -86,11 +101,12 @@ function standingSentence(state: GroupState): string {
   const { look, order, durable, leadership } = state;
   if (order.do === "wait" || order.do === "leave" || order.do === "close") return order.reason;
   if (leadership === "open") return `primary of term ${durable.term}, open for writes`;
-  const primary = look?.primary && memberByUuid(state, look.primary.uuid);
+  const primary = leaderOf(state);
   if (look?.standing === "in" && primary !== undefined) {
     const lag = state.lagMs < 1_000 ? "" : `, ${(state.lagMs / 1_000).toFixed(1)} s behind`;
     const offline = look.offline ? "; ready when no client comes here to write any more" : "";
-    return `in the group of ${instanceOfMember(primary)}${lag}${offline}`;
+    const writes = takesWrites(state) ? ", takes writes" : "";
+    return `in the group of ${instanceOfMember(primary)}${writes}${lag}${offline}`;
   }
   return order.do === "ask"
     ? "asks the others to agree that it begins the group"

@@ -2,7 +2,9 @@
 import type { GroupAccount } from "../../api/wire/group";
 import type { FailoverRecord, MysqldState } from "../../api/wire/memberStatus";
 import type { Heard, LastGroup, Order, Request } from "../group/types";
+import { leaderAmong } from "../group/writers";
 import type { Look } from "../groupReplication/look";
+import type { Terms } from "../groupReplication/port";
 import type { Store } from "../store/store";
 import type { Leadership } from "../topology/member";
 
@@ -17,6 +19,8 @@ export interface GroupState {
   /** The last one at a mysqld that runs. */
   readonly look?: Look;
   readonly others: readonly HeardAccount[];
+  /** When a primary last said that it hands over, and in which term. */
+  readonly handedOver?: { readonly term: number; readonly at: number };
   readonly asks?: Request;
   readonly order: Order;
   /** The order that is being carried out. */
@@ -26,6 +30,8 @@ export interface GroupState {
   readonly leadership: Leadership;
   /** Of a primary: why it came to power. */
   readonly cause?: FailoverRecord["reason"];
+  /** On which it last let clients in; absent = this agent has not done so yet. */
+  readonly admitted?: { readonly terms: Terms | undefined };
   readonly isEnding: boolean;
   readonly isOutdated?: boolean;
   readonly isBusy?: boolean;
@@ -51,8 +57,22 @@ export function memberByUuid({ durable, look, others }: GroupState, uuid: string
   return others.find(({ serverUuid }) => serverUuid === uuid)?.from;
 }
 
-export const isPrimary = ({ look }: GroupState): boolean =>
-  look?.standing === "in" && look.primary?.uuid === look.uuid;
+/** Who leads its group, or is to; undefined = nobody, or one whose agent was never heard. */
+export function leaderOf(state: GroupState): string | undefined {
+  const { look } = state;
+  if (look?.isMulti !== true) return look?.primary && memberByUuid(state, look.primary.uuid);
+  const seats = look.members.map((listed) => ({ id: memberByUuid(state, listed.uuid), state: listed.state }));
+  return look.named && leaderAmong(seats, look.named.holder);
+}
+
+export const isPrimary = (state: GroupState): boolean =>
+  state.look?.standing === "in" && leaderOf(state) === state.durable.memberId;
+
+/** Whether clients may write here, whoever leads. */
+export function takesWrites({ look, admitted, isEnding }: GroupState): boolean {
+  if (look?.standing !== "in" || look.offline || look.readOnly) return false;
+  return !isEnding && admitted?.terms?.refusesWrites !== true;
+}
 
 /** Its way into a group begins before MySQL lists it. */
 function standingOf({ mysqld, look, doing }: GroupState): GroupAccount["standing"] {
@@ -61,22 +81,28 @@ function standingOf({ mysqld, look, doing }: GroupState): GroupAccount["standing
 }
 
 /** Of the group that it is in; nothing where it is in none. */
-function insideOf(state: GroupState): Pick<GroupAccount, "lists" | "primary"> {
+function insideOf(state: GroupState): Pick<GroupAccount, "lists" | "primary" | "isMulti" | "writes"> {
   const { look } = state;
   if (look === undefined || standingOf(state) !== "in") return {};
   return {
     lists: look.members.flatMap(({ uuid }) => memberByUuid(state, uuid) ?? []),
-    primary: look.primary && memberByUuid(state, look.primary.uuid),
+    primary: leaderOf(state),
+    ...(look.isMulti && { isMulti: true }),
+    ...(takesWrites(state) && { writes: true }),
   };
 }
 
-const marksOf = ({ isOutdated, isBusy }: GroupState): Pick<GroupAccount, "isOutdated" | "isBusy"> => ({
+type Marks = Pick<GroupAccount, "isOutdated" | "isBusy" | "isCopying">;
+
+/** `abstain`: its data were lost, not given up. The last commits may have been there alone. */
+const marksOf = ({ isOutdated, isBusy, durable }: GroupState): Marks => ({
   ...(isOutdated && { isOutdated }),
   ...(isBusy && { isBusy }),
+  ...(durable.cloning && !durable.abstain && { isCopying: true }),
 });
 
 export function accountOf(state: GroupState): GroupAccount {
-  const { durable, look, asks, leadership, doing } = state;
+  const { durable, look, asks, leadership, doing, isEnding } = state;
   const standing = standingOf(state);
   // Half a copy is none, whatever sets of transactions it names.
   const isWhole = standing !== "down" && !durable.cloning;
@@ -87,7 +113,8 @@ export function accountOf(state: GroupState): GroupAccount {
     ...insideOf(state),
     ...{ asks, agreedTo: durable.vote, serverUuid: look?.uuid },
     ...marksOf(state),
-    handsOver: leadership === "ending" || doing === "hand over" || undefined,
+    handsOver:
+      (leadership === "ending" && (doing === "hand over" || doing === "leave" || isEnding)) || undefined,
     ...{ serving: standing === "in" && look?.offline === false, lagMs: state.lagMs, address: state.address },
   };
 }

@@ -1,131 +1,16 @@
 /** Three members with mysqlds that are played: what the agents order, and what they tell of it. */
 import { afterEach, expect, test } from "vitest";
+import { CLUSTER, clockOf, Played, PlayedGroup } from "../../test/samples/playedGroup";
 import { waitUntil } from "../../testkit/waits";
 import type { Intent } from "../../api/wire/intent";
-import type { Look } from "../groupReplication/look";
-import type { GroupListener, GroupPort } from "../groupReplication/port";
+import type { GroupPort } from "../groupReplication/port";
 import { silentLog } from "../log";
-import type { ClockPort } from "../ports";
-import { newRecord } from "../store/record";
-import type { EventText } from "../topology/surroundings";
-import type { Topology } from "../topology/topology";
+import { exchangedRecord, NEW_HOST, newRecord } from "../store/record";
 import { createGroupTopology } from "./topology";
 
-const CLUSTER = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 const NAMES = ["shop-0", "shop-1", "shop-2"];
-const SPEED = 20;
+const NEXT = "1b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 const LIMIT_MS = 20_000;
-/** Stands still for an agent that has ended. */
-const clockOf = (played: Played): ClockPort => ({
-  now: () => performance.now() * SPEED,
-  chance: () => 0.5,
-  after(ms, callback) {
-    const timer = setTimeout(() => (played.isGone ? undefined : callback()), ms / SPEED);
-    return () => clearTimeout(timer);
-  },
-});
-
-/** MySQL's part: whom the group lists, the primary first. */
-class PlayedGroup {
-  members: Played[] = [];
-  view = 0;
-  rows = 0;
-  has = (rows: number): string => (rows === 0 ? "" : `${CLUSTER}:1-${rows}`);
-}
-
-class Played {
-  readonly orders: string[] = [];
-  readonly events: EventText[] = [];
-  readonly published: number[] = [];
-  rows = 0;
-  epoch = 0;
-  offline = true;
-  isUp = false;
-  isGone = false;
-  isOutdated = false;
-  topology!: Topology;
-  private listener: GroupListener | undefined;
-
-  constructor(
-    readonly name: string,
-    private readonly group: PlayedGroup,
-  ) {}
-
-  private get isIn(): boolean {
-    return this.group.members.includes(this);
-  }
-
-  private enter(order: string): Promise<void> {
-    this.isOutdated = false;
-    this.orders.push(order);
-    this.group.members.push(this);
-    this.group.view += 1;
-    this.rows = this.group.rows = Math.max(this.rows, this.group.rows);
-    return Promise.resolve();
-  }
-
-  private leave(): void {
-    this.group.members = this.group.members.filter((one) => one !== this);
-    this.group.view += 1;
-    this.offline = true;
-  }
-
-  /** mysqld ends, and the others expel it at once. */
-  die(): void {
-    this.isUp = false;
-    this.leave();
-    this.listener?.exited();
-  }
-
-  private look(): Look {
-    const members = this.isIn ? this.group.members : [];
-    if (this.isIn) this.rows = this.group.rows;
-    const listed = members.map(({ name }, at) => ({
-      ...{ uuid: `uuid-${name}`, host: name, state: "ONLINE", isPrimary: at === 0 },
-    }));
-    const [primary] = listed;
-    const has = this.group.has(this.rows);
-    return {
-      ...{
-        standing: this.isIn ? "in" : "out",
-        isExpelled: false,
-        members: listed,
-        ...(primary && { primary }),
-      },
-      ...{ viewNumber: this.group.view, uuid: `uuid-${this.name}`, version: "9.7.4", purged: "" },
-      ...{ executed: has, received: has, readOnly: members[0] !== this, offline: this.offline },
-    };
-  }
-
-  readonly port: Partial<GroupPort> = {
-    listen: (listener) => void (this.listener = listener),
-    inspect: () => Promise.resolve(this.isUp),
-    start: () => {
-      this.isUp = true;
-      return Promise.resolve({ copied: false });
-    },
-    look: () => (this.isUp ? Promise.resolve(this.look()) : Promise.reject(new Error("down"))),
-    found: () => this.enter("found"),
-    join: ({ copies }) => this.enter(copies ? "copy" : "join"),
-    leave: () => Promise.resolve(this.leave()),
-    claim: (_, above) => {
-      this.group.rows += 1;
-      return Promise.resolve((this.epoch = above + 1));
-    },
-    open: () => Promise.resolve(void (this.offline = false)),
-    resume: () => Promise.resolve(this.epoch),
-    serveReaders: () => Promise.resolve(void (this.offline = false)),
-    close: () => Promise.resolve(void (this.offline = true)),
-    setConsistency: () => undefined,
-    isOutdated: () => Promise.resolve(this.isOutdated),
-    handOver: (uuid) => {
-      const { members } = this.group;
-      members.sort((a, b) => Number(uuid.endsWith(b.name)) - Number(uuid.endsWith(a.name)));
-      return Promise.resolve();
-    },
-    snapshot: () => ({ lagMs: 0, caughtUp: true }),
-  };
-}
 
 let intent: Intent;
 const all = new Map<string, Played>();
@@ -231,6 +116,17 @@ test("a primary that dies is replaced, comes back, and takes the lead again when
   expect(first?.orders.filter((order) => order === "found")).toHaveLength(1);
 });
 
+test("a primary whose mysqld does not know that it was expelled closes by the others' word", async () => {
+  const members = await start();
+  await waitUntil("the group", whole(members), LIMIT_MS);
+  const [first, ...others] = members;
+  first?.freeze();
+  await waitUntil("another one leads", () => leader(others) !== undefined);
+  expect(first?.topology.canCommit()).toBe(false);
+  await waitUntil("it is closed", () => first?.offline === true);
+  expect(first?.topology.member().role).toBe("replica");
+});
+
 test("all are lost at once: the one with most begins, the others join", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
@@ -275,7 +171,7 @@ test("a new password of the agents: each comes back with it in its turn, and som
   ]);
 });
 
-test("a person goes on without the others: they join when they are back, under the new id", async () => {
+test("a person goes on without the others: they give up their data and join, under the new id", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   intent = { ...intent, initialised: true };
@@ -284,7 +180,7 @@ test("a person goes on without the others: they join when they are back, under t
   for (const member of [second, third]) if (member) member.isGone = true;
   const { recovery } = first?.topology ?? {};
   await waitUntil("it waits", () => recovery?.remains().obstacle === undefined, LIMIT_MS);
-  const clusterId = "1b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
+  const clusterId = NEXT;
   recovery?.continueAs(clusterId);
   await waitUntil("it leads", () => leader(members) === first, LIMIT_MS);
   intent = { ...intent, clusterId, formerClusterIds: [CLUSTER] };
@@ -295,4 +191,59 @@ test("a person goes on without the others: they join when they are back, under t
     }
   await waitUntil("all are back", whole(members), LIMIT_MS);
   expect(second?.topology.member()).toMatchObject({ clusterId, formerClusterIds: [CLUSTER] });
+  expect(second?.orders).toEqual(["join", "empty", "copy"]);
+});
+
+test("a restore in place: what is left of the former group never opens again, and copies the other data", async () => {
+  const members = await start();
+  await waitUntil("the group", whole(members), LIMIT_MS);
+  const [first, ...others] = members as [Played, ...Played[]];
+  expect(first.topology.closure().whyOpen).toMatch(/has not closed yet/);
+  intent = { ...intent, initialised: true, stopped: true };
+  await waitUntil("all are closed", () => members.every(({ topology }) => topology.report().closed));
+  await waitUntil("it leads no more", () => first.topology.closure().whyOpen === undefined);
+  expect(members.map(({ topology }) => topology.closure().ledLast)).toEqual([true, false, false]);
+
+  first.topology.close();
+  await waitUntil("its agent ends", () => first.isGone);
+  const durable = records.get(first) ?? newRecord("", "").durable;
+  const restored = Object.assign(new Played(first.name, new PlayedGroup()), { rows: 1 });
+  records.set(restored, exchangedRecord({ format: 1, durable, host: NEW_HOST }, NEXT).durable);
+  all.set(first.name, restored);
+  await begin(restored);
+  await waitUntil("it leads by itself", () => restored.topology.canCommit(), LIMIT_MS);
+
+  intent = { ...intent, stopped: false, clusterId: NEXT, formerClusterIds: [CLUSTER] };
+  await waitUntil("the former group is over", () => first.group.members.length === 0);
+  for (const other of others) other.group = restored.group;
+  await waitUntil("all are back", whole([restored, ...others]), LIMIT_MS);
+  for (const { orders, published } of others)
+    expect([orders, published]).toEqual([["join", "empty", "copy"], []]);
+});
+
+test("several writers: each numbers its own rows, one leads, and the way back leaves it the only one", async () => {
+  const members = await start();
+  await waitUntil("the group", whole(members), LIMIT_MS);
+  const [first, second] = members;
+  const writers = (): readonly string[] => leader(members)?.topology.report().group?.writers ?? [];
+  intent = { ...intent, initialised: true, writers: "all" };
+  await waitUntil("three writers", () => writers().length === 3 && members.every(({ terms }) => terms));
+  expect(members.map(({ terms }) => terms?.slot)).toEqual([1, 2, 3]);
+  expect(first?.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
+  expect(second?.topology.report().phase).toBe("in the group of shop-0, takes writes");
+
+  first?.die();
+  await waitUntil("the first of the others leads", () => leader(members) === second);
+  await waitUntil("all are back", () => whole(members)() && writers().length === 3, LIMIT_MS);
+  expect(leader(members)).toBe(second);
+  second?.topology.transfer({ to: "shop-0", reason: "a test asks" });
+  await waitUntil("the first leads", () => leader(members) === first);
+  expect(first?.topology.history().lastFailover?.reason).toBe("transfer");
+
+  intent = { ...intent, readOnly: true };
+  await waitUntil("the others refuse writes", () =>
+    members.slice(1).every(({ terms }) => terms?.refusesWrites),
+  );
+  intent = { ...intent, readOnly: false, writers: undefined };
+  await waitUntil("one writer", () => members.every(({ terms }) => !terms) && writers().join() === "shop-0");
 });

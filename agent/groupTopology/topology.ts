@@ -8,7 +8,6 @@ import { GROUP_ACCOUNT } from "../../api/wire/group";
 import type { Intent } from "../../api/wire/intent";
 import { messageIn } from "../../api/wire/schema";
 import type { GroupPort } from "../groupReplication/port";
-import type { Place } from "../groupReplication/sql";
 import type { Log } from "../log";
 import type { Peers } from "../peers";
 import type { ClockPort } from "../ports";
@@ -17,12 +16,13 @@ import { emptyHistory, onTransition, type History } from "../topology/history";
 import type { Member, MemberReport, Reader } from "../topology/member";
 import type { Publications, Traffic } from "../topology/surroundings";
 import type { Caller, Closure, LoneRecovery, Refusal, Successor, Topology } from "../topology/topology";
-import type { WantedCluster } from "./desk";
+import type { DeskPorts, WantedCluster } from "./desk";
 import { announcementOf } from "./events";
 import { GroupLoop } from "./loop";
-import { memberOf, readersOf, servesReads, successorOf } from "./member";
+import { isConfirmed, memberOf, readersOf, servesReads, successorOf } from "./member";
 import { reportOf } from "./report";
-import type { GroupState } from "./state";
+import { isPrimary, type GroupState } from "./state";
+import { wantedOf } from "./wanted";
 
 export interface GroupOptions {
   readonly instance: string;
@@ -93,10 +93,10 @@ class GroupTopology implements Topology {
   }
 
   canCommit(): boolean {
-    const { leadership, look } = this.loop.state;
-    return (
-      leadership === "open" && look?.standing === "in" && this.options.clock.now() - this.lookedAt < FRESH_MS
-    );
+    const { state } = this.loop;
+    const now = this.options.clock.now();
+    const isFresh = state.look?.standing === "in" && now - this.lookedAt < FRESH_MS;
+    return state.leadership === "open" && isFresh && isConfirmed(state, now);
   }
 
   readers(): readonly Reader[] {
@@ -138,8 +138,10 @@ class GroupTopology implements Topology {
   }
 
   closure(): Closure {
-    const whyOpen = "is a member of a group: restore the backup into a new cluster";
-    return { whyOpen, ledLast: false };
+    const { state } = this.loop;
+    const isClosed = this.options.intent()?.stopped === true && state.leadership === "none";
+    const whyOpen = isClosed ? undefined : "has not closed yet: the cluster may still take writes";
+    return { whyOpen, ledLast: isPrimary(state) };
   }
 
   close(): void {
@@ -171,16 +173,10 @@ class GroupTopology implements Topology {
   private wanted(): WantedCluster | undefined {
     const { intent, store } = this.options;
     const wanted = intent();
-    if (wanted === undefined) return undefined;
-    const { members, initialised, stopped, restored, clusterId, formerClusterIds, published } = wanted;
-    return {
-      members: members.filter(({ role }) => role === "voter").map(({ name }) => name),
-      ...{ initialised, clusterId, formerClusterIds, stopped: stopped === true, published: published ?? "" },
-      lacksBackup: restored === true && !store.restored,
-    };
+    return wanted && wantedOf(wanted, this.loop.state.durable, store.restored);
   }
 
-  private place(): Omit<Place, "copies" | "clusterId"> {
+  private place(): ReturnType<DeskPorts["place"]> {
     const { intent, instance, addressOf, tls } = this.options;
     const seeds = (intent()?.members ?? []).map(({ name }) => addressOf(name));
     return { address: addressOf(instance), seeds, tls, consistency: intent()?.consistency };

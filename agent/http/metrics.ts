@@ -63,6 +63,14 @@ function addGauges(registry: Registry, source: MetricsSource): void {
   gauge("lossy", "1 on a primary whose commits wait for no replica", () =>
     source.status().role === "primary" ? Number(source.status().lossy === true) : undefined,
   );
+  gauge("writers", "On the primary: members that take writes", () =>
+    source.canCommit() ? (source.status().group?.writers.length ?? 1) : undefined,
+  );
+  gauge(
+    "commits_certifying",
+    "Commits that wait to be certified by a group",
+    () => source.status().group?.certifying,
+  );
   gauge("connections_used_up", "1 when clients are refused for want of connections", () =>
     Number(source.status().crowd !== undefined),
   );
@@ -87,20 +95,29 @@ function addGauges(registry: Registry, source: MetricsSource): void {
 
 /** mysqld counts; after its restart it begins anew, as Prometheus expects of a counter. */
 function addWaits(registry: Registry, source: MetricsSource): void {
-  const counter = (name: string, help: string, read: (waits: AcknowledgementWaits) => number): void => {
+  const counter = (name: string, help: string, read: () => number | undefined): void => {
     new Counter({
-      name: `porpoise_acknowledgement_${name}_total`,
+      name: `porpoise_${name}_total`,
       help,
       registers: [registry],
       collect() {
-        const waits = source.waits?.();
+        const count = read();
         this.reset();
-        if (waits) this.inc(read(waits));
+        if (count !== undefined) this.inc(count);
       },
     });
   };
-  counter("waits", "Groups of commits that have waited for an acknowledgement", ({ count }) => count);
-  counter("wait_seconds", "Time that they have waited", ({ seconds: waited }) => waited);
+  counter(
+    "acknowledgement_waits",
+    "Groups of commits that have waited for an acknowledgement",
+    () => source.waits?.()?.count,
+  );
+  counter("acknowledgement_wait_seconds", "Time that they have waited", () => source.waits?.()?.seconds);
+  counter(
+    "conflicts",
+    "Commits that a group refused for another one's sake",
+    () => source.status().group?.conflicts,
+  );
 }
 
 /** The history keeps the counts; the counter takes what was added. */

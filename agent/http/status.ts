@@ -48,6 +48,7 @@ export function memberStatus(input: StatusInput): MemberStatus {
     waitsFor: report.waitsFor,
     secondZone: report.secondZone,
     lossy: report.lossy,
+    group: report.group,
     peers: report.peers,
     ready: input.ready,
     phase: input.foreign ?? report.phase,

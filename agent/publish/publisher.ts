@@ -24,7 +24,7 @@ import {
   type PublishOutcome,
   type Service,
 } from "./conditionalWrite";
-import { poolsEndpoints, replicasEndpoints } from "./replicas";
+import { poolsEndpoints, primaryEndpoints, replicasEndpoints } from "./replicas";
 import { secondOf, SecondAddresses, sliceOf } from "./secondFamily";
 import { writeWithPeers } from "./writeWithPeers";
 
@@ -97,6 +97,8 @@ class TargetPublisher implements Publisher {
   private publishing: Epoch | undefined;
   /** The last term that the primary's slice was written for. */
   private written: Epoch | undefined;
+  /** The addresses that it was last to have. */
+  private writers: readonly string[] = [];
   /** Why the last attempt at it failed. */
   private fault: { readonly term: Epoch; readonly reason: string } | undefined;
   private publications = 0;
@@ -133,7 +135,7 @@ class TargetPublisher implements Publisher {
     this.publishing = term;
     this.publications += 1;
     const since = this.options.now();
-    this.followSecond(new Map([["primary", [this.options.self]]]), term);
+    this.followSecond(new Map([["primary", this.primaryEndpoints()]]), term);
     void this.keepPublishing(term, since).finally(() => {
       if (this.publishing === term) this.publishing = undefined;
     });
@@ -155,6 +157,7 @@ class TargetPublisher implements Publisher {
     }
     if (leadership !== "open") return;
     if (this.opened?.term !== epoch) this.opened = { term: epoch, at: this.options.now() };
+    this.followWriters(epoch);
     this.followReplicas(member);
   }
 
@@ -191,6 +194,17 @@ class TargetPublisher implements Publisher {
     this.options.target.close();
   }
 
+  private primaryEndpoints(): readonly PublishedEndpoint[] {
+    const { self, intent, topology } = this.options;
+    return primaryEndpoints(self, intent(), () => topology.readers());
+  }
+
+  /** Where several members take writes, they come and go within a term. */
+  private followWriters(term: Epoch): void {
+    if (this.written !== term || this.busyMs() > 0) return;
+    if (!sameIps(this.writers, this.primaryEndpoints())) this.publishPrimary(term);
+  }
+
   private followReplicas(member: Member): void {
     const { intent, self, now, topology } = this.options;
     const policy = intent();
@@ -205,7 +219,7 @@ class TargetPublisher implements Publisher {
     ]);
     for (const [service, endpoints] of services)
       this.reconcilerOf(service).want({ service, ...by, endpoints });
-    this.followSecond(new Map([["primary", [self]], ...services]), member.epoch);
+    this.followSecond(new Map([["primary", this.primaryEndpoints()], ...services]), member.epoch);
     const seconds = policy.bothFamilies ? ["primary", ...services.keys()].map(secondOf) : [];
     const kept = [...services.keys(), ...seconds];
     for (const service of this.slices.keys()) if (!kept.includes(service)) this.forget(service);
@@ -255,9 +269,10 @@ class TargetPublisher implements Publisher {
   }
 
   private async keepPublishing(term: Epoch, since: number): Promise<void> {
-    const { self, log, topology, now } = this.options;
-    const by = { ...signed(topology.member()), term };
-    const request: PublishRequest = { service: "primary", ...by, endpoints: [self] };
+    const { log, topology, now } = this.options;
+    const endpoints = this.primaryEndpoints();
+    this.writers = endpoints.map(({ ip }) => ip);
+    const request: PublishRequest = { service: "primary", ...signed(topology.member()), term, endpoints };
     for (
       let waitMs = PRIMARY_RETRY_MS.first;
       this.leads(term);
@@ -324,7 +339,7 @@ class TargetPublisher implements Publisher {
         return void (await this.writer.refresh("replicas"));
       // What was read while a publication ran is older than it.
       const isOld = this.publishing !== undefined || this.publications !== before;
-      const isIntact = primary?.term === term && sameIps(primary.ips, [this.options.self]);
+      const isIntact = primary?.term === term && sameIps(primary.ips, this.primaryEndpoints());
       if (isIntact) this.fault = undefined;
       else if (!isOld) this.publishPrimary(term);
       for (const reconciler of this.slices.values())

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { WantedMember } from "../../api/wire/intent";
+import type { Intent, WantedMember } from "../../api/wire/intent";
 import { leader, peer as samplePeer } from "../../test/samples/raft";
 import type { Peer } from "../raft/types";
 import { readersOf } from "../raftTopology/readers";
 import type { Reader } from "../topology/member";
-import { poolsEndpoints, replicasEndpoints, type ReplicasInput } from "./replicas";
+import { poolsEndpoints, primaryEndpoints, replicasEndpoints, type ReplicasInput } from "./replicas";
 import { endpointSlice } from "./endpointSlice";
 
 const TERM = 3;
@@ -98,4 +98,20 @@ test("a pool's slice has the name of its Service", () => {
   expect(slice).toMatchObject({
     metadata: { name: "shop-reports", labels: { "kubernetes.io/service-name": "shop-reports" } },
   });
+});
+
+test.each([
+  [undefined, ["shop-0"]],
+  ["one", ["shop-0"]],
+  ["all", ["shop-0", "shop-1"]],
+])("writers: %s; those that are late, closed to writes or unwanted are left out", (writers, led) => {
+  const reader = { serving: true, follows: true, writes: true, lagMs: 0, ip: "10.0.0.9" };
+  const readers = [{}, { lagMs: 2_000 }, { writes: false }, {}].map((more, at) => ({
+    ...reader,
+    instance: `shop-${at + 1}`,
+    ...more,
+  }));
+  const members = [0, 1, 2, 3].map((at) => ({ name: `shop-${at}` }));
+  const found = primaryEndpoints(self, { writers, members, maxLagMs: 1_000 } as Intent, () => readers);
+  expect(found.map(({ instance }) => instance)).toEqual(led);
 });

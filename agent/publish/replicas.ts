@@ -30,6 +30,19 @@ export function replicasEndpoints(input: ReplicasInput): readonly PublishedEndpo
   return [...all].sort((a, b) => (a.instance < b.instance ? -1 : 1));
 }
 
+/** Behind `<c>-primary`: the leader, and where `group.writers` says so all others that take writes. */
+export function primaryEndpoints(
+  self: PublishedEndpoint,
+  intent: Intent | undefined,
+  readers: () => readonly Reader[],
+): readonly PublishedEndpoint[] {
+  if (intent?.writers !== "all") return [self];
+  const { members, maxLagMs } = intent;
+  const wanted = members.map(({ name }) => name);
+  const writing = readers().filter(({ writes }) => writes === true);
+  return replicasEndpoints({ readers: writing, self, usePrimary: "always", wanted, maxLagMs });
+}
+
 export interface PoolsInput extends Pick<ReplicasInput, "readers" | "maxLagMs"> {
   readonly members: readonly WantedMember[];
 }

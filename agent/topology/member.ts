@@ -63,6 +63,7 @@ export type MemberReport = Pick<
   | "waitsFor"
   | "secondZone"
   | "lossy"
+  | "group"
   | "peers"
   | "phase"
   | "cause"
@@ -84,4 +85,6 @@ export interface Reader {
   readonly lagMs: number;
   /** It replicates from this member, whether clients may come or not. */
   readonly follows: boolean;
+  /** Clients may write there, too. Absent = they may not. */
+  readonly writes?: boolean;
 }

@@ -2083,6 +2083,8 @@ export interface MySQLClusterStatus {
   readonly term?: number;
   /** Delay of the slowest replica, such as 12ms. */
   readonly lag?: string;
+  /** What the primary says of its commits where they do not wait for replicas: lossy, or certified by a group with so many writers. */
+  readonly commits?: string;
   /** MySQL version that runs. */
   readonly version?: string;
   /** Image that runs. */

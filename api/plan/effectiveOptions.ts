@@ -40,18 +40,28 @@ export function defaults(memoryBytes: number): Options {
 export const isCertified = ({ tls }: Pick<MySQLClusterSpec, "tls">): boolean =>
   tls?.issuer !== undefined || tls?.secretName !== undefined;
 
+/** A group has it from its first day: its members cannot change the address by which they know each other. */
+export const hasEntrance = (spec: Pick<MySQLClusterSpec, "tls" | "topology">): boolean =>
+  isCertified(spec) || spec.topology === "group";
+
 /** What asks for options. */
-export interface Asked extends Pick<MySQLClusterSpec, "config" | "tls" | "logs"> {
+export interface Asked extends Pick<MySQLClusterSpec, "config" | "tls" | "logs" | "topology"> {
   /** Of `spec.configFrom`, as the controller has read them. */
   readonly fileOptions?: Readonly<Record<string, unknown>>;
 }
 
 /** The options that a spec asks for: those of its own words for TLS and logs, of its files, and `config`. */
-export function configOf({ config, tls, logs, fileOptions }: Asked): Readonly<Record<string, unknown>> {
+export function configOf({
+  config,
+  tls,
+  logs,
+  topology,
+  fileOptions,
+}: Asked): Readonly<Record<string, unknown>> {
   return {
     ...(tls?.required === true && { require_secure_transport: true }),
     ...(tls?.minVersion === "1.3" && { tls_version: "TLSv1.3" }),
-    ...(isCertified({ tls }) && { admin_port: ADMIN_PORT }),
+    ...(hasEntrance({ tls, topology }) && { admin_port: ADMIN_PORT }),
     ...logOptions(logs),
     ...fileOptions,
     ...config,

@@ -5,7 +5,7 @@
  * test/plan drives the controller and compares. Pure.
  */
 import { changedFields, type FieldChange } from "./diff";
-import { isCertified } from "./effectiveOptions";
+import { hasEntrance } from "./effectiveOptions";
 import { poolOf, weightOf } from "./groups";
 import { growSteps, isMoved, isShrunk, type GrowStep } from "./growth";
 import type { GroupName } from "../kinds/members";
@@ -197,7 +197,7 @@ function staying({ found, wanted }: PlanInput): readonly Staying[] {
 }
 
 /** Fields that the agents are told of. */
-const OF_AGENTS = /^topology$|^(failover|services\.replicas|readReplicas\[.*)\./;
+const OF_AGENTS = /^topology$|^(failover|group|services\.replicas|readReplicas\[.*)\./;
 
 /** What concerns pods or agents is in force when there are some again. */
 function withoutPods(steps: readonly Step[]): readonly Step[] {
@@ -231,7 +231,7 @@ const OF_POOLS_OTHERS = /^(instances|resources|pod|storage\.size|storage\.storag
 function fieldSteps({ found, wanted }: PlanInput): Step[] {
   const [before, after] = [found.settings, wanted.settings];
   if (!before || !after) return [];
-  const isRestarted = isCertified(before) !== isCertified(after);
+  const isRestarted = hasEntrance(before) !== hasEntrance(after);
   const own = changedFields(before, after).filter(
     ({ field }) => !OF_OTHERS.test(field) && !(isRestarted && OF_ENTRANCE.test(field)),
   );

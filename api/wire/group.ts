@@ -29,6 +29,8 @@ export const GROUP_ACCOUNT = fields({
   standing: oneOf("down", "out", "joins", "in", "lost"),
   /** All that it has executed or received; absent = nobody can tell. */
   has: maybe(gtids),
+  /** It has given up its data for a copy. */
+  isCopying: mark,
   /** What its binary logs no longer have. */
   purged: maybe(gtids),
   /** The group as it last knew it. */
@@ -36,6 +38,10 @@ export const GROUP_ACCOUNT = fields({
   /** Whom its group lists, whatever their state. */
   lists: maybe(listOf(name)),
   primary: maybe(name),
+  /** Every member of its group takes writes: who joins has to know. */
+  isMulti: mark,
+  /** Clients may write there. */
+  writes: mark,
   /** Of the replicas' account: it entered the group with a former one. */
   isOutdated: mark,
   /** It makes accounts: nobody joins meanwhile. */

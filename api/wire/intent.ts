@@ -131,6 +131,11 @@ export const INTENT = fields({
   /** `spec.group.consistency`: what a read in the group may miss. Absent = MySQL's default. */
   consistency: maybe(oneOf("eventual", "beforeOnPrimaryFailover", "before", "after", "beforeAndAfter")),
   /**
+   * `spec.group.multiPrimary`: every member takes writes, and `<c>-primary` leads to one or all of them.
+   * Absent = one member alone takes them.
+   */
+  writers: maybe(oneOf("one", "all")),
+  /**
    * What the cluster was last seen to hold: a group does not begin with less. Absent = nobody has seen it.
    */
   published: maybe(gtids),

@@ -134,6 +134,17 @@ export const MEMBER_STATUS = fields({
   secondZone: maybe(SECOND_ZONE),
   /** On the leader: commits wait for no replica. Agents of before do not say. */
   lossy: maybe(flag),
+  /** In a group of Group Replication. */
+  group: maybe(
+    fields({
+      /** Instances that take writes, as this member hears of them. */
+      writers: listOf(text),
+      /** Commits that wait here to be certified. */
+      certifying: number,
+      /** Commits that were refused for another one's sake since it joined. */
+      conflicts: number,
+    }),
+  ),
   /** On the leader: everyone it talks to, whether they answer or not. */
   peers: maybe(listOf(PEER_STATUS)),
   /** True when the member serves: the primary open for writes under its lease, a replica that follows. */

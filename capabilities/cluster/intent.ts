@@ -100,7 +100,7 @@ export function intentOf(
     ...(((isStopped(cluster) && !isHeld) || closed) && { stopped: true }),
     ...zonesIn(cluster, instances),
     ...lossyIn(cluster.spec),
-    ...groupIn(cluster),
+    ...groupIn(cluster, clusterId),
     ...accessIn(cluster.spec),
     ...(keyRotation !== undefined && { keyRotation }),
     ...fencedIn(cluster),
@@ -115,11 +115,20 @@ const lossyIn = ({ topology, failover }: Cluster["spec"]): Pick<Intent, "lossy">
   topology === "async" ? { lossy: { waitMs: parseDurationMs(failover.wait) } } : {};
 
 /** A group that begins anew is compared with `published`: less must not be opened as if it were all. */
-function groupIn({ spec, status }: Cluster): Pick<Intent, "published" | "consistency"> {
+function groupIn(
+  { spec, status }: Cluster,
+  clusterId: string,
+): Pick<Intent, "published" | "consistency" | "writers"> {
   if (spec.topology !== "group") return {};
-  const published = status?.members?.find(({ name }) => name === status.primary)?.executed;
-  const consistency = spec.group?.consistency;
-  return { ...(published !== undefined && { published }), ...(consistency && { consistency }) };
+  // What it held before a restore or a recovery was given up.
+  const members = status?.clusterId === clusterId ? status.members : undefined;
+  const published = members?.find(({ name }) => name === status?.primary)?.executed;
+  const { consistency, multiPrimary, writers = "one" } = spec.group ?? {};
+  return {
+    ...(published !== undefined && { published }),
+    ...(consistency && { consistency }),
+    ...(multiPrimary && { writers }),
+  };
 }
 
 const accessIn = ({ readOnly, rootAccess }: Cluster["spec"]): Pick<Intent, "readOnly" | "remoteRoot"> => ({

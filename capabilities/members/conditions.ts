@@ -59,7 +59,12 @@ function readOnly({ cluster, members: { writers } }: Facts): string {
 }
 
 const serving = (writer: MemberStatus): string =>
-  `${writer.name} takes writes ${inTerm(writer)}${crowded(writer)}.${blocked(writer)}`;
+  `${writer.name} takes writes ${inTerm(writer)}${crowded(writer)}.${otherWriters(writer)}${blocked(writer)}`;
+
+function otherWriters({ name, group }: MemberStatus): string {
+  const others = group?.writers.filter((writer) => writer !== name) ?? [];
+  return others.length === 0 ? "" : ` Further writers: ${others.join(", ")}.`;
+}
 
 function withoutPrimary(facts: Facts): Finding {
   const { members, initialised, cluster } = facts;

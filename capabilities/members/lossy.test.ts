@@ -17,6 +17,7 @@ test.each([
   const said = played.condition("FaultTolerant");
   expect(said.reason).toBe(reason);
   expect(said.message).toMatch(message);
+  expect(played.cluster().status?.commits).toBe(lossy && "lossy: they wait for no replica");
   const told = played.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.lossy;
   expect(told).toEqual(topology === "async" ? { waitMs: 300_000 } : undefined);
 });

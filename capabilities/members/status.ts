@@ -21,6 +21,7 @@ export function status(facts: Facts): Partial<Status> {
     primary: members.writer?.name,
     term: ownTerm(facts) || previous?.term,
     lag: slowest(members),
+    commits: members.writer && commitsOf(members.writer),
     version: members.writer?.mysqlVersion ?? previous?.version ?? String(cluster.spec.version),
     quorum: members.quorum,
     members: instances.map((instance) => ({
@@ -29,6 +30,12 @@ export function status(facts: Facts): Partial<Status> {
     })),
     lastFailover: lastFailover(members) ?? previous?.lastFailover,
   };
+}
+
+function commitsOf({ lossy, group }: MemberStatus): string | undefined {
+  if (group === undefined) return lossy ? "lossy: they wait for no replica" : undefined;
+  const { length } = group.writers;
+  return `certified by the group${length > 1 ? `, ${length} writers` : ""}`;
 }
 
 /** Another cluster's volumes have terms too: they must not make ours one that ever had a primary. */

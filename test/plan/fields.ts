@@ -134,6 +134,12 @@ export const FIELDS: readonly Field[] = [
     one: { group: { consistency: "after" } },
     other: { group: { consistency: "before" } },
   },
+  {
+    name: "group.multiPrimary",
+    base: { topology: "group" },
+    one: { group: { multiPrimary: true } },
+    other: { group: { multiPrimary: true, writers: "all" } },
+  },
   both("services.primary", (n) => ({ services: { primary: service(n) } })),
   both("services.instances", (n) => ({ services: { instances: withoutPort(service(n)) } })),
   {

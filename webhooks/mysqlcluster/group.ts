@@ -1,7 +1,7 @@
 /** What `topology: group` cannot do yet, and what surprises in it. The schema refuses the rest. */
-import { beginsWithData } from "../../api/kinds/bootstrap";
 import { withDefaults } from "../../api/kinds/mysqlcluster";
 import { advise, refuse, type Problem } from "../../api/kinds/problem";
+import { bareOption } from "../../api/mysql/options";
 import { seriesOf } from "../../api/mysql/versions";
 import type { Change } from "./rule";
 
@@ -21,15 +21,29 @@ export function validateGroup({ next, previous }: Change): Problem[] {
     );
   if (next.spec.replicaOf !== undefined)
     problems.push(refuse(["spec", "replicaOf"], "no group follows a cluster yet", { remedy: "Use raft." }));
-  if (previous !== undefined) return problems;
-  if (beginsWithData(next.spec))
-    problems.push(
-      refuse(["spec", "topology"], "no group begins with a backup yet", {
-        got: topology,
-        remedy: "Use raft.",
+  // MySQL refuses the write, not the table: it is found out late.
+  if (previous === undefined)
+    problems.push(advise(["spec", "topology"], "a group takes no writes to tables without a primary key."));
+  return [...problems, ...ofWriters({ next, previous })];
+}
+
+function ofWriters({ next, previous }: Pick<Change, "next" | "previous">): Problem[] {
+  const { group, config = {} } = next.spec;
+  if (group?.multiPrimary !== true) {
+    const remedy = "Set multiPrimary: true, or remove it.";
+    return group?.writers === "all"
+      ? [refuse(["spec", "group", "writers"], "needs multiPrimary", { got: "all", remedy })]
+      : [];
+  }
+  const numbering = Object.keys(config)
+    .filter((option) => /^auto_increment_(increment|offset)$/.test(bareOption(option)))
+    .map((option) =>
+      refuse(["spec", "config", option], "each of several writers has its own", {
+        got: config[option],
+        remedy: "Remove it.",
       }),
     );
-  // MySQL refuses the write, not the table: it is found out late.
-  const text = "a group takes no writes to tables without a primary key.";
-  return [...problems, advise(["spec", "topology"], text)];
+  if (previous?.spec.group?.multiPrimary === true) return numbering;
+  const text = "MySQL then refuses SERIALIZABLE, and cascading foreign keys.";
+  return [...numbering, advise(["spec", "group", "multiPrimary"], text)];
 }

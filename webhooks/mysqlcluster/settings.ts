@@ -42,8 +42,8 @@ function fieldLine(step: StepOf<"set">, specs: SpecChange): Problem {
   const commits = value === "async" ? "; commits wait for no replica" : "; commits wait for replicas again";
   const writes = value === undefined ? "takes the writes when the other follows it" : "gives the writes away";
   const site = `; it ${writes}`;
-  const where =
-    { configFrom: FILES_LATER, readOnly: turn, topology: commits, replicaOf: site }[field] ?? onAll;
+  const others = { "group.multiPrimary": "; clients connect again", configFrom: FILES_LATER };
+  const where = { ...others, readOnly: turn, topology: commits, replicaOf: site }[field] ?? onAll;
   return plan(["spec", ...path], `online: ${field} ${shown(before)} -> ${shown(value)}${where}`);
 }
 

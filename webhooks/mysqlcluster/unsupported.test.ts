@@ -40,6 +40,8 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "logs.format": ["api/plan/logs.ts", "logs?.format"],
   readOnly: ["capabilities/cluster/intent.ts", "readOnly"],
   topology: ["capabilities/cluster/intent.ts", "topology"],
+  "group.multiPrimary": ["capabilities/cluster/intent.ts", "multiPrimary"],
+  "group.writers": ["capabilities/cluster/intent.ts", "writers"],
   "group.consistency": ["capabilities/cluster/intent.ts", "consistency"],
   "replicaOf.cluster": ["capabilities/sites/other.ts", "cluster: name"],
   "replicaOf.namespace": ["capabilities/sites/other.ts", "namespace = metadata.namespace"],
@@ -349,11 +351,7 @@ describe("what is refused, and how it is said", () => {
   test.each<[string, unknown, string[]]>([
     ["the schema's defaults", MySQLClusterDefaults, []],
     ["no proxy", { proxy: { type: "none", instances: 2 } }, []],
-    [
-      "several writers",
-      { topology: "group", group: { multiPrimary: true, consistency: "after" } },
-      ["spec.group.multiPrimary: not supported yet; got true. Remove it."],
-    ],
+    ["several writers", { topology: "group", group: { multiPrimary: true, consistency: "after" } }, []],
     ["async", { topology: "async", failover: { wait: "5m" } }, []],
     ["what happens anyway", { bootstrap: { init: { database: "app", owner: "app", timeZones: false } } }, []],
     ["empty lists", { overrides: [], storage: { extra: [] }, pod: { sidecars: [] } }, []],

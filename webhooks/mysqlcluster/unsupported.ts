@@ -28,8 +28,6 @@ interface Unsupported {
 
 /** In the order of the schema. */
 export const UNSUPPORTED: readonly Unsupported[] = [
-  { path: "group.multiPrimary", fine: false },
-  { path: "group.writers", fine: "one" },
   { path: "bootstrap.clone" },
   { path: "replicaOf.endpoints", remedy: "Name a cluster." },
   { path: "replicaOf.secretName" },

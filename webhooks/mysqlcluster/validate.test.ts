@@ -64,10 +64,26 @@ const rows: Row[] = [
     }),
     says: [
       'spec.version: no group of this series yet; got 8.4. Set "9.7", or topology raft.',
-      "spec.topology: no group begins with a backup yet; got group. Use raft.",
       "advice: a group takes no writes to tables without a primary key.",
       "advice: 2 instances: the loss of either stops writes. Use 3.",
       "plan: shop begins with backup nightly, unless its volumes were kept",
+    ],
+  },
+  {
+    name: "all writers of a group that has one",
+    next: shop({ topology: "group", group: { writers: "all" } }),
+    says: [
+      "advice: a group takes no writes to tables without a primary key.",
+      "spec.group.writers: needs multiPrimary; got all. Set multiPrimary: true, or remove it.",
+    ],
+  },
+  {
+    name: "several writers",
+    next: shop({ topology: "group", group: { multiPrimary: true }, config: { auto_increment_offset: 2 } }),
+    says: [
+      "advice: a group takes no writes to tables without a primary key.",
+      "spec.config.auto_increment_offset: each of several writers has its own; got 2. Remove it.",
+      "advice: MySQL then refuses SERIALIZABLE, and cascading foreign keys.",
     ],
   },
   {

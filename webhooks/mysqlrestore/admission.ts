@@ -19,7 +19,6 @@ import {
   validateConclude,
   validateConfirm,
   validateTime,
-  validateGroup,
   validateVolumes,
 } from "./restore";
 
@@ -34,7 +33,6 @@ export const RULES: readonly Rule<MySQLRestore, RestoreFacts>[] = [
   validateAdmitted,
   validateGuest(favoursOfRestore, hasBegun),
   validateConfirm,
-  validateGroup,
   validateVolumes,
   validateTime,
   validateConclude,

@@ -71,13 +71,6 @@ export function validateVolumes({ next, facts }: Restore): Problem[] {
   return [refuse(["spec", "databases"], what, { remedy: "Name the databases to restore." })];
 }
 
-/** The members of a group would have to leave it with the data that they have in common. */
-export function validateGroup({ next, facts }: Restore): Problem[] {
-  if (next.spec.databases !== undefined || facts.cluster?.spec?.topology !== "group") return [];
-  const what = `${next.spec.cluster} is a group, whose data are not replaced in place`;
-  return [refuse(["spec", "cluster"], what, { remedy: "Restore into a new cluster (bootstrap.restore)." })];
-}
-
 /** Those of the server and of Porpoise are no data of applications. */
 export function validateDatabases({ next }: Restore): Problem[] {
   const reserved = (next.spec.databases ?? []).filter(isReservedDatabase);

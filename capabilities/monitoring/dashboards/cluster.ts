@@ -76,6 +76,26 @@ export const CLUSTER: Dashboard = {
       ],
     },
     {
+      title: "Topology",
+      panels: [
+        {
+          ...{ title: "Members that take writes", kind: "lines", unit: "none" },
+          queries: { writers: `max(porpoise_writers{$of})` },
+        },
+        {
+          ...{ title: "Lossy", about: "1 while a failover may lose the last commits.", kind: "lines" },
+          queries: { lossy: `max(porpoise_lossy{$of})` },
+        },
+        {
+          ...{ title: "Commits that a group certifies", about: "0 without a group.", kind: "lines" },
+          queries: {
+            waiting: `max(porpoise_commits_certifying{$of})`,
+            "refused, a second": `max(rate(porpoise_conflicts_total{$of}[5m]))`,
+          },
+        },
+      ],
+    },
+    {
       title: "What can be restored",
       panels: [
         {

@@ -127,9 +127,10 @@ function Waits({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }):
 }
 
 function Details({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }): JSX.Element {
-  const { endpoints, version, image, tls, secrets } = cluster.status ?? {};
+  const { endpoints, commits, version, image, tls, secrets } = cluster.status ?? {};
   const rows: readonly (readonly [string, string | JSX.Element | undefined])[] = [
     ["Writes", endpoints?.primary],
+    ...(commits === undefined ? [] : [["Commits", commits] as const]),
     ["Reads", endpoints?.replicas],
     ["MySQL", version],
     ["Image", image],

@@ -26,7 +26,7 @@ const SHOWN: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   },
   ...{ primary: true, term: true, lag: true, version: true, image: true, clusterId: true, quorum: true },
   ...{ formerClusterIds: true, members: true, rollout: true, pending: true, endpoints: true, secrets: true },
-  ...{ volumes: true, proxy: true },
+  ...{ volumes: true, proxy: true, commits: true },
   ...{ lastFailover: true, backup: true, restored: true, tls: true, replicaOf: true, effective: true },
 };
 
@@ -60,6 +60,7 @@ function glance(facts: Facts, paint: Paint): Row[] {
     ["Status", phaseLine(cluster, paint)],
     ["MySQL", mysqlLine(status)],
     ["Primary", told(primaryLine(status))],
+    ...(status.commits === undefined ? [] : [["Commits", status.commits] as const]),
     ...proxyRow(status),
     ["Last failover", told(failoverLine(status, nowMs))],
     ["Restorable", told(restorableLine(status))],

@@ -191,10 +191,6 @@ export const BY_SCHEMA: readonly Case[] = [
     says: "spec.encryption: needs topology raft or async; got group. Remove it.",
   },
   {
-    create: cluster({ topology: "group", tls: { secretName: "shop-tls" } }),
-    says: "spec.tls: issuer and secretName need topology raft or async; got group. Remove them.",
-  },
-  {
     create: cluster({ topology: "group", failover: { auto: false } }),
     says: "spec.failover.auto: a group elects by itself; got false. Remove it.",
   },

@@ -8,8 +8,16 @@ export const GROUPS: readonly Case[] = [
     says: 'spec.version: no group of this series yet; got 8.4. Set "9.7", or topology raft.',
   },
   {
-    create: cluster({ topology: "group", bootstrap: { restore: { backup: "nightly" } } }),
-    says: "spec.topology: no group begins with a backup yet; got group. Use raft.",
+    create: cluster({ topology: "group", group: { writers: "all" } }),
+    says: "spec.group.writers: needs multiPrimary; got all. Set multiPrimary: true, or remove it.",
+  },
+  {
+    create: cluster({
+      topology: "group",
+      group: { multiPrimary: true },
+      config: { auto_increment_offset: 2 },
+    }),
+    says: "spec.config.auto_increment_offset: each of several writers has its own; got 2. Remove it.",
   },
   {
     create: cluster({ topology: "group", replicaOf: { cluster: "west" } }),
@@ -36,8 +44,12 @@ export const OF_GROUPS = [
     says: 'spec.version: no group of this series yet; got 8.4. Set "9.7", or topology raft.',
   },
   {
-    what: "a group that begins with the data of a backup",
-    says: "spec.topology: no group begins with a backup yet; got group. Use raft.",
+    what: "all writers where there is one",
+    says: "spec.group.writers: needs multiPrimary; got all. Set multiPrimary: true, or remove it.",
+  },
+  {
+    what: "a numbering of your own with several writers",
+    says: "spec.config.auto_increment_offset: each of several writers has its own; got 2. Remove it.",
   },
   {
     what: "pools of read replicas in a group",
@@ -46,10 +58,6 @@ export const OF_GROUPS = [
   {
     what: "encryption of a group's data",
     says: "spec.encryption: needs topology raft or async; got group. Remove it.",
-  },
-  {
-    what: "a group with certificates that others sign",
-    says: "spec.tls: issuer and secretName need topology raft or async; got group. Remove them.",
   },
   {
     what: "a group that does not elect by itself",

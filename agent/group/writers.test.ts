@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import { leaderAmong, slotOf } from "./writers";
+
+const [A, B, C] = ["shop-0.a", "shop-1.b", "shop-2.c"];
+const seats = (...states: string[]) => states.map((state, at) => ({ id: [C, B, A][at], state }));
+
+test.each([
+  ["whom the row names", seats("ONLINE", "ONLINE", "ONLINE"), C],
+  ["nobody while that one may come back", seats("UNREACHABLE", "ONLINE", "ONLINE"), undefined],
+  ["the first of the others when it was expelled", seats("", "ONLINE", "ONLINE").slice(1), A],
+  ["the same when it is on its way back", seats("RECOVERING", "ONLINE", "ONLINE"), A],
+  ["not one that is out of reach", seats("RECOVERING", "ONLINE", "UNREACHABLE"), B],
+  [
+    "nobody while a stranger may be the named one",
+    [
+      { id: undefined, state: "ONLINE" },
+      { id: A, state: "ONLINE" },
+    ],
+    undefined,
+  ],
+])("who leads several writers: %s", (_, listed, leader) => {
+  expect(leaderAmong(listed, C)).toBe(leader);
+});
+
+test("members number their rows by their place, whatever their ordinals are", () => {
+  const members = ["shop-0", "shop-9", "shop-18"];
+  expect(members.map((name) => slotOf(`${name}.a`, { members }))).toEqual([1, 2, 3]);
+});

@@ -1,0 +1,23 @@
+/** What the controller's intent means for this member's volume. Pure. */
+import { instanceOfMember } from "../../api/kinds/names";
+import type { Intent } from "../../api/wire/intent";
+import type { WantedCluster } from "./desk";
+import type { GroupState } from "./state";
+
+/** `isRestored`: the volume has the data of the backup that the cluster begins with. */
+export function wantedOf(intent: Intent, durable: GroupState["durable"], isRestored: boolean): WantedCluster {
+  const { initialised, clusterId, formerClusterIds } = intent;
+  const wanted: WantedCluster = {
+    members: intent.members.filter(({ role }) => role === "voter").map(({ name }) => name),
+    ...{ initialised, clusterId, formerClusterIds, published: intent.published ?? "" },
+    ...{ stopped: intent.stopped === true, lacksBackup: intent.restored === true && !isRestored },
+    ...{ isMulti: intent.writers !== undefined, readOnly: intent.readOnly === true },
+  };
+  // After a recovery or a restore in place the controller learns of the new cluster from its first primary.
+  if (durable.former.includes(clusterId)) {
+    const alone = { members: [instanceOfMember(durable.memberId)], stopped: false, published: "" };
+    return { ...wanted, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.former };
+  }
+  // The others may still form a group, which must never open again.
+  return formerClusterIds.includes(durable.clusterId) ? { ...wanted, members: [] } : wanted;
+}

@@ -1,0 +1,31 @@
+/** `topology: group`: the agents are told how many take writes, and the status says what they report. */
+import { expect, test } from "vitest";
+import { instanceHost } from "../../api/kinds/names";
+import { PlayedCluster } from "../../testkit/controller/playedCluster";
+
+test.each([
+  { group: {}, writers: ["shop-0"], said: /term \d+\.$/, many: "" },
+  {
+    group: { multiPrimary: true },
+    writers: ["shop-0", "shop-2"],
+    told: "one",
+    said: /Further writers: shop-2\.$/,
+    many: ", 2 writers",
+  },
+  {
+    group: { multiPrimary: true, writers: "all" },
+    writers: ["shop-0", "shop-1", "shop-2"],
+    told: "all",
+    said: /: shop-1, shop-2\.$/,
+    many: ", 3 writers",
+  },
+])("$group", async ({ group, writers, told, said, many }) => {
+  const played = new PlayedCluster();
+  await played.ready({ topology: "group", group });
+  const leader = played.agents.members.get("shop-0")!;
+  played.agents.members.set("shop-0", { ...leader, group: { writers, certifying: 0, conflicts: 0 } });
+  await played.run();
+  expect(played.condition("Available").message).toMatch(said);
+  expect(played.cluster().status?.commits).toBe(`certified by the group${many}`);
+  expect(played.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.writers).toBe(told);
+});
