@@ -21,6 +21,8 @@ const REGISTERS = 2;
 const APPENDS_MAX = 80;
 /** Between two statements of a client that eases off. */
 const EASY_MS = 100;
+/** A commit costs a group three times as much, and its outages are long. */
+const GROUP_MS = 40;
 /** The time limit of an impatient application. */
 const STATEMENT_MS = 2_000;
 
@@ -32,6 +34,7 @@ abstract class Client {
   readonly errors = new Map<string, number>();
   protected readonly toPrimary: ClientConnection;
   private running = true;
+  private retryMs = 10;
   private readonly done: Promise<void>;
 
   constructor(
@@ -43,9 +46,9 @@ abstract class Client {
     this.done = Promise.resolve().then(() => this.loop());
   }
 
-  /** From now on it waits so long between two statements. */
+  /** From now on it waits so long between two statements, and after an error. */
   pace(ms: number): void {
-    this.pauseMs = ms;
+    this.pauseMs = this.retryMs = ms;
   }
 
   async stop(): Promise<void> {
@@ -65,7 +68,7 @@ abstract class Client {
         const text = errorText(error);
         this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
         this.toPrimary.drop();
-        await sleep(10);
+        await sleep(this.retryMs);
       }
     }
   }
@@ -251,6 +254,7 @@ export class IncidentClients {
     const connect = (at: number): Connect => connectVia(cluster, at % 2 === 0 ? "agents" : "published");
     this.writers = [0, 1, 2, 3].map((writer) => new Writer({ incident, writer, connect: connect(writer) }));
     this.recording = recorders({ incident, random, history: this.history }, connect);
+    if (cluster.isGroup) this.pace(GROUP_MS);
   }
 
   get acknowledged(): number {
@@ -271,7 +275,11 @@ export class IncidentClients {
 
   /** All continue, more slowly. */
   easeOff(): void {
-    for (const client of [...this.writers, ...this.recording]) client.pace(EASY_MS);
+    this.pace(EASY_MS);
+  }
+
+  private pace(ms: number): void {
+    for (const client of [...this.writers, ...this.recording]) client.pace(ms);
   }
 
   async stop(): Promise<void> {

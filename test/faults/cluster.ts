@@ -3,6 +3,7 @@
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ADMIN_PORT } from "../../api/wire/agent";
 import type { Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../../api/wire/publish";
@@ -20,6 +21,7 @@ import { testAuthority, writeCertificates } from "../../testkit/certificates";
 import { waitUntil } from "./command";
 import { Member, PORTS, type Disk } from "./member";
 import { cableOf, connect, disconnect } from "./network";
+import { isOfGroup, TOPOLOGIES, type TopologyName } from "./topologies";
 
 /** What every cluster of a run shares. */
 export interface SharedSettings {
@@ -34,8 +36,8 @@ export interface SharedSettings {
   readonly disk: Disk;
   /** 1,000 is the product's default; a machine with much else to do needs more. */
   readonly electionTimeoutMs: number;
-  /** `topology: async`: commits wait for no replica. */
-  readonly isLossy?: boolean;
+  /** Default raft. */
+  readonly topology?: TopologyName;
   /** Default 150. */
   readonly heartbeatMs?: number;
   /** More of the agents' environment. */
@@ -69,6 +71,7 @@ export class Cluster {
   /** Each PID 1 that ended by itself. */
   readonly unexpectedEnds: string[] = [];
   intent!: Intent;
+  private turn = 0;
   private certificates!: CertificateSource;
   private readonly installation: MysqlPackage = mysqlPackage();
 
@@ -97,7 +100,7 @@ export class Cluster {
       initialised: false,
       timing: { heartbeatMs: shared.heartbeatMs ?? 150, electionTimeoutMs: shared.electionTimeoutMs },
       autoFailover: true,
-      ...(shared.isLossy && { lossy: { waitMs: 0 } }),
+      ...TOPOLOGIES[shared.topology ?? "raft"],
       maxLagMs: 10_000,
       usePrimary: "fallback",
       onlineConfig: {},
@@ -109,7 +112,7 @@ export class Cluster {
   async start(): Promise<void> {
     for (const member of this.members) member.start();
     await this.putIntent({});
-    await this.whole();
+    await this.whole(300_000); // Three data directories are made, perhaps on busy cores.
     await this.putIntent({ initialised: true });
   }
 
@@ -143,6 +146,10 @@ export class Cluster {
     const found = this.members.find((each) => each.name === name);
     if (!found) throw new Error(`no member ${name}`);
     return found;
+  }
+
+  get isGroup(): boolean {
+    return isOfGroup(this.shared.topology);
   }
 
   /** Those with a mysqld. */
@@ -222,7 +229,10 @@ export class Cluster {
         (await this.answers())
       );
     };
-    await waitUntil(() => `the cluster whole: ${missing()}`, holds, { limitMs, everyMs: 50 });
+    await waitUntil(() => `the cluster whole: ${missing()}`, holds, {
+      limitMs,
+      everyMs: this.isGroup ? 250 : 50,
+    });
     const primary = seen.find((status) => status?.role === "primary");
     return { primary: this.member(primary?.name ?? ""), term: primary?.term ?? 0 };
   }
@@ -259,13 +269,18 @@ export class Cluster {
   }
 
   private async published(primary: MemberStatus | undefined): Promise<boolean> {
-    return (await this.endpoint())?.instance === primary?.name;
+    const wanted = this.intent.writers === "all" ? this.members.map(({ name }) => name) : [primary?.name];
+    return (await this.endpoints()).map(({ instance }) => instance).join() === wanted.join();
   }
 
-  /** What clients of `<c>-primary` would reach. */
+  /** What a client of `<c>-primary` would reach: each in its turn. */
   async endpoint(): Promise<PublishedEndpoint | undefined> {
-    const slice = await readSliceFile(this.board, "primary").catch(() => undefined);
-    return slice?.endpoints[0];
+    const all = await this.endpoints();
+    return all[this.turn++ % all.length];
+  }
+
+  private async endpoints(): Promise<readonly PublishedEndpoint[]> {
+    return (await readSliceFile(this.board, "primary").catch(() => undefined))?.endpoints ?? [];
   }
 
   get board(): string {
@@ -299,7 +314,8 @@ export class Cluster {
       mkdirSync(at("secrets", account), { recursive: true });
       for (const [key, value] of Object.entries(keys)) writeFileSync(at("secrets", account, key), value);
     }
-    const lines = Object.entries({ ...USER_CONFIG, ...this.installation.config });
+    const entrance = this.isGroup && { admin_port: ADMIN_PORT };
+    const lines = Object.entries({ ...USER_CONFIG, ...entrance, ...this.installation.config });
     mkdirSync(at("config"));
     writeFileSync(
       at("config", "my.cnf"),
@@ -313,6 +329,7 @@ export class Cluster {
     const hosts = ordinals.map((each) => [`${this.name}-${each}`, cableOf(this.number, each).ip]);
     return {
       ...this.shared.env,
+      ...(this.isGroup && { [POD_ENV.topology]: "group" }),
       [POD_ENV.cluster]: this.name,
       [POD_ENV.namespace]: "test",
       [POD_ENV.instance]: `${this.name}-${ordinal}`,

@@ -35,9 +35,9 @@ export class Refused extends Error {}
 /**
  * Errors after which the statement certainly changed nothing: the server said so before it began, or rolled
  * it back. 1290 read only, 3032 offline, 1205 lock wait, 1213 deadlock, 1040 too many connections, 1045
- * access denied.
+ * access denied, 3101 refused by a group for another commit's sake.
  */
-const WITHOUT_EFFECT = new Set([1290, 3032, 1205, 1213, 1040, 1045]);
+const WITHOUT_EFFECT = new Set([1290, 3032, 1205, 1213, 1040, 1045, 3101]);
 
 /** True when the statement certainly had no effect; false when nobody knows. */
 export function hadNoEffect(error: unknown): boolean {

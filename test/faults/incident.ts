@@ -58,11 +58,12 @@ export interface Incident {
 /** An incident without a verdict. */
 export class Unfinished extends Error {}
 
-/** After the faults clients write at full pace for so long. */
-const FULL_PACE_MS = 20_000;
+/** After the faults clients write at full pace for so long. A group's member is back only with all rows. */
+const FULL_PACE_MS = { raft: 20_000, group: 2_000 };
 
-/** A clone begins late: the member is away first, or comes back with an empty volume. */
-const momentMs = (moment: Moment): number => (moment === "clone" ? 15_000 : 3_000);
+/** A clone begins late: the member is away first, or comes back with an empty volume. A group notices late. */
+const momentMs = (moment: Moment, { isGroup }: Cluster): number =>
+  (moment === "clone" ? 15_000 : 3_000) + (isGroup ? 9_000 : 0);
 
 /** Runs a stage of an incident; an error names the stage. */
 async function stage<T>(name: string, work: Promise<T>): Promise<T> {
@@ -140,7 +141,7 @@ async function awaitWhole(
   cluster: Cluster,
   limitMs: number,
 ): Promise<{ term: number }> {
-  const timer = setTimeout(() => clients.easeOff(), FULL_PACE_MS);
+  const timer = setTimeout(() => clients.easeOff(), FULL_PACE_MS[cluster.isGroup ? "group" : "raft"]);
   try {
     return await cluster.whole(limitMs);
   } finally {
@@ -229,7 +230,10 @@ async function awaitMoment(cluster: Cluster, moment: Moment, leader: Member): Pr
   const is = (status: MemberStatus | undefined): boolean =>
     status !== undefined && isMoment(status, moment, term);
   const look = async (): Promise<boolean> => (await cluster.statuses()).some(is);
-  return waitUntil(`${moment} after ${leader.name}`, look, { limitMs: momentMs(moment), everyMs: 5 }).then(
+  return waitUntil(`${moment} after ${leader.name}`, look, {
+    limitMs: momentMs(moment, cluster),
+    everyMs: cluster.isGroup ? 50 : 5,
+  }).then(
     () => true,
     () => false,
   );
@@ -240,11 +244,16 @@ function isMoment(status: MemberStatus, moment: Moment, term: number): boolean {
     case "at once":
       return true;
     case "election":
-      return status.term > term || /stands for election|hears no leader; asks/.test(status.phase);
+      return (
+        status.term > term ||
+        /stands for election|hears no leader; asks|group without a primary/.test(status.phase)
+      );
     case "drain":
-      return /applies what it had received/.test(status.phase);
+      return /applies what it had received|elected by the group|hands over to another member/.test(
+        status.phase,
+      );
     case "rewind":
-      return status.mysqld === "rewinding";
+      return status.mysqld === "rewinding" || /^joins the group/.test(status.phase);
     case "clone":
       return status.mysqld === "cloning";
   }

@@ -1,8 +1,9 @@
 /**
- * `make faults N=… SEED=… [MEMBERS=1|2|3|5|2+witness] [FAULT=…] [TOPOLOGY=async|group] [DURABILITY=disk]`:
- * real agents and mysqlds, real faults. Prints one line an incident, a table by fault at the end, and writes
- * out/faults.json. The first incident with a bad verdict ends the run; what is needed to understand it is
- * then in out/faults-failure/. With the argument `ci`, or `ci group`: the faults that `make test` runs.
+ * `make faults N=… SEED=… [MEMBERS=1|2|3|5|2+witness] [FAULT=…] [TOPOLOGY=async|group|writers]
+ * [DURABILITY=disk]`: real agents and mysqlds, real faults. Prints one line an incident, a table by fault at
+ * the end, and writes out/faults.json. The first incident with a bad verdict ends the run; what is needed to
+ * understand it is then in out/faults-failure/. With the argument `ci`, or `ci group`: the faults that
+ * `make test` runs.
  */
 import { join } from "node:path";
 import { choice, setting } from "../../testkit/command/setting";
@@ -19,6 +20,7 @@ import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
 import { buildShim } from "./shim";
 import { buildChecker } from "./history";
 import type { SharedSettings } from "./cluster";
+import { isOfGroup, TOPOLOGIES } from "./topologies";
 import type { Disk } from "./member";
 
 const ROOT = join(__dirname, "..", "..");
@@ -28,10 +30,9 @@ const SOURCE = process.env["SOURCE"] || ROOT;
 async function main(): Promise<void> {
   const directory = insideDirectory();
   const isCi = process.argv.includes("ci");
-  const topology = process.argv.includes("group")
-    ? "group"
-    : choice("TOPOLOGY", "raft", { raft: 1, async: 1, group: 1 });
-  const runs = isCi ? ciRuns({ isGroup: topology === "group" }) : readRuns(process.env);
+  const topology = process.argv.includes("group") ? "group" : choice("TOPOLOGY", "raft", TOPOLOGIES);
+  const isGroup = isOfGroup(topology);
+  const runs = isCi ? ciRuns({ isGroup }) : readRuns(process.env);
   if (directory === undefined) {
     // The checker needs the network of the machine.
     await buildChecker();
@@ -41,7 +42,7 @@ async function main(): Promise<void> {
       "--import",
       "tsx",
       __filename,
-      ...(isCi ? ["ci", topology] : []),
+      ...process.argv.slice(2),
     ]);
     return;
   }
@@ -56,9 +57,8 @@ async function main(): Promise<void> {
     electionTimeoutMs: setting("ELECTION_MS", 1_000),
     env: {
       [POD_ENV.durability]: choice("DURABILITY", "process", { process: 1, disk: 1 }),
-      ...(topology === "group" && { [POD_ENV.topology]: "group" }),
     },
-    isLossy: topology === "async",
+    topology,
   };
   await bundle(directory);
   const good = await runAll(shared, runs, await buildChecker());

@@ -129,3 +129,16 @@ export function pick<T>(from: readonly T[], random: Random): T {
 const between = (low: number, high: number, random: Random): number =>
   Math.round(low + random() * (high - low));
 const whole = (random: Random): number => Math.floor(random() * 2 ** 31);
+
+/** A group expels a member after five seconds: faults end before that, and after it. */
+const longer = <T extends PlannedFault>(fault: T): T => ({ ...fault, lastsMs: 3 * fault.lastsMs });
+
+/**
+ * The same incident for a group. One that loses its majority together with a volume waits for a person, so a
+ * lost volume has a second fault only once its successor is being filled.
+ */
+export function inGroup({ first, second, ...plan }: IncidentPlan): IncidentPlan {
+  const isForPerson =
+    second?.fault === "volume-lost" || (first.fault === "volume-lost" && second?.moment !== "clone");
+  return { ...plan, first: longer(first), second: second && !isForPerson ? longer(second) : undefined };
+}

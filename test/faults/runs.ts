@@ -3,7 +3,8 @@ import { random } from "../../testkit/random";
 import type { Shape } from "./cluster";
 import { FAULTS, type FaultName } from "./faults";
 import { LOADS, type LoadName } from "./loads";
-import { plan, type IncidentPlan, type PlannedFault } from "./plan";
+import { inGroup, plan, type IncidentPlan, type PlannedFault } from "./plan";
+import { isOfGroup } from "./topologies";
 
 /** A cluster and what is done to it. */
 export interface Run {
@@ -53,11 +54,13 @@ export function readRuns(env: Variables): Runs {
   const shapes = (env["MEMBERS"] || "3").split(",").map((name) => oneOf("MEMBERS", name, SHAPES));
   const only = env["FAULT"] ? keyOf("FAULT", env["FAULT"], FAULTS) : undefined;
   const loads = env["LOAD"] ? [keyOf("LOAD", env["LOAD"], LOADS)] : undefined;
+  const drawn = divide({ seed, count, shapes, only, loads });
+  const ofGroup = (run: Run): Run => ({ ...run, incidents: run.incidents.map(inGroup) });
   return {
     name: env["NAME"] || "faults",
     seed,
     words: wordsOf({ ...env, N: String(count), SEED: String(seed), MEMBERS: env["MEMBERS"] || "3" }),
-    runs: since(numberOf(env, "FROM", 1), divide({ seed, count, shapes, only, loads })),
+    runs: since(numberOf(env, "FROM", 1), isOfGroup(env["TOPOLOGY"]) ? drawn.map(ofGroup) : drawn),
     largeMegabytes: numberOf(env, "LARGE_MB", 16),
     idleConnections: numberOf(env, "IDLE", 200),
   };

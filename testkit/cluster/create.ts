@@ -12,13 +12,17 @@ import { waitFor } from "../waits";
 export const EXAMPLE = join("examples", "cluster.yaml");
 const EXAMPLE_NAME = "shop";
 
+/** `TOPOLOGY=group` before a command: the clusters of its stories are groups, unless they say otherwise. */
+const topology = process.env["TOPOLOGY"] || undefined;
+
 /**
  * Applies the example in a namespace, as `kubectl apply -f` does. A cluster that exists already gets the
  * agents of this checkout, since they are what is tested.
  */
 export async function applyExample(namespace: string): Promise<void> {
   await ensureNamespace(namespace);
-  await kubectl(["-n", namespace, "apply", "-f", join(CHECKOUT, EXAMPLE)]);
+  if (topology === undefined) await kubectl(["-n", namespace, "apply", "-f", join(CHECKOUT, EXAMPLE)]);
+  else await applyCluster({ namespace, name: EXAMPLE_NAME }, {});
   const update = { spec: { update: { agent: "now" } } };
   const name = ["mysqlclusters.porpoise.dev", EXAMPLE_NAME];
   await kubectl(["-n", namespace, "patch", ...name, "--type=merge", "-p", JSON.stringify(update)]);
@@ -31,7 +35,12 @@ export const exampleText = (): string => readFileSync(join(CHECKOUT, EXAMPLE), "
 export async function applyCluster({ namespace, name }: ClusterRef, spec: object): Promise<void> {
   await ensureNamespace(namespace);
   await applyManifests([
-    { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND, metadata: { name, namespace }, spec },
+    {
+      apiVersion: API_VERSION,
+      kind: MYSQLCLUSTER_KIND,
+      metadata: { name, namespace },
+      spec: { topology, ...spec },
+    },
   ]);
 }
 

@@ -75,8 +75,10 @@ function servicesTrouble(view: View): string | undefined {
   const primary = primaryOf(view);
   const ipOf = (instance?: string): string => view.pods.find((pod) => pod.instance === instance)?.ip ?? "?";
   const wanted = ipOf(primary?.name);
-  if (view.primary.addresses.join() !== wanted) {
-    return `the primary's Service leads to ${view.primary.addresses.join() || "nobody"}, not ${wanted}`;
+  const isAll = view.cluster?.spec.group?.writers === "all";
+  const writers = (isAll ? [...view.members.keys()].map(ipOf) : [wanted]).sort().join();
+  if ([...view.primary.addresses].sort().join() !== writers) {
+    return `the primary's Service leads to ${view.primary.addresses.join() || "nobody"}, not ${writers}`;
   }
   const readers = [...view.members.keys()].filter((name) => name !== primary?.name).map(ipOf);
   const led = [...view.replicas.addresses].sort().join();

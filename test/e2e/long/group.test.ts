@@ -1,12 +1,18 @@
-/** `topology: group`: made, written to through failures and planned changes, all nodes off, on in any order. */
+/**
+ * `topology: group`: made, written to through failures and planned changes, all nodes off, on in any order;
+ * with several writers. `TOPOLOGY=group` runs the stories of backups, accounts and certificates on groups.
+ */
 import { afterAll, expect } from "vitest";
 import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
 import { awaitHealthy, readCluster, readPods, type ClusterRef } from "../../../testkit/cluster/read";
 import { FAULTS, incident, leadershipOf } from "../../../testkit/faults/incident";
+import { appAccess, connectTo } from "../../../testkit/clients/access";
+import { waitFor } from "../../../testkit/waits";
 import { deletePod } from "../../../sandbox/faults";
-import { instancesOf, switchTo } from "../members";
+import { query } from "../backups";
+import { awaitMembers, instancesOf, patchSpec, switchTo } from "../members";
 import { noteGap } from "../silence";
-import { NAMESPACE, OUTAGE_MAX_MS, scenario, WHOLE_MS, writingTo } from "../shop";
+import { NAMESPACE, OUTAGE_MAX_MS, scenario, UNHURRIED, WHOLE_MS, writingTo } from "../shop";
 
 const TRIO: ClusterRef = { namespace: NAMESPACE, name: "trio" };
 const whole = () => awaitHealthy(TRIO, { deadlineMs: WHOLE_MS });
@@ -37,6 +43,80 @@ scenario(
     });
     const found = (await readCluster(TRIO))?.status?.conditions ?? [];
     expect(found.find(({ type }) => type === "FaultTolerant")).toMatchObject({ status: "True" });
+  },
+  TRIO,
+);
+
+const awaitCommits = (wanted: string): Promise<unknown> =>
+  waitFor(`commits ${wanted}`, { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+    const { commits = "" } = (await readCluster(TRIO))?.status ?? {};
+    return commits === wanted ? { value: commits } : commits;
+  });
+
+/** What each member answers to five rows at once: "ok", or MySQL's number of the error. */
+async function insertAtEach(): Promise<unknown[]> {
+  const access = await appAccess(TRIO);
+  const answers = (await readPods(TRIO)).map(async ({ ip = "" }) => {
+    const connection = await connectTo(access, ip, 5_000);
+    const answer = await connection.query("INSERT INTO numbered VALUES (), (), (), (), ()").then(
+      () => "ok",
+      ({ errno }) => errno,
+    );
+    connection.destroy();
+    return answer;
+  });
+  return (await Promise.all(answers)).sort();
+}
+
+scenario(
+  "every member takes writes, the leader dies, and one takes them again: a line in the spec each time",
+  async () => {
+    await query(TRIO, "CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY)");
+    await writingTo({ ref: TRIO, copies: 3, settled: whole }, async (writers) => {
+      const asked = Date.now();
+      await patchSpec(TRIO, { group: { multiPrimary: true, writers: "all" } });
+      await awaitCommits("certified by the group, 3 writers");
+      await whole();
+      noteGap("a group gets three writers", writers, asked);
+      expect(await insertAtEach()).toEqual(["ok", "ok", "ok"]);
+
+      const killed = await incident(TRIO, writers, FAULTS["mysqld-sigkill"]);
+      expect(killed.after.term).toBeGreaterThan(killed.before.term);
+
+      const back = Date.now();
+      await patchSpec(TRIO, { group: null });
+      await awaitCommits("certified by the group");
+      await whole();
+      noteGap("a group has one writer again", writers, back);
+      expect(await insertAtEach()).toEqual([1290, 1290, "ok"]);
+    });
+  },
+  TRIO,
+);
+
+scenario(
+  "a rolling restart, one member more and one fewer, under writers",
+  async () => {
+    const before = (await readPods(TRIO)).map(({ uid }) => uid);
+    const changes = async (writers: Parameters<typeof noteGap>[1]): Promise<void> => {
+      const asked = Date.now();
+      await patchSpec(TRIO, { config: { innodb_read_io_threads: 2 } });
+      await waitFor("new pods", { deadlineMs: 3 * WHOLE_MS, everyMs: 1_000 }, async () => {
+        const old = (await readPods(TRIO)).filter(({ uid }) => before.includes(uid));
+        return old.length === 0 ? { value: undefined } : `${old.length} are the old ones`;
+      });
+      await whole();
+      noteGap("rolling restart of a group", writers, asked);
+      expect(await query(TRIO, "SELECT @@innodb_read_io_threads threads")).toEqual([{ threads: 2 }]);
+
+      for (const instances of [4, 3]) {
+        const scaled = Date.now();
+        await patchSpec(TRIO, { instances });
+        await awaitMembers(TRIO, { members: instancesOf(TRIO, instances) }, 2 * WHOLE_MS);
+        noteGap(`a group scaled to ${instances}`, writers, scaled);
+      }
+    };
+    await writingTo({ ref: TRIO, copies: 3, settled: whole }, changes, UNHURRIED);
   },
   TRIO,
 );
