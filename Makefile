@@ -121,7 +121,7 @@ bench-failover: $(DEPS) ## docs/figures: N=100 of each fault, beside Group Repli
 bench-cost: $(DEPS) ## docs/figures: throughput and commit latency beside a mysqld alone and Group Replication; idle load
 	@$(TSX) bench/cost/main.ts
 
-bench-topologies: $(DEPS) ## docs/figures: write gaps, lost rows and throughput with and without a proxy, and with async (N=5, ROUNDS=5, MS=4000, ROWS)
+bench-topologies: $(DEPS) ## docs/figures: write gaps, lost rows and throughput of each topology and proxy (N=5, ROUNDS=5, MS=4000, ROWS)
 	@$(TSX) bench/topologies.ts
 
 bench-controller: $(DEPS) ## docs/figures: one controller with SIZES=10,100,1000 clusters, pods faked (MINUTES=1 of rest each); no sandbox

@@ -1,6 +1,7 @@
 /** Porpoise as a subject: the example cluster in a namespace of its own, asked by its agents' plain HTTP. */
 import { request } from "node:https";
 import { AGENT_PORT } from "../../api/wire/agent";
+import type { MemberStatus } from "../../api/wire/memberStatus";
 import { names } from "../../api/kinds/names";
 import { appAccess } from "../../testkit/clients/access";
 import {
@@ -23,7 +24,7 @@ import { UnexplainedElection, type Subject, type Target } from "./subject";
 import type { Leadership } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
 
-export const REF: ClusterRef = { namespace: "bench-porpoise", name: "shop" };
+const REF: ClusterRef = { namespace: "bench-porpoise", name: "shop" };
 const INSTANCES = 3;
 const READY_MS = 180_000;
 
@@ -32,26 +33,37 @@ const LAG_MAX_MS = 1_000;
 
 export class Porpoise implements Subject {
   readonly name = "porpoise";
-  private readonly slice = new SliceWatch(REF.namespace, names.primarySlice(REF.name));
-  private readonly replicas = new SliceWatch(REF.namespace, names.replicasSlice(REF.name));
+  private readonly slice: SliceWatch;
+  private readonly replicas: SliceWatch;
 
   /** UID of a pod that was deleted: as long as it exists its agent says that all is well. */
   private deleted: string | undefined;
 
-  private constructor(readonly target: Target) {}
+  private constructor(
+    readonly ref: ClusterRef,
+    readonly target: Target,
+  ) {
+    this.slice = new SliceWatch(ref.namespace, names.primarySlice(ref.name));
+    this.replicas = new SliceWatch(ref.namespace, names.replicasSlice(ref.name));
+  }
 
-  /** Makes the cluster where it is not there already. */
+  /** Makes the example where it is not there already. */
   static async start(): Promise<Porpoise> {
     await applyExample(REF.namespace);
-    await awaitQuorum(READY_MS);
-    await awaitCalm();
-    const host = await serviceIp(REF.namespace, names.primaryService(REF.name));
-    return new Porpoise({ host, ...(await appAccess(REF)) });
+    return Porpoise.of(REF);
+  }
+
+  /** A cluster of three that has been applied. */
+  static async of(ref: ClusterRef): Promise<Porpoise> {
+    await awaitQuorum(ref, READY_MS);
+    await awaitCalm(ref);
+    const host = await serviceIp(ref.namespace, names.primaryService(ref.name));
+    return new Porpoise(ref, { host, ...(await appAccess(ref)) });
   }
 
   /** The same cluster, whose clients come by another of its Services. */
   async by(service: string): Promise<Porpoise> {
-    return new Porpoise({ ...this.target, host: await serviceIp(REF.namespace, service) });
+    return new Porpoise(this.ref, { ...this.target, host: await serviceIp(this.ref.namespace, service) });
   }
 
   close(): void {
@@ -62,15 +74,15 @@ export class Porpoise implements Subject {
   /** Removes the cluster, volumes too. */
   async remove(): Promise<void> {
     this.close();
-    await deleteNamespace(REF.namespace);
+    await deleteNamespace(this.ref.namespace);
   }
 
   pods(): Promise<PodView[]> {
-    return readPods(REF);
+    return readPods(this.ref);
   }
 
   async awaitWhole(deadlineMs: number): Promise<Leadership> {
-    return awaitQuorum(deadlineMs);
+    return awaitQuorum(this.ref, deadlineMs);
   }
 
   changedAt(): number {
@@ -78,16 +90,16 @@ export class Porpoise implements Subject {
   }
 
   async prepare(fault: TrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
-    const pod = (await readPods(REF)).find(({ instance }) => instance === primary);
+    const pod = (await readPods(this.ref)).find(({ instance }) => instance === primary);
     if (!pod) throw new Error(`no pod of ${primary}`);
     this.deleted = fault === "pod-deleted" ? pod.uid : undefined;
-    if (fault === "transfer") return prepareTransfer(pod);
-    const target = { namespace: REF.namespace, pod: pod.name, node: pod.node ?? "" };
+    if (fault === "transfer") return prepareTransfer(this.ref, pod);
+    const target = { namespace: this.ref.namespace, pod: pod.name, node: pod.node ?? "" };
     return prepareFault(fault, { ...target, processes: ["agent", "mysqld"] });
   }
 
   async awaitSuccessor(before: Leadership, faultAt: number, deadlineMs: number): Promise<Leadership> {
-    const pods = await readPods(REF);
+    const pods = await readPods(this.ref);
     const found = await waitFor("a primary of a new term", { deadlineMs, everyMs: 100 }, async () => {
       const primary = primaryOf({ members: await readMembers(pods, 500) });
       return primary && primary.term > before.term ? { value: primary } : `still term ${before.term}`;
@@ -100,7 +112,7 @@ export class Porpoise implements Subject {
 
   async awaitBack(instance: string, deadlineMs: number): Promise<void> {
     await waitFor(`${instance} in quorum again`, { deadlineMs, everyMs: 50 }, async () => {
-      const pods = await readPods(REF);
+      const pods = await readPods(this.ref);
       if (pods.some(({ uid }) => uid === this.deleted)) return "its former pod is still there";
       const members = await readMembers(pods, 500);
       const [own, primary] = [members.get(instance), primaryOf({ members })];
@@ -115,7 +127,7 @@ export class Porpoise implements Subject {
 
   async marks(since: number, { primary }: Leadership): Promise<readonly Mark[]> {
     // The primary alone: to wait for who is frozen or cut off would put off the end of the fault.
-    const pods = (await readPods(REF)).filter(({ instance }) => instance === primary);
+    const pods = (await readPods(this.ref)).filter(({ instance }) => instance === primary);
     const ip = pods[0]?.ip ?? "";
     const record = (await readMembers(pods)).get(primary)?.lastFailover;
     const seen = this.slice.firstOf(ip, since);
@@ -126,16 +138,16 @@ export class Porpoise implements Subject {
   }
 
   async copies(run: string, { checksums }: { readonly checksums: boolean }): Promise<DataCopy[]> {
-    const pods = await readPods(REF);
+    const pods = await readPods(this.ref);
     return Promise.all(
       pods.map(({ instance, ip = "" }) => readCopy(this.target, { instance, ip, runs: [run], checksums })),
     );
   }
 
   async repair(): Promise<void> {
-    const pods = await readPods(REF);
-    await undoAll(pods.map(({ name, node = "" }) => ({ namespace: REF.namespace, pod: name, node })));
-    await awaitQuorum(READY_MS);
+    const pods = await readPods(this.ref);
+    await undoAll(pods.map(({ name, node = "" }) => ({ namespace: this.ref.namespace, pod: name, node })));
+    await awaitQuorum(this.ref, READY_MS);
   }
 }
 
@@ -143,21 +155,21 @@ export class Porpoise implements Subject {
 const CALM_MS = 10_000;
 
 /** Until no term and no agent's process has changed for a while. @throws Overdue. */
-async function awaitCalm(): Promise<void> {
+async function awaitCalm(ref: ClusterRef): Promise<void> {
   let seen = { shape: "", since: 0 };
   await waitFor("no renewal under way", { deadlineMs: READY_MS, everyMs: 500 }, async () => {
-    const members = await readMembers(await readPods(REF));
+    const members = await readMembers(await readPods(ref));
     const shape = [...members].map(([name, { term, pid }]) => `${name} ${term} ${pid?.agent}`).join();
     if (shape !== seen.shape) seen = { shape, since: Date.now() };
     return Date.now() - seen.since > CALM_MS ? { value: undefined } : `changed lately: ${shape}`;
   });
 }
 
-function awaitQuorum(deadlineMs: number): Promise<Leadership> {
+function awaitQuorum(ref: ClusterRef, deadlineMs: number): Promise<Leadership> {
   return waitFor("three members in quorum", { deadlineMs, everyMs: 100 }, async () => {
-    const pods = await readPods(REF);
+    const pods = await readPods(ref);
     const endpoint = (service: "primary" | "replicas"): Promise<Endpoint> =>
-      readEndpoint(REF, service).catch((): Endpoint => ({ addresses: [] }));
+      readEndpoint(ref, service).catch((): Endpoint => ({ addresses: [] }));
     const [members, primary, replicas] = await Promise.all([
       readMembers(pods, 1000),
       endpoint("primary"),
@@ -191,16 +203,22 @@ export function missing({
       !ready || term !== leader.term || errant !== "" || lagMs > LAG_MAX_MS,
   );
   if (late) return `${late.name}: ${late.phase}`;
-  const ip = pods.find(({ instance }) => instance === leader.name)?.ip;
-  if (primary.addresses.join() !== ip) return "the Service leads elsewhere";
+  if ([...primary.addresses].sort().join() !== writersOf(leader, pods).join())
+    return "the Service leads elsewhere";
   // A replica that comes back to its Service a moment after the fault would delay the primary's change
   // (trial.ts, CALM_MS).
   return replicas.addresses.length === INSTANCES - 1 ? undefined : "a replica is not in its Service yet";
 }
 
+/** Addresses of all that take writes, in order. */
+function writersOf({ name, group }: MemberStatus, pods: readonly PodView[]): string[] {
+  const writers = group?.writers ?? [name];
+  return pods.flatMap(({ instance, ip = "" }) => (writers.includes(instance) ? [ip] : [])).sort();
+}
+
 /** Asks the primary's agent for a switchover to the member that it finds best. */
-async function prepareTransfer(pod: PodView): Promise<() => Promise<InjectedFault>> {
-  const secret = await readSecret(REF.namespace, names.agentSecret(REF.name));
+async function prepareTransfer(ref: ClusterRef, pod: PodView): Promise<() => Promise<InjectedFault>> {
+  const secret = await readSecret(ref.namespace, names.agentSecret(ref.name));
   const options = {
     host: pod.ip,
     port: AGENT_PORT,
@@ -209,7 +227,7 @@ async function prepareTransfer(pod: PodView): Promise<() => Promise<InjectedFaul
     ca: secret["ca.crt"],
     cert: secret["tls.crt"],
     key: secret["tls.key"],
-    servername: `agent.${REF.name}.porpoise`,
+    servername: `agent.${ref.name}.porpoise`,
     headers: { "content-type": "application/json" },
   };
   const ask = (): Promise<{ status: number; body: string }> =>

@@ -146,9 +146,14 @@ export async function verdict(
 ): Promise<Verdict> {
   let last: Verdict | undefined;
   const probe = async (): Promise<{ value: Verdict } | string> => {
+    const before = last;
     last = judge(await subject.copies(written[0]?.run ?? "", { checksums }), written);
-    const bad = last.lost.length + last.divergent.length;
-    return bad === 0 ? { value: last } : `${last.lost.length} rows missing, ${last.divergent.join("; ")}`;
+    // What members that agree have lacked twice will not come any more.
+    const isFinal =
+      last.lost.length === 0 || (before?.divergent.length === 0 && before.lost.length === last.lost.length);
+    return isFinal && last.divergent.length === 0
+      ? { value: last }
+      : `${last.lost.length} rows missing, ${last.divergent.join("; ")}`;
   };
   return waitFor("all members equal", { deadlineMs: VERDICT_MS, everyMs: 50 }, probe).catch(
     (cause: unknown) => {
