@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { load } from "js-yaml";
 import { expect, test } from "vitest";
 import { agree, agreementOn } from "../agent/group/agree";
-import { decide } from "../agent/group/decide";
+import { decide, isJoinInVain } from "../agent/group/decide";
 import type { Account, Heard, LastGroup, Order, Wanted } from "../agent/group/types";
 import { schemaOf, type Crd } from "../scripts/generate/schema";
 
@@ -111,6 +111,14 @@ test("killed members are not waited for while most are there; with most of them 
   expect(next(inside(A, 9, [A, B]), [inside(B, 9, [A, B])])).toEqual({ do: "open" });
   expect(next(out(A, 9, { standing: "lost" }), []).do).toBe("close");
   expect(next(out(A, 9), [out(B, 9)]).do).toBe("wait");
+});
+
+test("who joins a group that has just ended gives up, and keeps nobody waiting", () => {
+  const lost = heard(out(B, 9, { standing: "lost" }));
+  expect(isJoinInVain([lost], NOW)).toBe(true);
+  expect(isJoinInVain([{ ...lost, since: NOW - 500 }], NOW)).toBe(false);
+  expect(isJoinInVain([lost, heard(inside(C, 9))], NOW)).toBe(false);
+  expect(isJoinInVain([], NOW)).toBe(false);
 });
 
 test("a member that takes a copy is not waited for; one whose data were lost is", () => {

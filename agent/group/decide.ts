@@ -38,6 +38,20 @@ export function decide(moment: Moment): Order {
   }
 }
 
+/** A group's members leave it within a second or two of each other. */
+const OVER_MS = 2_000;
+
+/**
+ * Whether the group that a member is about to enter has ended meanwhile. MySQL would try for a minute, and
+ * the others would wait as long before they begin a new one.
+ */
+export function isJoinInVain(others: readonly Heard[], now: number): boolean {
+  const present = recent(others, now);
+  const isOutside = ({ standing, since }: Heard): boolean =>
+    (standing === "out" || standing === "lost") && now - since > OVER_MS;
+  return present.some(isOutside) && !present.some(({ standing }) => standing === "in");
+}
+
 /** One after the other while all are there, the primary last: it hands over before. */
 function isTurn({ self, others, now }: Moment, { members }: Wanted): boolean {
   const inside = [self, ...recent(others, now)].filter(({ standing }) => standing === "in");

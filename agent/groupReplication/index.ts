@@ -132,6 +132,11 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     await this.enter();
   }
 
+  async abandon(): Promise<void> {
+    this.options.log("the group that mysqld tries to join has ended: killing it");
+    await this.server.kill();
+  }
+
   private async prepare(place: Place): Promise<void> {
     this.named = undefined;
     await unlogged(this.server, [admitToGroup(replicationAccount(await this.options.secrets()))]);

@@ -37,6 +37,8 @@ export interface GroupPort extends MemberMysqld {
   /** Begins the group with what this member has. */
   found(place: Place): Promise<void>;
   join(place: Place): Promise<void>;
+  /** In the midst of `join`, which nothing else ends: kills mysqld. Never throws. */
+  abandon(): Promise<void>;
   /** Afterwards it is in no group. A mysqld that does not get out of it is killed. */
   leave(): Promise<void>;
   /**

@@ -4,7 +4,7 @@
  */
 import type { GroupAccount } from "../../api/wire/group";
 import { agree, agreementOn } from "../group/agree";
-import { decide } from "../group/decide";
+import { decide, isJoinInVain } from "../group/decide";
 import { isSame, remember } from "../group/remember";
 import type { Order } from "../group/types";
 import { Desk, type DeskPorts, type WantedCluster } from "./desk";
@@ -124,6 +124,8 @@ export class GroupLoop {
     const wanted = this.ports.wanted();
     if (wanted !== undefined) await this.writeDown(wanted);
     this.tell();
+    if (this.state.doing === "join" && isJoinInVain(this.state.others, this.ports.clock.now()))
+      await this.ports.mysqld.abandon();
     if (this.state.isEnding || wanted === undefined || !isIdle || !this.orders.isIdle) return;
     if (this.state.mysqld === "down") return this.orders.startMysqld();
     const order = this.decide(wanted);
