@@ -183,6 +183,7 @@ function watchLogs(
     mysqld: mysql.about,
     often: mysql.often,
     ownUsers: () => mysql.ownUsers(),
+    isBorrowed: (thread, user) => mysql.isBorrowed(thread, user),
     print: (line) => process.stdout.write(`${JSON.stringify(line)}\n`),
     about: { cluster, instance },
     file: path.join(paths.agentState, "logs.json"),

@@ -85,8 +85,8 @@ export async function digestOf(
   // In hexadecimal, whatever the SQL mode says of quotes and backslashes.
   const text = `SELECT CONVERT(X'${Buffer.from(statement).toString("hex")}' USING utf8mb4) t`;
   const question = `SELECT STATEMENT_DIGEST(t) d, STATEMENT_DIGEST_TEXT(t) s FROM (${text}) one`;
-  // Which database does not matter, but without one MySQL parses no table that is named alone.
-  const [, rows] = await ask(["USE information_schema", question], LIMIT_MS).catch(() => []);
+  // Without a database MySQL parses no table that is named alone, and in information_schema no CREATE TABLE.
+  const [, rows] = await ask(["USE mysql", question], LIMIT_MS).catch(() => []);
   const { d: digest, s: normal } = rows?.[0] ?? {};
   return typeof digest === "string" && typeof normal === "string" ? { digest, text: normal } : undefined;
 }

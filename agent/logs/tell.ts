@@ -10,6 +10,8 @@ export interface Telling {
   readonly mysqld: TableReader;
   /** Porpoise's own accounts: what they do is no news. */
   readonly ownUsers: () => Promise<readonly string[]>;
+  /** Nor is a connection that the agent has made under that name. */
+  readonly isBorrowed: (thread: number, user: string) => boolean;
   readonly print: (line: LogLine) => void;
   readonly about: Omit<LineOf, "log">;
 }
@@ -26,7 +28,7 @@ export function logOf(kind: Kind, entry: Entry, wanted: PrintedLogs): LogLine["l
  * were; of an audit nothing is left out. @throws the server's error
  */
 export async function tell(
-  { mysqld, ownUsers, print, about }: Telling,
+  { mysqld, ownUsers, isBorrowed, print, about }: Telling,
   {
     kind,
     entries,
@@ -40,11 +42,13 @@ export async function tell(
   },
 ): Promise<void> {
   const own = new Set(entries.length === 0 ? [] : await ownUsers());
+  const isOwn = ({ thread = 0, user }: Entry): boolean =>
+    user !== undefined && (own.has(user) || isBorrowed(thread, user));
   let printed = 0;
   let leftOut = 0;
   for (const entry of entries) {
     const log = logOf(kind, entry, wanted);
-    if (log === undefined || (entry.user !== undefined && own.has(entry.user))) continue;
+    if (log === undefined || isOwn(entry)) continue;
     if (log !== "audit" && printed === most) {
       leftOut += 1;
       continue;

@@ -21,6 +21,7 @@ test("while no log is on, mysqld is asked in a session that is open anyway, and 
       mysqld: reader("one that logs in"),
       often: reader("open"),
       ownUsers: async () => [],
+      isBorrowed: () => false,
       print: () => undefined,
       about: { cluster: "shop", instance: "shop-0" },
       file: "/nowhere/logs.json",

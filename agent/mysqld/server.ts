@@ -6,6 +6,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { MemberId } from "../topology/member";
 import type { Exit, SupervisorState } from "../supervisor/protocol";
+import { BorrowedLogins } from "./borrowed";
 import { renderConfig, temporaryDirectory } from "./config";
 import { IDLE_MS, KEPT_SESSIONS } from "./ownConnections";
 import { KilledConnections } from "./kills";
@@ -35,6 +36,7 @@ export class Server {
   readonly supervisor: SupervisorClient;
   /** Of an encrypted member. */
   readonly keyring: KeyringKeeper | undefined;
+  readonly borrowed = new BorrowedLogins();
   /** k of the last arming; -1 = this agent has not armed mysqld since it started. */
   armedWith = -1;
   /** Other members are on their way into its group: a commit waits for them, and they have to log in here. */
@@ -305,6 +307,7 @@ export class Server {
   private onExit(exit: Exit): void {
     this.pid = undefined;
     this.armedWith = -1;
+    this.borrowed.forget();
     for (const session of this.sessions.values()) session.drop(new Error("mysqld ended"));
     const waiters = [...this.exitWaiters];
     this.exitWaiters.clear();

@@ -80,6 +80,8 @@ export interface LogsPort {
   explain(statement: string, database: string | undefined): Promise<Planned>;
   /** Porpoise's own accounts. */
   ownUsers(): Promise<readonly string[]>;
+  /** Whether the agent has made this connection, as that account. */
+  isBorrowed(id: number, user: string): boolean;
   /** How the pod prints its lines from now on. Never rejects. */
   setOutput(settings: OutputSettings): Promise<void>;
 }

@@ -198,6 +198,10 @@ export abstract class KeptMysqld implements MemberMysqld {
     return ownUsernames(this.server);
   }
 
+  isBorrowed(id: number, user: string): boolean {
+    return this.server.borrowed.has(id, user);
+  }
+
   async setOutput(settings: OutputSettings): Promise<void> {
     const { supervisor } = this.server;
     await supervisor

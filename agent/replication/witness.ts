@@ -45,6 +45,7 @@ export function createWitnessMysql({ supervisorSocket, log }: WitnessOptions): M
     often: { ask: () => Promise.reject(new Error("a witness has no mysqld")) },
     explain: () => Promise.resolve({ noPlan: "a witness has no mysqld" }),
     ownUsers: () => Promise.resolve([]),
+    isBorrowed: () => false,
     async setOutput(settings) {
       await supervisor.request({ do: "output", settings }).catch(() => undefined);
     },

@@ -247,7 +247,8 @@ class KnownLogins {
   /** undefined = it has another password by now. */
   private async logIn(due: Due): Promise<boolean | undefined> {
     const still = await this.server.session("logins").query(readIsStill(due), LIMIT_MS);
-    return still.length === 0 ? undefined : logIn(due, this.wayOf(due));
+    if (still.length === 0) return undefined;
+    return logIn(due, this.wayOf(due), (id) => this.server.borrowed.note(id, due.user));
   }
 
   /** Once, however often it is tried. */

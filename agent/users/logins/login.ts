@@ -28,10 +28,14 @@ function proof(password: string, scramble: Buffer): Buffer {
 }
 
 /**
- * The way must be a socket or TLS: the password goes over it. @returns whether mysqld had it in memory
- * @throws the server's error where it is not taken
+ * The way must be a socket or TLS: the password goes over it. `opened`: with the connection's id. @returns
+ * whether mysqld had it in memory @throws the server's error where it is not taken
  */
-export async function logIn({ user, password }: Login, way: LoginRoute): Promise<boolean> {
+export async function logIn(
+  { user, password }: Login,
+  way: LoginRoute,
+  opened: (id: number) => void,
+): Promise<boolean> {
   let wasKnown: boolean | undefined;
   const authenticate = (data: Buffer): Buffer | null => {
     if (data.length >= 20) return proof(password, data.subarray(0, 20));
@@ -41,6 +45,7 @@ export async function logIn({ user, password }: Login, way: LoginRoute): Promise
   const authPlugins = { caching_sha2_password: () => authenticate };
   try {
     const connection = await createConnection({ ...way, user, authPlugins, connectTimeout: CONNECT_MS });
+    opened(connection.threadId);
     connection.on("error", () => undefined);
     await connection.end().catch(() => undefined);
   } catch (error) {

@@ -45,14 +45,15 @@ scenario("slow statements and an audit, without a restart and without values", a
     const sql = "SELECT SLEEP(0.5), 'geheim'; CREATE TABLE IF NOT EXISTS audited (id INT PRIMARY KEY)";
     await waitFor("both logs", { ...LIMIT, everyMs: 3_000 }, async () => {
       await type("sql", "shop", "-n", NAMESPACE, "--", "-e", sql);
-      const lines = await printed();
-      const slow = lines.find(({ log, statement = "" }) => log === "slow" && statement.includes("SLEEP"));
-      const audit = lines.find(
-        ({ log, statement = "" }) => log === "audit" && statement.includes("`audited`"),
-      );
-      return slow && audit ? { value: undefined } : `${lines.length} lines, not both`;
+      const all = await printed();
+      const slow = all.find(({ log, statement = "" }) => log === "slow" && statement.includes("SLEEP"));
+      const audit = all.find(({ log, statement = "" }) => log === "audit" && statement.includes("`audited`"));
+      return slow && audit ? { value: undefined } : `${all.length} lines, not both`;
     });
-    expect(JSON.stringify(await printed())).not.toContain("geheim");
+    const lines = await printed();
+    expect(JSON.stringify(lines)).not.toContain("geheim");
+    // The agent logs in as root now and then; nobody else does.
+    expect(lines.filter(({ user }) => user === "root")).toEqual([]);
     const { out, err } = await type("top", "shop", "-n", NAMESPACE);
     expect(err).toBe("");
     expect(out).toMatch(/INSERT INTO/);

@@ -28,6 +28,7 @@ beforeAll(async () => {
       mysqld: a.mysql.about,
       often: a.mysql.often,
       ownUsers: () => a.mysql.ownUsers(),
+      isBorrowed: (thread, user) => a.mysql.isBorrowed(thread, user),
       print: (line) => void printed.push(line),
       about: { cluster: "shop", instance: "shop-0" },
       file: join(folder, "logs.json"),
@@ -88,6 +89,8 @@ test("an audit: who came, who was refused, what was changed; nothing of the agen
   });
   await watch.look();
   await run("SELECT 'no news'", "CREATE DATABASE audited", "CREATE USER u IDENTIFIED BY 'geheim'");
+  await run("USE audited", "CREATE TABLE alone (id INT PRIMARY KEY DEFAULT 5)");
+  await seen("the table", ({ statement = "" }) => statement.startsWith("CREATE TABLE `alone`"));
   await a.connect({ ...SECRETS.root, password: "wrong" }, true).catch(() => undefined);
   await seen("the refusal", ({ msg = "" }) => msg.includes("Access denied"));
   await seen("the database", ({ statement = "" }) => /CREATE SCHEMA/i.test(statement));
