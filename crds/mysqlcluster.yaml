@@ -2926,7 +2926,7 @@ spec:
                       maxLength: 64
                       description: >-
                         Waiting, CatchingUp, Following, Stalled; HandingOver, while the writer changes; Writing, until this one
-                        has given the writes away.
+                        has given the writes away; Returning, after the other has taken them by force.
                     source:
                       {
                         type: string,
@@ -2939,6 +2939,12 @@ spec:
                         type: string,
                         maxLength: 1024,
                         description: "What it waits for, and who can end that.",
+                      }
+                    givenUp:
+                      {
+                        type: string,
+                        maxLength: 1024,
+                        description: "After a forced promotion of the other, the transactions that only this one had, and where they are kept.",
                       }
                 effective:
                   type: object

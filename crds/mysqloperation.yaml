@@ -324,7 +324,12 @@ spec:
                         type: string,
                         enum: [planned, forced],
                         default: planned,
-                        description: "planned waits until everything has arrived; forced does not.",
+                        description: "planned waits until everything has arrived; forced is for when the other cluster is lost.",
+                      }
+                    acceptDataLoss:
+                      {
+                        type: boolean,
+                        description: "Of mode forced. true accepts that commits which have not arrived are lost; without it the operation only says which.",
                       }
                 rotate:
                   type: object

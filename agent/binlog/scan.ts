@@ -109,7 +109,7 @@ function decode<A extends unknown[], T>(
   }
 }
 
-interface Window {
+export interface Window {
   readonly path: string;
   /** Where the log begins in the file: all offsets here count from there. */
   readonly base: number;
@@ -152,7 +152,8 @@ async function window(file: FileHandle, path: string, decrypt?: Coder): Promise<
   return { path, base, size, read, held };
 }
 
-async function openWindow(file: FileHandle, path: string, keys?: LogKeys): Promise<Window> {
+/** @throws Unreadable */
+export async function openWindow(file: FileHandle, path: string, keys?: LogKeys): Promise<Window> {
   const plain = await window(file, path);
   const magic = await plain.read(0, format.MAGIC.length);
   if (magic.equals(format.MAGIC)) return plain;

@@ -14,7 +14,7 @@ import { KeyringKeeper } from "../../keyring/keeper";
 import { encryptionOptions } from "../../keyring/options";
 import { DEFAULT_LIMITS, type Limits, type MysqlOptions, type Sets } from "./options";
 import type { ReservedName } from "./secretNames";
-import type { FollowedSite, SiteRow } from "../../api/wire/site";
+import type { Deposed, FollowedSite, SiteRow } from "../../api/wire/site";
 import { readMembersPort } from "./entrance";
 import { Session, type Row } from "./session";
 import { processlistRow, type ProcesslistRow } from "./processlist";
@@ -67,6 +67,8 @@ export class Server {
   clusterIds: readonly string[] = [];
   /** Another cluster whose data this one follows; undefined = none. */
   followedSite: FollowedSite | undefined;
+  /** The latest word that the other has taken the writes by force; the rows say whether it still counts. */
+  deposed: Deposed | undefined;
   /** Its rows, when this member opened last. */
   siteRows: readonly SiteRow[] = [];
   /** There is a table that says which of two clusters takes writes. */

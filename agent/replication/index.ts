@@ -14,7 +14,7 @@ import { withTimeout } from "../timeout";
 import type { Epoch } from "../topology/member";
 import type { SiteAnswer, SiteRequest } from "../../api/wire/site";
 import { SiteKeeper } from "../site/keeper";
-import type { DelayControl, MemberMysqld } from "./control";
+import type { DelayControl, MemberMysqld, SiteIntent } from "./control";
 import { setDelay } from "./delay";
 import { KeptMysqld } from "./keptMysqld";
 import { Monitor } from "./monitor";
@@ -115,6 +115,11 @@ class RealMysql extends KeptMysqld implements Mysql {
 
   override orderSite(request: SiteRequest): Promise<SiteAnswer> {
     return this.site.obey(request);
+  }
+
+  override setSite(site: SiteIntent): void {
+    super.setSite(site);
+    this.site.hear(site.follows?.deposed);
   }
 
   protected seen(): MysqldSnapshot {

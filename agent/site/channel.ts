@@ -1,5 +1,5 @@
 /** How far the leader is with what its link brings. Pure. */
-import { containsGtid, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
+import { containsGtid, countGtid, parseGtidSet, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
 import { clean, withoutValues } from "../mysqld/server";
 import type { Row } from "../mysqld/session";
 import { SITE_CHANNEL } from "./sql";
@@ -14,6 +14,9 @@ export interface Channel {
   /** What had come by this look, and since when some of that waits to be executed, monotonic ms. */
   readonly came: GtidSet;
   readonly behindSince?: number;
+  /** Of that, so many are not executed yet, and will be. */
+  readonly backlog: number;
+  readonly executed: GtidSet;
 }
 
 /** Between two looks something is always on its way. */
@@ -34,14 +37,35 @@ export function channelOf(
   const isConnected = threads.every((thread) => thread === "Yes");
   const isEnded = threads.includes("No");
   const came = parseGtidSet(clean(row["Retrieved_Gtid_Set"]));
-  const behindSince = behindAfter(
-    { came, executed: parseGtidSet(clean(row["Executed_Gtid_Set"])) },
-    before,
-    now,
-  );
-  if (!isConnected) return { isCurrent: false, isEnded, came, ...problemIn(row), ...behindSince };
-  const lagMs = lagOf(row, behindSince.behindSince, now);
-  return { isCurrent: lagMs <= CURRENT_MS, isEnded, came, lagMs, ...behindSince };
+  const executed = parseGtidSet(clean(row["Executed_Gtid_Set"]));
+  const backlog = row["Replica_SQL_Running"] === "Yes" ? countGtid(subtractGtid(came, executed)) : 0;
+  const seen = { isEnded, came, executed, backlog, ...behindAfter({ came, executed }, before, now) };
+  if (!isConnected) return { ...seen, isCurrent: false, ...problemIn(row) };
+  const lagMs = lagOf(row, seen.behindSince, now);
+  return { ...seen, isCurrent: lagMs <= CURRENT_MS, lagMs };
+}
+
+/** What a leader has heard of the other site, over all its channels. Times of commits: ms since 1970. */
+export interface Heard {
+  /** When something new came last, or it began to listen: monotonic ms. */
+  readonly at: number;
+  /** The newest commit that has come, and all that had with it. */
+  readonly newest?: { readonly committedAt: number; readonly came: GtidSet };
+  /** The newest commit up to which everything is executed. */
+  readonly hasUntil?: number;
+}
+
+/** `committedAt`: of the last that has come, read before the channel; 0 = nothing has. */
+export function heardAfter(
+  before: Heard,
+  { came, executed }: Channel,
+  committedAt: number,
+  now: number,
+): Heard {
+  const isNew = committedAt > (before.newest?.committedAt ?? 0);
+  const heard = isNew ? { ...before, at: now, newest: { committedAt, came } } : before;
+  const done = [heard.newest, before.newest].find((one) => one && containsGtid(executed, one.came));
+  return done ? { ...heard, hasUntil: done.committedAt } : heard;
 }
 
 function behindAfter(

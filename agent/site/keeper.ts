@@ -7,17 +7,19 @@
  */
 import { errorText } from "../../api/kinds/errorText";
 import { containsGtid, countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
-import type { SiteAnswer, SiteRequest, SiteStatus } from "../../api/wire/site";
+import type { Deposed, SiteAnswer, SiteRequest, SiteStatus } from "../../api/wire/site";
 import type { Epoch } from "../topology/member";
 import { closeGate } from "../mysqld/gate";
 import { clean, type Server } from "../mysqld/server";
 import { errorNumber, type Session } from "../mysqld/session";
-import { replicationAccount } from "../mysqld/sql";
-import { channelOf, siteIn, type Channel } from "./channel";
+import { Follower } from "./follower";
+import { noteEmpty } from "./note";
 import { isOver, onRows, phaseOf, whyNot, type Phase } from "./phase";
+import { Return } from "./return";
 import { isOneOfTwo, isToBegin, readSiteRows } from "./rows";
-import { followSite, LEAVE_SITE, noteWriter, READ_WORKERS, SITE_SESSION, SITE_TABLE } from "./sql";
-import { lastOf, rowThatGives, type SiteRow } from "./writer";
+import { noteWriter, READ_GTIDS, SITE_SESSION, SITE_TABLE } from "./sql";
+import { statusOf } from "./status";
+import { deposedBy, lastBy, lastOf, newerOf, rowThatGives, rowThatTakes, type SiteRow } from "./writer";
 
 const LOOK_MS = 1_000;
 const LIMIT_MS = 10_000;
@@ -39,12 +41,13 @@ export class SiteKeeper {
   /** Of this leadership; undefined = this member does not lead, or its cluster is none of two. */
   phase: Phase | undefined;
   private rows: readonly SiteRow[] = [];
-  private channel: Channel | undefined;
-  private followed: string | undefined;
+  private follower: Follower;
   private term: Epoch | undefined;
   private problem: string | undefined;
   /** The row by which the writes go to the other. */
   private given: SiteRow | undefined;
+  /** Of this leadership, once it has shut its clients out for it. */
+  private returning: Return | undefined;
   private queue: Promise<unknown> = Promise.resolve();
   private looking = false;
 
@@ -52,6 +55,7 @@ export class SiteKeeper {
     private readonly server: Server,
     private readonly events: SiteEvents,
   ) {
+    this.follower = new Follower(server);
     setInterval(() => this.tick(), LOOK_MS).unref();
   }
 
@@ -61,17 +65,22 @@ export class SiteKeeper {
   }
 
   get status(): SiteStatus | undefined {
-    const { phase, rows, channel, problem } = this;
+    const { phase, rows, server } = this;
+    const { channel, heard } = this.follower;
     if (phase === undefined || this.events.openTerm() !== this.term) return undefined;
-    const last = lastOf(rows, this.server.clusterIds);
-    return {
-      ...{ phase: phase.is, epoch: last?.epoch ?? 0, writer: last?.writer },
-      ...(phase.is === "follows" && {
-        isCurrent: channel?.isCurrent === true,
-        lagMs: channel?.lagMs,
-        problem: problem ?? channel?.problem,
-      }),
-    };
+    const problem = this.returning?.obstacle ?? this.problem;
+    return statusOf({ phase, rows, channel, heard, problem }, server, performance.now());
+  }
+
+  /** Clients that write here are shut out at once. */
+  hear(word: Deposed | undefined): void {
+    const { deposed } = this.server;
+    this.server.deposed = newerOf(deposed, word);
+    if (this.server.deposed !== deposed) this.tick();
+  }
+
+  private byRows(): Phase {
+    return phaseOf(this.rows, this.server.clusterIds, this.server.deposed);
   }
 
   /** This member has just opened: whether for clients was decided there (verbs/open.ts). */
@@ -81,13 +90,14 @@ export class SiteKeeper {
     this.term = this.events.openTerm();
     if (!isOneOfTwo(this.server)) return;
     this.rows = rows;
-    this.phase = isToBegin(this.server, rows) ? { is: "follows" } : phaseOf(rows, this.server.clusterIds);
+    this.phase = isToBegin(this.server, rows) ? { is: "follows" } : this.byRows();
     this.tick();
   }
 
   /** It no longer leads. What runs in the session was ended by whoever calls. */
   forget(): void {
-    this.phase = this.channel = this.followed = this.term = this.problem = undefined;
+    this.phase = this.term = this.problem = this.returning = undefined;
+    this.follower = new Follower(this.server);
     this.rows = [];
   }
 
@@ -95,8 +105,11 @@ export class SiteKeeper {
   async obey(request: SiteRequest): Promise<SiteAnswer> {
     if (this.events.openTerm() === undefined) throw new Refused("this member does not lead");
     if (request.do === "await") return this.awaitAll(request);
+    if (request.do === "return") return this.comeBack(request);
     return this.inTurn(async () => {
-      this.phase ??= phaseOf(this.rows, this.server.clusterIds);
+      this.phase ??= this.byRows();
+      if (request.do === "take") return this.answer(await this.take(request.epoch));
+      if (request.do === "note") return this.answer(await this.note(request.gtids, request.forMs));
       const reason = whyNot(this.phase, request.do);
       if (reason !== undefined) throw new Refused(reason);
       if (request.do === "close") await this.close(request.forMs);
@@ -109,15 +122,14 @@ export class SiteKeeper {
   private async answer(missing = 0): Promise<SiteAnswer> {
     const { status } = this;
     if (status === undefined) throw new Refused("this member is the leader of no site");
-    return { status, gtids: await this.executed(), missing };
+    // Not in the other session: a return may keep it for minutes.
+    const { executed, purged } = await this.server.session("siteWait").row(READ_GTIDS, STEP_MS);
+    const { gtids: base } = lastBy("taken", this.rows, this.server.clusterIds) ?? {};
+    return { status, gtids: clean(executed), purged: clean(purged), base, missing };
   }
 
   private get session(): Session {
     return this.server.session(SITE_SESSION);
-  }
-
-  private async executed(): Promise<string> {
-    return clean((await this.session.row("SELECT @@global.gtid_executed executed", STEP_MS))["executed"]);
   }
 
   /** One after the other: each looks at the phase that the one before has left. */
@@ -147,16 +159,68 @@ export class SiteKeeper {
     const { server, events } = this;
     if (events.openTerm() === undefined) return;
     this.rows = await readSiteRows(this.session, LIMIT_MS);
-    const before = this.phase ?? phaseOf(this.rows, server.clusterIds);
+    const { clusterIds, deposed } = server;
+    const before = this.phase ?? this.byRows();
     // What begins as a follower has no row yet that says so.
-    const phase = isToBegin(server, this.rows) ? before : onRows(before, this.rows, server.clusterIds);
-    const isNamed = before.is === "follows" && phase.is === "writes";
+    const phase = isToBegin(server, this.rows) ? before : onRows(before, this.rows, clusterIds, deposed);
+    if (phase.is !== "returns") this.returning = undefined;
+    const isNamed = (before.is === "follows" || before.is === "returns") && phase.is === "writes";
     if (isNamed || isOver(phase, performance.now())) return this.open();
     this.phase = phase;
     if (phase.is === "gives") return this.giveAgain();
+    if (phase.is === "returns") return this.goBack();
     if (phase.is !== "follows") return;
     if (isToBegin(server, this.rows)) await this.begin();
-    await this.follow();
+    if (lastOf(this.rows, clusterIds) !== undefined) await this.follower.keep();
+  }
+
+  /** Nothing of the other site is executed before all that only this one has is gone. */
+  private async goBack(): Promise<void> {
+    const { server, session, term } = this;
+    const word = deposedBy(this.rows, server.clusterIds, server.deposed);
+    if (word === undefined) return;
+    if (this.returning?.word.epoch !== word.epoch) {
+      await this.shut();
+      await this.follower.leave();
+      if (this.term !== term) return;
+      this.returning = new Return(server, word);
+      server.options.log("the other site has taken the writes by force", { ...word });
+    }
+    const isClean = await this.returning.goOn(session, this.rows);
+    if (isClean && this.events.openTerm() === term) await this.follower.keep();
+  }
+
+  private async comeBack(request: Extract<SiteRequest, { do: "return" }>): Promise<SiteAnswer> {
+    const { returning } = this;
+    returning?.tell(request);
+    this.tick();
+    return { ...(await this.answer()), toNote: returning?.toNote };
+  }
+
+  /** @returns how many transactions it has to execute first */
+  private async take(epoch: number): Promise<number> {
+    const { server, session } = this;
+    const { clusterIds: ids, deposed: told } = server;
+    await this.look();
+    const phase = this.phase?.is;
+    if (phase === "closed" || phase === "gives") throw new Refused("it is giving the writes away");
+    const row = rowThatTakes(this.rows, ids, { epoch, told });
+    if (typeof row === "string") throw new Refused(row);
+    if (lastBy("taken", this.rows, ids)?.epoch === epoch) return 0;
+    const { backlog = 0 } = this.follower.channel ?? {};
+    if (backlog > 0) return backlog;
+    await this.follower.leave();
+    // Only of a follower is it known that what the other lacks of it changes nothing.
+    const gtids = phase === "follows" ? clean((await session.row(READ_GTIDS, STEP_MS))["executed"]) : "";
+    await session.batch([SITE_TABLE, noteWriter({ ...row, gtids })], LIMIT_MS);
+    server.hasSiteTable = true;
+    await this.look();
+    return 0;
+  }
+
+  private async note(gtids: string, forMs: number): Promise<number> {
+    if (this.phase?.is !== "writes") throw new Refused("it takes no writes");
+    return noteEmpty(this.session, parseGtidSet(gtids), forMs);
   }
 
   /** The first that a new cluster says of itself: from now on only a row that names it opens it. */
@@ -168,50 +232,39 @@ export class SiteKeeper {
     this.rows = await readSiteRows(this.session, LIMIT_MS);
   }
 
-  /** Keeps the channel to the own link, and looks how far it is. */
-  private async follow(): Promise<void> {
-    const { server, session } = this;
-    const { host, port } = server.followedSite ?? {};
-    const { agentTls: tls = "" } = server.options.paths;
-    const status = await session.query("SHOW REPLICA STATUS", LIMIT_MS);
-    this.channel = channelOf(status, this.channel, performance.now());
-    // Nobody knows another link now: the one that there is goes on.
-    if (host === undefined || port === undefined || lastOf(this.rows, server.clusterIds) === undefined)
-      return;
-    const link = `${host}:${port}`;
-    if (this.channel && this.followed === link && !this.channel.isEnded) return;
-    if (this.channel) await session.batch(LEAVE_SITE, LIMIT_MS);
-    this.followed = link;
-    const account = replicationAccount(await server.options.secrets());
-    const workers = Number((await session.row(READ_WORKERS, LIMIT_MS))["workers"]);
-    await session.batch(followSite({ host, port }, account, { tls, workers }), LIMIT_MS);
-    server.options.log("follows the other site", { link });
-  }
-
-  /** As for a hand-over: whoever is connected is cut, so that no transaction holds it up. */
   private async close(forMs: number): Promise<void> {
     const { server, session } = this;
     // Before anybody waits: the row that may follow needs it.
     await session.query(SITE_TABLE, STEP_MS);
     server.hasSiteTable = true;
     this.phase = { is: "closed", until: performance.now() + forMs };
+    await this.shut();
+    setTimeout(() => this.tick(), forMs + 1).unref();
+  }
+
+  /** As for a hand-over: whoever is connected is cut, so that no transaction holds it up. */
+  private async shut(): Promise<void> {
     this.events.changed(false);
-    await closeGate(server, SITE_SESSION, STEP_MS);
-    await session.batch(
+    await closeGate(this.server, SITE_SESSION, STEP_MS);
+    this.assertLeads();
+    await this.session.batch(
       ["SET SESSION lock_wait_timeout=1", "SET GLOBAL read_only=ON", "SET GLOBAL offline_mode=OFF"],
       STEP_MS,
     );
-    setTimeout(() => this.tick(), forMs + 1).unref();
+  }
+
+  /** Before anything that opens (I5). */
+  private assertLeads(): void {
+    const term = this.events.openTerm();
+    if (term === undefined || term !== this.term) throw new Error("no longer leader");
   }
 
   private async open(): Promise<void> {
     const { server, session, events } = this;
-    const status = await session.query("SHOW REPLICA STATUS", LIMIT_MS);
-    const leave = siteIn(status) ? LEAVE_SITE : [];
-    if (events.openTerm() !== this.term) throw new Error("no longer leader");
-    await session.batch([...leave, `SET GLOBAL read_only=${server.isReadOnly ? "ON" : "OFF"}`], LIMIT_MS);
+    await this.follower.leave();
+    this.assertLeads();
+    await session.query(`SET GLOBAL read_only=${server.isReadOnly ? "ON" : "OFF"}`, LIMIT_MS);
     this.phase = { is: "writes" };
-    this.channel = this.followed = undefined;
     server.options.log("takes the writes of both sites", {});
     events.changed(true);
   }

@@ -2,7 +2,8 @@
  * What the leader of one of two clusters does with its clients' writes. Pure. It is decided anew by the rows
  * (writer.ts) whenever a leader opens, so that the end of a leader, at whatever moment, needs no repair.
  */
-import { mayWrite, type SiteRow } from "./writer";
+import type { Deposed } from "../../api/wire/site";
+import { deposedBy, mayWrite, type SiteRow } from "./writer";
 
 export type Phase =
   | { readonly is: "writes" }
@@ -10,11 +11,15 @@ export type Phase =
   | { readonly is: "closed"; readonly until: number }
   /** The row that names the other is being written: it may be there, so there is no way back. */
   | { readonly is: "gives" }
-  | { readonly is: "follows" };
+  | { readonly is: "follows" }
+  /** The other has taken the writes by force: it gives up what only it has, and follows then (return.ts). */
+  | { readonly is: "returns" };
 
 /** Of a leader that has just opened. */
-export const phaseOf = (rows: readonly SiteRow[], ids: readonly string[]): Phase =>
-  mayWrite(rows, ids) ? { is: "writes" } : { is: "follows" };
+export function phaseOf(rows: readonly SiteRow[], ids: readonly string[], told?: Deposed): Phase {
+  if (deposedBy(rows, ids, told)) return { is: "returns" };
+  return mayWrite(rows, ids) ? { is: "writes" } : { is: "follows" };
+}
 
 export type Order = "close" | "reopen" | "give";
 
@@ -26,6 +31,7 @@ export function whyNot({ is }: Phase, order: Order): string | undefined {
     writes: "it takes writes, and was not closed before",
     gives: "it is giving the writes away",
     follows: "it takes none",
+    returns: "the other has taken them by force",
     closed: "",
   }[is];
 }
@@ -37,7 +43,13 @@ export const isOver = (phase: Phase, now: number): boolean => phase.is === "clos
  * After a look at the rows. They alone make a follower the writer, and a leader that gives a follower: one
  * whose row is not there yet may still see it come.
  */
-export function onRows(phase: Phase, rows: readonly SiteRow[], ids: readonly string[]): Phase {
-  if (phase.is === "follows") return phaseOf(rows, ids);
+export function onRows(
+  phase: Phase,
+  rows: readonly SiteRow[],
+  ids: readonly string[],
+  told?: Deposed,
+): Phase {
+  const byRows = phaseOf(rows, ids, told);
+  if (byRows.is === "returns" || phase.is === "returns" || phase.is === "follows") return byRows;
   return phase.is === "gives" && !mayWrite(rows, ids) ? { is: "follows" } : phase;
 }

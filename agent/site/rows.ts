@@ -1,16 +1,24 @@
 /** The rows that say which of two clusters takes writes, as a leader reads them. */
+import { deposedIn } from "../../api/wire/site";
 import type { Server } from "../mysqld/server";
 import { errorNumber, type Session } from "../mysqld/session";
+import { phaseOf } from "./phase";
 import { SITE_ROWS, siteRow } from "./sql";
-import { lastOf, mayWrite, type SiteRow } from "./writer";
+import { lastOf, newerOf, type SiteRow } from "./writer";
 
 const NO_SUCH_TABLE = 1146;
 
-type Known = Pick<Server, "followedSite" | "clusterIds">;
+type Known = Pick<Server, "followedSite" | "clusterIds" | "deposed">;
 
 /** Most clusters are not, and no leader of theirs asks anything. */
-export const isOneOfTwo = ({ followedSite, hasSiteTable }: Server): boolean =>
-  hasSiteTable || followedSite !== undefined;
+export const isOneOfTwo = ({ followedSite, hasSiteTable, deposed }: Server): boolean =>
+  hasSiteTable || followedSite !== undefined || deposed !== undefined;
+
+/** A pod that was away has the word in its files before any intent has it. */
+export async function readDeposed(server: Server): Promise<void> {
+  const written = deposedIn(await server.userConfig());
+  server.deposed = newerOf(server.deposed, written);
+}
 
 /** @throws the server's error */
 export async function readSiteRows(session: Session, limitMs?: number): Promise<readonly SiteRow[]> {
@@ -28,4 +36,4 @@ export const isToBegin = ({ followedSite, clusterIds }: Known, rows: readonly Si
 
 /** Whether a leader that opens must keep clients from writing. */
 export const takesNoWrites = (known: Known, rows: readonly SiteRow[]): boolean =>
-  isToBegin(known, rows) || !mayWrite(rows, known.clusterIds);
+  isToBegin(known, rows) || phaseOf(rows, known.clusterIds, known.deposed).is !== "writes";

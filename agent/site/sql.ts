@@ -8,22 +8,34 @@ import type { SiteRow } from "./writer";
 
 /** Made with the first row: what new data begin with stays equal on all members (api/mysql/ownData.ts). */
 export const SITE_TABLE =
-  "CREATE TABLE IF NOT EXISTS porpoise.site (epoch BIGINT UNSIGNED NOT NULL, writer CHAR(36) NOT NULL, former CHAR(36) NOT NULL, at TIMESTAMP(3) NOT NULL, PRIMARY KEY (epoch, writer, former)) ENGINE=InnoDB CHARACTER SET ascii";
+  "CREATE TABLE IF NOT EXISTS porpoise.site (epoch BIGINT UNSIGNED NOT NULL, writer CHAR(36) NOT NULL, former CHAR(36) NOT NULL, how VARCHAR(16) NOT NULL, gtids LONGTEXT NOT NULL, note TEXT CHARACTER SET utf8mb4 NOT NULL, at TIMESTAMP(3) NOT NULL, PRIMARY KEY (epoch, writer, former, how)) ENGINE=InnoDB CHARACTER SET ascii";
 
 /** One row where it exists. */
 export const IS_SITE =
   "SELECT table_name name FROM information_schema.tables WHERE table_schema = 'porpoise' AND table_name = 'site'";
 
-export const SITE_ROWS = "SELECT epoch epoch, writer writer, former former FROM porpoise.site";
+export const SITE_ROWS =
+  "SELECT epoch epoch, writer writer, former former, how how, gtids gtids, note note FROM porpoise.site";
 
-export const siteRow = ({ epoch, writer, former }: Row): SiteRow => ({
+export const siteRow = ({ epoch, writer, former, how, gtids, note }: Row): SiteRow => ({
   epoch: Number(epoch),
   writer: String(writer),
   former: String(former),
+  ...((how === "taken" || how === "undone") && { how, gtids: String(gtids), note: String(note) }),
 });
 
-export const noteWriter = ({ epoch, writer, former }: SiteRow): string =>
-  `INSERT INTO porpoise.site (epoch, writer, former, at) VALUES (${epoch}, ${escape(writer)}, ${escape(former)}, NOW(3))`;
+export function noteWriter({ epoch, writer, former, how, gtids = "", note = "" }: SiteRow): string {
+  const texts = [writer, former, how ?? "given", gtids, note].map((text) => escape(text)).join(", ");
+  return `INSERT INTO porpoise.site (epoch, writer, former, how, gtids, note, at) VALUES (${epoch}, ${texts}, NOW(3))`;
+}
+
+export const READ_GTIDS = "SELECT @@global.gtid_executed executed, @@global.gtid_purged purged";
+
+/** mysqld passes over one that it has. */
+export const emptyTransactions = (gtids: readonly string[]): string[] => [
+  ...gtids.flatMap((gtid) => [`SET SESSION gtid_next=${escape(gtid)}`, "BEGIN", "COMMIT"]),
+  "SET SESSION gtid_next='AUTOMATIC'",
+];
 
 export const READ_WORKERS = "SELECT @@global.replica_parallel_workers workers";
 
@@ -33,6 +45,9 @@ export const SITE_SESSION = "site";
 /** Of the leader alone: its members follow it by the default channel. */
 export const SITE_CHANNEL = "site";
 const ON_CHANNEL = `FOR CHANNEL '${SITE_CHANNEL}'`;
+
+/** When the other site committed the last that has come; 0 = nothing has. */
+export const READ_CAME_AT = `SELECT UNIX_TIMESTAMP(last_queued_transaction_immediate_commit_timestamp) seconds FROM performance_schema.replication_connection_status WHERE channel_name = '${SITE_CHANNEL}'`;
 
 /** Nothing is lost with its relay log: the link sends again what was not executed. */
 export const LEAVE_SITE = [`STOP REPLICA ${ON_CHANNEL}`, `RESET REPLICA ALL ${ON_CHANNEL}`] as const;

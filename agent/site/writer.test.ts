@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { lastOf, mayWrite, rowThatGives, type SiteRow } from "./writer";
+import { deposedBy, lastOf, mayWrite, rowThatGives, rowThatTakes, type SiteRow } from "./writer";
 
 const begun: SiteRow = { epoch: 0, writer: "a", former: "b" };
 const given: SiteRow = { epoch: 1, writer: "b", former: "a" };
@@ -32,4 +32,28 @@ test("a cluster that was recovered under another id is still the one that gave t
 test("an epoch is higher than all before it", () => {
   expect(rowThatGives([begun, given], "b", "a")).toEqual(back);
   expect(lastOf([begun, given], ["a"])).toEqual(given);
+});
+
+const word = { epoch: 1, writer: "b" };
+const taken: SiteRow = { ...given, how: "taken" };
+const undone: SiteRow = { ...given, how: "undone" };
+
+test.each<[string, SiteRow[], typeof word | undefined, boolean]>([
+  ["it was told, and has no row at all", [], word, true],
+  ["it had given the writes away, and the other never heard of that", [given], word, true],
+  ["it has undone its own, and the word is forgotten", [undone], undefined, true],
+  ["it has the other's row", [undone, taken], word, false],
+  ["it has taken them back by force", [undone, { ...back, how: "taken" }], word, false],
+  ["it is deposed once more", [undone, taken, back], { epoch: 3, writer: "b" }, true],
+])("whether it has to return: %s", (_, rows, told, returns) => {
+  expect(deposedBy(rows, ["a"], told) !== undefined).toBe(returns);
+});
+
+test("the writes are taken from whoever was named last, and never in an epoch that is over", () => {
+  expect(rowThatTakes([begun], ["b"], { epoch: 1 })).toEqual(taken);
+  expect(rowThatTakes([begun, given], ["b"], { epoch: 1 })).toEqual(taken);
+  expect(rowThatTakes([], ["a"], { epoch: 2, told: word })).toEqual({ ...back, how: "taken" });
+  expect(rowThatTakes([], ["a"], { epoch: 1, told: word })).toMatch(/changed meanwhile/);
+  expect(rowThatTakes([begun, given, back], ["b"], { epoch: 1 })).toMatch(/changed meanwhile/);
+  expect(rowThatTakes([], ["b"], { epoch: 1 })).toMatch(/never followed/);
 });

@@ -6,14 +6,16 @@
  * from a backup of one of them.
  */
 
-import type { SiteRow } from "../../api/wire/site";
+import type { Deposed, SiteRow } from "../../api/wire/site";
 
 export type { SiteRow } from "../../api/wire/site";
 
+const concerning = (rows: readonly SiteRow[], ids: readonly string[]): readonly SiteRow[] =>
+  rows.filter(({ writer, former }) => ids.includes(writer) || ids.includes(former));
+
 /** The last that concerns this cluster. `ids`: its own, and those it had before a recovery. */
 export function lastOf(rows: readonly SiteRow[], ids: readonly string[]): SiteRow | undefined {
-  const own = rows.filter(({ writer, former }) => ids.includes(writer) || ids.includes(former));
-  return own.reduce<SiteRow | undefined>(
+  return concerning(rows, ids).reduce<SiteRow | undefined>(
     (last, row) => (last && last.epoch >= row.epoch ? last : row),
     undefined,
   );
@@ -30,3 +32,47 @@ export const rowThatGives = (rows: readonly SiteRow[], from: string, to: string)
   writer: to,
   former: from,
 });
+
+/** The last of that kind. */
+export const lastBy = (how: SiteRow["how"], rows: readonly SiteRow[], ids: readonly string[]) =>
+  lastOf(
+    rows.filter((row) => row.how === how),
+    ids,
+  );
+
+/**
+ * From which forced promotion this cluster has not returned yet; undefined = none. It may have what the other
+ * lacks until it has executed the other's row: no row of its own ends that, but one of a later epoch.
+ * `told`: by the controller.
+ */
+export function deposedBy(
+  rows: readonly SiteRow[],
+  ids: readonly string[],
+  told?: Deposed,
+): Deposed | undefined {
+  const undone = lastBy("undone", rows, ids);
+  const word = newerOf(told, undone && ids.includes(undone.former) ? undone : undefined);
+  if (word === undefined) return undefined;
+  const ends = ({ epoch, how }: SiteRow): boolean =>
+    epoch > word.epoch || (epoch === word.epoch && how === "taken");
+  return concerning(rows, ids).some(ends) ? undefined : { epoch: word.epoch, writer: word.writer };
+}
+
+export const newerOf = (a: Deposed | undefined, b: Deposed | undefined): Deposed | undefined =>
+  a === undefined || (b !== undefined && b.epoch > a.epoch) ? b : a;
+
+/** The row by which a cluster takes the writes in this epoch, or why there is none, as a sentence. */
+export function rowThatTakes(
+  rows: readonly SiteRow[],
+  ids: readonly string[],
+  { epoch, told }: { readonly epoch: number; readonly told?: Deposed | undefined },
+): SiteRow | string {
+  const [own = ""] = ids;
+  const last = lastOf(rows, ids);
+  const named = deposedBy(rows, ids, told) ?? last;
+  if (named === undefined) return "it has never followed another cluster";
+  const isOwn = ids.includes(named.writer);
+  if (named.epoch > epoch || (named.epoch === epoch && !isOwn))
+    return `the writer has changed meanwhile, in epoch ${named.epoch}`;
+  return { epoch, writer: own, former: isOwn ? (last?.former ?? "") : named.writer, how: "taken" };
+}

@@ -2041,7 +2041,7 @@ export interface MySQLClusterStatusTls {
 
 /** The cluster that this one follows, or is about to. */
 export interface MySQLClusterStatusReplicaOf {
-  /** Waiting, CatchingUp, Following, Stalled; HandingOver, while the writer changes; Writing, until this one has given the writes away. */
+  /** Waiting, CatchingUp, Following, Stalled; HandingOver, while the writer changes; Writing, until this one has given the writes away; Returning, after the other has taken them by force. */
   readonly state?: string;
   /** Its namespace and name, such as dc1/shop. */
   readonly source?: string;
@@ -2049,6 +2049,8 @@ export interface MySQLClusterStatusReplicaOf {
   readonly lag?: string;
   /** What it waits for, and who can end that. */
   readonly message?: string;
+  /** After a forced promotion of the other, the transactions that only this one had, and where they are kept. */
+  readonly givenUp?: string;
 }
 
 /** What the cluster is. Written by Porpoise alone. */

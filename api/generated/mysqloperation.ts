@@ -48,8 +48,10 @@ export interface MySQLOperationSpecReconfigure {
 
 /** Of type promote, of a cluster with replicaOf. */
 export interface MySQLOperationSpecPromote {
-  /** planned waits until everything has arrived; forced does not. Default: "planned". */
+  /** planned waits until everything has arrived; forced is for when the other cluster is lost. Default: "planned". */
   readonly mode?: "planned" | "forced";
+  /** Of mode forced. true accepts that commits which have not arrived are lost; without it the operation only says which. */
+  readonly acceptDataLoss?: boolean;
 }
 
 /** Of type rotate. */

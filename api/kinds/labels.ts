@@ -96,13 +96,19 @@ export const ANNOTATION = {
   grows: "porpoise.dev/grows",
   /** On a MySQLCluster: the instances whose mysqld stays off, with who asked for it (fences.ts). */
   fenced: "porpoise.dev/fenced",
-  /** On a StatefulSet: the CPU and memory that its present pod gets in place (capabilities/cluster/sizing.ts). */
+  /** On a MySQLCluster whose writes another has taken by force, until it has returned (deposed.ts). */
+  deposed: "porpoise.dev/deposed",
+  /**
+   * On a StatefulSet: the CPU and memory that its present pod gets in place (capabilities/cluster/sizing.ts).
+   */
   resize: "porpoise.dev/resize",
   /** On a MySQLCluster with hours: whether it was to run or to rest when that was last acted upon. */
   hours: "porpoise.dev/hours",
   /** On a MySQLCluster: the repository of its MySQL images, where neither spec nor installation names one. */
   engine: "porpoise.dev/mysql-image",
-  /** On a MySQLCluster: the image that it has taken from a catalog, or with a release (api/mysql/catalog.ts). */
+  /**
+   * On a MySQLCluster: the image that it has taken from a catalog, or with a release (api/mysql/catalog.ts).
+   */
   takenImage: "porpoise.dev/taken-image",
   /** On a MySQLCluster that is deleted: the MySQLBackup that was made first; "none" where none can be. */
   finalBackup: "porpoise.dev/final-backup",

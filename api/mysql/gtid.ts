@@ -159,6 +159,16 @@ export function countGtid(set: GtidSet): number {
   return [...set.values()].flat().reduce((sum, [a, b]) => sum + b - a + 1, 0);
 }
 
+/** So many of its transactions, each by its own name. */
+export function firstGtids(set: GtidSet, most: number): GtidText[] {
+  const names: GtidText[] = [];
+  for (const [source, list] of set)
+    for (const [first, last] of list)
+      for (let number = first; number <= last && names.length < most; number += 1)
+        names.push(`${source}:${number}`);
+  return names;
+}
+
 /** The highest number the source has in the set; 0 when it has none. */
 export function lastOf(set: GtidSet, source: string): number {
   return set.get(source.toLowerCase())?.at(-1)?.[1] ?? 0;

@@ -7,15 +7,36 @@ import {
   fields,
   flag,
   gtids,
+  listOf,
   literal,
   matching,
   maybe,
+  messageInText,
   text,
   variant,
   type MessageOf,
 } from "./schema";
 
 const uuid = matching(/^[0-9a-f-]{36}$/i, "a UUID");
+
+/** The other cluster takes the writes by force, or is about to: this one has not given them. */
+export const DEPOSED = fields({ epoch: count, writer: uuid });
+export type Deposed = MessageOf<typeof DEPOSED>;
+
+const DEPOSED_LINE = "# deposed ";
+
+/**
+ * For my.cnf, the one file that every pod gets anew before it starts: a site that comes back knows it before
+ * the controller can reach it.
+ */
+export const deposedLine = ({ epoch, writer }: Deposed): string =>
+  `${DEPOSED_LINE}${JSON.stringify({ epoch, writer })}\n`;
+
+export function deposedIn(myCnf: string): Deposed | undefined {
+  const line = myCnf.split("\n").find((each) => each.startsWith(DEPOSED_LINE));
+  const word = line === undefined ? "" : messageInText(DEPOSED, line.slice(DEPOSED_LINE.length));
+  return typeof word === "string" ? undefined : word;
+}
 
 /** Of the intent: whom this cluster follows. */
 export const FOLLOWED_SITE = fields({
@@ -29,6 +50,7 @@ export const FOLLOWED_SITE = fields({
    * gives the writes away.
    */
   begins: maybe(flag),
+  deposed: maybe(DEPOSED),
 });
 export type FollowedSite = MessageOf<typeof FOLLOWED_SITE>;
 
@@ -41,12 +63,21 @@ export const SITE_REQUEST = variant("do", [
   fields({ do: literal("give"), to: uuid }),
   /** Waits until it has executed these, and whether that has made it the writer. */
   fields({ do: literal("await"), gtids, forMs: count }),
+  /** Executes what has come, and names itself the writer in this epoch, without the other's word. */
+  fields({ do: literal("take"), epoch: count }),
+  /** Counts these as executed, by an empty transaction for each: as many as fit in so long. */
+  fields({ do: literal("note"), gtids, forMs: count }),
+  /** To one that was deposed: what the new writer has answered. It gives up the rest, and follows. */
+  fields({ do: literal("return"), gtids, purged: gtids, base: gtids }),
 ]);
 export type SiteRequest = MessageOf<typeof SITE_REQUEST>;
 
 /** What the leader says of it. */
 export const SITE_STATUS = fields({
-  /** writes; closed: for a moment, while the writer changes; gives: it names the other; follows. */
+  /**
+   * writes; closed: for a moment, while the writer changes; gives: it names the other; follows; returns: it
+   * was deposed, and does not have the row yet that says so.
+   */
   phase: text,
   /** Of the last change of the writer; 0 = there was none. */
   epoch: count,
@@ -58,6 +89,14 @@ export const SITE_STATUS = fields({
   lagMs: maybe(count),
   /** Why it does not follow, in a sentence. */
   problem: maybe(text),
+  /** For how long nothing has come by the link, as far as this leader has looked. */
+  silentMs: maybe(count),
+  /** It has all that the other had committed by then (RFC 3339); absent = this leader has not seen it. */
+  hasUntil: maybe(text),
+  /** The last time that one of the two took the writes by force, and from whom. */
+  taken: maybe(fields({ epoch: count, former: text })),
+  /** What it has given up when it returned, in a sentence. */
+  givenUp: maybe(text),
 });
 export type SiteStatus = MessageOf<typeof SITE_STATUS>;
 
@@ -65,8 +104,14 @@ export const SITE_ANSWER = fields({
   status: SITE_STATUS,
   /** All that it has committed. */
   gtids,
-  /** Of `await`: so many of them are missing; 0 = none. */
+  /** Of `await`, `take` and `note`: so many transactions are missing; 0 = none. */
   missing: count,
+  /** What its binary logs no longer have. */
+  purged: maybe(gtids),
+  /** What it had as a follower, when it last took the writes by force. */
+  base: maybe(gtids),
+  /** Of `return`: what the writer has to note before this one follows, in this order. */
+  toNote: maybe(listOf(gtids)),
 });
 export type SiteAnswer = MessageOf<typeof SITE_ANSWER>;
 
@@ -76,4 +121,12 @@ export interface SiteRow {
   readonly writer: string;
   /** Who took writes before, or has begun to follow. */
   readonly former: string;
+  /**
+   * Absent: given. `taken`: by force, written by the new writer. `undone`: by the former one, at its return.
+   */
+  readonly how?: "taken" | "undone";
+  /** `taken`: what it had as a follower; `undone`: what only it had. */
+  readonly gtids?: string;
+  /** `undone`: for people. */
+  readonly note?: string;
 }

@@ -8,12 +8,13 @@
 import type { Writable } from "node:stream";
 import { once } from "node:events";
 import { EVENT, HEADER_BYTES, transactionHead } from "../../api/mysql/binlog";
+import type { OwnAccounts } from "../../api/mysql/events";
 import { hasGtid, type GtidSet } from "../../api/mysql/gtid";
 import type { Sent } from "../binlogs/events";
 import { Committed } from "../binlogs/committed";
 import { Dump, type Where } from "../binlogs/source";
 import { heartbeat, logName, rotation } from "./events";
-import { forOthers, LOOKED_AT_BYTES, type OwnAccounts } from "./ownRows";
+import { forOthers, LOOKED_AT_BYTES } from "./ownRows";
 import { PacketWriter } from "./writer";
 
 /** The receiver gives up after four times its period, which is a second (sql.ts, changeSource). */

@@ -1,10 +1,12 @@
 /** ConfigMap `<c>-config` with my.cnf; a restart takes it up, dynamic options go to the agents online. */
 import { createHash } from "node:crypto";
+import { depositionOf } from "../../api/kinds/deposed";
 import { ANNOTATION, clusterLabels } from "../../api/kinds/labels";
 import { configOf } from "../../api/plan/effectiveOptions";
 import { VOTERS, type GroupName } from "../../api/kinds/members";
 import { memoryBytes } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
+import { deposedLine } from "../../api/wire/site";
 import { groupCluster, type Cluster } from "../cluster/cluster";
 import { type Context } from "../run/context";
 import { ownerOf, type KubeObject } from "../../kube/objects";
@@ -16,7 +18,9 @@ export interface ConfigMap extends KubeObject {
   readonly data: Readonly<Record<string, string>>;
 }
 
-/** Options of the instances; of each pool by its name, and of instances with other resources by their ordinal. */
+/**
+ * Options of the instances; of each pool by its name, and of instances with other resources by their ordinal.
+ */
 export interface AllOptions {
   readonly options: Options;
   readonly poolOptions: Readonly<Record<string, Options>>;
@@ -39,7 +43,9 @@ export function configMap(
   { options, poolOptions }: AllOptions,
 ): ConfigMap {
   const { cluster, name, namespace } = context;
-  const pools = Object.entries(poolOptions).map(([pool, own]) => [poolCnf(pool), myCnf(own)] as const);
+  const deposition = depositionOf(cluster);
+  const file = (of: Options): string => `${myCnf(of)}${deposition ? deposedLine(deposition) : ""}`;
+  const pools = Object.entries(poolOptions).map(([pool, own]) => [poolCnf(pool), file(own)] as const);
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
@@ -51,7 +57,7 @@ export function configMap(
       ownerReferences: [ownerOf(cluster)],
     },
     data: {
-      [MY_CNF]: myCnf(options),
+      [MY_CNF]: file(options),
       ...Object.fromEntries(pools),
       ...(cluster.spec.fileOptions && { [FILE_OPTIONS]: JSON.stringify(cluster.spec.fileOptions) }),
     },

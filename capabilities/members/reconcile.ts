@@ -1,4 +1,5 @@
 /** Asks every agent for its status and tells it the intent when it holds an older one. */
+import { depositionOf } from "../../api/kinds/deposed";
 import type { Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { Context } from "../run/context";
@@ -31,6 +32,8 @@ export async function reconcileMembers(context: Context): Promise<Partial<Observ
 
 /** A new cluster that is to follow another must know it from its first moment, whatever is known of that. */
 function siteIn({ cluster, observed, initialised }: Context): Pick<Intent, "site"> {
+  const { epoch = 0, writer } = depositionOf(cluster) ?? {};
+  if (writer !== undefined) return { site: { ...observed.site?.followed, deposed: { epoch, writer } } };
   if (observed.site) return { site: observed.site.followed };
   return cluster.spec.replicaOf && !initialised ? { site: { begins: true } } : {};
 }

@@ -15,6 +15,7 @@ import {
   type Situation,
 } from "./decision";
 import type { StepNow } from "./record";
+import { isForced, takeByForce } from "./takeByForce";
 
 const MOVE = "move spec.replicaOf";
 const OPEN = "take the writes";
@@ -54,7 +55,7 @@ async function read({ kube }: Context, situation: Situation): Promise<Facts> {
 const takesWrites = ({ members: { leader } }: Situation): boolean => leader?.site?.phase === "writes";
 const isMoved = ({ cluster }: Situation): boolean => cluster.spec.replicaOf === undefined;
 
-export const promote: Procedure<Facts, Move> = {
+const planned: Procedure<Facts, Move> = {
   read,
   begin(situation) {
     const { cluster, members } = situation;
@@ -83,12 +84,25 @@ export const promote: Procedure<Facts, Move> = {
   },
   isWhole: ({ steps: known = [] }) => known.every(({ phase }) => phase === "Pending"),
   cancel(situation) {
-    if (takesWrites(situation)) return promote.next(situation);
+    if (takesWrites(situation)) return planned.next(situation);
     const { steps: known = [] } = situation.operation.status ?? {};
     return { steps: known, ...putBack(situation), end: cancelled("Cancelled: it follows as before.") };
   },
   giveUp: (situation) => (takesWrites(situation) ? {} : putBack(situation)),
   act: move,
+};
+
+const of = ({ operation }: Situation): Procedure =>
+  operation.spec.promote?.mode === "forced" ? takeByForce : planned;
+
+export const promote: Procedure = {
+  read: async (context, situation) => (await of(situation).read?.(context, situation)) ?? {},
+  begin: (situation) => of(situation).begin(situation),
+  next: (situation) => of(situation).next(situation),
+  isWhole: (record) => (isForced(record) ? takeByForce : planned).isWhole(record),
+  cancel: (situation) => of(situation).cancel(situation),
+  giveUp: (situation, end) => of(situation).giveUp?.(situation, end) ?? {},
+  act: async (context, situation, effect) => of(situation).act?.(context, situation, effect),
 };
 
 /** Where both specs are as they were, nobody gives anything away. */

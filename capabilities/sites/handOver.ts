@@ -3,14 +3,9 @@
  * (agent/site/interleavings.test.ts). Whoever carries them out may end at any of them: until the row is
  * written the former writer opens again by itself, and after it the new one does.
  */
-import type { SiteAnswer, SiteRequest } from "../../api/wire/site";
+import { formatGtidSet, parseGtidSet, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
 import { errorText } from "../../api/kinds/errorText";
-
-/** Whoever leads one of the clusters. */
-export interface SiteLeader {
-  /** @throws Error with its reason */
-  order(request: SiteRequest): Promise<SiteAnswer>;
-}
+import type { SiteLeader } from "../run/otherCluster";
 
 export type HandedOver =
   | { readonly is: "done" }
@@ -27,6 +22,10 @@ const CLOSED_MS = 10_000;
 const CATCH_UP_MS = 7_000;
 /** What the other lacks has to fit in so long: writers wait for it. */
 export const PAUSE_MS = 1_000;
+/**
+ * For one order that notes transactions; writes go on meanwhile, and other clusters wait for the controller.
+ */
+export const NOTE_MS = 3_000;
 /** One that gets nearer may be near enough a moment later. */
 const LOOKS = 3;
 
@@ -73,12 +72,22 @@ async function howFarBehind(from: SiteLeader, to: SiteLeader): Promise<HandedOve
   const lacked: number[] = [];
   for (let look = 0; look < LOOKS; look++) {
     const { gtids } = await from.order({ do: "await", gtids: "", forMs: 0 });
-    const { status, missing } = await to.order({ do: "await", gtids, forMs: PAUSE_MS });
+    const { status, missing, purged = "" } = await to.order({ do: "await", gtids, forMs: PAUSE_MS });
     if (status.phase !== "follows") throw new Error(`it ${status.phase}, and does not follow`);
-    if (missing === 0) return undefined;
+    if (missing === 0) return notePurged(from, subtractGtid(parseGtidSet(purged), parseGtidSet(gtids)));
     if (status.problem !== undefined) throw new Error(status.problem);
     lacked.push(missing);
   }
   const [first = 0, last = 0] = [lacked[0], lacked.at(-1)];
   return { is: "behind", missing: last, nearer: last < first };
+}
+
+/**
+ * What the follower's agents wrote for themselves long ago is in none of its logs any more. Without these
+ * GTIDs the former writer could never follow it. @throws Error while some are left
+ */
+async function notePurged(from: SiteLeader, purged: GtidSet): Promise<undefined> {
+  if (purged.size === 0) return;
+  const { missing } = await from.order({ do: "note", gtids: formatGtidSet(purged), forMs: NOTE_MS });
+  if (missing > 0) throw new Error(`${missing} transactions of its agents are still to be noted here`);
 }

@@ -2,18 +2,16 @@
  * `replicaOf` has moved from the other cluster to this one: then this one gives the writes away. In whatever
  * order the two objects were changed, it happens when both say so.
  */
-import { API_VERSION, names } from "../../api/kinds/names";
+import { depositionOf } from "../../api/kinds/deposed";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { addressOf, type Credentials } from "../../agentClient/agents";
-import type { SiteAnswer, SiteRequest } from "../../api/wire/site";
-import type { Pod, Secret } from "../../kube/objects";
-import { valueOf } from "../cluster/secrets";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
-import { handOver, PAUSE_MS, type HandedOver, type SiteLeader } from "./handOver";
+import { clusterRef, leaderOf, ownLeader, type Place } from "../run/otherCluster";
+import { handOver, PAUSE_MS, type HandedOver } from "./handOver";
 import "./observed";
-import { otherOf, type Place } from "./other";
+import { returnWriter } from "./return";
+import { otherOf } from "./other";
 
 /** Comes after members. */
 export async function moveWriter(context: Context): Promise<Partial<Observed>> {
@@ -21,6 +19,7 @@ export async function moveWriter(context: Context): Promise<Partial<Observed>> {
   const place = cluster.spec.replicaOf && otherOf(cluster);
   const { clusterId } = observed.site?.followed ?? {};
   const { leader } = members;
+  if (depositionOf(cluster)) return returnWriter(context);
   if (!place || !leader || clusterId === undefined || !initialised) return {};
   // It has given them away, or never had them.
   return isWriter(leader) ? give(context, leader.name, { ...place, clusterId }) : {};
@@ -34,8 +33,7 @@ async function give(
   { clusterId, ...place }: Place & { readonly clusterId: string },
 ): Promise<Partial<Observed>> {
   const { name, namespace } = place;
-  const kind = { apiVersion: API_VERSION, kind: "MySQLCluster" };
-  const other = await context.kube.get<MySQLCluster>({ ...kind, namespace, name });
+  const other = await context.kube.get<MySQLCluster>(clusterRef(place));
   const obstacle = whyNotYet(context, place, other);
   if (obstacle !== undefined) return { siteChange: obstacle };
   const where = `${namespace}/${name}`;
@@ -72,39 +70,4 @@ function whyNotYet(
   return other.status?.replicaOf?.source === `${namespace}/${c}`
     ? undefined
     : `${where} does not have the data of this cluster: it has to follow it first.`;
-}
-
-type Order = (request: SiteRequest) => Promise<SiteAnswer>;
-const leaderWith = (order: Order): SiteLeader => ({ order });
-
-function ownLeader(context: Context, name: string): SiteLeader | undefined {
-  const { credentials, instances = [] } = context.observed;
-  const instance = instances.find((one) => one.name === name);
-  const address = instance && addressOf(context, instance);
-  if (!credentials || !address) return undefined;
-  return leaderWith((request) => context.agents.orderSite(address, credentials, request));
-}
-
-async function leaderOf(
-  { kube, agents }: Context,
-  { name: c, namespace }: Place,
-  primary: string | undefined,
-): Promise<SiteLeader | undefined> {
-  if (primary === undefined) return undefined;
-  const [pod, secret] = await Promise.all([
-    kube.get<Pod>({ apiVersion: "v1", kind: "Pod", namespace, name: names.pod(primary) }),
-    kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name: names.agentSecret(c) }),
-  ]);
-  const ip = pod?.status?.podIP;
-  const address = addressOf(
-    { name: c, namespace },
-    { name: primary, pod: { ...(ip !== undefined && { ip }) } },
-  );
-  if (!address || !secret) return undefined;
-  const credentials: Credentials = {
-    certificate: valueOf(secret, "tls.crt"),
-    key: valueOf(secret, "tls.key"),
-    authority: valueOf(secret, "ca.crt"),
-  };
-  return leaderWith((request) => agents.orderSite(address, credentials, request));
 }

@@ -1,17 +1,16 @@
-/** The cluster whose data this one follows, or is about to follow: another object, with Secrets of its own. */
+/**
+ * The cluster whose data this one follows, or is about to follow: another object, with Secrets of its own.
+ */
 import { admits } from "../../api/kinds/allowedNamespaces";
+import { depositionOf } from "../../api/kinds/deposed";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { API_VERSION, names } from "../../api/kinds/names";
+import { names } from "../../api/kinds/names";
 import { abilitiesOf, SERIES } from "../../api/mysql/series";
 import type { Secret } from "../../kube/objects";
 import type { Kube } from "../../kube/port";
 import type { Cluster } from "../cluster/cluster";
-
-export interface Place {
-  readonly name: string;
-  readonly namespace: string;
-}
+import { clusterRef, placeIn, type Place } from "../run/otherCluster";
 
 export interface Other {
   readonly cluster: MySQLCluster;
@@ -21,14 +20,14 @@ export interface Other {
 }
 
 /**
- * By its spec; by its status where the spec says it no longer, and the writes have not come over yet.
- * undefined = there is none.
+ * The one that has deposed it; by its spec; by its status where the spec says it no longer, and the writes
+ * have not come over yet. undefined = there is none.
  */
 export function otherOf({ metadata, spec, status }: Cluster): Place | undefined {
+  const { by } = depositionOf({ metadata }) ?? {};
   const { cluster: name, namespace = metadata.namespace } = spec.replicaOf ?? {};
-  if (name !== undefined) return { name, namespace };
-  const [before, rest] = (status?.replicaOf?.source ?? "").split("/");
-  return before && rest ? { namespace: before, name: rest } : undefined;
+  if (by === undefined && name !== undefined) return { name, namespace };
+  return placeIn(by ?? status?.replicaOf?.source);
 }
 
 /** @returns what is missing, as the end of a sentence "waits for" */
@@ -38,12 +37,7 @@ export async function readOther(
   own: Cluster,
 ): Promise<Other | { readonly waitsFor: string }> {
   const where = `${namespace}/${name}`;
-  const cluster = await kube.get<MySQLCluster>({
-    apiVersion: API_VERSION,
-    kind: "MySQLCluster",
-    namespace,
-    name,
-  });
+  const cluster = await kube.get<MySQLCluster>(clusterRef({ name, namespace }));
   if (!cluster) return { waitsFor: `cluster ${where}, which does not exist` };
   if (!admits(cluster, own.metadata.namespace))
     return { waitsFor: `${where} to admit ${own.metadata.namespace}: add it to its allowedNamespaces` };

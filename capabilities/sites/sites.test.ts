@@ -1,7 +1,9 @@
 /** A cluster that follows another: what is made for it, what people read, and when the writes go over. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { SiteAnswer, SiteRequest, SiteStatus } from "../../api/wire/site";
-import { handOver, type SiteLeader } from "./handOver";
+import type { SiteLeader } from "../run/otherCluster";
+import { bringBack } from "./bringBack";
+import { handOver } from "./handOver";
 
 const FOLLOWS: SiteStatus = { phase: "follows", epoch: 0, writer: "a", isCurrent: true, lagMs: 0 };
 const WRITES: SiteStatus = { phase: "writes", epoch: 0 };
@@ -60,5 +62,49 @@ describe("the writes go over", () => {
     expect(asked).not.toContain("from reopen");
     [refuses, opens, asked.length] = [undefined, false, 0];
     expect(await run()).toEqual({ is: "named", reason: "it has not opened yet" });
+  });
+});
+
+describe("a site that was deposed is brought back", () => {
+  const [UNDONE, ALL] = [
+    "aaaaaaaa-0000-4000-8000-000000000001:5",
+    "aaaaaaaa-0000-4000-8000-000000000001:1-9",
+  ];
+  const TAKEN: SiteStatus = { phase: "writes", epoch: 2, taken: { epoch: 2, former: "a" } };
+
+  async function run(
+    status: SiteStatus,
+    { toNote = [UNDONE, ALL], absent = [] as string[], missing = 0 } = {},
+  ) {
+    const asked: string[] = [];
+    const leader: SiteLeader = {
+      async order(request) {
+        asked.push(request.do === "note" ? request.gtids : request.do);
+        return { status, gtids: "", missing: request.do === "note" ? missing : 0, toNote };
+      },
+    };
+    const waitsFor = await bringBack({ leader, ids: ["a2", "a"], epoch: 2 }, { leader, absent });
+    return { asked, waitsFor };
+  }
+
+  test("the writer notes what was undone, and only then the undo", async () => {
+    expect(await run(TAKEN)).toEqual({ asked: ["await", "return", UNDONE, ALL], waitsFor: undefined });
+    expect(await run(TAKEN, { missing: 7 })).toMatchObject({ asked: ["await", "return", UNDONE] });
+  });
+
+  test.each<[string, SiteStatus]>([
+    ["that still follows", { ...TAKEN, phase: "follows" }],
+    ["that has taken nothing", WRITES],
+    ["of another time", { ...TAKEN, taken: { epoch: 1, former: "a" } }],
+    ["of another cluster's writes", { ...TAKEN, taken: { epoch: 2, former: "c" } }],
+  ])("nothing is given up for a writer %s", async (_, status) => {
+    expect((await run(status)).asked).toEqual(["await"]);
+  });
+
+  test("nothing is noted while a member that may have the real transaction is away", async () => {
+    expect(await run(TAKEN, { absent: ["shop-2"] })).toEqual({
+      asked: ["await", "return"],
+      waitsFor: "to have all its members: shop-2 must serve, or be removed",
+    });
   });
 });

@@ -1,4 +1,5 @@
 /** What people read of the cluster that this one follows. Pure. */
+import { depositionOf } from "../../api/kinds/deposed";
 import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import type { SiteStatus } from "../../api/wire/site";
 import { lagMaxMs } from "../cluster/cluster";
@@ -12,7 +13,7 @@ export function status(facts: Facts): Partial<Status> {
   const { cluster, members } = facts;
   const own = members.leader?.site;
   const follows = own !== undefined && own.phase !== "writes";
-  if (cluster.spec.replicaOf === undefined && !follows) return {};
+  if (cluster.spec.replicaOf === undefined && !follows && !depositionOf(cluster)) return {};
   const missing = missingIn(facts);
   const source = sourceOf(facts);
   const message = messageOf(facts, missing);
@@ -21,6 +22,7 @@ export function status(facts: Facts): Partial<Status> {
       state: stateOf(facts, missing),
       ...(source !== undefined && { source }),
       ...lagIn(own),
+      ...givenUpIn(facts),
       ...(message !== undefined && { message: message.slice(0, 1_000) }),
     },
   };
@@ -32,9 +34,16 @@ const sourceOf = ({ cluster, observed }: Facts): string | undefined =>
 const lagIn = (own: SiteStatus | undefined): Pick<ReplicaOf, "lag"> =>
   own?.lagMs === undefined ? {} : { lag: `${own.lagMs}ms` };
 
+/** It stays while there is no primary to tell it. */
+function givenUpIn({ cluster, members: { leader } }: Facts): Pick<ReplicaOf, "givenUp"> {
+  const givenUp = leader ? leader.site?.givenUp : cluster.status?.replicaOf?.givenUp;
+  return givenUp === undefined ? {} : { givenUp: givenUp.slice(0, 1_000) };
+}
+
 function stateOf({ cluster, members }: Facts, missing: number): ReplicaOf["state"] {
   const own = members.leader?.site;
   if (own === undefined) return "Waiting";
+  if (own.phase === "returns") return own.problem === undefined ? "Returning" : "Stalled";
   if (own.phase === "writes") return "Writing";
   if (own.phase !== "follows") return "HandingOver";
   // It is about to take the writes, and no watch tells when.
@@ -57,6 +66,9 @@ function messageOf(facts: Facts, missing: number): string | undefined {
   if (observed.site?.waitsFor !== undefined) return `It waits for ${observed.site.waitsFor}.`;
   if (observed.siteChange !== undefined) return observed.siteChange;
   if (problem !== undefined) return problem;
+  if (phase === "returns") return `It gives up what ${sourceOf(facts)} lacks, and follows it then.`;
+  if (phase === undefined && depositionOf(cluster))
+    return `${sourceOf(facts)} has taken the writes by force. This one follows it when it has a primary again.`;
   if (phase !== "follows") return undefined;
   if (missing > 0) return `It lacks ${missing} transactions.`;
   if (cluster.spec.replicaOf !== undefined) return undefined;
@@ -66,7 +78,7 @@ function messageOf(facts: Facts, missing: number): string | undefined {
 
 export function conditions(facts: Facts): readonly Finding[] {
   const own = facts.members.leader?.site;
-  if (own?.phase !== "follows") return [];
+  if (own?.phase !== "follows" && own?.phase !== "returns") return [];
   const source = sourceOf(facts) ?? "the other cluster";
   if (own.problem !== undefined)
     return [bad("Replicating", "Broken", `Does not follow ${source}: ${own.problem}.`)];

@@ -9,6 +9,7 @@ import { failover } from "./verbs/failover";
 import { fence, unfence } from "./verbs/fence";
 import { help } from "./verbs/help";
 import { logs } from "./verbs/logs";
+import { promote } from "./verbs/promote";
 import { rebuild } from "./verbs/rebuild";
 import { reconfigure } from "./verbs/reconfigure";
 import { recover } from "./verbs/recover";
@@ -43,6 +44,7 @@ const ACTING: readonly Verb[] = [
     verify,
     failover,
     recover,
+    promote,
   ],
   ...[backup, restore, users, toolbox],
 ];

@@ -96,6 +96,8 @@ export function member(name: string, values: Partial<MemberStatus> = {}): Member
 /** Agents by instance name; what is not there does not answer. */
 export class FakeAgents implements Agents {
   readonly members = new Map<string, MemberStatus>();
+  /** Of other clusters, by their hosts. */
+  readonly elsewhere = new Map<string, MemberStatus>();
   readonly intents = new Map<string, Intent[]>();
   /** "transfer shop-0", "renew shop-1 <sha256>": what was asked, in order. */
   readonly asked: string[] = [];
@@ -106,9 +108,9 @@ export class FakeAgents implements Agents {
 
   async status({ host }: AgentAddress, credentials: Credentials): Promise<MemberStatus> {
     if (credentials.key === "") throw new Error("no key");
-    const found = [...this.members.values()].find(
-      ({ name }) => instanceHost("shop", name, "retail") === host,
-    );
+    const found =
+      [...this.members.values()].find(({ name }) => instanceHost("shop", name, "retail") === host) ??
+      this.elsewhere.get(host);
     if (!found) throw new Error("no answer in time");
     return found;
   }

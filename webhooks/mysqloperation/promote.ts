@@ -4,19 +4,29 @@ import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
 
 export const promote: TypeRules = {
   ofCluster(cluster, act) {
-    const { metadata, spec } = cluster;
-    return spec.replicaOf === undefined
+    const { metadata, spec, status } = cluster;
+    // The other may be lost at the moment at which the two have changed places.
+    const isAboutTo = act.spec.promote?.mode === "forced" && status?.replicaOf !== undefined;
+    return spec.replicaOf === undefined && !isAboutTo
       ? [refuseType(act, `${metadata.name} follows nobody`, "Name one with replicaOf.")]
       : refuseStopped(cluster, act);
   },
   ofBlock({ next }) {
-    const { mode } = next.spec.promote ?? {};
-    return mode === "forced"
-      ? [refuse(["spec", "promote", "mode"], "not supported yet", { got: mode, remedy: "Use planned." })]
+    const { mode, acceptDataLoss } = next.spec.promote ?? {};
+    const remedy = "Remove it.";
+    return acceptDataLoss === true && mode !== "forced"
+      ? [refuse(["spec", "promote", "acceptDataLoss"], "belongs to mode forced", { got: "planned", remedy })]
       : [];
   },
   plan({ spec }, { status }) {
     const { source = "the other cluster", lag, message } = status.replicaOf ?? {};
+    if (spec.promote?.mode === "forced")
+      return spec.promote.acceptDataLoss === true
+        ? [
+            `promote: ${spec.cluster} takes the writes without ${source}, unless that takes writes`,
+            `for good: commits that have not arrived; ${source} keeps them in a file when it returns`,
+          ]
+        : [`promote: ${spec.cluster} is asked what may be lost, and nothing is done`];
     const gap = SWITCHOVER_GAP_MS.seldomOver / 1_000;
     const behind = [lag === undefined ? "" : `${lag} behind`, message ?? ""].filter((word) => word !== "");
     return [

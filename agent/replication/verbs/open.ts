@@ -3,12 +3,12 @@
  * alone: the agents write on, for read_only holds up nobody who may pass it. Only here is that decided, and a
  * leader that is open stays as it is: a late `read_only=OFF` could open what a fence has closed (I5).
  */
-import { isOneOfTwo, readSiteRows, takesNoWrites } from "../../site/rows";
+import { isOneOfTwo, readDeposed, readSiteRows, takesNoWrites } from "../../site/rows";
 import type { Handler, VerbContext } from "./context";
 
 export const open: Handler<"open"> = async (context) => {
   const { server, monitor, term } = context;
-  await assertAcknowledging(context); // I5
+  await Promise.all([assertAcknowledging(context), readDeposed(server)]); // I5
   const { isReadOnly } = server;
   const rows = isOneOfTwo(server) ? await readSiteRows(context.session) : [];
   context.check();

@@ -61,6 +61,7 @@ function glance(facts: Facts, paint: Paint): Row[] {
     ["MySQL", mysqlLine(status)],
     ["Primary", told(primaryLine(status))],
     ...(status.commits === undefined ? [] : [["Commits", status.commits] as const]),
+    ...followsRows(status),
     ...proxyRow(status),
     ["Last failover", told(failoverLine(status, nowMs))],
     ["Restorable", told(restorableLine(status))],
@@ -96,6 +97,14 @@ const proxyRow = ({ proxy }: MySQLClusterStatus): readonly Row[] =>
   proxy === undefined
     ? []
     : [["Proxies", `${proxy.ready ?? 0} of ${proxy.instances ?? "?"} take connections`]];
+
+function followsRows({ replicaOf }: MySQLClusterStatus): readonly Row[] {
+  if (replicaOf === undefined) return [];
+  const { source = UNKNOWN, state, lag, message, givenUp } = replicaOf;
+  const facts = [source, state, lag && `${lag} behind`].filter((word) => word !== undefined).join(", ");
+  const follows: Row = ["Follows", message === undefined ? facts : `${facts}: ${message}`];
+  return givenUp === undefined ? [follows] : [follows, ["Given up", givenUp]];
+}
 
 function primaryLine({ primary, term, endpoints }: MySQLClusterStatus): string {
   if (primary === undefined) return "none";

@@ -246,8 +246,8 @@ export const BY_WEBHOOK: readonly Case[] = [
   },
   {
     there: [well()],
-    create: of("MySQLOperation", { type: "promote", promote: { mode: "forced" } }),
-    says: "spec.promote.mode: not supported yet; got forced. Use planned.",
+    create: of("MySQLOperation", { type: "promote", promote: { acceptDataLoss: true } }),
+    says: "spec.promote.acceptDataLoss: belongs to mode forced; got planned. Remove it.",
   },
   {
     there: [cluster({}, { status: ONE_DEAD })],

@@ -329,8 +329,8 @@ export const OF_OPERATIONS: readonly Row[] = [
     says: "spec.reconfigure.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
   },
   {
-    what: "taking the writes from a site that is lost",
-    says: "spec.promote.mode: not supported yet; got forced. Use planned.",
+    what: "accepting a loss in a planned promotion",
+    says: "spec.promote.acceptDataLoss: belongs to mode forced; got planned. Remove it.",
   },
 ];
 

@@ -1,0 +1,60 @@
+/** The channel of one leader to its cluster's link. */
+import type { Server } from "../mysqld/server";
+import type { Session } from "../mysqld/session";
+import { replicationAccount } from "../mysqld/sql";
+import { channelOf, heardAfter, siteIn, type Channel, type Heard } from "./channel";
+import { followSite, LEAVE_SITE, READ_CAME_AT, READ_WORKERS, SITE_SESSION } from "./sql";
+
+const LIMIT_MS = 10_000;
+
+export class Follower {
+  /** As last seen; undefined = there is none. */
+  channel: Channel | undefined;
+  heard: Heard = { at: performance.now() };
+  private link: string | undefined;
+
+  constructor(private readonly server: Server) {}
+
+  private get session(): Session {
+    return this.server.session(SITE_SESSION);
+  }
+
+  /** Looks how far it is, and begins it anew where it has ended or the link is another. */
+  async keep(): Promise<void> {
+    const { server, session } = this;
+    const { host, port } = server.followedSite ?? {};
+    const { agentTls: tls = "" } = server.options.paths;
+    const channel = await this.look();
+    // Nobody knows another link now: the one that there is goes on.
+    if (host === undefined || port === undefined) return;
+    const link = `${host}:${port}`;
+    if (channel && this.link === link && !channel.isEnded) return;
+    // What has come is executed first: the other site may never send it again.
+    if (channel && channel.backlog > 0) return;
+    if (channel) await session.batch(LEAVE_SITE, LIMIT_MS);
+    this.link = link;
+    const account = replicationAccount(await server.options.secrets());
+    const workers = Number((await session.row(READ_WORKERS, LIMIT_MS))["workers"]);
+    await session.batch(followSite({ host, port }, account, { tls, workers }), LIMIT_MS);
+    server.options.log("follows the other site", { link });
+  }
+
+  private async look(): Promise<Channel | undefined> {
+    const [[came] = [], status = []] = await this.session.batch(
+      [READ_CAME_AT, "SHOW REPLICA STATUS"],
+      LIMIT_MS,
+    );
+    const now = performance.now();
+    this.channel = channelOf(status, this.channel, now);
+    if (this.channel)
+      this.heard = heardAfter(this.heard, this.channel, 1_000 * Number(came?.["seconds"] ?? 0), now);
+    return this.channel;
+  }
+
+  async leave(): Promise<void> {
+    const { session } = this;
+    if (siteIn(await session.query("SHOW REPLICA STATUS", LIMIT_MS)))
+      await session.batch(LEAVE_SITE, LIMIT_MS);
+    this.channel = this.link = undefined;
+  }
+}

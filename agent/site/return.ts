@@ -1,0 +1,143 @@
+/**
+ * The way back of a cluster whose writes the other has taken by force (docs/design/protocol.md, A lost site).
+ * What only this one has is kept in a file, and undone in one transaction, which has the row that says so:
+ * whoever leads next finds it done or not begun. The writer then counts all that as executed, so that it
+ * never gets it, and only then does this one follow.
+ */
+import { join } from "node:path";
+import { errorText } from "../../api/kinds/errorText";
+import { instanceOfMember } from "../../api/kinds/names";
+import {
+  containsGtid,
+  countGtid,
+  formatGtidSet,
+  parseGtidSet,
+  subtractGtid,
+  type GtidSet,
+} from "../../api/mysql/gtid";
+import type { Deposed, SiteRequest } from "../../api/wire/site";
+import { isWhole, saveDiscarded } from "../binlog/discarded";
+import { locate } from "../binlog/locate";
+import { lastUuid } from "../mysqld/boot";
+import { ownUsernames } from "../mysqld/gate";
+import { clean, withoutValues, type Server } from "../mysqld/server";
+import { errorNumber, type Session } from "../mysqld/session";
+import { noteEmpty } from "./note";
+import { noteWriter, READ_GTIDS, SITE_TABLE } from "./sql";
+import { applyUndo } from "./undo/apply";
+import { CASCADES, readExtra } from "./undo/extra";
+import { NotUndone } from "./undo/turn";
+import { lastBy, type SiteRow } from "./writer";
+
+type Writer = Extract<SiteRequest, { do: "return" }>;
+
+const LIMIT_MS = 10_000;
+/**
+ * Between two tries at what could not be undone: each reads all of it, and a lock may have been in the way.
+ */
+const AGAIN_MS = 60_000;
+/** Of a set in a sentence; the note beside the file has all of it. */
+const NAMED_MAX = 400;
+
+export class Return {
+  /** Why it cannot follow, in a sentence without its end. */
+  obstacle: string | undefined;
+  /** What the writer has to note, in this order: a part of it must never be the undo without the undone. */
+  toNote: readonly string[] | undefined;
+  private writer: Writer | undefined;
+  private againAt = 0;
+  private isClean = false;
+
+  constructor(
+    private readonly server: Server,
+    readonly word: Deposed,
+  ) {}
+
+  tell(writer: Writer): void {
+    this.writer = writer;
+  }
+
+  /** The next step. @returns whether it may follow */
+  async goOn(session: Session, rows: readonly SiteRow[]): Promise<boolean> {
+    const { writer, server, word } = this;
+    if (this.isClean || writer === undefined || performance.now() < this.againAt) return this.isClean;
+    try {
+      const executed = parseGtidSet(clean((await session.row(READ_GTIDS, LIMIT_MS))["executed"]));
+      const purged = subtractGtid(parseGtidSet(writer.purged), executed);
+      if (!containsGtid(parseGtidSet(writer.base), purged))
+        throw new NotUndone("the other site's binary logs no longer reach back to its promotion");
+      const undone = lastBy("undone", rows, server.clusterIds);
+      if (undone?.epoch !== word.epoch)
+        await this.undo(session, subtractGtid(executed, parseGtidSet(writer.gtids)));
+      else {
+        this.toNote ??= [undone.gtids ?? "", formatGtidSet(executed)];
+        const isNoted = containsGtid(parseGtidSet(writer.gtids), parseGtidSet(this.toNote.join(",")));
+        // What the other's agents wrote while it followed: the link cannot bring it any more.
+        this.isClean = isNoted && (await noteEmpty(session, purged, LIMIT_MS)) === 0;
+      }
+      this.obstacle = undefined;
+    } catch (error) {
+      if (!(error instanceof NotUndone)) throw error;
+      this.obstacle = `${error.message}. Its data are as they were: make it anew (docs/second-site.md)`;
+      this.againAt = performance.now() + AGAIN_MS;
+    }
+    return this.isClean;
+  }
+
+  /** @throws NotUndone */
+  private async undo(session: Session, gtids: GtidSet): Promise<void> {
+    const { server, word } = this;
+    const [former = ""] = server.clusterIds;
+    const keys = await server.keyring?.logKeys();
+    const found = await locate(this.index, gtids, keys);
+    if (found.missing > 0)
+      throw new NotUndone(
+        `only this site has ${named(gtids)}, and its binary logs lack ${found.missing} of them`,
+      );
+    const [accounts, cascades] = [await ownUsernames(server), await session.query(CASCADES, LIMIT_MS)];
+    const extra = await readExtra(found.pieces, { keys, accounts, cascades });
+    const changing = subtractGtid(gtids, extra.idle);
+    const what = changing.size === 0 ? undefined : await this.keep(changing);
+    const note = what === undefined ? "Nothing: the other site had every change." : `${what}.`;
+    try {
+      if (extra.obstacle !== undefined) throw new NotUndone(extra.obstacle);
+      await session.query(SITE_TABLE, LIMIT_MS);
+      server.hasSiteTable = true;
+      const row = noteWriter({ ...word, former, how: "undone", gtids: formatGtidSet(gtids), note });
+      await applyUndo(session, extra.changes, { first: row, keys });
+    } catch (error) {
+      if (!(error instanceof NotUndone) && errorNumber(error) === undefined) throw error;
+      const why = withoutValues(errorText(error)).replace(/\.$/, "");
+      throw new NotUndone(`only this site has ${what ?? named(gtids)}; they cannot be undone: ${why}`);
+    }
+    server.options.log("has given up what the other site lacks", { note });
+  }
+
+  private get index(): string {
+    return join(this.server.options.paths.datadir, "binlog.index");
+  }
+
+  /** @returns which they are, and where @throws NotUndone: nothing goes that nobody can read again */
+  private async keep(gtids: GtidSet): Promise<string> {
+    const { options, keyring } = this.server;
+    const { datadir, discarded: directory } = options.paths;
+    const keys = await keyring?.logKeys();
+    const { pieces, missing } = await locate(this.index, gtids, keys);
+    const discard = {
+      gtids: formatGtidSet(gtids),
+      pieces,
+      ...(missing > 0 && { lacks: `${missing} are in no log` }),
+    };
+    const place = { directory, serverUuid: await lastUuid(datadir), at: new Date(), keys };
+    const saved = await saveDiscarded(discard, place);
+    const what = `${named(gtids)}, on ${instanceOfMember(options.memberId)} ${saved.kept}`;
+    if (!isWhole(saved)) throw new NotUndone(`only this site has ${what}`);
+    return what;
+  }
+}
+
+function named(gtids: GtidSet): string {
+  const text = formatGtidSet(gtids);
+  const shown = text.length > NAMED_MAX ? `${text.slice(0, NAMED_MAX)}…` : text;
+  return `${countGtid(gtids)} transactions (${shown})`;
+}

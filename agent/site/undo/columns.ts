@@ -1,0 +1,91 @@
+/**
+ * How long the values in a row event are, by its table map. No value is understood: only where it ends. Pure.
+ *
+ * Source: MySQL internals, "Table_map_event" and "Rows_event", and logs of MySQL 9.7.4.
+ */
+import { HEADER_BYTES } from "../../../api/mysql/binlog";
+
+/** Bytes of the value that begins there. */
+export type Column = (row: Buffer, at: number) => number;
+
+const fixed =
+  (bytes: number): Column =>
+  () =>
+    bytes;
+/** Its length stands before it, in so many bytes. */
+const counted =
+  (bytes: number): Column =>
+  (row, at) =>
+    bytes + row.readUIntLE(at, bytes);
+const upTo = (most: number): Column => counted(most > 255 ? 2 : 1);
+
+/** Nine digits take four bytes. */
+const digitBytes = (digits: number): number => 4 * Math.floor(digits / 9) + Math.ceil((digits % 9) / 2);
+
+const [ENUM, SET] = [247, 248];
+
+interface Kind {
+  /** Bytes that the map has about such a column. */
+  readonly about: number;
+  of(first: number, second: number): Column;
+}
+
+const plain = (bytes: number): Kind => ({ about: 0, of: () => fixed(bytes) });
+const FLOATING: Kind = { about: 1, of: fixed };
+const LARGE: Kind = { about: 1, of: counted };
+const time = (bytes: number): Kind => ({ about: 1, of: (digits) => fixed(bytes + Math.ceil(digits / 2)) });
+
+const TYPES: readonly (readonly [name: string, type: number, Kind])[] = [
+  ["TINYINT", 1, plain(1)],
+  ["SMALLINT", 2, plain(2)],
+  ["INT", 3, plain(4)],
+  ["FLOAT", 4, FLOATING],
+  ["DOUBLE", 5, FLOATING],
+  ["BIGINT", 8, plain(8)],
+  ["MEDIUMINT", 9, plain(3)],
+  ["DATE", 10, plain(3)],
+  ["YEAR", 13, plain(1)],
+  ["VARCHAR", 15, { about: 2, of: (low, high) => upTo(low + 256 * high) }],
+  ["BIT", 16, { about: 2, of: (bits, bytes) => fixed(bytes + Math.sign(bits)) }],
+  ["TIMESTAMP", 17, time(4)],
+  ["DATETIME", 18, time(5)],
+  ["TIME", 19, time(3)],
+  ["VECTOR", 242, LARGE],
+  ["JSON", 245, LARGE],
+  ["DECIMAL", 246, { about: 2, of: (all, scale) => fixed(digitBytes(all - scale) + digitBytes(scale)) }],
+  ["BLOB and TEXT", 252, LARGE],
+  [
+    "CHAR, ENUM and SET",
+    254,
+    {
+      about: 2,
+      // Two more bits of the length are hidden in the real type, turned round.
+      of: (real, length) =>
+        real === ENUM || real === SET ? fixed(length) : upTo(((~real & 0x30) << 4) + length),
+    },
+  ],
+  ["GEOMETRY", 255, LARGE],
+];
+const KINDS = new Map(TYPES.map(([, type, kind]) => [type, kind]));
+
+/** A number of one byte, or of three. No table has more columns than these can count. */
+export function packed(bytes: Buffer, at: number): readonly [value: number, end: number] {
+  const first = bytes.readUInt8(at);
+  return first < 251 ? [first, at + 1] : [bytes.readUInt16LE(at + 1), at + 3];
+}
+
+/** Of a whole table map. undefined = one of them is of a type that is not known. */
+export function columnsOf(map: Buffer): readonly Column[] | undefined {
+  // Number and flags, then two names, each with its length and a 0.
+  const table = HEADER_BYTES + 8 + map.readUInt8(HEADER_BYTES + 8) + 2;
+  const [count, types] = packed(map, table + map.readUInt8(table) + 2);
+  let [, at] = packed(map, types + count);
+  const columns: Column[] = [];
+  for (const type of map.subarray(types, types + count)) {
+    const kind = KINDS.get(type);
+    if (kind === undefined) return undefined;
+    columns.push(kind.of(map.readUInt8(at), map.readUInt8(at + 1)));
+    at += kind.about;
+  }
+  return columns;
+}

@@ -1,0 +1,156 @@
+/**
+ * What the transactions that only this site has have done, by its binary logs, and whether that can be
+ * undone.
+ */
+import { open } from "node:fs/promises";
+import { EVENT, eventHeader, gtidOf, gtidText, HEADER_BYTES } from "../../../api/mysql/binlog";
+import {
+  isAboutOwnAccounts,
+  OF_ONE_CLUSTER,
+  tableOf,
+  textOf,
+  TYPE,
+  type OwnAccounts,
+} from "../../../api/mysql/events";
+import { parseGtidSet, type GtidSet } from "../../../api/mysql/gtid";
+import type { LogKeys } from "../../binlog/encrypted";
+import type { LogRange } from "../../binlog/locate";
+import { openWindow } from "../../binlog/scan";
+import type { Row } from "../../mysqld/session";
+import { isRows, mayHideCascades, ROWS_HEAD_BYTES } from "./turn";
+
+/** One row event. */
+export interface Change extends LogRange {
+  readonly map: Buffer;
+}
+
+export interface Extra {
+  /** Oldest first. */
+  readonly changes: readonly Change[];
+  /** Those that change nobody's data. */
+  readonly idle: GtidSet;
+  /** The first reason why not, as the end of a sentence. */
+  readonly obstacle?: string | undefined;
+}
+
+/** Tables whose changes foreign keys carry on to others. */
+export const CASCADES =
+  "SELECT CONCAT(unique_constraint_schema, '.', referenced_table_name) parent, update_rule onUpdate, delete_rule onDelete FROM information_schema.referential_constraints";
+
+export interface Known {
+  readonly keys?: LogKeys | undefined;
+  readonly accounts: OwnAccounts;
+  readonly cascades: readonly Row[];
+}
+
+/** The agent holds a note of each, and one event at a time. */
+const CHANGES_MAX = 100_000;
+const EVENT_BYTES_MAX = 8 * 2 ** 20;
+/** Enough for any table map, and for the beginning of a statement. */
+const READ_BYTES = 2 ** 20;
+
+/** @throws Unreadable */
+export async function readExtra(pieces: readonly LogRange[], known: Known): Promise<Extra> {
+  const sorter = new Sorter(known);
+  for (const { file, from, to } of pieces) {
+    const handle = await open(file, "r");
+    try {
+      const log = await openWindow(handle, file, known.keys);
+      for (let at = from; at < to;) {
+        const { type, length } = eventHeader(await log.read(at - log.base, HEADER_BYTES));
+        const event = await log.read(
+          at - log.base,
+          Math.min(length, isRows(type) ? ROWS_HEAD_BYTES : READ_BYTES),
+        );
+        sorter.take(event, { file, from: at, to: at + length });
+        at += length;
+      }
+    } finally {
+      await handle.close();
+    }
+  }
+  return sorter.end();
+}
+
+/** Statements that change no data. The agents make their tables where they need them. */
+const IDLE =
+  /^(BEGIN$|COMMIT$|SAVEPOINT\s|(ANALYZE|OPTIMIZE|FLUSH)\s|CREATE TABLE IF NOT EXISTS porpoise\.)/i;
+/** Also: between two transactions. */
+const SAYS_NOTHING: ReadonlySet<number> = new Set([TYPE.commit, TYPE.rowsQuery, 3, 4]);
+const OTHER_KINDS: Readonly<Record<number, string>> = {
+  39: "a part of a JSON value (binlog_row_value_options)",
+  40: "compressed changes (binlog_transaction_compression)",
+};
+
+/** Events in the order of the log. Pure. */
+export class Sorter {
+  private readonly changes: Change[] = [];
+  private readonly idle: string[] = [];
+  /** By the table's number, and each only once. */
+  private readonly maps = new Map<number, Buffer>();
+  private obstacle: string | undefined;
+  private gtid = "";
+
+  constructor(private readonly known: Omit<Known, "keys">) {}
+
+  /** `event`: at least its beginning; it is not kept. */
+  take(event: Buffer, place: LogRange): void {
+    const type = event.readUInt8(4);
+    if (type === EVENT.gtid || type === EVENT.taggedGtid) {
+      this.gtid = gtidOf(type, event.subarray(HEADER_BYTES));
+      this.idle.push(this.gtid);
+    } else if (type === TYPE.tableMap) this.onMap(event);
+    else if (isRows(type)) this.onRows(event, place);
+    else if (type === TYPE.query) this.onStatement(textOf(event).trim());
+    else if (!SAYS_NOTHING.has(type)) this.refuse(OTHER_KINDS[type] ?? `an event of type ${type}`);
+  }
+
+  end(): Extra {
+    return { changes: this.changes, idle: parseGtidSet(gtidText(this.idle)), obstacle: this.obstacle };
+  }
+
+  private onMap(event: Buffer): void {
+    const number = event.readUIntLE(HEADER_BYTES, 6);
+    const body = (of: Buffer): Buffer => of.subarray(HEADER_BYTES, -4);
+    const known = this.maps.get(number);
+    if (known === undefined || !body(known).equals(body(event))) this.maps.set(number, Buffer.from(event));
+  }
+
+  private onRows(event: Buffer, place: LogRange): void {
+    const map = this.maps.get(event.readUIntLE(HEADER_BYTES, 6));
+    if (map === undefined) return this.refuse("rows of no table");
+    const table = tableOf(map);
+    // Who was named the writer stays known: the other's rows are others.
+    if (OF_ONE_CLUSTER.has(table) || table === "porpoise.site") return;
+    if (mayHideCascades(event) && this.cascades(table, event.readUInt8(4)))
+      return this.refuse(`changes of ${table}, which foreign keys carry on without a word in the log`);
+    if (place.to - place.from > EVENT_BYTES_MAX) return this.refuse(`a row of more than 8 MiB in ${table}`);
+    if (this.changes.length >= CHANGES_MAX)
+      return this.refuse(`change ${CHANGES_MAX + 1}, which is one too many`);
+    this.changesData();
+    this.changes.push({ ...place, map });
+  }
+
+  private cascades(table: string, type: number): boolean {
+    const rule = type === TYPE.update ? "onUpdate" : "onDelete";
+    const carriesOn = (row: Row): boolean =>
+      row["parent"] === table && /^(CASCADE|SET)/.test(String(row[rule]));
+    return type !== TYPE.insert && this.known.cascades.some(carriesOn);
+  }
+
+  /** By its first words alone: the rest may have a password's hash, or values. */
+  private onStatement(text: string): void {
+    if (IDLE.test(text) || isAboutOwnAccounts(text, this.known.accounts)) return;
+    const [words = "another statement"] = /^[a-z]+(\s+[a-z]+\b(?!'))?/i.exec(text) ?? [];
+    this.refuse(words.toUpperCase());
+  }
+
+  private changesData(): void {
+    if (this.idle.at(-1) === this.gtid) this.idle.pop();
+  }
+
+  private refuse(what: string): void {
+    this.changesData();
+    this.obstacle ??= `${this.gtid} has ${what}`;
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * A row event turned round: what was inserted is deleted, what was deleted is inserted, an update goes from
+ * after to before, and the last row comes first. Pure.
+ */
+import { crc32 } from "node:zlib";
+import { HEADER_BYTES } from "../../../api/mysql/binlog";
+import { CHECKSUM_BYTES, tableOf, TYPE } from "../../../api/mysql/events";
+import { columnsOf, packed, type Column } from "./columns";
+
+/** Why not, as the end of a sentence. Nothing was changed. */
+export class NotUndone extends Error {}
+
+/** Behind the table's number. */
+const FLAGS_AT = HEADER_BYTES + 6;
+const EXTRA_AT = FLAGS_AT + 2;
+/** So much of a row event has its flags. */
+export const ROWS_HEAD_BYTES = EXTRA_AT;
+
+const FLAG = {
+  endsStatement: 0x1,
+  noForeignKeys: 0x2,
+  noUniqueKeys: 0x4,
+  /** Since MySQL 9.6: the server, not InnoDB, follows foreign keys, and logs what they change. */
+  cascadesLogged: 0x10,
+} as const;
+
+/** Whether foreign keys may have changed other rows with these, of which the log says nothing. */
+export const mayHideCascades = (event: Buffer): boolean =>
+  (event.readUInt16LE(FLAGS_AT) & (FLAG.noForeignKeys | FLAG.cascadesLogged)) === 0;
+
+const OPPOSITE: Readonly<Record<number, number>> = {
+  [TYPE.insert]: TYPE.delete,
+  [TYPE.update]: TYPE.update,
+  [TYPE.delete]: TYPE.insert,
+};
+
+export const isRows = (type: number): boolean => type in OPPOSITE;
+
+/** A statement of its own, which follows no foreign key: each row has its own event. @throws NotUndone */
+export function turned(event: Buffer, map: Buffer): Buffer {
+  const type = event.readUInt8(4);
+  const columns = columnsOf(map);
+  if (columns === undefined) throw new NotUndone(`${tableOf(map)} has a column of an unknown type`);
+  const widthAt = EXTRA_AT + event.readUInt16LE(EXTRA_AT);
+  const [width, presentAt] = packed(event, widthAt);
+  const bitmap = Math.ceil(width / 8);
+  const present = type === TYPE.update ? [presentAt, presentAt + bitmap] : [presentAt];
+  const isWhole = present.every((at) => columns.every((_, column) => isSet(event, at, column)));
+  if (width !== columns.length || !isWhole)
+    throw new NotUndone(`rows of ${tableOf(map)} were logged without all their columns (binlog_row_image)`);
+  const rowsAt = presentAt + present.length * bitmap;
+  const images = imagesIn(event.subarray(rowsAt, -CHECKSUM_BYTES), columns);
+  // Of an update these are pairs, so each pair is turned as well. Extra data name partitions of the other
+  // way.
+  const parts = [
+    event.subarray(0, EXTRA_AT),
+    Buffer.of(2, 0),
+    event.subarray(widthAt, rowsAt),
+    ...images.reverse(),
+  ];
+  const opposite = Buffer.concat([...parts, Buffer.alloc(CHECKSUM_BYTES)]);
+  opposite.writeUInt8(OPPOSITE[type] ?? type, 4);
+  opposite.writeUInt32LE(opposite.length, 9);
+  const flags = event.readUInt16LE(FLAGS_AT) & ~FLAG.noUniqueKeys;
+  opposite.writeUInt16LE(flags | FLAG.endsStatement | FLAG.noForeignKeys, FLAGS_AT);
+  const end = opposite.length - CHECKSUM_BYTES;
+  opposite.writeUInt32LE(crc32(opposite.subarray(0, end)), end);
+  return opposite;
+}
+
+const isSet = (bytes: Buffer, at: number, bit: number): boolean =>
+  ((bytes.readUInt8(at + (bit >> 3)) >> (bit & 7)) & 1) === 1;
+
+/** Each has a bit for every column that is NULL, then the values of the others. */
+function imagesIn(rows: Buffer, columns: readonly Column[]): Buffer[] {
+  const images: Buffer[] = [];
+  for (let from = 0; from < rows.length;) {
+    let at = from + Math.ceil(columns.length / 8);
+    for (const [column, bytesOf] of columns.entries())
+      if (!isSet(rows, from, column)) at += bytesOf(rows, at);
+    if (at > rows.length) throw new NotUndone("a row is longer than its event");
+    images.push(rows.subarray(from, at));
+    from = at;
+  }
+  return images;
+}

@@ -1,0 +1,57 @@
+/** What is not undone. That the rest is, to the bit, shows test/process/long/lostSite.test.ts. */
+import { expect, test } from "vitest";
+import { EVENT, HEADER_BYTES } from "../../../api/mysql/binlog";
+import { TYPE } from "../../../api/mysql/events";
+import { countGtid } from "../../../api/mysql/gtid";
+import { Sorter } from "./extra";
+import { turned } from "./turn";
+
+function event(type: number, ...parts: readonly (Buffer | readonly number[])[]): Buffer {
+  const bytes = Buffer.concat([
+    Buffer.alloc(HEADER_BYTES),
+    ...parts.map((part) => Buffer.from(part)),
+    Buffer.alloc(4),
+  ]);
+  bytes.writeUInt8(type, 4);
+  return bytes;
+}
+
+const name = (text: string): Buffer => Buffer.concat([Buffer.of(text.length), Buffer.from(`${text}\0`)]);
+const GTID = event(EVENT.gtid, Buffer.alloc(17), [1], Buffer.alloc(7));
+const statement = (text: string): Buffer => event(TYPE.query, Buffer.alloc(14), Buffer.from(text));
+/** Two columns of a byte each. */
+const map = (db: string, table: string): Buffer =>
+  event(TYPE.tableMap, Buffer.alloc(8), name(db), name(table), [2, 1, 1, 0, 3]);
+const rows = (type: number, flags: number, rest: readonly number[] = []): Buffer =>
+  event(type, Buffer.alloc(6), [flags, 0, 2, 0, 2], rest);
+
+const PARENTS = map("app", "parents");
+
+test.each<[string, Buffer[], string | undefined, number]>([
+  ["a row of the agents", [map("porpoise", "nudge"), rows(TYPE.update, 0)], undefined, 1],
+  ["their account", [statement("ALTER USER 'porpoise'@'localhost' DISCARD OLD PASSWORD")], undefined, 1],
+  ["a new parent", [PARENTS, rows(TYPE.insert, 0)], undefined, 0],
+  ["a cascade that is logged", [PARENTS, rows(TYPE.delete, 0x10)], undefined, 0],
+  [
+    "a cascade that is not",
+    [PARENTS, rows(TYPE.delete, 0)],
+    "which foreign keys carry on without a word in the log",
+    0,
+  ],
+  ["a password, which is not told", [statement("ALTER USER 'a'@'%' IDENTIFIED BY 'x'")], "has ALTER USER", 0],
+  ["XA", [statement("XA START X'31',X'',1")], "has XA START", 0],
+  ["compression", [event(40)], "(binlog_transaction_compression)", 0],
+])("%s", (_, events, end, idle) => {
+  const cascades = [{ parent: "app.parents", onUpdate: "NO ACTION", onDelete: "SET NULL" }];
+  const sorter = new Sorter({ accounts: ["porpoise"], cascades });
+  for (const one of [GTID, ...events]) sorter.take(one, { file: "", from: 0, to: one.length });
+  const extra = sorter.end();
+  expect(extra.obstacle?.slice(-(end?.length ?? 0))).toBe(end);
+  expect(countGtid(extra.idle)).toBe(idle);
+});
+
+test("updates go from after to before, the last first; rows that are not whole are refused", () => {
+  const update = rows(TYPE.update, 0, [3, 3, ...[0, 1, 2], ...[2, 3], ...[0, 4, 5], ...[0, 6, 7]]);
+  expect([...turned(update, PARENTS).subarray(-15, -4)]).toEqual([0, 6, 7, 0, 4, 5, 2, 3, 0, 1, 2]);
+  expect(() => turned(rows(TYPE.delete, 0, [1, 0, 9]), PARENTS)).toThrow(/binlog_row_image/);
+});

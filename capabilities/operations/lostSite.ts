@@ -1,0 +1,83 @@
+/** Whether the cluster that this one follows is lost, and what is lost with it. */
+import { admits } from "../../api/kinds/allowedNamespaces";
+import { ANNOTATION } from "../../api/kinds/labels";
+import { membersOf } from "../../api/kinds/members";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { countGtid, formatGtidSet, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
+import type { MemberStatus } from "../../api/wire/memberStatus";
+import { openMembers } from "../cluster/members/leadership";
+import type { Context } from "../run/context";
+import { agentOf, clusterRef, type Place } from "../run/otherCluster";
+
+export interface OtherNow {
+  /** Absent = it was deleted. */
+  readonly cluster?: MySQLCluster;
+  /** Of its members that answer at this moment. */
+  readonly answers: readonly MemberStatus[];
+}
+
+/** Its status may be of before. Nobody is asked in a namespace that does not admit this one. */
+export async function askOther(context: Context, place: Place): Promise<OtherNow> {
+  const cluster = await context.kube.get<MySQLCluster>(clusterRef(place));
+  if (!cluster) return { answers: [] };
+  if (!admits(cluster, context.namespace)) return { cluster, answers: [] };
+  const ask = async (name: string): Promise<MemberStatus[]> => {
+    const agent = await agentOf(context, place, name);
+    return agent
+      ? context.agents.status(...agent).then(
+          (status) => [status],
+          () => [],
+        )
+      : [];
+  };
+  const answers = await Promise.all(membersOf(cluster).map(({ name }) => ask(name)));
+  return { cluster, answers: answers.flat() };
+}
+
+/**
+ * Why its writes are not taken by force, as sentences; undefined = they may be. `writer`: the id that is
+ * followed. Pure.
+ */
+export function whyNotLost(
+  { cluster, answers }: OtherNow,
+  { namespace, writer }: { readonly namespace: string; readonly writer: string },
+): string | undefined {
+  if (!cluster) return undefined;
+  const { annotations = {}, name, namespace: there } = cluster.metadata;
+  const where = `${there}/${name}`;
+  if (!admits(cluster, namespace))
+    return `${where} does not admit ${namespace}, and could not be closed: add it to its allowedNamespaces.`;
+  const ids = [
+    annotations[ANNOTATION.clusterId],
+    ...(annotations[ANNOTATION.formerClusterIds] ?? "").split(","),
+  ];
+  if (!ids.includes(writer))
+    return `${where} is not cluster ${writer}, whose data this one has. Name that in spec.replicaOf, or delete ${where}.`;
+  const [open] = openMembers(answers);
+  const phase = open?.site?.phase ?? "writes";
+  return open === undefined || phase === "follows" || phase === "returns"
+    ? undefined
+    : `${where} answers, and ${open.name} takes writes: nothing need be lost. Promote without force, or stop ${where} first.`;
+}
+
+/** Of a set in a sentence. */
+const NAMED_MAX = 200;
+
+/** What this one lacks, and what the other's return will cost, as sentences. Pure. */
+export function lossOf(own: MemberStatus, { cluster, answers }: OtherNow, now: Date): string {
+  const { hasUntil } = own.site ?? {};
+  const seconds = Math.max(0, Math.round((now.getTime() - Date.parse(hasUntil ?? "")) / 1_000));
+  const since =
+    hasUntil === undefined
+      ? "whatever the other has committed since its last transaction came here; this primary has seen none come."
+      : `whatever the other has committed after ${hasUntil}, which is ${seconds} s ago.`;
+  const told = [...answers, ...(cluster?.status?.members ?? [])].map(({ executed = "" }) => executed);
+  const missing = subtractGtid(parseGtidSet(told.join(",")), parseGtidSet(own.executed ?? ""));
+  const text = formatGtidSet(missing);
+  const named = text.length > NAMED_MAX ? `${text.slice(0, NAMED_MAX)}…` : text;
+  const known =
+    missing.size === 0 ? "" : ` Known to be missing: ${countGtid(missing)} transactions (${named}).`;
+  const cost =
+    " When it returns it keeps them in a file and undoes them; if they change more than rows, it has to be made anew.";
+  return `${since}${known}${cluster ? cost : ""}`;
+}

@@ -1,0 +1,188 @@
+/**
+ * promote by force, and what becomes of a cluster that was deposed: whole runs of the controller of
+ * retail/shop.
+ */
+import { beforeEach, describe, expect, test } from "vitest";
+import { depositionOf } from "../../api/kinds/deposed";
+import { ANNOTATION } from "../../api/kinds/labels";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { instanceHost, names } from "../../api/kinds/names";
+import { deposedIn, type SiteStatus } from "../../api/wire/site";
+import type { KubeObject } from "../../kube/objects";
+import { member, sample } from "../../testkit/controller/fakes";
+import { PlayedOperations } from "../../testkit/controller/playedOperations";
+
+const EAST = "eeeeeeee-0000-4000-8000-000000000001";
+const SILENT: SiteStatus = {
+  phase: "follows",
+  epoch: 2,
+  writer: EAST,
+  silentMs: 30_000,
+  hasUntil: "2026-11-21T11:59:00.000Z",
+};
+const FORCED = { type: "promote", promote: { mode: "forced", acceptDataLoss: true } } as const;
+
+let w: PlayedOperations;
+
+const east = (): MySQLCluster => w.kube.find<MySQLCluster>("MySQLCluster east/shop")!;
+const site = (status: SiteStatus): void => {
+  w.agents.members.set("shop-0", {
+    ...w.agents.members.get("shop-0")!,
+    site: status,
+    executed: `${EAST}:1-7`,
+  });
+};
+const runs = async (count: number): Promise<void> => {
+  for (let run = 0; run < count; run++) await w.run();
+};
+const eastAnswers = (more: object = {}): void =>
+  void w.agents.elsewhere.set(
+    instanceHost("shop", "shop-1", "east"),
+    member("shop-1", { role: "primary", ...more }),
+  );
+
+beforeEach(async () => {
+  w = new PlayedOperations();
+  await w.ready({ allowedNamespaces: ["east"] });
+  const { spec, metadata } = sample({ allowedNamespaces: ["retail"] }, { namespace: "east", uid: "east" });
+  w.kube.put({
+    ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", spec },
+    metadata: { ...metadata, annotations: { [ANNOTATION.clusterId]: EAST } },
+    status: { primary: "shop-1", members: [{ name: "shop-1", ready: true, executed: `${EAST}:1-9` }] },
+  } as MySQLCluster);
+  const secrets = [names.systemSecret, names.agentSecret, names.tlsSecret].map(
+    (of) => `Secret retail/${of("shop")}`,
+  );
+  for (const key of [...secrets, "Pod retail/shop-1-0"]) {
+    const object = w.kube.find<KubeObject>(key)!;
+    w.kube.put({ ...object, metadata: { ...object.metadata, namespace: "east" } });
+  }
+  w.agents.onSite = () => ({ status: SILENT, gtids: "", missing: 0 });
+});
+
+describe("promote by force", () => {
+  beforeEach(async () => {
+    w.change({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+    site(SILENT);
+    await w.run();
+  });
+
+  function expectNothingDone(result: RegExp): void {
+    expect(w.status("act")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
+    expect(depositionOf(east())).toBeUndefined();
+    expect(w.agents.asked).not.toContain("take shop-0");
+  }
+
+  test("first says what may be lost, and what a return costs", async () => {
+    w.ask("act", { type: "promote", promote: { mode: "forced" } });
+    await runs(2);
+    expectNothingDone(
+      /after 2026-11-21T11:59:00.000Z, which is \d+ s ago. Known to be missing: 2 transactions \(e.+:8-9\). When it returns .+ acceptDataLoss: true/,
+    );
+  });
+
+  test("is refused while the other answers and is open", async () => {
+    eastAnswers();
+    w.ask("act", FORCED);
+    await runs(2);
+    expectNothingDone(/^east\/shop answers, and shop-1 takes writes/);
+  });
+
+  test("or its transactions still arrive, though the controller does not reach it", async () => {
+    site({ ...SILENT, silentMs: 3_000 });
+    w.ask("act", FORCED);
+    await runs(2);
+    expect(w.waits("act")).toBe("Waits for nothing to come from east/shop for 12 s.");
+    w.nowMs += 60_000;
+    await runs(2);
+    expectNothingDone(/still arrive/);
+  });
+
+  test("nobody is deposed who does not admit this namespace, or whose data these are not", async () => {
+    const before = east();
+    w.kube.put({ ...before, spec: { ...before.spec, allowedNamespaces: [] } } as MySQLCluster);
+    w.ask("act", FORCED);
+    await runs(2);
+    expectNothingDone(/does not admit retail/);
+    w.kube.put(before);
+    site({ ...SILENT, writer: "cccccccc-0000-4000-8000-000000000001" });
+    w.ask("again", FORCED);
+    await runs(2);
+    expect(w.status("again").result).toMatch(/^east\/shop is not cluster c/);
+    expect(depositionOf(east())).toBeUndefined();
+  });
+
+  test("the other is deposed before this one opens, by a controller that may end meanwhile", async () => {
+    const seen: unknown[] = [];
+    w.agents.onSite = (_, request) => {
+      seen.push([request, depositionOf(east())]);
+      return { status: SILENT, gtids: "", missing: 40 };
+    };
+    w.ask("act", FORCED);
+    await w.run();
+    const writer = w.cluster().status?.clusterId;
+    expect(seen).toEqual([
+      [
+        { do: "take", epoch: 3 },
+        { epoch: 3, writer, by: "retail/shop" },
+      ],
+    ]);
+    expect(w.waits("act")).toBe("Waits for it to execute 40 transactions that have arrived.");
+    w.startAnew();
+    await w.sweep();
+    w.cancel("act");
+    eastAnswers();
+    await w.run();
+    expect(seen).toEqual([seen[0], seen[0]]);
+    site({ phase: "writes", epoch: 3, taken: { epoch: 3, former: EAST } });
+    await runs(2);
+    expect(w.status("act")).toMatchObject({
+      phase: "Succeeded",
+      result: expect.stringMatching(/^retail\/shop takes writes. What may be lost: .+:8-9/),
+    });
+    expect(east().spec.replicaOf).toEqual({ cluster: "shop", namespace: "retail" });
+    expect(w.cluster().spec.replicaOf ?? null).toBeNull();
+  });
+});
+
+describe("a cluster that was deposed", () => {
+  const word = { epoch: 3, writer: EAST };
+  const RETURNS: SiteStatus = { phase: "returns", ...word };
+
+  beforeEach(() => {
+    const { metadata } = w.cluster();
+    const annotations = { ...metadata.annotations, [ANNOTATION.deposed]: `east/shop ${EAST} 3` };
+    w.kube.put({ ...w.cluster(), metadata: { ...metadata, annotations } });
+  });
+
+  test("is told by the intent, and by the file that pods get before they start, whatever its spec says", async () => {
+    await w.run();
+    expect(w.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.at(-1)?.site).toMatchObject({
+      deposed: word,
+      clusterId: EAST,
+    });
+    const { data } = w.kube.find<KubeObject & { data: Record<string, string> }>(
+      "ConfigMap retail/shop-config",
+    )!;
+    expect(deposedIn(data["my.cnf"] ?? "")).toEqual(word);
+    expect(w.kube.find("Deployment retail/shop-link")).toBeDefined();
+    expect(w.deleted("Pod")).toEqual([]);
+  });
+
+  test("returns, says what it gave up, and is deposed no longer when its data have the other's row", async () => {
+    const taken = { epoch: 3, former: w.cluster().status?.clusterId ?? "" };
+    w.agents.onSite = () => ({ status: { phase: "writes", epoch: 3, taken }, gtids: "", missing: 0 });
+    site(RETURNS);
+    await w.run();
+    expect(w.agents.asked).toContain("return shop-0");
+    expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Returning", source: "east/shop" });
+    site({ ...RETURNS, problem: "it cannot be undone" });
+    await w.run();
+    expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Stalled", message: "it cannot be undone" });
+    expect(w.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
+    site({ phase: "follows", ...word, taken, givenUp: "2 transactions." });
+    await runs(2);
+    expect(depositionOf(w.cluster())).toBeUndefined();
+    expect(w.cluster().status?.replicaOf).toMatchObject({ source: "east/shop", givenUp: "2 transactions." });
+  });
+});

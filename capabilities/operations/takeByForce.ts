@@ -1,0 +1,152 @@
+/**
+ * type promote, mode forced: the other cluster is lost, and this one takes the writes without it. First it
+ * says what may be lost; only with `acceptDataLoss: true` does the rest follow. The other is deposed before
+ * this one opens, so that it takes no writes whenever it comes back (capabilities/sites/return.ts).
+ */
+import { admits } from "../../api/kinds/allowedNamespaces";
+import { depositionOf, formatDeposition } from "../../api/kinds/deposed";
+import { errorText } from "../../api/kinds/errorText";
+import { ANNOTATION } from "../../api/kinds/labels";
+import { openMembers } from "../cluster/members/leadership";
+import type { Context } from "../run/context";
+import { clusterRef, ownLeader, placeIn } from "../run/otherCluster";
+import {
+  beforeOf,
+  cancelled,
+  failed,
+  recorded,
+  succeeded,
+  type Decision,
+  type Procedure,
+  type Situation,
+} from "./decision";
+import { askOther, lossOf, whyNotLost, type OtherNow } from "./lostSite";
+import type { RecordStatus, StepNow } from "./record";
+
+const ASK = "ask what may be lost";
+const TAKE = "depose the other, and take the writes";
+
+/** A primary writes a row every five seconds, also when nobody else does. */
+const SILENT_MS = 12_000;
+/** One that still sends after so long is not lost. */
+const LISTENING_MS = 60_000;
+
+interface Facts {
+  readonly other: OtherNow;
+}
+type Effect = "take" | "change places";
+type Now = Situation & Facts;
+
+const steps = (ask: StepNow["phase"], take: StepNow["phase"], loss?: string): readonly StepNow[] => [
+  { name: ASK, phase: ask, ...(loss !== undefined && { message: loss }) },
+  { name: TAKE, phase: take },
+];
+
+export const isForced = ({ steps: known = [] }: RecordStatus): boolean =>
+  known.some(({ name }) => name === ASK);
+
+const sourceOf = (situation: Situation): string =>
+  beforeOf(situation, "source") ?? situation.cluster.status?.replicaOf?.source ?? "";
+const epochOf = (situation: Situation): number => Number(beforeOf(situation, "epoch"));
+const isBegun = (situation: Situation): boolean => recorded(situation, TAKE)?.phase !== "Pending";
+
+export const takeByForce: Procedure<Facts, Effect> = {
+  async read(context, situation) {
+    const place = placeIn(sourceOf(situation));
+    return { other: place ? await askOther(context, place) : { answers: [] } };
+  },
+  begin(situation) {
+    const { cluster, members, other } = situation;
+    const { phase, epoch = 0, writer } = members.leader?.site ?? {};
+    const source = sourceOf(situation);
+    if (!members.leader) return { waitsFor: "a primary here" };
+    if ((phase !== "follows" && phase !== "returns") || writer === undefined || source === "")
+      return { waitsFor: "it to be a follower: it takes writes, or has never followed" };
+    const known = [cluster, other.cluster].map((one) => (one && depositionOf(one)?.epoch) ?? 0);
+    const theirs = other.answers.map(({ site }) => site?.epoch ?? 0);
+    const next = Math.max(epoch, ...known, ...theirs) + 1;
+    return { steps: steps("Pending", "Pending"), before: { source, writer, epoch: String(next) } };
+  },
+  next: (situation) => (isBegun(situation) ? take(situation) : ask(situation)),
+  isWhole: ({ steps: known = [] }) => known.every(({ name, phase }) => name === ASK || phase === "Pending"),
+  cancel: (situation) =>
+    isBegun(situation)
+      ? take(situation)
+      : { steps: steps("Skipped", "Skipped"), end: cancelled("Cancelled: nothing was given up.") },
+  act: (context, situation, effect) =>
+    effect === "take" ? order(context, situation) : changePlaces(context, situation),
+};
+
+function ask(situation: Now): Decision<Effect> {
+  const { cluster, members, operation, other, now } = situation;
+  const { name, namespace } = cluster.metadata;
+  const source = sourceOf(situation);
+  const refused = (why: string, loss?: string): Decision<Effect> => ({
+    steps: steps(loss === undefined ? "Skipped" : "Succeeded", "Skipped", loss),
+    end: failed(why, "Refused"),
+  });
+  const obstacle = whyNotLost(other, { namespace, writer: beforeOf(situation, "writer") ?? "" });
+  if (obstacle !== undefined) return refused(obstacle);
+  const { leader } = members;
+  if (!leader?.site) return { steps: steps("Running", "Pending"), waitsFor: "a primary here" };
+  // The link may reach what the controller does not.
+  if ((leader.site.silentMs ?? Infinity) < SILENT_MS && openMembers(other.answers).length === 0) {
+    const isOver = now.getTime() - Date.parse(operation.status?.startTime ?? "") > LISTENING_MS;
+    return isOver
+      ? refused(`Transactions of ${source} still arrive: it is not lost. Stop it first.`)
+      : {
+          steps: steps("Running", "Pending"),
+          waitsFor: `nothing to come from ${source} for ${SILENT_MS / 1_000} s`,
+        };
+  }
+  const loss = lossOf(leader, other, now);
+  if (operation.spec.promote?.acceptDataLoss === true)
+    return { steps: steps("Succeeded", "Running", loss), effect: "take" };
+  const how = `Bring ${source} back, or ask again with acceptDataLoss: true.`;
+  return refused(`${name} can take the writes. What may be lost: ${loss} ${how}`, loss);
+}
+
+const lossIn = (situation: Situation): string | undefined => recorded(situation, ASK)?.message;
+
+function take(situation: Now): Decision<Effect> {
+  const { phase, taken } = situation.members.leader?.site ?? {};
+  const loss = lossIn(situation);
+  if (phase !== "writes" || taken?.epoch !== epochOf(situation))
+    return { steps: steps("Succeeded", "Running", loss), effect: "take" };
+  const { name, namespace } = situation.cluster.metadata;
+  const end = succeeded(`${namespace}/${name} takes writes. What may be lost: ${loss ?? ""}`);
+  return { steps: steps("Succeeded", "Succeeded", loss), effect: "change places", end };
+}
+
+async function order(context: Context, situation: Now): Promise<Decision<Effect>> {
+  const { kube, clusterId: writer, name, namespace } = context;
+  const { other, members } = situation;
+  const epoch = epochOf(situation);
+  const waits = (waitsFor: string): Decision<Effect> => ({
+    steps: steps("Succeeded", "Running", lossIn(situation)),
+    waitsFor,
+  });
+  if (other.cluster && (depositionOf(other.cluster)?.epoch ?? 0) < epoch) {
+    if (!admits(other.cluster, namespace)) return waits(`${sourceOf(situation)} to admit ${namespace}`);
+    const annotations = {
+      [ANNOTATION.deposed]: formatDeposition({ epoch, writer, by: `${namespace}/${name}` }),
+    };
+    await kube.patch(clusterRef(other.cluster.metadata), { metadata: { annotations } });
+  }
+  const leader = members.leader && ownLeader(context, members.leader.name);
+  if (!leader) return waits("a primary here");
+  try {
+    const { missing } = await leader.order({ do: "take", epoch });
+    return waits(missing === 0 ? "it to open" : `it to execute ${missing} transactions that have arrived`);
+  } catch (error) {
+    return waits(`its primary: ${errorText(error)}`);
+  }
+}
+
+/** The specs say what is so. Admission would refuse the other's where this one does not admit it. */
+async function changePlaces({ kube, cluster, name, namespace }: Context, { other }: Now): Promise<undefined> {
+  const former = other.cluster;
+  if (former && admits(cluster, former.metadata.namespace) && admits(former, namespace))
+    await kube.patch(clusterRef(former.metadata), { spec: { replicaOf: { cluster: name, namespace } } });
+  await kube.patch(clusterRef(cluster.metadata), { spec: { replicaOf: null } });
+}

@@ -1,0 +1,237 @@
+/**
+ * A site is lost, the other takes the writes by force, and the lost one comes back: by real agents, mysqlds
+ * and links. The tests are one story.
+ */
+import { appendFile, readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { EmptyLog, scanFile } from "../../../agent/binlog/scan";
+import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
+import { deposedLine, type SiteStatus } from "../../../api/wire/site";
+import { bringBack } from "../../../capabilities/sites/bringBack";
+import type { Instance } from "../../../testkit/process/cluster";
+import { TESTED_SERIES } from "../../../testkit/process/mysqlPackage";
+import { waitUntil } from "../../../testkit/waits";
+import { executed } from "../checksums";
+import { CASCADING, CHANGES, TABLES } from "../everyType";
+import { IDS, otherOf, TwoSites, type Site } from "../twoSites";
+import { Writer } from "../writers";
+
+const sites = new TwoSites(63);
+const { clusters } = sites;
+const READ_ONLY = /--(super-)?read-only option/;
+/** Before MySQL 9.6 no log has what foreign keys change. */
+const UNDONE = TESTED_SERIES.startsWith("8") ? CHANGES : [...CHANGES, ...CASCADING];
+
+/** As the application. */
+async function run(site: Site, statements: readonly string[]): Promise<void> {
+  const connection = await (await sites.leader(site)).connect();
+  try {
+    for (const statement of statements) await connection.query(statement);
+  } finally {
+    connection.destroy();
+  }
+}
+
+async function sums(instance: Instance): Promise<string> {
+  const tables = await instance.sql(
+    "SELECT table_name name FROM information_schema.tables WHERE table_schema = 'app' ORDER BY 1",
+  );
+  return JSON.stringify(
+    await instance.sql(`CHECKSUM TABLE ${tables.map(({ name }) => `app.${String(name)}`).join(", ")}`),
+  );
+}
+
+/** When every member of both has all that the writer has. */
+async function expectEqual(writer: Site): Promise<void> {
+  const leader = await sites.leader(writer);
+  const [all, expected] = [parseGtidSet(await executed(leader)), await sums(leader)];
+  for (const instance of [...clusters.a.instances, ...clusters.b.instances]) {
+    await waitUntil(`${instance.host} has all`, async () =>
+      containsGtid(parseGtidSet(await executed(instance)), all),
+    );
+    expect(await sums(instance), instance.host).toBe(expected);
+  }
+}
+
+/** As after weeks. */
+async function purgeLogs(site: Site): Promise<void> {
+  const leader = await sites.leader(site);
+  await leader.sql("FLUSH BINARY LOGS");
+  const newest = (await leader.sql("SHOW BINARY LOGS")).at(-1)?.["Log_name"];
+  await leader.sql(`PURGE BINARY LOGS TO '${String(newest)}'`);
+}
+
+const take = (site: Site, epoch: number): Promise<SiteStatus> =>
+  sites.until(
+    site,
+    ({ phase }) => phase === "writes",
+    () => sites.orders(site).order({ do: "take", epoch }),
+  );
+
+const depose = (site: Site, epoch: number): Promise<void> =>
+  clusters[site].putIntent({
+    site: { ...sites.followedBy(site), deposed: { epoch, writer: IDS[otherOf(site)] } },
+  });
+
+const step =
+  (site: Site, epoch: number, absent: readonly string[] = []) =>
+  () =>
+    bringBack(
+      { leader: sites.orders(site), ids: [IDS[site]], epoch },
+      { leader: sites.orders(otherOf(site)), absent },
+    );
+
+/** Such a file does not say what came before it. */
+function withoutBeginning(error: unknown): void {
+  if (!(error instanceof EmptyLog)) throw error;
+}
+
+/** How many transactions the files in `discarded/` of its members have. */
+async function kept(site: Site): Promise<number> {
+  let count = 0;
+  for (const { directory } of clusters[site].instances) {
+    const folder = join(directory, "data/discarded");
+    for (const name of await readdir(folder).catch(() => []))
+      if (name.endsWith(".binlog"))
+        await scanFile(join(folder, name), () => ++count > 0).catch(withoutBeginning);
+  }
+  return count;
+}
+
+beforeAll(async () => {
+  await sites.start({ a: 3, b: 1 });
+  await run("a", TABLES);
+  await run("a", [
+    "CREATE TABLE indexed (id INT PRIMARY KEY, j JSON, INDEX ((id + 1)), INDEX ((CAST(j AS UNSIGNED ARRAY))))",
+  ]);
+  await sites.follows("b");
+  await expectEqual("a");
+}, 400_000);
+afterAll(() => sites.close());
+
+test("a site that was cut off and went on writing keeps that, undoes it, and follows, through its own failover", async () => {
+  const before = await sums(await sites.leader("a"));
+  const { hasUntil = "" } = await sites.until("b", (status) => status.hasUntil !== undefined);
+  expect(Date.parse(hasUntil)).toBeLessThanOrEqual(Date.now());
+  await sites.cut("b");
+  const many = Array.from({ length: 300 }, (_, at) => `INSERT INTO ids VALUES ('key-${at}')`);
+  const lost = [
+    ...UNDONE,
+    "INSERT INTO indexed VALUES (1, '[1, 2]')",
+    "UPDATE indexed SET j = '[3]'",
+    ...many,
+  ];
+  await run("a", [...lost, "ANALYZE TABLE ids"]);
+  await purgeLogs("b");
+  await take("b", 1);
+  await run("b", [
+    "INSERT INTO ids VALUES ('key-7'), ('west')",
+    "UPDATE types SET c0 = 5",
+    "DELETE FROM parents WHERE id = 2",
+  ]);
+
+  await depose("a", 1);
+  await sites.until("a", ({ phase }) => phase === "returns");
+  await waitUntil("a refuses writes", () =>
+    run("a", ["DELETE FROM ids WHERE id = 'nobody'"]).then(
+      () => false,
+      (error: Error) => READ_ONLY.test(error.message),
+    ),
+  );
+  const { givenUp } = await sites
+    .until(
+      "a",
+      (status) => status.givenUp !== undefined || status.problem !== undefined,
+      step("a", 1, ["shop-2"]),
+    )
+    .then((status) => ({ givenUp: status.givenUp ?? status.problem }));
+  expect(givenUp).toMatch(
+    new RegExp(`^${lost.length} transactions \\(.+\\), on shop-\\d kept in discarded/.+\\.binlog\\.$`),
+  );
+  expect(await kept("a")).toBe(lost.length);
+  await waitUntil("it waits for a member of b", async () =>
+    /shop-2 must serve/.test((await step("a", 1, ["shop-2"])()) ?? ""),
+  );
+  expect(await sums(await sites.leader("a"))).toBe(before);
+
+  // Between the undo and the first transaction of the other.
+  const former = await sites.leader("a");
+  const { term } = await former.status();
+  process.kill(await former.mysqldPid(), "SIGKILL");
+  await clusters.a.settled({ above: term, limitMs: 120_000 });
+  const back = await sites.until("a", ({ isCurrent }) => isCurrent === true, step("a", 1));
+  expect(back).toMatchObject({ phase: "follows", givenUp, taken: { epoch: 1, former: IDS.a } });
+  await expectEqual("b");
+}, 400_000);
+
+test("what it gave up never comes back, when the writes do", async () => {
+  await sites.link("b");
+  const expected = await sums(await sites.leader("b"));
+  await sites.moveTo("a");
+  await sites.follows("b");
+  await expectEqual("a");
+  expect(await sums(await sites.leader("b"))).toBe(expected);
+}, 400_000);
+
+test("the writes go to a follower whose logs no longer have what its agents wrote", async () => {
+  const before = await executed(await sites.leader("a"));
+  const own = async (): Promise<boolean> =>
+    !containsGtid(
+      parseGtidSet(`${before},${await executed(await sites.leader("a"))}`),
+      parseGtidSet(await executed(await sites.leader("b"))),
+    );
+  await waitUntil("b has written for itself", own);
+  await purgeLogs("b");
+  await sites.moveTo("b");
+  await run("b", ["INSERT INTO ids VALUES ('after the purge')"]);
+  await sites.follows("a");
+  await expectEqual("b");
+}, 400_000);
+
+test("a site whose pods come back takes no write, before any controller has reached it; it had nothing more", async () => {
+  const { epoch: last } = await sites.follows("a");
+  const epoch = last + 1;
+  for (const instance of clusters.b.instances) await instance.end();
+  await sites.until("a", ({ silentMs = 0 }) => silentMs > 2_000);
+  await take("a", epoch);
+  await run("a", ["INSERT INTO ids VALUES ('east again')"]);
+  await appendFile(join(clusters.b.directory, "config/my.cnf"), deposedLine({ epoch, writer: IDS.a }));
+  const writer = new Writer(clusters.b, "late");
+  try {
+    for (const instance of clusters.b.instances) await instance.start();
+    await waitUntil(
+      "a write is refused",
+      () => writer.errors.some((error) => READ_ONLY.test(error)),
+      120_000,
+    );
+    const { givenUp } = await sites.until("b", ({ isCurrent }) => isCurrent === true, step("b", epoch));
+    expect(givenUp).toBe("Nothing: the other site had every change.");
+  } finally {
+    await writer.stop();
+  }
+  expect(writer.acks).toEqual([]);
+  await expectEqual("a");
+}, 400_000);
+
+test("what cannot be undone is kept and named, and the site stays as it is, closed", async () => {
+  const epoch = (await sites.follows("b")).epoch + 1;
+  await sites.cut("b");
+  await run("a", ["INSERT INTO ids VALUES ('lost')", "ALTER TABLE keyless ADD COLUMN more INT"]);
+  const [before, keptBefore] = [await sums(await sites.leader("a")), await kept("a")];
+  await take("b", epoch);
+  await run("b", ["INSERT INTO ids VALUES ('must not arrive')"]);
+  await depose("a", epoch);
+  const { problem, phase } = await sites.until(
+    "a",
+    (status) => status.problem !== undefined,
+    step("a", epoch),
+  );
+  expect(phase).toBe("returns");
+  expect(problem).toMatch(
+    /^only this site has 2 transactions .+ kept in discarded.+ cannot be undone: \S+ has ALTER TABLE\. /,
+  );
+  expect(await kept("a")).toBe(keptBefore + 2);
+  expect(await sums(await sites.leader("a"))).toBe(before);
+  await expect(run("a", ["INSERT INTO ids VALUES ('refused')"])).rejects.toThrow(READ_ONLY);
+}, 400_000);
