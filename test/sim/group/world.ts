@@ -36,6 +36,8 @@ export class Node {
   group: Group | undefined;
   /** On its way in until then. */
   joinsUntil = 0;
+  /** It has given up its data, and has no whole copy yet. */
+  isCopying = false;
   awaySince: number | undefined;
   asks: Request | undefined;
   heard = new Map<string, Heard>();
@@ -92,8 +94,14 @@ export class World {
     const { group } = node;
     if (!node.isUp) return "down";
     if (!group) return "out";
-    if (node.joinsUntil > this.now) return "joins";
+    if (node.joinsUntil > this.now || (node.isCopying && this.donorOf(node))) return "joins";
+    if (node.isCopying) return "lost";
     return group.members.includes(node) && this.isMost(group, this.partOf(group, node)) ? "in" : "lost";
+  }
+
+  private donorOf({ group }: Node): Node | undefined {
+    const donors = group?.members.filter((one) => !one.isCopying && one.group === group) ?? [];
+    return donors.find((one) => this.standingOf(one) === "in");
   }
 
   private partOf = (group: Group, node: Node): Node[] =>
@@ -142,6 +150,7 @@ export class World {
   private groupReplication(node: Node): void {
     if (node.isUp && this.random() < 0.5) this.flush(node);
     const { group } = node;
+    if (node.joinsUntil <= this.now && this.donorOf(node)) node.isCopying = false;
     if (!group || this.standingOf(node) !== "in") return;
     this.deliver(group, node);
     const part = this.partOf(group, node);
@@ -160,7 +169,8 @@ export class World {
     const inside = standing === "in" ? node.group : undefined;
     return {
       ...{ from: node.id, term: node.term, standing, asks: node.asks, agreedTo: node.agreedTo },
-      ...{ has: node.has, group: node.last, lists: inside?.members.map(({ id }) => id) },
+      ...(node.isCopying ? { isCopying: true } : { has: node.has }),
+      ...{ group: node.last, lists: inside?.members.map(({ id }) => id) },
     };
   }
 
@@ -226,11 +236,15 @@ export class World {
     const door = this.nodes.find((one) => this.reaches(node, one) && this.standingOf(one) === "in");
     if (!door?.group || door.group.members.includes(node)) return;
     const { group } = door;
+    // Only one that was long away copies: the others have written what it has.
+    const isLongAway = [...node.disk].every((n) => door.disk.has(n));
+    if (node.isCopying || (isLongAway && this.random() < 0.3))
+      Object.assign(node, { isCopying: true, disk: new Set(), memory: new Set() });
     const more = [...node.disk, ...node.memory].filter((n) => !group.log.has(n));
     if (more.length > 0) throw new Error(`${node.id} joins a group that lacks ${more.join(", ")}`);
     Object.assign(node, { group, joinsUntil: this.now + 2_000, awaySince: undefined, asks: undefined });
     group.members = [...group.members, node];
     group.view += 1;
-    for (const n of group.log) node.disk.add(n);
+    if (!node.isCopying) for (const n of group.log) node.disk.add(n);
   }
 }
