@@ -7,7 +7,7 @@ import { closeGate } from "../mysqld/gate";
 import type { MysqlOptions } from "../mysqld/options";
 import type { Session } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import { replicationAccount } from "../mysqld/sql";
+import { replicationAccount, setGlobals } from "../mysqld/sql";
 import { Counts } from "../replication/counts";
 import { KeptMysqld } from "../replication/keptMysqld";
 import { afterLook, UNKNOWN_LAG } from "../replication/lag";
@@ -22,7 +22,7 @@ import {
   EVENTUAL,
   LOOK,
   nameLeader,
-  numberBy,
+  numbering,
   READ_TERM,
   refuseWrites,
   setConsistency,
@@ -54,8 +54,9 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   private listener: GroupListener | undefined;
   private epoch: Epoch | undefined;
   private entered: { readonly password: string; replacedAt?: number } | undefined;
-  /** AUTO_INCREMENT may have been set for several writers. */
-  private isNumbered = false;
+  /** The user's options, and this member's share of AUTO_INCREMENT. */
+  private online: Readonly<Record<string, string>> = {};
+  private slot: number | undefined;
   private lag = UNKNOWN_LAG;
   private named: Named | undefined;
   private last: MysqldSnapshot = {};
@@ -110,7 +111,6 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     this.note(look);
     await this.counts.look().catch(() => undefined); // The next look counts again.
     if (!look.isMulti || look.standing !== "in") return look;
-    this.isNumbered = true;
     this.named = await this.readNamed("named", ROW_MS).catch(() => this.named);
     return { ...look, named: this.named };
   }
@@ -142,6 +142,18 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     await unlogged(this.server, [admitToGroup(replicationAccount(await this.options.secrets()))]);
     const statements = [...settings(place), setConsistency(place.consistency)];
     await this.server.session("group").batch(statements, LOOK_MS);
+  }
+
+  /** Among the options that are asked for: all others are taken back. */
+  override applyOnlineConfig(config: Readonly<Record<string, string>>): void {
+    this.online = config;
+    super.applyOnlineConfig({ ...config, ...numbering(this.slot) });
+  }
+
+  setSlot(slot: number | undefined): void {
+    if (slot === this.slot) return;
+    this.slot = slot;
+    this.applyOnlineConfig(this.online);
   }
 
   setConsistency(level: Consistency | undefined): void {
@@ -207,14 +219,8 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   }
 
   private async admit(terms: Terms | undefined, before: readonly string[]): Promise<void> {
-    const { isNumbered } = this;
-    const numbering = terms !== undefined || isNumbered ? [numberBy(terms?.slot)] : [];
-    await this.server
-      .session("open")
-      .batch([...numbering, ...before, "SET GLOBAL offline_mode=OFF"], LOOK_MS);
-    this.isNumbered = terms !== undefined;
-    // The user's own numbering may hold again.
-    if (isNumbered && terms === undefined) this.keeper.set();
+    const statements = [...setGlobals(numbering(terms?.slot)), ...before, "SET GLOBAL offline_mode=OFF"];
+    await this.server.session("open").batch(statements, LOOK_MS);
   }
 
   async resume(own: Named): Promise<boolean> {
@@ -280,7 +286,6 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   private forget(): void {
     this.epoch = undefined;
     this.named = undefined;
-    this.isNumbered = false;
     this.last = {};
     this.lag = UNKNOWN_LAG;
     this.counts.forget();

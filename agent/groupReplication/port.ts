@@ -56,6 +56,8 @@ export interface GroupPort extends MemberMysqld {
   resume(own: Named): Promise<boolean>;
   /** What a read may miss from now on. Never waited for; a mysqld that does not run has it when it joins. */
   setConsistency(level: Consistency | undefined): void;
+  /** Its share of AUTO_INCREMENT from now on; undefined = all numbers. Never waited for. */
+  setSlot(slot: number | undefined): void;
   /** Clients may read; with `terms` write, too. */
   serve(terms?: Terms): Promise<void>;
   /** Cuts off clients, and lets none in. `tookWrites`: some will still be led here to write. */

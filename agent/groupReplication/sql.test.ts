@@ -1,10 +1,11 @@
 /** What mysqld is told of its group, word for word. */
 import { expect, test } from "vitest";
+import { setGlobals } from "../mysqld/sql";
 import { lookOf } from "./look";
 import {
   beginGroup,
   nameLeader,
-  numberBy,
+  numbering,
   refuseWrites,
   setConsistency,
   setPrimary,
@@ -35,7 +36,7 @@ test("settings before a member enters its group", async () => {
     setConsistency("beforeOnPrimaryFailover"),
     setConsistency(undefined),
     ...[true, false].map(switchMode),
-    ...[2, undefined].map(numberBy),
+    ...setGlobals(numbering(2)),
     refuseWrites(false),
     nameLeader({ epoch: 0, holder: "" }, { epoch: 1, holder: "shop-0.a" }),
     nameLeader({ epoch: 4, holder: "shop-1.b" }, { epoch: 6, holder: "shop-0.a" }),

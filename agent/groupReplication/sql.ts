@@ -95,10 +95,8 @@ export const switchMode = (isMulti: boolean): string =>
     : "SELECT group_replication_switch_to_single_primary_mode(@@global.server_uuid)";
 
 /** For sessions that begin afterwards. MySQL would take the server's id, which is far too large for that. */
-export const numberBy = (slot: number | undefined): string =>
-  slot === undefined
-    ? "SET GLOBAL auto_increment_increment=DEFAULT, GLOBAL auto_increment_offset=DEFAULT"
-    : `SET GLOBAL auto_increment_increment=${SLOTS}, GLOBAL auto_increment_offset=${slot}`;
+export const numbering = (slot: number | undefined): Readonly<Record<string, string>> =>
+  slot === undefined ? {} : { auto_increment_increment: String(SLOTS), auto_increment_offset: String(slot) };
 
 /** Where the group has closed it, it stays closed: OFF would take super_read_only along. */
 export const refuseWrites = (refuses: boolean): string =>

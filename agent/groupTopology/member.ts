@@ -5,7 +5,8 @@ import type { Member, Reader } from "../topology/member";
 import type { Successor } from "../topology/topology";
 import { isPrimary, leaderOf, memberByUuid, type GroupState } from "./state";
 
-export function memberOf(state: GroupState): Member {
+/** `wanted`: the members that the cluster is to have; absent = nobody has said. */
+export function memberOf(state: GroupState, wanted?: readonly string[]): Member {
   const { durable, leadership, isEnding, lagMs } = state;
   const writer = leaderOf(state);
   return {
@@ -20,7 +21,7 @@ export function memberOf(state: GroupState): Member {
     cause: state.cause,
     mayWrite: leadership !== "none" || isPrimary(state),
     isEnding,
-    configuration: configurationOf(state),
+    configuration: configurationOf(state, wanted),
     servesReads: servesReads(state),
     lagMs,
   };
@@ -32,11 +33,13 @@ function roleOf({ leadership, durable }: GroupState): Member["role"] {
 }
 
 /** Those whom the group lists. A commit is agreed on by more than half of them before its client hears OK. */
-function configurationOf(state: GroupState): Member["configuration"] {
+function configurationOf(state: GroupState, wanted: readonly string[] | undefined): Member["configuration"] {
   const { config } = state.durable;
   if (config === undefined) return undefined;
   const listed = state.look?.members.flatMap(({ uuid }) => memberByUuid(state, uuid) ?? []) ?? [];
-  const voters = listed.length > 0 ? [...listed].sort() : config.voters;
+  // One that has left for good says so: until then the controller does not remove it.
+  const remembered = config.voters.filter((id) => wanted?.includes(instanceOfMember(id)) !== false);
+  const voters = listed.length > 0 ? [...listed].sort() : remembered;
   return { ...config, voters, k: Math.floor(voters.length / 2) };
 }
 

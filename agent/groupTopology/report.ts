@@ -16,11 +16,13 @@ export interface ReportInput {
 export function reportOf({ state, wanted, now }: ReportInput): MemberReport {
   const others = recent(state.others, now);
   const leads = isPrimary(state);
+  const isWanted = ({ from }: HeardAccount): boolean =>
+    wanted?.members.includes(instanceOfMember(from)) !== false;
   return {
     closed: wanted?.stopped === true && !takesWrites(state),
     group: groupOf(state, others),
     waitsFor: leads && wanted ? missingOf(state, wanted, others) : undefined,
-    peers: leads ? state.others.map((other) => peerOf(other, now)) : undefined,
+    peers: leads ? state.others.filter(isWanted).map((other) => peerOf(other, now)) : undefined,
     phase: phaseOf(state),
     cause: state.startError,
     mysqld: state.durable.cloning && state.look?.standing === "joins" ? "cloning" : state.mysqld,

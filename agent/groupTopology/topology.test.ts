@@ -149,6 +149,16 @@ test("a pod that ends leaves the group in order: another one leads before", asyn
   expect(leader(others)?.topology.history().lastFailover?.reason).toBe("transfer");
 });
 
+test("a member that is not wanted any more leaves, and says that it has no vote", async () => {
+  const members = await start();
+  await waitUntil("the group", whole(members), LIMIT_MS);
+  intent = { ...intent, members: intent.members.slice(0, 2) };
+  const voters = (): unknown[] =>
+    members.map(({ topology }) => topology.member().configuration?.voters.length);
+  await waitUntil("all count two", () => voters().join() === "2,2,2");
+  expect(members[0]?.topology.report().peers?.map(({ name }) => name)).toEqual(["shop-1"]);
+});
+
 test("an agent that is restarted leaves the primary open, in the same epoch", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);

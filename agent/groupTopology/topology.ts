@@ -7,6 +7,7 @@ import { instanceOfMember } from "../../api/kinds/names";
 import { GROUP_ACCOUNT } from "../../api/wire/group";
 import type { Intent } from "../../api/wire/intent";
 import { messageIn } from "../../api/wire/schema";
+import { slotOf } from "../group/writers";
 import type { GroupPort } from "../groupReplication/port";
 import type { Log } from "../log";
 import type { Peers } from "../peers";
@@ -76,7 +77,10 @@ class GroupTopology implements Topology {
   }
 
   member(): Member {
-    return memberOf(this.loop.state);
+    return memberOf(
+      this.loop.state,
+      this.options.intent()?.members.map(({ name }) => name),
+    );
   }
 
   report(): MemberReport {
@@ -105,7 +109,10 @@ class GroupTopology implements Topology {
 
   /** All else the loop reads in the intent at each look. */
   take({ consistency }: Intent): void {
-    this.options.mysqld.setConsistency(consistency);
+    const { mysqld } = this.options;
+    const wanted = this.wanted();
+    mysqld.setConsistency(consistency);
+    mysqld.setSlot(wanted?.isMulti ? slotOf(this.loop.state.durable.memberId, wanted) : undefined);
   }
 
   hear(body: unknown, { address, membersPort }: Caller): Refusal | undefined {

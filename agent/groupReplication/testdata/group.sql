@@ -44,10 +44,8 @@ SET GLOBAL group_replication_consistency='BEFORE_ON_PRIMARY_FAILOVER'
 SET GLOBAL group_replication_consistency=DEFAULT
 SELECT group_replication_switch_to_multi_primary_mode()
 SELECT group_replication_switch_to_single_primary_mode(@@global.server_uuid)
-SET GLOBAL auto_increment_increment=9,
-  GLOBAL auto_increment_offset=2
-SET GLOBAL auto_increment_increment=DEFAULT,
-  GLOBAL auto_increment_offset=DEFAULT
+SET GLOBAL auto_increment_increment=9
+SET GLOBAL auto_increment_offset=2
 SET GLOBAL read_only=IF(@@global.super_read_only, 1, 0)
 INSERT IGNORE INTO porpoise.term SET id = 1, term = 1, member = 'shop-0.a', at = NOW(3)
 UPDATE porpoise.term SET term = 6, member = 'shop-0.a', at = NOW(3) WHERE id = 1 AND term = 4 AND member = 'shop-1.b'

@@ -7,6 +7,7 @@ import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
 import { awaitHealthy, readCluster, readPods, type ClusterRef } from "../../../testkit/cluster/read";
 import { FAULTS, incident, leadershipOf } from "../../../testkit/faults/incident";
 import { appAccess, connectTo } from "../../../testkit/clients/access";
+import type { Writers } from "../../../testkit/clients/writers";
 import { waitFor } from "../../../testkit/waits";
 import { deletePod } from "../../../sandbox/faults";
 import { query } from "../backups";
@@ -17,6 +18,10 @@ import { NAMESPACE, OUTAGE_MAX_MS, scenario, UNHURRIED, WHOLE_MS, writingTo } fr
 const TRIO: ClusterRef = { namespace: NAMESPACE, name: "trio" };
 const whole = () => awaitHealthy(TRIO, { deadlineMs: WHOLE_MS });
 
+/** A member is back when it has every row: on two cores it applies hardly faster than eight clients write. */
+const underWriters = (run: (writers: Writers) => Promise<void>): Promise<void> =>
+  writingTo({ ref: TRIO, copies: 3, settled: whole }, run, UNHURRIED);
+
 afterAll(() => deleteCluster(TRIO));
 
 scenario(
@@ -24,7 +29,7 @@ scenario(
   async () => {
     await applyCluster(TRIO, { topology: "group", deletion: { volumes: "delete" } });
     const first = leadershipOf(await whole());
-    await writingTo({ ref: TRIO, copies: 3, settled: whole }, async (writers) => {
+    await underWriters(async (writers) => {
       const killed = await incident(TRIO, writers, FAULTS["mysqld-sigkill"]);
       expect(killed.after.term).toBeGreaterThan(first.term);
       expect(killed.outage.ms).toBeLessThan(OUTAGE_MAX_MS);
@@ -72,13 +77,14 @@ scenario(
   "every member takes writes, the leader dies, and one takes them again: a line in the spec each time",
   async () => {
     await query(TRIO, "CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY)");
-    await writingTo({ ref: TRIO, copies: 3, settled: whole }, async (writers) => {
+    await underWriters(async (writers) => {
       const asked = Date.now();
       await patchSpec(TRIO, { group: { multiPrimary: true, writers: "all" } });
       await awaitCommits("certified by the group, 3 writers");
       await whole();
       noteGap("a group gets three writers", writers, asked);
       expect(await insertAtEach()).toEqual(["ok", "ok", "ok"]);
+      expect(await query(TRIO, "SELECT @@auto_increment_increment step")).toEqual([{ step: 9 }]);
 
       const killed = await incident(TRIO, writers, FAULTS["mysqld-sigkill"]);
       expect(killed.after.term).toBeGreaterThan(killed.before.term);
@@ -89,6 +95,7 @@ scenario(
       await whole();
       noteGap("a group has one writer again", writers, back);
       expect(await insertAtEach()).toEqual([1290, 1290, "ok"]);
+      expect(await query(TRIO, "SELECT @@auto_increment_increment step")).toEqual([{ step: 1 }]);
     });
   },
   TRIO,
@@ -98,7 +105,7 @@ scenario(
   "a rolling restart, one member more and one fewer, under writers",
   async () => {
     const before = (await readPods(TRIO)).map(({ uid }) => uid);
-    const changes = async (writers: Parameters<typeof noteGap>[1]): Promise<void> => {
+    const changes = async (writers: Writers): Promise<void> => {
       const asked = Date.now();
       await patchSpec(TRIO, { config: { innodb_read_io_threads: 2 } });
       await waitFor("new pods", { deadlineMs: 3 * WHOLE_MS, everyMs: 1_000 }, async () => {
@@ -116,7 +123,7 @@ scenario(
         noteGap(`a group scaled to ${instances}`, writers, scaled);
       }
     };
-    await writingTo({ ref: TRIO, copies: 3, settled: whole }, changes, UNHURRIED);
+    await underWriters(changes);
   },
   TRIO,
 );
