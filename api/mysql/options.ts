@@ -66,6 +66,11 @@ function parseInfo(text: string): OptionInfo {
 /** Names of all options of the newest series, with underscores. */
 export const OPTION_NAMES: readonly string[] = [...NEWEST.options.keys()];
 
+/** The same of the series of this version. */
+export const optionNames = (version: string | number): readonly string[] => [
+  ...knownOf(version).options.keys(),
+];
+
 /** mysqld reads "-" as "_"; names are in small letters. `loose_` (ignore me if unknown) stays. */
 export function canonicalOption(key: string): string {
   return key.trim().toLowerCase().replaceAll("-", "_");

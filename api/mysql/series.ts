@@ -14,22 +14,44 @@ export interface Series {
   readonly ends: string;
   /** The privileges to write views and programs of any definer, also of one that does not exist. */
   readonly anyDefiner: readonly string[];
+  /** Who may name any definer may also name one that does not exist, and gets a warning at most. */
+  readonly takesLostDefiners?: boolean;
+  /** Ways to log in that later series lack, each with the option that switches it on, or with none. */
+  readonly formerLogins?: Readonly<Record<string, { readonly by?: string }>>;
+  /** The statement by which a server forgets its binary logs and all GTIDs. */
+  readonly resetLogs: string;
+  /** Types of columns that only later series have. */
+  readonly lacksTypes?: readonly string[];
+  /** A TIME of more hours becomes a shorter one when it is put into a JSON document; absent = none does. */
+  readonly jsonHoursMax?: number;
   /** What a running server is told where the user says nothing of it. */
   readonly online?: Readonly<Record<string, string>>;
 }
 
-/** MySQL 8.2 made two of the one. */
-const DEFINERS = ["SET_ANY_DEFINER", "ALLOW_NONEXISTENT_DEFINER"];
+/** MySQL 8.2 made two privileges of one. `since`: as a comment in a statement names that version. */
+export const DEFINER_PRIVILEGES = {
+  before: "SET_USER_ID",
+  since: 80_200,
+  now: ["SET_ANY_DEFINER", "ALLOW_NONEXISTENT_DEFINER"],
+} as const;
+
+const BEFORE_9 = { lacksTypes: ["vector"], jsonHoursMax: 31 };
+const SINCE_8_4 = { anyDefiner: DEFINER_PRIVILEGES.now, resetLogs: "RESET BINARY LOGS AND GTIDS" };
 
 /** The last days are those of Oracle's extended support. */
 export const SERIES: readonly Series[] = [
   {
-    ...{ name: "8.0", supported: true, ends: "2026-04-30", anyDefiner: ["SET_USER_ID"] },
+    ...{ name: "8.0", supported: true, ends: "2026-04-30", ...BEFORE_9 },
+    ...{ anyDefiner: [DEFINER_PRIVILEGES.before], takesLostDefiners: true, resetLogs: "RESET MASTER" },
+    formerLogins: { mysql_native_password: {} },
     // As 8.4 and later always do: else replicas apply together only what was committed together.
     online: { binlog_transaction_dependency_tracking: "WRITESET" },
   },
-  { name: "8.4", supported: true, ends: "2032-04-30", anyDefiner: DEFINERS },
-  { name: "9.7", supported: true, shipped: "9.7.4", ends: "2034-04-21", anyDefiner: DEFINERS },
+  {
+    ...{ name: "8.4", supported: true, ends: "2032-04-30", ...BEFORE_9, ...SINCE_8_4 },
+    formerLogins: { mysql_native_password: { by: "mysql_native_password" } },
+  },
+  { name: "9.7", supported: true, shipped: "9.7.4", ends: "2034-04-21", ...SINCE_8_4 },
 ];
 
 export const seriesNamed = (name: string, table = SERIES): Series | undefined =>

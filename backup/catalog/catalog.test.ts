@@ -178,4 +178,14 @@ describe("what a server can take", () => {
     if (reason === undefined) expect(said).toBeUndefined();
     else expect(said).toMatch(reason);
   });
+
+  test("data of 8.0 go to the next series, and not over it", () => {
+    const said = (version: string) =>
+      unsuitable("x", { ...of, version: "8.0.33" }, { version, freeBytes: free });
+    expect(["8.0.33", "8.4.2", "9.7.4"].map(said)).toEqual([
+      undefined,
+      undefined,
+      "x is of MySQL 8.0.33, and this is 9.7.4: MySQL skips no series. Restore it into a cluster of 8.4, and upgrade that",
+    ]);
+  });
 });

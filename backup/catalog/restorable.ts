@@ -1,5 +1,6 @@
 /** Whether a backup suits a server, before anything is fetched. Pure. */
 import type { Manifest } from "../../api/wire/backups";
+import { seriesBetween } from "../../api/mysql/series";
 import { compareSeries, seriesOf } from "../../api/mysql/versions";
 
 const GIB = 2 ** 30;
@@ -16,6 +17,9 @@ export function unsuitable(
 ): string | undefined {
   if (compareSeries(seriesOf(version), seriesOf(server.version)) > 0)
     return `${path} is of MySQL ${version}, and this is ${server.version}: MySQL reads no data of a newer series`;
+  const [next] = seriesBetween(seriesOf(version), seriesOf(server.version));
+  if (next !== undefined)
+    return `${path} is of MySQL ${version}, and this is ${server.version}: MySQL skips no series. Restore it into a cluster of ${next}, and upgrade that`;
   const needed = dataBytes + MARGIN_BYTES + (server.spareBytes ?? 0);
   if (server.freeBytes < needed)
     return `${path} needs ${gib(needed)}, and the volume has ${gib(server.freeBytes)} free. Use a larger volume`;

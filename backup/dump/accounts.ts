@@ -5,8 +5,10 @@
  */
 import { escape } from "mysql2";
 import { IS_REMOTE_ROOT } from "../../api/mysql/ownData";
+import { DEFINER_PRIVILEGES } from "../../api/mysql/series";
 import { isReservedAccount } from "../../api/kinds/reservedNames";
 import type { Mysqld, Row } from "../copy/mysqld";
+import { definersBut } from "./definers";
 import { revokeLost } from "./lostRights";
 
 /**
@@ -27,11 +29,6 @@ export interface Accounts {
   readonly administrators: readonly string[];
   readonly lostDefiners: readonly string[];
 }
-
-/** Of views and programs. */
-const DEFINERS = ["views", "routines", "triggers", "events"]
-  .map((kind) => `SELECT definer definer FROM information_schema.${kind} WHERE definer NOT LIKE 'mysql.%'`)
-  .join(" UNION ");
 
 /** What is asked of a server, statement by statement. */
 type Ask = Mysqld["query"];
@@ -63,19 +60,40 @@ export async function accountsOf(ask: Ask, { databases, isBare }: GrantScope): P
     granted.push(...grants.map((row) => String(Object.values(row)[0])));
   }
   const administrators = accounts.filter(({ kind }) => kind === "root").map(({ user }) => String(user));
-  const there = new Set(accounts.map(({ user, host }) => `${String(user)}@${String(host)}`));
   const text = (statements: readonly string[]): string => [HEAD, ...statements, ""].join(";\n");
   return {
-    accounts: text([...made, ...granted.filter((grant) => objectDatabase(grant) === undefined)]),
+    accounts: text([
+      ...made,
+      ...granted.filter((grant) => objectDatabase(grant) === undefined).map(forAnySeries),
+    ]),
     grants: text(granted.filter((grant) => databases.includes(objectDatabase(grant) ?? ""))),
     administrators: [...new Set(administrators)],
-    lostDefiners: (await ask(DEFINERS))
-      .map(({ definer }) => String(definer))
-      .filter((one) => !there.has(one)),
+    lostDefiners: await definersBut(ask, accounts),
   };
 }
 
 const HEAD = "SET NAMES utf8mb4";
+
+/** The list of privileges up to it, in a grant on everything. */
+const FORMER = new RegExp(`^(GRANT (?:\\w+,)*)${DEFINER_PRIVILEGES.before}(?=(?:,\\w+)* ON \\*\\.\\* TO )`);
+
+/**
+ * Whoever got ALL on 8.0 has a privilege at whose name later series stop. So the server that loads the dump
+ * chooses the statement.
+ */
+export function forAnySeries(grant: string): string {
+  if (!FORMER.test(grant)) return grant;
+  const { since, now } = DEFINER_PRIVILEGES;
+  // In hexadecimal: the same under every sql_mode.
+  const [later, own] = [grant.replace(FORMER, `$1${now.join(",")}`), grant].map(
+    (one) => `_utf8mb4 ${escape(Buffer.from(one))}`,
+  );
+  return [
+    `-- ${grant.replaceAll(/[\r\n]/g, " ")}\nSET @porpoise_grant = IF(FALSE /*!${since} OR TRUE */, ${later}, ${own})`,
+    "PREPARE porpoise_grant FROM @porpoise_grant",
+    "EXECUTE porpoise_grant",
+  ].join(";\n");
+}
 
 /** Of a grant on a table or a routine, which must be there: its database. */
 export const objectDatabase = (grant: string): string | undefined =>

@@ -20,6 +20,17 @@ function definerOf(text: string): string {
   return accountOf({ user: text.slice(0, at), host: text.slice(at + 1) });
 }
 
+/** Of views and programs. */
+const DEFINERS = ["views", "routines", "triggers", "events"]
+  .map((kind) => `SELECT definer definer FROM information_schema.${kind} WHERE definer NOT LIKE 'mysql.%'`)
+  .join(" UNION ");
+
+/** The definers that are none of these accounts, as user@host. @throws the server's error */
+export async function definersBut(ask: Mysqld["query"], accounts: readonly Row[]): Promise<string[]> {
+  const there = new Set(accounts.map(({ user, host }) => `${String(user)}@${String(host)}`));
+  return (await ask(DEFINERS)).map(({ definer }) => String(definer)).filter((one) => !there.has(one));
+}
+
 /** `lost`: definers that are gone. They are there while `load` runs. @throws what `load` throws */
 export async function withDefiners(
   server: Pick<Mysqld, "query">,

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import type { DumpManifest } from "../../api/wire/backups";
 import { dumpPartName, parseDump, partsOf } from "../catalog/dump";
 import { formatManifest, parseManifest } from "../catalog/manifest";
-import { accountsOf, inOrder, objectDatabase } from "./accounts";
+import { accountsOf, forAnySeries, inOrder, objectDatabase } from "./accounts";
 import { choose, peoplesDatabases } from "./databases";
 import { eventStatements } from "./events";
 import { filled, type Inside } from "./frame";
@@ -230,4 +230,19 @@ test("what MySQL does not take back is named by the part of the dump that it sta
     "table shop.a",
     "the programs of shop",
   ]);
+});
+
+test("a grant of 8.0 with SET_USER_ID is written for that series and for later ones; others stay", () => {
+  const grant = (rights: string): string => `GRANT ${rights} ON *.* TO \`ann\`@\`%\` WITH GRANT OPTION`;
+  const written = forAnySeries(grant("ROLE_ADMIN,SET_USER_ID,SHOW_ROUTINE"));
+  const choices = [...written.matchAll(/X'(\w+)'/g)].map(([, hex = ""]) =>
+    Buffer.from(hex, "hex").toString(),
+  );
+  expect(written).toContain("IF(FALSE /*!80200 OR TRUE */, ");
+  expect(choices).toEqual([
+    grant("ROLE_ADMIN,SET_ANY_DEFINER,ALLOW_NONEXISTENT_DEFINER,SHOW_ROUTINE"),
+    grant("ROLE_ADMIN,SET_USER_ID,SHOW_ROUTINE"),
+  ]);
+  const others = [grant("SHOW_ROUTINE"), "GRANT SELECT ON `SET_USER_ID`.* TO `SET_USER_ID`@`%`"];
+  expect(others.map(forAnySeries)).toEqual(others);
 });

@@ -18,10 +18,11 @@ import { assertEmpty, targetOf } from "../copy/target";
 import type { Store } from "../store/store";
 import type { Reached } from "./client";
 import { DATABASES, peoplesDatabases } from "./databases";
+import { definersBut } from "./definers";
 import { filtered, isToolMade, lineBefore } from "./importFilter";
 import { load, StatementRefused } from "./load";
 import { makeData } from "./newData";
-import { refusalText } from "./refusalText";
+import { LOST_DEFINER, refusalText } from "./refusalText";
 import { begin, NoSql, sqlText } from "./sqlText";
 
 /** In place of a backup's path. */
@@ -56,7 +57,10 @@ export async function init(config: InitConfig, around: InitSurroundings): Promis
       const { signal } = around;
       const reached: Reached = { socket: server.socket, user: owner, signal, clients: config.clients };
       await makeDatabase(server, config);
-      for (const file of files) await loadFile(reached, file, { database, progress: around.progress });
+      for (const file of files) {
+        await loadFile(reached, file, { database, progress: around.progress });
+        if (abilitiesOf(version).takesLostDefiners === true) await assertDefiners(server, file);
+      }
       await server.query(`DROP ROLE ${ROLE}`);
       await server.query(`REVOKE ALL ON ${ANYWHERE} FROM ${escape(owner)}@'%'`);
       await grantDatabases(server, owner);
@@ -154,6 +158,13 @@ async function loadFile(server: Reached, file: SqlFile, { database, progress }: 
     const line = isFiltered ? await lineBefore(sqlText(file.open()), error.line) : error.line;
     throw new Error(`${file.title}, line ${line}: ${refusalText(error.message, file)}`, { cause: error });
   }
+}
+
+/** A view or a program of nobody fails when the application calls it. @throws Error naming the account */
+async function assertDefiners(server: Pick<Mysqld, "query">, { title }: SqlFile): Promise<void> {
+  const accounts = await server.query("SELECT user user, host host FROM mysql.user");
+  const [lost] = await definersBut((statement) => server.query(statement), accounts);
+  if (lost !== undefined) throw new Error(`${title}: there is no account ${lost}. ${LOST_DEFINER}`);
 }
 
 /** With the file's name before it. */

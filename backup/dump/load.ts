@@ -15,9 +15,10 @@ export class StatementRefused extends Error {
 
 /**
  * Nothing but DELIMITER is a command of the client's: a file reads no other file, and starts no program.
- * Older clients do not know all of these.
+ * Older clients do not know all of these, and that of 8.0 takes the comments out of stored programs unless it
+ * is told.
  */
-const AS_IT_IS = ["--binary-mode", "--loose-skip-commands", "--loose-skip-system-command"];
+const AS_IT_IS = ["--binary-mode", "--comments", "--loose-skip-commands", "--loose-skip-system-command"];
 
 /**
  * Runs them up to the first one that is refused. What they select is thrown away. `database`: where they

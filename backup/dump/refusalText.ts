@@ -1,15 +1,15 @@
 /** MySQL's words about a statement that a person has written, with what he can do. Pure. */
 
+export const LOST_DEFINER =
+  "It names a DEFINER that does not exist: create that account before, or write DEFINER=CURRENT_USER.";
+
 const REMEDIES: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [
     /^ERROR (1366|1300|3854) .*\\x/,
     "The file is not in UTF-8: save it so, or begin it with SET NAMES and its character set.",
   ],
   [/^ERROR 1064 .*\u00a0/, "There is a no-break space: write an ordinary one."],
-  [
-    /ALLOW_NONEXISTENT_DEFINER/,
-    "It names a DEFINER that does not exist: create that account before, or write DEFINER=CURRENT_USER.",
-  ],
+  [/ALLOW_NONEXISTENT_DEFINER/, LOST_DEFINER],
   [/SYSTEM_VARIABLES_ADMIN/, "Options of the server belong into spec.config."],
   [/^ERROR 1396 .*CREATE USER failed/, "That account is there already: write CREATE USER IF NOT EXISTS."],
   [/^ERROR 1193 /, "MySQL of this version has no such option: remove the line."],

@@ -89,7 +89,8 @@ export async function restoreDump(
 /** What one server has had, another one may have: its tables may be older than a rule of the cluster. */
 export const AS_THEY_WERE: Options = {
   innodb_strict_mode: "OFF",
-  restrict_fk_on_non_standard_key: "OFF",
+  // Loose: a series without the option has no such rule, and its mysqld would end at the name.
+  loose_restrict_fk_on_non_standard_key: "OFF",
   sql_require_primary_key: "OFF",
 };
 

@@ -1,9 +1,11 @@
-/** MySQL's client programs as the engine image has them, without a root directory of their own. */
+/** MySQL's client programs as the image of the tested series has them, without a root directory of their own. */
 import { join } from "node:path";
+import { IS_SHIPPED, program as ofSeries } from "../../testkit/process/mysqlPackage";
 import { rootDirectory } from "./servers";
 
 /** What to execute and its first arguments. */
 export async function clientPrograms(): Promise<Readonly<Record<"mysql" | "mysqldump", readonly string[]>>> {
+  if (!IS_SHIPPED) return { mysql: ofSeries("usr/bin/mysql"), mysqldump: ofSeries("usr/bin/mysqldump") };
   const root = await rootDirectory("mysql");
   const libraries = ["usr/lib/x86_64-linux-gnu", "usr/lib/mysql/private"].map((each) => join(root, each));
   const loader = join(root, "usr/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2");

@@ -1,5 +1,6 @@
 /** Tables of all types with the largest, the smallest and the oddest values that they take, by a seed. */
 import { escape } from "mysql2";
+import { TESTED } from "../../testkit/process/mysqlPackage";
 import type { Random } from "../../testkit/random";
 
 /** Those of one column, each as MySQL takes it without being strict. */
@@ -217,7 +218,7 @@ const LEAVES = [
   "'a\\nb\\\\\"🦬'",
   "'1.50'",
   "DATE'2020-02-29'",
-  "TIME'-837:59:59.000001'",
+  `TIME'-${TESTED.jsonHoursMax ?? 837}:59:59.000001'`,
   "TIMESTAMP'2020-01-01 00:00:00.123456'",
   "x'00ff27'",
   "b'101'",
@@ -256,7 +257,7 @@ export function extremes(random: Random, charsets: readonly string[]): string[] 
     bytes: BYTES,
     lists: LISTS,
     spaces: SPACES,
-    vectors: [vector],
+    ...(TESTED.lacksTypes?.includes("vector") !== true && { vectors: [vector] }),
     documents: [documents],
   };
   return Object.entries(groups).flatMap(([name, kinds]) => [

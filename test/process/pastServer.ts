@@ -21,6 +21,7 @@ import { storeParts } from "../../backup/copy/parts";
 import { compressed } from "../../backup/copy/zstd";
 import { transactionsOf, type Placed } from "../../backup/replay/transactions";
 import type { Store } from "../../backup/store/store";
+import { TESTED_VERSION } from "../../testkit/process/mysqlPackage";
 
 export class PastServer {
   private server: Mysqld | undefined;
@@ -110,7 +111,7 @@ export async function shelve(
   );
   const manifest: Manifest = {
     ...{ format: 1, clusterId, cluster: "shop", namespace: "test", backup: "nightly" },
-    ...{ gtids: formatGtidSet(gtids), version: "9.7.4", source: "shop-1", begunAt: now, endedAt: now },
+    ...{ gtids: formatGtidSet(gtids), version: TESTED_VERSION, source: "shop-1", begunAt: now, endedAt: now },
     ...{ dataBytes: entries.reduce((sum, { bytes }) => sum + bytes, 0), storedBytes: 1, parts, options: {} },
   };
   await store.putIfAbsent(
@@ -138,7 +139,12 @@ export async function archiveLogs(
     const [first, last] = [own[0], own.at(-1) as Logged];
     const gtids = parseGtidSet(own.map(({ gtid }) => gtid).join(","));
     const facts = {
-      ...{ before: formatGtidSet(before), gtids: formatGtidSet(gtids), version: "9.7.4", serverUuid: "" },
+      ...{
+        before: formatGtidSet(before),
+        gtids: formatGtidSet(gtids),
+        version: TESTED_VERSION,
+        serverUuid: "",
+      },
       ...{ firstCommit: timeOf(first.committed), lastCommit: timeOf(last.committed) },
     };
     const data = partOf(file, first.offset, last.end);

@@ -2,8 +2,9 @@
  * Legal values far from the default, for each option that admission takes: the least, the greatest, each
  * word, and what a security policy or an old my.cnf would say. Pure.
  */
-import { OPTION_NAMES, optionInfo, type OptionInfo } from "../../api/mysql/options";
+import { optionNames, optionInfo, type OptionInfo } from "../../api/mysql/options";
 import { isReserved } from "../../api/mysql/reserved";
+import { isBuiltIn, TESTED_SERIES as version } from "../../testkit/process/mysqlPackage";
 import { shop } from "../../webhooks/mysqlcluster/sample";
 import { validateConfig } from "../../webhooks/mysqlcluster/config";
 import { Random } from "../sim/random";
@@ -15,7 +16,7 @@ export interface Setting {
 
 /** Text has no range, and some numbers are harmful in between: what people write. */
 const WRITTEN: Readonly<Record<string, readonly string[]>> = {
-  authentication_policy: ["caching_sha2_password", "sha256_password", "*", "*,*"],
+  authentication_policy: ["caching_sha2_password", "sha256_password", "*", "*,*", "mysql_native_password"],
   binlog_expire_logs_seconds: ["0", "1", "4294967295"],
   caching_sha2_password_storage_format: ["PBKDF2_SHA512"],
   character_set_filesystem: ["latin1"],
@@ -26,6 +27,7 @@ const WRITTEN: Readonly<Record<string, readonly string[]>> = {
   clone_max_data_bandwidth: ["0", "8", "1048576"],
   clone_max_network_bandwidth: ["8", "1048576"],
   clone_valid_donor_list: ["db1:3306,db2:3306"],
+  default_authentication_plugin: ["mysql_native_password", "sha256_password"],
   collation_server: ["latin1_swedish_ci", "utf8mb4_tr_0900_ai_ci"],
   default_storage_engine: ["MyISAM", "MEMORY"],
   default_time_zone: ["Europe/Berlin", "+05:30", "US/Pacific"],
@@ -117,18 +119,20 @@ const MOST: readonly (readonly [name: RegExp, most: bigint])[] = [
 
 /** All that admission takes, by option. */
 function sweptSettings(): readonly Setting[] {
-  return OPTION_NAMES.filter((name) => !isReserved(name)).flatMap((name) => {
-    const info = optionInfo(name);
-    const values = info === undefined ? [] : farValues(name, info);
-    return values.map((value) => ({ name, value })).filter((setting) => isTaken(setting));
-  });
+  return optionNames(version)
+    .filter((name) => !isReserved(name) && isBuiltIn(name))
+    .flatMap((name) => {
+      const info = optionInfo(name, version);
+      const values = info === undefined ? [] : farValues(name, info);
+      return values.map((value) => ({ name, value })).filter((setting) => isTaken(setting));
+    });
 }
 
 /** Whether it can be set on a cluster that was made without it. */
-export const isChangeable = (setting: Setting): boolean => isTaken(setting, shop());
+export const isChangeable = (setting: Setting): boolean => isTaken(setting, shop({ version }));
 
 const isTaken = ({ name, value }: Setting, previous?: ReturnType<typeof shop>): boolean =>
-  validateConfig({ next: shop({ config: { [name]: value } }), previous, facts: {} }).every(
+  validateConfig({ next: shop({ version, config: { [name]: value } }), previous, facts: {} }).every(
     ({ severity }) => severity !== "error",
   );
 

@@ -7,7 +7,7 @@ import { existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 /** The last patches that conda-forge has. */
-const PATCHES: Readonly<Record<string, string>> = { "8.0": "8.0.33", "8.4": "8.4.2" };
+export const PATCHES: Readonly<Record<string, string>> = { "8.0": "8.0.33", "8.4": "8.4.2" };
 
 /** Where MySQL of that series is: in `cache`, installed when it is not there. @throws Error with what to do */
 export function condaMysql(series: string, cache: string): string {

@@ -7,9 +7,10 @@ import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { abilitiesOf } from "../../api/mysql/series";
 import { requirePackages } from "../../sandbox/apt";
 import { cacheDir } from "../../sandbox/config";
-import { condaMysql } from "./condaMysql";
+import { condaMysql, PATCHES } from "./condaMysql";
 
 export const CACHE = cacheDir();
 const ROOTFS = join(CACHE, "mysqld-rootfs");
@@ -17,6 +18,13 @@ const ROOTFS = join(CACHE, "mysqld-rootfs");
 const SHIPPED = "9.7";
 /** What the tests run on. */
 export const TESTED_SERIES = process.env["MYSQL"] ?? SHIPPED;
+export const IS_SHIPPED = TESTED_SERIES === SHIPPED;
+/** Its row of the table of series. */
+export const TESTED = abilitiesOf(TESTED_SERIES);
+/** "9.7.4" */
+export const TESTED_VERSION = TESTED.shipped ?? PATCHES[TESTED_SERIES] ?? TESTED_SERIES;
+/** Whether the tested build has this option of its series: conda-forge builds without NUMA. */
+export const isBuiltIn = (option: string): boolean => IS_SHIPPED || option !== "innodb_numa_interleave";
 const LOADER = "ld-linux-x86-64.so.2";
 
 export interface MysqlPackage {
@@ -31,7 +39,7 @@ export interface MysqlPackage {
  * without a network.
  */
 export async function installMysqlPackage(): Promise<void> {
-  if (TESTED_SERIES === SHIPPED) await requirePackages();
+  if (IS_SHIPPED) await requirePackages();
   mysqlPackage();
 }
 
@@ -60,7 +68,7 @@ export function mysqlPackage(series = TESTED_SERIES): MysqlPackage {
 }
 
 /** conda-forge has built 8.0 with another default than its makers. */
-const UTF8MB4 = { character_set_server: "utf8mb4", collation_server: "utf8mb4_0900_ai_ci" };
+const UTF8MB4 = { character_set_server: "utf8mb4" };
 
 function files(series: string): { readonly root: string; readonly share: string; readonly plugins: string } {
   if (series !== SHIPPED) {

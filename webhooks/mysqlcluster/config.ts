@@ -33,9 +33,11 @@ export function validateConfig(change: Change): Problem[] {
   const config: Config = spec.config ?? {};
   const memories = memoriesOf(change.next).map(parseQuantity);
   const kept = keptOptions(change);
+  // What the series before took, and this one does not, would keep mysqld from starting.
+  const ranOn = withDefaults((change.previous ?? change.next).spec).version;
   const problems = Object.entries(config).flatMap(([key, value]) => {
     const isKept = kept.get(bareOption(key)) === String(value);
-    const mayStay = isReserved(key) || validateHarm(at(key), key, config).length > 0;
+    const mayStay = isReserved(key) || validateHarm(at(key), key, { config, version: ranOn }).length > 0;
     return isKept && mayStay ? [] : validateOption(key, { config, version }, memories).slice(0, 1);
   });
   return [
@@ -84,7 +86,7 @@ function validateOption(key: string, written: Written, memories: readonly number
   return [
     ...validateName(key, version),
     ...validateValue(key, written, memories),
-    ...validateHarm(at(key), key, config),
+    ...validateHarm(at(key), key, { config, version }),
   ];
 }
 

@@ -23,7 +23,7 @@ test.each([
     isFine
       ? []
       : [
-          `spec.config.authentication_policy: names no way to log in that MySQL 9.7 has; got ${got}. Set caching_sha2_password, or remove it.`,
+          `spec.config.authentication_policy: names no way to log in that this MySQL has; got ${got}. Set caching_sha2_password, or remove it.`,
         ],
   );
   // A cluster that has it goes on.
@@ -65,4 +65,23 @@ test.each([
 ])("a cluster would not go on with %s = %s, and does with %s", (name, bad, good) => {
   expect(said({ config: { [name]: bad } })).toHaveLength(1);
   expect(said({ config: { [name]: good } })).toEqual([]);
+});
+
+const NATIVE = "mysql_native_password";
+
+test.each<[string, NonNullable<MySQLClusterSpec["config"]>, number]>([
+  ["8.0", { authentication_policy: NATIVE }, 0],
+  ["8.0", { default_authentication_plugin: NATIVE }, 0],
+  ["8.0", { default_authentication_plugin: "mysql_native_pasword" }, 1],
+  ["8.4", { authentication_policy: NATIVE }, 1],
+  ["8.4", { authentication_policy: NATIVE, [NATIVE]: true }, 0],
+])("the ways to log in are those of the series: %s with %j", (version, config, refusals) => {
+  expect(said({ version, config })).toHaveLength(refusals);
+});
+
+test("a way to log in that the next series lacks does not come along", () => {
+  const on = (version: string) => shop({ version, config: { authentication_policy: NATIVE } });
+  expect(validateConfig({ next: on("8.4"), previous: on("8.0"), facts: {} }).map(formatProblem)).toEqual([
+    expect.stringContaining("names no way to log in that this MySQL has"),
+  ]);
 });

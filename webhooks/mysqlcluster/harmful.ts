@@ -4,12 +4,13 @@
  */
 import { characterSetOf } from "../../api/plan/effectiveOptions";
 import { bareOption } from "../../api/mysql/options";
+import { abilitiesOf, type Series } from "../../api/mysql/series";
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 
 interface Harm {
   readonly name: RegExp;
   /** `other`: what stands beside it, by an option's bare name. */
-  readonly isHarmful: (value: string, other: (name: string) => string) => boolean;
+  readonly isHarmful: (value: string, other: (name: string) => string, series: Series) => boolean;
   readonly what: string;
   readonly remedy: string;
 }
@@ -20,17 +21,33 @@ const isOn = (value: string): boolean => /^(on|1|true)$/i.test(value);
 const SUITES = "TLS_AES_128_GCM_SHA256|TLS_AES_256_GCM_SHA384|TLS_CHACHA20_POLY1305_SHA256";
 const areSuites = new RegExp(`^(TLS_AES_128_CCM_SHA256:)*(${SUITES})(:(${SUITES}|TLS_AES_128_CCM_SHA256))*$`);
 
+/** The ways to log in by a password that are built into such a server, and on. */
+function passwordLogins({ formerLogins = {} }: Series, other: (name: string) => string): string[] {
+  const former = Object.entries(formerLogins).filter(([, { by }]) => by === undefined || isOn(other(by)));
+  return ["caching_sha2_password", "sha256_password", ...former.map(([name]) => name)];
+}
+
 /**
  * Three at most, and the first is there; each a plugin, or any with one that is taken where none is named.
  */
-const PLUGIN = "(caching_sha2_password|sha256_password|authentication_\\w+|auth_socket|mysql_no_login)";
-const areFactors = new RegExp(`^(${PLUGIN}|\\*(:${PLUGIN})?)(,(${PLUGIN}|\\*(:${PLUGIN})?)?){0,2}$`, "i");
+function areFactors(value: string, builtIn: readonly string[]): boolean {
+  const plugin = `(${builtIn.join("|")}|authentication_\\w+|auth_socket|mysql_no_login)`;
+  const factor = `(${plugin}|\\*(:${plugin})?)`;
+  return new RegExp(`^${factor}(,${factor}?){0,2}$`, "i").test(value);
+}
 
 const HARMS: readonly Harm[] = [
   {
     name: /^authentication_policy$/,
-    isHarmful: (value) => !areFactors.test(value.replaceAll(" ", "")),
-    what: "names no way to log in that MySQL 9.7 has",
+    isHarmful: (value, other, series) =>
+      !areFactors(value.replaceAll(" ", ""), passwordLogins(series, other)),
+    what: "names no way to log in that this MySQL has",
+    remedy: "Set caching_sha2_password, or remove it.",
+  },
+  {
+    name: /^default_authentication_plugin$/,
+    isHarmful: (value, other, series) => !passwordLogins(series, other).includes(value.toLowerCase()),
+    what: "names no way to log in that this MySQL has",
     remedy: "Set caching_sha2_password, or remove it.",
   },
   {
@@ -110,12 +127,17 @@ const HARMS: readonly Harm[] = [
 
 type Config = Readonly<Record<string, unknown>>;
 
+interface Beside {
+  readonly config: Config;
+  readonly version: string | number;
+}
+
 /** A problem with the option, or none. */
-export function validateHarm(path: Path, key: string, config: Config): Problem[] {
+export function validateHarm(path: Path, key: string, { config, version }: Beside): Problem[] {
   const [name, text] = [bareOption(key), written(config[key])];
   const other = (wanted: string): string =>
     written(Object.entries(config).find(([one]) => bareOption(one) === wanted)?.[1] ?? "");
-  const harm = HARMS.find((one) => one.name.test(name) && one.isHarmful(text, other));
+  const harm = HARMS.find((one) => one.name.test(name) && one.isHarmful(text, other, abilitiesOf(version)));
   return harm === undefined ? [] : [refuse(path, harm.what, { got: text, remedy: harm.remedy })];
 }
 

@@ -18,7 +18,7 @@ import { findWay } from "../../../backup/replay/planReplay";
 import { openStore } from "../../../backup/store/open";
 import { bundle } from "../../../images/bundle";
 import { leftIn, mysqldScript, restoreConfig, startJob } from "../../../testkit/process/backupJob";
-import { mysqlPackage } from "../../../testkit/process/mysqlPackage";
+import { mysqlPackage, TESTED } from "../../../testkit/process/mysqlPackage";
 import { archiveLogs, PastServer, removeAll, shelve, type Logged, type Shelf } from "../pastServer";
 
 const CLUSTER = "5e0c1f7a-0000-4000-8000-000000000001";
@@ -94,7 +94,7 @@ beforeAll(async () => {
   await first.sql("CREATE USER repl@'%' IDENTIFIED BY 'x'", "GRANT REPLICATION SLAVE ON *.* TO repl@'%'");
   let known = await archiveLogs(shelf, first, held, 20);
   second = await server("second", { server_id: "8" }).start();
-  await second.sql("RESET BINARY LOGS AND GTIDS");
+  await second.sql(TESTED.resetLogs);
   await second.sql(
     `CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=${PORT}, SOURCE_USER='repl', SOURCE_PASSWORD='x', SOURCE_AUTO_POSITION=1, GET_SOURCE_PUBLIC_KEY=1`,
     "START REPLICA",

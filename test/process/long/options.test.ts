@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { OPTION_NAMES, optionInfo } from "../../../api/mysql/options";
+import { optionInfo, optionNames } from "../../../api/mysql/options";
 import { shop } from "../../../webhooks/mysqlcluster/sample";
 import { validateConfig } from "../../../webhooks/mysqlcluster/config";
 import { isReserved } from "../../../api/mysql/reserved";
-import { mysqlPackage, type MysqlPackage } from "../../../testkit/process/mysqlPackage";
+import { mysqlPackage, TESTED_SERIES, type MysqlPackage } from "../../../testkit/process/mysqlPackage";
 
 let mysqld: MysqlPackage;
 let directory: string;
@@ -47,7 +47,8 @@ const takenByServer = (name: string, value: string): boolean => {
   return status === 0 && !COMPLAINT.test(`${stdout}${stderr}`);
 };
 const takenByAdmission = (name: string, value: string): boolean =>
-  validateConfig({ next: shop({ config: { [name]: value } }), facts: {} }).length === 0;
+  validateConfig({ next: shop({ version: TESTED_SERIES, config: { [name]: value } }), facts: {} }).length ===
+  0;
 
 test.each<[string, string]>([
   ["max_connections", "800"],
@@ -101,10 +102,12 @@ test("every default of the server is a value that admission takes", () => {
   );
   const judged = defaults.filter(
     ({ option, value }) =>
-      optionInfo(option) !== undefined && !isReserved(option) && value !== "(No default value)",
+      optionInfo(option, TESTED_SERIES) !== undefined &&
+      !isReserved(option) &&
+      value !== "(No default value)",
   );
   const refused = judged.filter(({ option, value }) => !takenByAdmission(option, value));
   // Its default is beyond the memory of the sample, which admission rightly refuses.
   expect(refused.filter(({ option }) => option !== "innodb_buffer_pool_size")).toEqual([]);
-  expect(judged.length).toBeGreaterThan(OPTION_NAMES.length / 2);
+  expect(judged.length).toBeGreaterThan(optionNames(TESTED_SERIES).length / 2);
 });

@@ -14,7 +14,7 @@ import type { InitConfig, SqlSource } from "../../../api/wire/backups";
 import { bundle } from "../../../images/bundle";
 import { leftIn, mysqldScript, startJob, type Ended } from "../../../testkit/process/backupJob";
 import { ACCOUNTS, Cluster, connectApp } from "../../../testkit/process/cluster";
-import { mysqlPackage } from "../../../testkit/process/mysqlPackage";
+import { mysqlPackage, TESTED } from "../../../testkit/process/mysqlPackage";
 import { PATIENT } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 import { clientPrograms } from "../../dumps/clients";
@@ -140,7 +140,9 @@ test.each<[string, () => SqlSource, RegExp]>([
   [
     "a definer that does not exist",
     () => folder("definer", { "1.sql": "\r\nCREATE DEFINER=ghost VIEW v AS SELECT 1;" }),
-    /^ConfigMap definer, 1\.sql, line 2: ERROR 1227 .* It names a DEFINER that does not exist: create/,
+    TESTED.takesLostDefiners === true
+      ? /^ConfigMap definer, 1\.sql: there is no account ghost@%\. It names a DEFINER that does not exist: create/
+      : /^ConfigMap definer, 1\.sql, line 2: ERROR 1227 .* It names a DEFINER that does not exist: create/,
   ],
   [
     "in a Secret",

@@ -50,7 +50,7 @@ const dumps = async (): Promise<unknown[]> =>
 async function traces(): Promise<unknown[]> {
   const of = async (member: Member): Promise<unknown[]> => [
     await member.sql("SELECT @@global.gtid_executed e, @@global.super_read_only ro"),
-    await member.sql("SHOW BINARY LOG STATUS"),
+    await member.sql("SHOW BINARY LOGS"),
   ];
   return [await dumps(), await of(leader), await of(follower)];
 }
