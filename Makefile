@@ -1,7 +1,7 @@
 # What one can do here. `make` alone lists what one needs, `make help-all` everything.
 .DEFAULT_GOAL := help
 .PHONY: help help-all quickstart test long sandbox sandbox-down shell fault mysql status build release deploy doctor uninstall generate check \
-        unit process console-test sim test-mutants faults backup-faults e2e installation changes failover bench-failover bench-cost bench-topologies \
+        unit process series console-test sim test-mutants faults backup-faults e2e installation changes failover bench-failover bench-cost bench-topologies \
         bench-controller bench-backup bench-logs bench-exporter bench-day dashboards upgrade quiet soak ready-time many-users clean statements sweep applications fuzz arm64
 SHELL := /bin/bash
 TSX := node --import tsx
@@ -87,6 +87,9 @@ test-mutants: $(DEPS) ## break the core on purpose, one promise at a time: the s
 
 process: $(DEPS) ## real agents and mysqlds on this machine, without Kubernetes: CI's stories and the long ones
 	@$(TSX) scripts/test.ts process
+
+series: $(DEPS) ## real agents, backups and dumps on MYSQL=8.0 (or 8.4), from conda-forge by micromamba; lists the files that it runs
+	@MYSQL=$(or $(MYSQL),8.0) $(TSX) scripts/test.ts series
 
 console-test: $(DEPS) ## the console in a real browser (chromium on PATH, or PORPOISE_BROWSER); PICTURES=1 takes those of docs/console.md anew
 	@PICTURES=$(PICTURES) $(TSX) scripts/test.ts console

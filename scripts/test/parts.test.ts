@@ -1,10 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { globSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import config from "../../vitest.config";
 import { partsOf, spelling } from "./parts";
 import { ROOT } from "./run";
+import { seriesFiles } from "./series";
 
 const namesOf = (command: string): readonly string[] =>
   partsOf(command)
@@ -17,6 +18,11 @@ test("every project of vitest is run by `make test` or `make long`", () => {
   );
   expect(projects).toHaveLength(8);
   expect([...namesOf("test"), ...namesOf("long")]).toEqual(expect.arrayContaining(projects));
+});
+
+test("the files of `make series` are there", () => {
+  const files = [...seriesFiles("process"), ...seriesFiles("process-long")];
+  expect(files.filter((file) => !existsSync(join(ROOT, file)))).toEqual([]);
 });
 
 test("an unknown command is told the known ones", () => {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { countsOf, failuresOf, type Outcome, type VitestReport } from "./counts";
 import { lastWords } from "./evidence";
 import { ROOT, run, type Words } from "./run";
+import { seriesFiles, type SeriesProject } from "./series";
 
 /** Something that passes or fails, and has a line in the summary. */
 export interface Step {
@@ -32,12 +33,12 @@ const script = (name: string, minutes: number, ...words: Words): Step =>
 
 /**
  * A project of vitest, counted by its JSON report; a report that is missing or empty is a failure. On the
- * Node.js of the pods, as `npx vitest` runs it: this machine's may be older.
+ * Node.js of the pods, as `npx vitest` runs it: this machine's may be older. `files`: these alone.
  */
-function vitest(project: string, minutes: number): Step {
+function vitest(project: string, minutes: number, files: readonly string[] = []): Step {
   const report = join(ROOT, "out", "test", `${project}.json`);
   const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
-  const words: Words = [tool("node"), tool("vitest"), "run", "--project", project, ...reporters];
+  const words: Words = [tool("node"), tool("vitest"), "run", "--project", project, ...reporters, ...files];
   return {
     name: project,
     minutes,
@@ -48,6 +49,19 @@ function vitest(project: string, minutes: number): Step {
       const found = text === undefined ? undefined : (JSON.parse(text) as VitestReport);
       const failures = [...failuresOf(found), ...(END_TO_END.has(project) ? lastWords() : [])];
       return { ...countsOf(found, code), failures };
+    },
+  };
+}
+
+/** Of a project what runs on another series, too; it says which files these are. */
+function ofSeries(project: SeriesProject, minutes: number): Step {
+  const files = seriesFiles(project);
+  const step = vitest(project, minutes, files);
+  return {
+    ...step,
+    run: (most, print) => {
+      console.log([`On MySQL ${process.env["MYSQL"] ?? "as shipped"}:`, ...files].join("\n  "));
+      return step.run(most, print);
     },
   };
 }
@@ -99,6 +113,8 @@ const PARTS = {
   console: [vitest("console", 20)],
   helm: [script("helm", 30, "scripts/helm.ts")],
   "process-long": [vitest("process-long", 90)],
+  series: [ofSeries("process", 20)],
+  "series-long": [ofSeries("process-long", 150)],
   installation: [vitest("installation", 60)],
   "e2e-long": [vitest("e2e-long", 90)],
   changes: [vitest("changes", 60)],
@@ -112,6 +128,7 @@ const COMMANDS: Readonly<Record<string, readonly (keyof typeof PARTS)[]>> = {
   check: ["check"],
   unit: ["unit"],
   process: ["sandbox", "process", "process-long"],
+  series: ["series", "series-long"],
   e2e: ["sandbox", "e2e", "e2e-long"],
   console: ["console"],
   installation: ["sandbox", "helm", "installation"],

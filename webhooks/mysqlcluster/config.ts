@@ -91,7 +91,7 @@ function validateOption(key: string, written: Written, memories: readonly number
 }
 
 /** Older servers know them, and pass over them beside the newer option that every cluster has. */
-const OVERRULED = ["expire_logs_days", "innodb_log_file_size", "innodb_log_files_in_group"];
+export const OVERRULED = ["expire_logs_days", "innodb_log_file_size", "innodb_log_files_in_group"];
 
 /** `loose_` asks mysqld to pass over what it does not know, so such a name is the user's own affair. */
 function validateName(key: string, version: Written["version"]): Problem[] {

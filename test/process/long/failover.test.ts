@@ -238,7 +238,7 @@ test("what a clone takes away and the leader lacks is kept and named before it i
   const gone = "m-9.00000000";
   expect(await c.tryRun(2, { verb: "clone", donor: gone, ...known, leader: gone })).toMatchObject({
     type: "cloneAborted",
-    reason: expect.stringMatching(/^cloning from m-9\.00000000: .*(ECONNREFUSED|ENOTFOUND|EAI_AGAIN)/),
+    reason: expect.stringMatching(/^cloning from m-9\.00000000: .*(ECONNREFUSED|ENOTFOUND)/),
   });
   expect(await c.sql("SELECT @@super_read_only closed, @@offline_mode offline")).toEqual([
     { closed: 1, offline: 1 },

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { optionInfo, optionNames } from "../../../api/mysql/options";
 import { shop } from "../../../webhooks/mysqlcluster/sample";
-import { validateConfig } from "../../../webhooks/mysqlcluster/config";
+import { OVERRULED, validateConfig } from "../../../webhooks/mysqlcluster/config";
 import { isReserved } from "../../../api/mysql/reserved";
 import { mysqlPackage, TESTED_SERIES, type MysqlPackage } from "../../../testkit/process/mysqlPackage";
 
@@ -106,7 +106,9 @@ test("every default of the server is a value that admission takes", () => {
       !isReserved(option) &&
       value !== "(No default value)",
   );
-  const refused = judged.filter(({ option, value }) => !takenByAdmission(option, value));
+  const refused = judged.filter(
+    ({ option, value }) => !OVERRULED.includes(option) && !takenByAdmission(option, value),
+  );
   // Its default is beyond the memory of the sample, which admission rightly refuses.
   expect(refused.filter(({ option }) => option !== "innodb_buffer_pool_size")).toEqual([]);
   expect(judged.length).toBeGreaterThan(optionNames(TESTED_SERIES).length / 2);

@@ -1,0 +1,21 @@
+/**
+ * What `make series` runs on another series of MySQL: the files that have passed on 8.0. One that passes there
+ * for the first time is added here, and in docs/testing.md.
+ */
+
+/** By project of vitest, each with its folder. */
+const FILES = {
+  process: { folder: "test/process", names: ["fencing", "sweep"] },
+  "process-long": {
+    folder: "test/process/long",
+    names: [
+...["series","failover","semisync","boot"],
+...["backup","archive","moment","dumps","exact","sqlFiles","databases","exchange"],
+    ],
+  },
+} as const;
+
+export type SeriesProject = keyof typeof FILES;
+
+export const seriesFiles = (project: SeriesProject): readonly string[] =>
+  FILES[project].names.map((name) => `${FILES[project].folder}/${name}.test.ts`);
