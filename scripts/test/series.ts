@@ -1,6 +1,6 @@
 /**
- * What `make series` runs on another series of MySQL: the files that have passed on 8.0. One that passes there
- * for the first time is added here, and in docs/testing.md.
+ * What `make series` runs on another series of MySQL: the files that have passed on 8.0. One that passes
+ * there for the first time is added here.
  */
 
 /** By project of vitest, each with its folder. */
@@ -9,8 +9,8 @@ const FILES = {
   "process-long": {
     folder: "test/process/long",
     names: [
-...["series","failover","semisync","boot"],
-...["backup","archive","moment","dumps","exact","sqlFiles","databases","exchange"],
+      ...["series", "failover", "semisync", "boot"],
+      ...["backup", "archive", "moment", "dumps", "exact", "sqlFiles", "databases", "exchange"],
     ],
   },
 } as const;

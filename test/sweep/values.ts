@@ -1,6 +1,6 @@
 /**
  * Legal values far from the default, for each option that admission takes: the least, the greatest, each
- * word, and what a security policy or an old my.cnf would say. Pure.
+ * word, and what a security policy or an old my.cnf would say. They are those of the tested series.
  */
 import { optionNames, optionInfo, type OptionInfo } from "../../api/mysql/options";
 import { isReserved } from "../../api/mysql/reserved";

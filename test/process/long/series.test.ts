@@ -5,6 +5,7 @@
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { backupConfig, restoreConfig, startJob, type Ended } from "../../../testkit/process/backupJob";
 import { Cluster, type Instance } from "../../../testkit/process/cluster";
 import { mysqlPackage, TESTED_SERIES } from "../../../testkit/process/mysqlPackage";
 import { PATIENT } from "../../../testkit/process/options";
@@ -71,6 +72,26 @@ test.runIf(isOn)(
       expect(await each.sql("SELECT @@version v, COUNT(*) > 0 has FROM app.ids")).toEqual([
         { v: "8.0.33", has: 1 },
       ]);
+  },
+);
+
+test.runIf(isOn)(
+  "a backup of 8.0 is restored by the next series; the one behind it names the way",
+  async () => {
+    const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+    const made = backupConfig(cluster, replicaOf(await cluster.settled()), { store, uid: "11111111" });
+    expect(await startJob(cluster.directory, "backup", made).ended).toMatchObject({ code: 0 });
+    const restoreOn = (series: string): Promise<Ended> => {
+      const directory = join(cluster.directory, `restore-${series}`);
+      const what = { store, path: made.path, data: join(directory, "volume") };
+      const config = restoreConfig({ directory, install: mysqlPackage(series) }, what);
+      return startJob(directory, "restore", config).ended;
+    };
+    expect(await restoreOn(SKIPPING)).toEqual({
+      code: 1,
+      result: { error: expect.stringMatching(/MySQL skips no series\. Restore it into a cluster of 8\.4,/) },
+    });
+    expect(await restoreOn(NEXT)).toMatchObject({ code: 0, result: { path: made.path } });
   },
 );
 
