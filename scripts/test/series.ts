@@ -9,7 +9,8 @@ const FILES = {
   "process-long": {
     folder: "test/process/long",
     names: [
-      ...["series", "failover", "semisync", "boot"],
+      ...["series", "failover", "semisync", "membership", "boot", "tls", "options", "logs"],
+      ...["systemAccounts", "declaredAccounts"],
       ...["backup", "archive", "moment", "dumps", "exact", "sqlFiles", "databases", "exchange"],
     ],
   },

@@ -127,4 +127,5 @@ test.runIf(isOn)(
     for (const each of cluster.instances)
       expect(await each.sql("SELECT @@version v")).toEqual([{ v: "8.4.2" }]);
   },
+  3 * UPGRADE_MS,
 );
