@@ -23,7 +23,7 @@ export const IS_SHIPPED = TESTED_SERIES === SHIPPED;
 export const TESTED = abilitiesOf(TESTED_SERIES);
 /** "9.7.4" */
 export const TESTED_VERSION = TESTED.shipped ?? PATCHES[TESTED_SERIES] ?? TESTED_SERIES;
-/** Whether the tested build has this option of its series: conda-forge builds without NUMA. */
+/** Whether the tested build has this option of its series: conda-forge builds without one. */
 export const isBuiltIn = (option: string): boolean => IS_SHIPPED || option !== "innodb_numa_interleave";
 const LOADER = "ld-linux-x86-64.so.2";
 
