@@ -4,7 +4,7 @@ import { Holders } from "./holders";
 
 const route = (tag: string, leads: boolean): Route => ({ tag, leads }) as Route;
 
-test("percona-xtradb-cluster-operator#2074: a planned change waits for a proxy that holds its clients until it has done so", async () => {
+test("a planned change waits for a proxy that holds its clients until it has done so", async () => {
   const holders = new Holders(() => 0);
   holders.asked("a", undefined);
   holders.answered("a", route("open", true));

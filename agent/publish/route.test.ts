@@ -61,7 +61,7 @@ test("as leader it names those behind the replicas' Service, once they follow it
   expect((await next).readers).toEqual([{ instance: "shop-2", ip: "10.0.0.3" }]);
 });
 
-test("percona-xtradb-cluster-operator#2074: a member that ends says so before its leader knows", async () => {
+test("a member that ends says so before its leader knows", async () => {
   const { tag } = await proxies.answer(undefined);
   const next = proxies.answer(tag, { holdMs: 60_000 });
   then({ isEnding: true });

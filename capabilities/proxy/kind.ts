@@ -28,9 +28,9 @@ export interface ProxyInput {
 
 /** Of MySQL's port. */
 export interface Certificate {
-  /** A proxy that shows it reads it when it starts. */
+  /** Of it and of the CAs that it is checked by: a proxy reads them when it starts. */
   readonly digest: string;
-  /** Others have signed it. */
+  /** Others have signed it, or the one that some members still show. */
   readonly isOthers: boolean;
 }
 

@@ -1,16 +1,17 @@
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import type { KubeObject, Pod } from "../../kube/objects";
+import type { KubeObject, Pod, Secret } from "../../kube/objects";
 import { expectGolden, sample, settings } from "../../testkit/controller/fakes";
 import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
+import { CLIENTS_KEY } from "../cluster/authorities";
 import { budgetOf } from "./budget";
 import { deploymentOf, type Deployment } from "./deployment";
 import { haproxyConfig, refusalIn } from "./haproxy/config";
 import type { Proxy } from "./kind";
 import { kindOf } from "./kinds";
 import { inPod, proxysqlConfig } from "./proxysql/config";
-import { LINGER_MS } from "./reconcile";
+import { certificateIn, LINGER_MS } from "./reconcile";
 
 const golden = (name: string): string => join(__dirname, "testdata", name);
 const ID = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
@@ -51,12 +52,12 @@ describe("ProxySQL's rules", () => {
     .split("\n")
     .filter((line) => line.includes("rule_id"));
 
-  test("percona-xtradb-cluster-operator!1084: belong to ports, so that new accounts have them", () => {
+  test("belong to ports, so that new accounts have them", () => {
     expect(rules.length).toBeGreaterThan(0);
     expect(rules.filter((line) => !line.includes("proxy_port=") || line.includes("username"))).toEqual([]);
   });
 
-  test("proxysql#1341, #939: split by statement at port 3308 alone", () => {
+  test("split by statement at port 3308 alone", () => {
     const split = rules.filter((line) => line.includes("SELECT"));
     expect(split.filter((line) => !line.includes("proxy_port=3308"))).toEqual([]);
   });
@@ -141,6 +142,47 @@ test("applications are led to it when it takes connections, and away before it g
   expect(mysqlPods()).toBe(before);
 });
 
+const template = (): string => JSON.stringify(w.kube.find<Deployment>(DEPLOYMENT)?.spec?.template);
+
+/** The different pods that the Deployment asks for, in so many runs. */
+async function templatesIn(runs: number): Promise<ReadonlySet<string>> {
+  const seen = new Set<string>();
+  for (let run = 0; run < runs; run += 1) {
+    await w.run();
+    seen.add(template());
+  }
+  return seen;
+}
+
+describe.each(["haproxy", "router", "proxysql"] as const)("%s is rolled out once", (type) => {
+  test("when it is turned on, though MySQL's certificate gets its name then", async () => {
+    await w.ready();
+    w.change({ proxy: { type } });
+    expect((await templatesIn(4)).size).toBe(1);
+  });
+
+  test("in a new cluster, whose certificate is made in the same run", async () => {
+    w.kube.put(sample({ proxy: { type } }));
+    expect((await templatesIn(4)).size).toBe(1);
+  });
+});
+
+describe("MySQL Router, which reads certificates when it starts and checks the members'", () => {
+  const found = (values: Readonly<Record<string, string>>) => {
+    const data = Object.entries({ "tls.crt": "same", ...values }).map(([key, text]) => [key, btoa(text)]);
+    return certificateIn({ metadata: {}, data: Object.fromEntries(data) } as Secret);
+  };
+
+  test("is started anew when it is told of the next CA, before that signs anything", () => {
+    expect(found({ "ca.crt": "former next" }).digest).not.toBe(found({ "ca.crt": "former" }).digest);
+  });
+
+  test("checks none while some members may still show a certificate of others", () => {
+    expect(found({}).isOthers).toBe(false);
+    expect(found({ [CLIENTS_KEY]: "another's" }).isOthers).toBe(true);
+  });
+});
+
 const proxyPod = (message: string): Pod => {
   const terminated = { exitCode: 1, message };
   const own = { name: "proxy", ready: false, state: { waiting: { reason: "CrashLoopBackOff" } } };
@@ -151,7 +193,7 @@ const proxyPod = (message: string): Pod => {
   } as unknown as Pod;
 };
 
-test("percona-xtradb-cluster-operator#2117: lines that HAProxy refuses end nothing, and are named", async () => {
+test("lines that HAProxy refuses end nothing, and are named", async () => {
   await w.ready();
   w.change({ proxy: { type: "haproxy", config: "nonsense" } });
   await w.run();

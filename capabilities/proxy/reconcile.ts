@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { names } from "../../api/kinds/names";
 import type { Pod, Secret } from "../../kube/objects";
-import { isOthers } from "../cluster/authorities";
+import { CLIENTS_KEY, isOthers } from "../cluster/authorities";
 import { podTrouble } from "../cluster/podTrouble";
 import { valueOf } from "../cluster/secrets";
 import type { Context } from "../run/context";
@@ -52,7 +52,9 @@ async function forgetAccounts(context: Context): Promise<void> {
 
 async function keep(context: Context, proxy: Proxy, kind: ProxyKind): Promise<Partial<Observed>> {
   const { cluster, clusterId, settings, applier, kube, namespace, name } = context;
-  const certificate = certificateIn(context.secrets.get(names.tlsSecret(name)));
+  // Not as it was when the run began: a proxy that is turned on adds its name to the certificate.
+  const tls = { apiVersion: "v1", kind: "Secret", namespace, name: names.tlsSecret(name) };
+  const certificate = certificateIn(await kube.get<Secret>(tls));
   const wanted = deploymentOf({ cluster, clusterId, proxy, kind, certificate }, settings);
   const foreign = await applier.all([wanted, budgetOf(cluster)]);
   if (proxy.type !== "proxysql") await forgetAccounts(context);
@@ -69,10 +71,14 @@ async function keep(context: Context, proxy: Proxy, kind: ProxyKind): Promise<Pa
   };
 }
 
-const certificateIn = (tls: Secret | undefined): Certificate => ({
-  digest: createHash("sha256").update(valueOf(tls, "tls.crt")).digest("hex").slice(0, 16),
-  isOthers: isOthers(tls),
-});
+/** Pure. */
+export function certificateIn(tls: Secret | undefined): Certificate {
+  const read = valueOf(tls, "tls.crt") + valueOf(tls, "ca.crt");
+  return {
+    digest: createHash("sha256").update(read).digest("hex").slice(0, 16),
+    isOthers: isOthers(tls) || valueOf(tls, CLIENTS_KEY) !== "",
+  };
+}
 
 type Trouble = Pick<Observed["proxies"], "refused" | "trouble">;
 

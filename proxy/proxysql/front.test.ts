@@ -36,7 +36,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-test("percona-xtradb-cluster-operator#1825: it is ready without a primary, once it knows who may come in", async () => {
+test("it is ready without a primary, once it knows who may come in", async () => {
   await waitUntil("ProxySQL answers", async () => logged.some((line) => line.includes("answers")));
   expect(front.isUp()).toBe(false);
   write([{ name: "app", passwords: ["one"] }]);
@@ -44,7 +44,7 @@ test("percona-xtradb-cluster-operator#1825: it is ready without a primary, once 
   expect(proxysql.runtime.SERVERS).toEqual([]);
 });
 
-test("proxysql-admin-tool!66: a rotated password is told before the former one goes, and never logged", async () => {
+test("a rotated password is told before the former one goes, and never logged", async () => {
   write([{ name: "app", passwords: ["first-password", "next-password"] }]);
   await waitUntil("the first", async () => users().includes("first-password"));
   write([{ name: "app", passwords: ["next-password", "first-password"] }]);
@@ -52,7 +52,7 @@ test("proxysql-admin-tool!66: a rotated password is told before the former one g
   expect(logged.join()).not.toContain("-password");
 });
 
-test("proxysql#1540: ProxySQL that was started anew is told everything again, and nobody is taken for another", async () => {
+test("ProxySQL that was started anew is told everything again, and nobody is taken for another", async () => {
   write([{ name: "app", passwords: ["one"] }]);
   void front.set({ write: [{ instance: "s-0", ip: "10.0.0.1" }], read: [] }, 3);
   await waitUntil("the primary", async () => writers().includes("10.0.0.1"));

@@ -62,7 +62,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
     2 * SLOW_MS,
   );
 
-  test("proxysql#3830: port 3308 splits by statement, and a transaction stays on the primary", async () => {
+  test("port 3308 splits by statement, and a transaction stays on the primary", async () => {
     const connection = await connected(through(PROXY_PORTS.split));
     expect(await memberBehind(cluster, connection)).not.toBe(primary.name);
     for (const begin of ["START TRANSACTION", "BEGIN"]) {
@@ -74,7 +74,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
     connection.destroy();
   });
 
-  test("percona-xtradb-cluster-operator!1084: a new account has the rules of the ports at once", async () => {
+  test("a new account has the rules of the ports at once", async () => {
     await primary.sql("CREATE USER fresh@'%' IDENTIFIED BY 'one'");
     await pod.tell([APP, { name: "fresh", passwords: ["one"] }]);
     const login = (port: number, password = "one"): Promise<Connection> =>
