@@ -86,7 +86,8 @@ const EXPLAINED: readonly Reserved[] = [
   { name: /^init_replica$/, why: "each replica would run it with all rights", wasTaken: true },
   // IDEMPOTENT: wrong data would be served, and nobody told.
   { name: /^replica_exec_mode$/, why: "a replica must not pass over rows that differ", wasTaken: true },
-  { name: /^mysqlx(_|$)/, why: "the X Protocol is off, no Service leads to it", forNow: true },
+  // No fence cuts its clients (mysql.md, Waiting commits).
+  { name: /^mysqlx(_|$)/, why: "the X Protocol is off, since its clients cannot be cut off in a failover" },
 ];
 
 const RESERVED: readonly Reserved[] = [...EXPLAINED, ...[...API, ...KIN].map((name) => ({ name }))];
