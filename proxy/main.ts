@@ -16,6 +16,9 @@ function log(message: string, about: object = {}): void {
   console.log(JSON.stringify({ time: new Date().toISOString(), level: "info", message, ...about }));
 }
 
+/** Agents answer within milliseconds, names within a second. Without a leader it is ready all the same. */
+const FIRST_WORD_MS = 3_000;
+
 function main([file]: readonly string[]): void {
   if (file === undefined) throw new Error("usage: guide.js CONFIG.json");
   const config = JSON.parse(readFileSync(file, "utf8")) as GuideConfig;
@@ -33,10 +36,13 @@ function main([file]: readonly string[]): void {
       return leader === undefined ? undefined : front.set(wantedOf(known), term);
     },
   });
+  // Sooner, readers would be turned away, and writers sent where a former run of this program had said.
+  const isReady = (): boolean =>
+    front.isUp() && (known.leader !== undefined || performance.now() > FIRST_WORD_MS);
   let end: () => void = () => undefined;
   const ended = new Promise<void>((resolve) => (end = resolve));
   const server = createServer((request, response) => {
-    if (request.url === "/healthz") response.writeHead(front.isUp() ? 200 : 503).end();
+    if (request.url === "/healthz") response.writeHead(isReady() ? 200 : 503).end();
     // The proxy's container is ended when its clients are gone: Kubernetes asks here first.
     else if (request.url === "/ended") void ended.then(() => response.end());
     else response.writeHead(404).end();
