@@ -1,7 +1,7 @@
 # What one can do here. `make` alone lists what one needs, `make help-all` everything.
 .DEFAULT_GOAL := help
 .PHONY: help help-all quickstart test long sandbox sandbox-down shell fault mysql status build release deploy doctor uninstall generate check \
-        unit process series console-test sim test-mutants faults backup-faults e2e installation changes failover bench-failover bench-cost bench-topologies \
+        unit process series console-test sim test-mutants faults backup-faults proxy-faults e2e installation changes failover bench-failover bench-cost bench-topologies \
         bench-controller bench-backup bench-logs bench-exporter bench-day dashboards upgrade quiet soak ready-time many-users clean statements sweep applications fuzz arm64
 SHELL := /bin/bash
 TSX := node --import tsx
@@ -99,6 +99,9 @@ faults: $(DEPS) ## N=20 real faults under clients (SEED=, MEMBERS=1|2+witness|3|
 
 backup-faults: $(DEPS) ## N=200 real faults in the midst of backups, restores and archiving (SEED=, FROM=, FAULT=, STORE=volume|s3, LANES=2); every row is counted
 	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) STORE=$(STORE) LANES=$(LANES) $(TSX) test/backupFaults/main.ts
+
+proxy-faults: $(DEPS) ## N=50 real faults of members and of PROXY=haproxy,router (or proxysql) under eight drivers each (SEED=, FROM=, FAULT=, TOPOLOGY=)
+	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) PROXY=$(PROXY) TOPOLOGY=$(TOPOLOGY) $(TSX) test/proxyFaults/main.ts
 
 sweep: $(DEPS) ## whether any option that admission takes stops a cluster: SEED=, N= groups, ONLY=option,option, WAY=online; MINUTES=4, then RESUME=1
 	@SEED=$(SEED) N=$(N) ONLY=$(ONLY) WAY=$(WAY) GROUP=$(GROUP) MINUTES=$(MINUTES) RESUME=$(RESUME) $(TSX) test/sweep/main.ts

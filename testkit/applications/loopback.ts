@@ -70,12 +70,15 @@ async function inject(primary: Instance, fault: Fault): Promise<Undo> {
     if (status !== 200) throw new Error(`the switchover was refused: ${body}`);
   }
   if (fault !== "primary frozen") return () => Promise.resolve();
-  const pids = await processesOf(primary);
+  const thaw = await freeze(primary);
+  return () => sleep(FROZEN_MS).then(thaw);
+}
+
+/** Stops every process of the pod. @returns what lets them go on */
+export async function freeze(instance: Instance): Promise<() => void> {
+  const pids = await processesOf(instance);
   for (const pid of pids) process.kill(pid, "SIGSTOP");
-  return async () => {
-    await sleep(FROZEN_MS);
-    for (const pid of pids) signalIfAny(pid, "SIGCONT");
-  };
+  return () => pids.forEach((pid) => signalIfAny(pid, "SIGCONT"));
 }
 
 /** The supervisor first: it would restart the others. */

@@ -37,15 +37,17 @@ export interface ProxyPod {
 export async function startProxy(
   started: Started,
   cluster: Pick<Cluster, "hosts" | "intent"> & Partial<Pick<Cluster, "directory">>,
-  { host, proxy = {}, hosts = Object.values(cluster.hosts) }: ProxyPlace,
+  place: ProxyPlace,
 ): Promise<ProxyPod> {
+  const { host, proxy = {}, hosts = Object.values(cluster.hosts) } = place;
+  const { ports = PORTS, program = GUIDE_PROGRAM } = place;
   const folder = join(started.directory, `proxy-${host}`);
   await mkdir(folder, { recursive: true });
   const [file, guideFile] = [join(folder, "haproxy.cfg"), join(folder, "guide.json")];
-  const check = checkOf(proxy).replace(/port \d+/, `port ${PORTS.health}`);
+  const check = checkOf(proxy).replace(/port \d+/, `port ${ports.health}`);
   const config: GuideConfig = {
     ...{ proxy: "haproxy", clusterId: cluster.intent.clusterId, hosts, run: folder, check },
-    ...{ healthPort: PORTS.health, mysqlPort: PORTS.mysql, listen: { host, port: PROXY_PORTS.guide } },
+    ...{ healthPort: ports.health, mysqlPort: ports.mysql, listen: { host, port: PROXY_PORTS.guide } },
     ...(proxy.type === "router" && { router: routerDoors(host) }),
   };
   await writeFile(file, haproxyConfig(proxy, { listen: [host], run: folder }));
@@ -54,7 +56,7 @@ export async function startProxy(
   const router = proxy.type === "router" ? await routerIn(started, { host, folder, tls, proxy }) : undefined;
   const run = {
     haproxy: () => started.run(`haproxy-${host}`, [...HAPROXY_PROGRAM, "-db", "-f", file]),
-    guide: () => started.run(`guide-${host}`, [NODE, GUIDE_PROGRAM, guideFile]),
+    guide: () => started.run(`guide-${host}`, [NODE, program, guideFile]),
   };
   const asks = async (port: number): Promise<boolean> => {
     const answer = await fetch(`http://${host}:${port}/healthz`).catch(() => undefined);
@@ -84,10 +86,14 @@ export const listens = (host: string, port: number): Promise<boolean> =>
     socket.once("error", () => resolve(false));
   });
 
-interface ProxyPlace {
+export interface ProxyPlace {
   readonly host: string;
   readonly proxy?: Proxy;
   readonly hosts?: readonly string[];
+  /** Of the members; default: those of a cluster on loopback. */
+  readonly ports?: Pick<typeof PORTS, "health" | "mysql">;
+  /** Our program's bundle; default: the checkout's. */
+  readonly program?: string;
 }
 
 export const ready = (pod: ProxyPod): Promise<unknown> =>

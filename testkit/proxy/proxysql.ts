@@ -3,13 +3,13 @@ import type { ChildProcess } from "node:child_process";
 import { mkdir, rename, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ACCOUNTS, PROXY_PORTS, type ProxyAccount, type ProxysqlGuide } from "../../api/wire/proxy";
-import { CONNECTIONS, type Proxy } from "../../capabilities/proxy/kind";
+import { CONNECTIONS } from "../../capabilities/proxy/kind";
 import { proxysqlConfig, proxysqlStart, variablesIn } from "../../capabilities/proxy/proxysql/config";
 import type { Started } from "../monitoring/processes";
 import type { Cluster } from "../process/cluster";
 import { NODE, PORTS } from "../process/instance";
 import { waitUntil } from "../waits";
-import { GUIDE_PROGRAM, listens } from "./processes";
+import { GUIDE_PROGRAM, listens, type ProxyPlace } from "./processes";
 
 export const PROXYSQL = process.env["PROXYSQL"];
 
@@ -27,7 +27,7 @@ export interface ProxysqlPod {
 export async function startProxysqlPod(
   started: Started,
   cluster: Pick<Cluster, "hosts" | "intent" | "directory">,
-  { host, proxy = {} }: { readonly host: string; readonly proxy?: Proxy },
+  { host, proxy = {}, ports = PORTS, program = GUIDE_PROGRAM }: Omit<ProxyPlace, "hosts">,
 ): Promise<ProxysqlPod> {
   const run = join(started.directory, `proxysql-${host}`);
   const own = (name: string): string => join(run, name);
@@ -36,7 +36,7 @@ export async function startProxysqlPod(
   const places = { run, data: own("data"), tls: join(cluster.directory, "tls"), accounts: own("accounts") };
   const config: ProxysqlGuide = {
     ...{ proxy: "proxysql", clusterId: cluster.intent.clusterId, hosts: Object.values(cluster.hosts) },
-    ...{ healthPort: PORTS.health, mysqlPort: PORTS.mysql, listen: { host, port: PROXY_PORTS.guide } },
+    ...{ healthPort: ports.health, mysqlPort: ports.mysql, listen: { host, port: PROXY_PORTS.guide } },
     ...{ run, tls: places.tls, accounts: places.accounts },
     ...{ variables: variablesIn(proxy), maxConnections: CONNECTIONS },
   };
@@ -47,7 +47,7 @@ export async function startProxysqlPod(
   const command = ["sh", "-c", proxysqlStart(own("proxysql.cnf"), places)];
   const env = { PATH: `${own("bin")}:${process.env["PATH"] ?? ""}` };
   const proxysql = (): ChildProcess => started.run(`proxysql-${host}`, command, env);
-  const guide = (): ChildProcess => started.run(`guide-${host}`, [NODE, GUIDE_PROGRAM, own("guide.json")]);
+  const guide = (): ChildProcess => started.run(`guide-${host}`, [NODE, program, own("guide.json")]);
   const pod: ProxysqlPod = {
     ...{ host, proxysql: proxysql(), guide: guide() },
     startProxysql: () => void (pod.proxysql = proxysql()),

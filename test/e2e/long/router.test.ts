@@ -26,8 +26,14 @@ afterAll(() => patchSpec(SHOP, { proxy: null }).catch(() => undefined), 120_000)
 interface Pods {
   readonly items: readonly {
     readonly metadata: { readonly deletionTimestamp?: string };
+    readonly spec: { readonly containers: readonly { readonly name: string }[] };
     readonly status: { readonly podIP?: string };
   }[];
+}
+
+function readProxies(): Promise<Pods> {
+  const labels = `${LABEL.cluster}=${SHOP.name},${LABEL.component}=proxy`;
+  return kubectlJson<Pods>(["-n", NAMESPACE, "get", "pods", "-l", labels]);
 }
 
 /**
@@ -36,8 +42,7 @@ interface Pods {
  */
 async function atSplit(): Promise<Connection> {
   const { user, password, database, ca } = await appAccess(SHOP);
-  const labels = `${LABEL.cluster}=${SHOP.name},${LABEL.component}=proxy`;
-  const pods = await kubectlJson<Pods>(["-n", NAMESPACE, "get", "pods", "-l", labels]);
+  const pods = await readProxies();
   const stays = pods.items.find(({ metadata }) => metadata.deletionTimestamp === undefined);
   const host = stays?.status.podIP ?? "";
   const login = { host, port: PROXY_PORTS.split, user, password, database };
@@ -93,5 +98,19 @@ scenario("lines that Router refuses end nothing, and the status names them", asy
     return found?.message?.includes("client_connect_timeot") === true
       ? { value: undefined }
       : JSON.stringify(found);
+  });
+});
+
+scenario("turned into another kind under writers: they connect again, and write on", async () => {
+  await underWriters(await through(), async (writers) => {
+    await patchSpec(SHOP, { proxy: { type: "haproxy", config: null } });
+    await waitFor("the last Router is gone", { deadlineMs: 300_000, everyMs: 2_000 }, async () => {
+      const { items } = await readProxies();
+      const left = items.filter(({ spec }) => spec.containers.some(({ name }) => name === "router"));
+      return left.length === 0 ? { value: undefined } : `${left.length} pods with one`;
+    });
+    await awaitProxies(2);
+    await awaitFront(PROXY);
+    await writers.awaitOk(Date.now(), 30_000);
   });
 });

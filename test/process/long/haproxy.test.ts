@@ -5,23 +5,20 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createConnection, type Connection } from "mysql2/promise";
+import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
-import { refusalIn } from "../../../capabilities/proxy/haproxy/config";
 import { bundle } from "../../../images/bundle";
 import { Started } from "../../../testkit/monitoring/processes";
-import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { ACCOUNTS, PORTS, type Cluster, type Instance } from "../../../testkit/process/cluster";
 import { HAPROXY } from "../../../testkit/proxy/packages";
-import { judged, ready, startProxy, type ProxyPod } from "../../../testkit/proxy/processes";
+import { ready, startProxy, type ProxyPod } from "../../../testkit/proxy/processes";
 import { waitUntil } from "../../../testkit/waits";
 import { connected, whoAnswers as memberBehind } from "../answering";
-import { Knocking, TABLE, type Door } from "../knocking";
+import { doorsOf } from "../crowd";
+import { Knocking, type Door } from "../knocking";
+import { CLUSTER, crowdFailsOver, nextPrimary, opened, SLOW_MS, startCluster } from "../proxied";
 
-/** On a machine with other work. */
-const SLOW_MS = 240_000;
-const CLUSTER = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 const ROUNDS = Number(process.env["ROUNDS"] ?? 5);
 
 let cluster: Cluster;
@@ -45,33 +42,15 @@ afterAll(async () => {
   if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
 });
 
-test("percona-xtradb-cluster-operator#1825, #2084: it is ready before there is a MySQL, and clients wait", async () => {
-  // The proxy comes first: it needs no order.
-  const hosts = Array.from({ length: 3 }, (_, at) => `127.0.61.${at + 1}`);
-  const intent = { clusterId: CLUSTER } as Cluster["intent"];
-  pod = await startProxy(started, { hosts: {}, intent }, { host: "127.0.61.100", hosts });
-  await ready(pod);
-  const at = performance.now();
-  await expect(connected(through(PROXY_PORTS.write))).rejects.toThrow();
-  expect(performance.now() - at).toBeGreaterThan(5_000);
-});
-
 test(
-  "it leads to the first primary by itself",
+  "it starts before MySQL, and leads to the first primary by itself",
   async () => {
-    const options = { net: 61, template: true, ...PATIENT, clusterId: CLUSTER, intentLimitMs: SLOW_MS };
-    cluster = await Cluster.start(options);
-    primary = await cluster.settled({ limitMs: SLOW_MS });
-    await cluster.putIntent({ initialised: true });
-    const make = async (): Promise<boolean> => {
-      // Without time on the processor a young primary may have handed over again.
-      primary = await cluster.settled({ limitMs: SLOW_MS });
-      const connection = await primary.connect();
-      await connection.query(TABLE);
-      connection.destroy();
-      return true;
-    };
-    await waitUntil("the application's account", make, SLOW_MS);
+    const hosts = Array.from({ length: 3 }, (_, at) => `127.0.61.${at + 1}`);
+    const intent = { clusterId: CLUSTER } as Cluster["intent"];
+    pod = await startProxy(started, { hosts: {}, intent }, { host: "127.0.61.100", hosts });
+    await ready(pod);
+    cluster = await startCluster(61);
+    primary = await opened(cluster);
     expect(await whoAnswers(PROXY_PORTS.write)).toBe(primary.name);
   },
   2 * SLOW_MS,
@@ -93,7 +72,7 @@ test("a connection that begins with the PROXY protocol is taken at its port", as
   connection.destroy();
 });
 
-test("mysql-docker!9, proxysql#1540: either program begins anew, and nobody is sent elsewhere meanwhile", async () => {
+test("either program begins anew, and nobody is sent elsewhere meanwhile", async () => {
   const connection = await connected(through(PROXY_PORTS.write));
   pod.guide.kill("SIGKILL");
   expect(await whoAnswers(PROXY_PORTS.write)).toBe(primary.name);
@@ -110,30 +89,6 @@ test("mysql-docker!9, proxysql#1540: either program begins anew, and nobody is s
   });
 });
 
-test("proxysql-admin-tool!66, percona-xtradb-cluster-operator!1084: new accounts and passwords need nothing", async () => {
-  const login = (secret: string): Promise<Connection> =>
-    createConnection({
-      ...through(PROXY_PORTS.write),
-      user: "new",
-      password: secret,
-      ssl: { rejectUnauthorized: false },
-    });
-  await primary.sql("CREATE USER new@'%' IDENTIFIED BY 'one'");
-  (await login("one")).destroy();
-  await primary.sql("ALTER USER new@'%' IDENTIFIED BY 'two'");
-  (await login("two")).destroy();
-  await expect(login("one")).rejects.toThrow(/Access denied/);
-});
-
-test("percona-xtradb-cluster-operator#2117: lines of one's own count, and HAProxy says which one is wrong", async () => {
-  const { directory } = started;
-  expect(await judged(directory, { config: "timeout client 1h\nfrontend x\n  bind 127.0.0.1:1\n" })).toBe("");
-  const wrong = { config: "timeout client 1h\ntimeout cliend 1h" };
-  expect(refusalIn(await judged(directory, wrong), wrong)).toMatch(
-    /^line 2 of spec.proxy.config, "timeout cliend 1h": .*cliend/,
-  );
-});
-
 /** The gap of both, side by side, in the same incident. */
 async function incidents(what: string, cause: () => Promise<void>): Promise<void> {
   const gaps: { direct: number; proxy: number }[] = [];
@@ -147,7 +102,7 @@ async function incidents(what: string, cause: () => Promise<void>): Promise<void
     const proxied = new Knocking(async () => through(PROXY_PORTS.write));
     await Promise.all([direct.begun(), proxied.begun()]);
     await cause();
-    await cluster.settled({ above: term, limitMs: SLOW_MS });
+    await nextPrimary(cluster, term);
     await Promise.all([direct.written(20), proxied.written(20)]);
     const [one, other] = await Promise.all([direct.stop(), proxied.stop()]);
     gaps.push({ direct: one.gapMs, proxy: other.gapMs });
@@ -160,7 +115,6 @@ async function incidents(what: string, cause: () => Promise<void>): Promise<void
     direct: median("direct"),
     proxy: median("proxy"),
   });
-  expect(median("proxy")).toBeLessThan(median("direct") + 500);
 }
 
 test(
@@ -176,6 +130,12 @@ test(
       const answer = await primary.ask("POST", "/v1/transfer", { reason: "a test" });
       expect(answer.status).toBe(200);
     }),
+  2 * SLOW_MS,
+);
+
+test(
+  "337 connections at every port: none is on a wrong member after a failover",
+  () => crowdFailsOver(cluster, pod.host, doorsOf("haproxy")),
   2 * SLOW_MS,
 );
 

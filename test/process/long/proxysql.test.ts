@@ -7,16 +7,14 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { PROXY_PORTS, type ProxyAccount } from "../../../api/wire/proxy";
 import { bundle } from "../../../images/bundle";
 import { Started } from "../../../testkit/monitoring/processes";
-import { ACCOUNTS, Cluster, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import { ACCOUNTS, type Cluster, type Instance } from "../../../testkit/process/cluster";
 import { PROXYSQL, proxysqlReady, startProxysqlPod, type ProxysqlPod } from "../../../testkit/proxy/proxysql";
-import { sleep, waitUntil } from "../../../testkit/waits";
+import { waitUntil } from "../../../testkit/waits";
 import { connected, memberBehind, whoAnswers } from "../answering";
-import { Knocking, TABLE, type Door } from "../knocking";
+import { doorsOf } from "../crowd";
+import { Knocking, type Door } from "../knocking";
+import { crowdFailsOver, nextPrimary, opened, SLOW_MS, startCluster } from "../proxied";
 
-/** On a machine with other work. */
-const SLOW_MS = 240_000;
-const CLUSTER = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f12";
 const ROUNDS = Number(process.env["ROUNDS"] ?? 3);
 const APP: ProxyAccount = { name: ACCOUNTS.app.username, passwords: [ACCOUNTS.app.password] };
 
@@ -30,8 +28,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
   beforeAll(async () => {
     await bundle();
     started = new Started(await mkdtemp(join(tmpdir(), "porpoise-proxysql-")));
-    const options = { net: 64, template: true, ...PATIENT, clusterId: CLUSTER, intentLimitMs: SLOW_MS };
-    cluster = await Cluster.start(options);
+    cluster = await startCluster(64);
     pod = await startProxysqlPod(started, cluster, { host: "127.0.64.100" });
     await pod.tell([APP]);
   }, SLOW_MS);
@@ -45,17 +42,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
     "it starts beside MySQL, and leads to the first primary by itself",
     async () => {
       await proxysqlReady(pod);
-      primary = await cluster.settled({ limitMs: SLOW_MS });
-      await cluster.putIntent({ initialised: true });
-      const make = async (): Promise<boolean> => {
-        // Without time on the processor a young primary may have handed over again.
-        primary = await cluster.settled({ limitMs: SLOW_MS });
-        const connection = await primary.connect();
-        await connection.query(TABLE);
-        connection.destroy();
-        return true;
-      };
-      await waitUntil("the application's account", make, SLOW_MS);
+      primary = await opened(cluster);
       expect(await whoAnswers(cluster, through(PROXY_PORTS.write))).toBe(primary.name);
       expect(await whoAnswers(cluster, through(PROXY_PORTS.read))).not.toBe(primary.name);
     },
@@ -114,7 +101,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
         await writers.begun();
         const answer = await primary.ask("POST", "/v1/transfer", { reason: "a test" });
         expect(answer.status).toBe(200);
-        await cluster.settled({ above: term, limitMs: SLOW_MS });
+        await nextPrimary(cluster, term);
         await writers.written(20);
         const found = await writers.stop();
         console.log("switchover through ProxySQL", found);
@@ -133,14 +120,19 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
         const writers = new Knocking(async () => through(PROXY_PORTS.write));
         await writers.begun();
         process.kill(await primary.mysqldPid(), "SIGKILL");
-        await cluster.settled({ above: term, limitMs: SLOW_MS });
+        await nextPrimary(cluster, term);
         await writers.written(20);
         const found = await writers.stop();
         console.log("SIGKILL through ProxySQL", found);
         expect(found.misled).toBe(0);
-        await sleep(1_000);
       }
     },
     ROUNDS * SLOW_MS,
+  );
+
+  test(
+    "337 connections at every port: none is on a wrong member after a failover",
+    () => crowdFailsOver(cluster, pod.host, doorsOf("proxysql")),
+    2 * SLOW_MS,
   );
 });

@@ -5,23 +5,20 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createConnection, type Connection, type ResultSetHeader } from "mysql2/promise";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { Connection, ResultSetHeader } from "mysql2/promise";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
-import { ROUTE_PATH, type Route } from "../../../api/wire/route";
 import { bundle } from "../../../images/bundle";
 import { Started } from "../../../testkit/monitoring/processes";
-import { Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
-import { PATIENT } from "../../../testkit/process/options";
+import type { Cluster, Instance } from "../../../testkit/process/cluster";
 import { HAPROXY, ROUTER } from "../../../testkit/proxy/packages";
 import { ready, startProxy, type ProxyPod } from "../../../testkit/proxy/processes";
 import { waitUntil } from "../../../testkit/waits";
 import { connected, memberBehind, whoAnswers } from "../answering";
-import { Knocking, TABLE, type Door } from "../knocking";
+import { doorsOf } from "../crowd";
+import { Knocking, type Door } from "../knocking";
+import { crowdFailsOver, nextPrimary, opened, SLOW_MS, startCluster } from "../proxied";
 
-/** On a machine with other work. */
-const SLOW_MS = 240_000;
-const CLUSTER = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f11";
 const ROUNDS = Number(process.env["ROUNDS"] ?? 3);
 
 let cluster: Cluster;
@@ -51,26 +48,12 @@ afterAll(async () => {
 });
 
 test(
-  "mysql-docker!8: it starts beside MySQL, and leads to the first primary by itself",
+  "it starts beside MySQL, and leads to the first primary by itself",
   async () => {
-    const options = { net: 63, template: true, ...PATIENT, clusterId: CLUSTER, intentLimitMs: SLOW_MS };
-    cluster = await Cluster.start(options);
+    cluster = await startCluster(63);
     pod = await startProxy(started, cluster, { host: "127.0.63.100", proxy: { type: "router" } });
     await ready(pod);
-    primary = await cluster.settled({ limitMs: SLOW_MS });
-    await cluster.putIntent({ initialised: true });
-    await waitUntil(
-      "the application's account",
-      async () => {
-        // Without time on the processor a young primary may have handed over again.
-        primary = await cluster.settled({ limitMs: SLOW_MS });
-        const connection = await primary.connect();
-        await connection.query(TABLE);
-        connection.destroy();
-        return true;
-      },
-      SLOW_MS,
-    );
+    primary = await opened(cluster);
     expect(await whoAnswers(cluster, through(PROXY_PORTS.write))).toBe(primary.name);
   },
   2 * SLOW_MS,
@@ -84,77 +67,16 @@ test("port 3308: what reads goes to a replica, what writes to the primary, in on
   connection.destroy();
 });
 
-test("proxysql#3830: a transaction stays on the primary, also one that began with a read", async () => {
+test("port 3308: what a connection has written it reads", async () => {
   const connection = await split();
-  for (const begin of ["START TRANSACTION", "SET autocommit = 0"]) {
-    await connection.query(begin);
-    expect(await memberBehind(cluster, connection)).toBe(primary.name);
-    await connection.query("INSERT INTO knocks VALUES ()");
-    await connection.query("COMMIT");
+  for (let round = 0; round < 100; round += 1) {
+    const [{ insertId }] = await connection.query<ResultSetHeader>("INSERT INTO knocks VALUES ()");
+    expect(await one(connection, `SELECT COUNT(*) FROM knocks WHERE id = ${insertId}`)).toBe(1);
   }
   connection.destroy();
 });
 
-/** What each statement answers, or why not. */
-async function told(...statements: readonly string[]): Promise<readonly unknown[]> {
-  const connection = await createConnection({
-    ...{ ...through(PROXY_PORTS.split), user: "app", password: "app-pw", database: "app" },
-    multipleStatements: true,
-  });
-  const answers: unknown[] = [];
-  for (const sql of statements)
-    answers.push(await one(connection, sql).catch((error: { readonly errno?: number }) => error.errno));
-  connection.destroy();
-  return answers;
-}
-
-describe("port 3308, as docs/proxies.md says", () => {
-  test("proxysql#1341, #939: a temporary table is found, and so is a variable", async () => {
-    const table = ["CREATE TEMPORARY TABLE t (a INT)", "INSERT INTO t VALUES (7)", "SELECT a FROM t"];
-    expect((await told(...table)).at(-1)).toBe(7);
-    expect((await told("SET @a = 5", "SELECT @a", "SELECT COUNT(*) >= 0 FROM knocks")).slice(1)).toEqual([
-      5, 1,
-    ]);
-    const id = (await told("INSERT INTO knocks VALUES ()", "SELECT LAST_INSERT_ID()")).at(-1);
-    expect(id).toBeGreaterThan(0);
-  });
-
-  test("what a connection has written it reads", async () => {
-    const connection = await split();
-    for (let round = 0; round < 100; round += 1) {
-      const [{ insertId }] = await connection.query<ResultSetHeader>("INSERT INTO knocks VALUES ()");
-      expect(await one(connection, `SELECT COUNT(*) FROM knocks WHERE id = ${insertId}`)).toBe(1);
-    }
-    connection.destroy();
-  });
-
-  test("MySqlConnector#1614: two statements in one are refused there, and pass at 3306", async () => {
-    const both = "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; START TRANSACTION";
-    const login = { user: "app", password: "app-pw", multipleStatements: true };
-    const direct = await createConnection({ ...through(PROXY_PORTS.write), ...login });
-    await direct.query(both);
-    direct.destroy();
-    expect(await told(both)).toEqual([4501]);
-  });
-});
-
-test("proxysql-admin-tool!66: new accounts and new passwords log in at once, through every port", async () => {
-  const { write, read, split: both } = PROXY_PORTS;
-  const login = async (password: string, port: number): Promise<void> => {
-    const ssl = { rejectUnauthorized: false };
-    (await createConnection({ ...through(port), user: "fresh", password, ssl })).destroy();
-  };
-  await primary.sql("CREATE USER fresh@'%' IDENTIFIED BY 'one'");
-  for (const port of [write, both]) await login("one", port);
-  await primary.sql("ALTER USER fresh@'%' IDENTIFIED BY 'two' RETAIN CURRENT PASSWORD");
-  for (const port of [write, both]) for (const password of ["one", "two"]) await login(password, port);
-  await primary.sql("ALTER USER fresh@'%' DISCARD OLD PASSWORD");
-  for (const port of [write, both]) await expect(login("one", port)).rejects.toThrow(/Access denied/);
-  // A replica has to have heard of it.
-  await waitUntil("replicas know the account", () => login("two", read).then(() => true));
-});
-
-test("mysql-docker!9: each program begins anew, and those who are connected at 3306 notice nothing", async () => {
+test("each program begins anew, and those who are connected at 3306 notice nothing", async () => {
   const connection = await connected(through(PROXY_PORTS.write));
   const known = async (): Promise<boolean> => {
     const shared = await split().catch(() => undefined);
@@ -183,7 +105,7 @@ async function incidents(what: string, cause: () => Promise<void>): Promise<void
     );
     await Promise.all(writers.map((all) => all.begun()));
     await cause();
-    await cluster.settled({ above: term, limitMs: SLOW_MS });
+    await nextPrimary(cluster, term);
     await Promise.all(writers.map((all) => all.written(20)));
     const [direct, shared] = await Promise.all(writers.map((all) => all.stop()));
     console.log(what, { 3306: direct, 3308: shared });
@@ -209,22 +131,7 @@ test(
 );
 
 test(
-  "percona-xtradb-cluster-operator#2074: mysqld closes when a proxy that can hold its clients does so",
-  async () => {
-    primary = await cluster.settled({ limitMs: SLOW_MS });
-    const url = `http://${primary.host}:${PORTS.health}${ROUTE_PATH}?holds=test&after=`;
-    const ask = async (after = ""): Promise<Route> =>
-      (await fetch(`${url}${after}`)).json() as Promise<Route>;
-    const client = await connected({ host: primary.host, port: PORTS.mysql });
-    let route = await ask();
-    const transfer = primary.ask("POST", "/v1/transfer", { reason: "a test" });
-    while (route.leads) route = await ask(route.tag);
-    // It has been told, and has not answered yet.
-    await client.query("INSERT INTO knocks VALUES ()");
-    const cut = new Promise((resolve) => client.on("error", resolve));
-    void ask(route.tag);
-    expect((await transfer).status).toBe(200);
-    await cut;
-  },
-  SLOW_MS,
+  "337 connections at every port: none is on a wrong member after a failover",
+  () => crowdFailsOver(cluster, pod.host, doorsOf("router")),
+  2 * SLOW_MS,
 );

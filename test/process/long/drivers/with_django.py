@@ -1,7 +1,7 @@
 import os
 import django
 from django.conf import settings
-from writer import go, tell
+from writer import NAME, go, tell
 DATABASES = {"default": {
     "ENGINE": "django.db.backends.mysql",
     "HOST": os.environ["DB_host"], "PORT": os.environ["DB_port"], "NAME": os.environ["DB_database"],
@@ -27,7 +27,7 @@ def write(n):
     try:
         if n == 1:
             tell(cipher=ask("SHOW STATUS LIKE 'Ssl_cipher'")[1])
-        ask("INSERT INTO written VALUES ('django', %s)", [n])
+        ask("INSERT INTO written VALUES (%s, %s)", [NAME, n])
     finally:
         close_old_connections()
 

@@ -1,6 +1,6 @@
 import os
 from sqlalchemy import create_engine, text
-from writer import go, tell
+from writer import NAME, go, tell
 engine = create_engine(
     os.environ["DB_uri"].replace("mysql:", "mysql+pymysql:"),
     pool_pre_ping=True, pool_recycle=600,
@@ -13,7 +13,7 @@ def write(n):
     with engine.begin() as connection:
         if n == 1:
             tell(cipher=connection.execute(text("SHOW STATUS LIKE 'Ssl_cipher'")).fetchone()[1])
-        connection.execute(text("INSERT INTO written VALUES ('sqlalchemy', :n)"), {"n": n})
+        connection.execute(text("INSERT INTO written VALUES (:name, :n)"), {"name": NAME, "n": n})
 
 
 go(write)

@@ -1,6 +1,9 @@
 """Writes numbered rows for ever: each until it is there. `write(n)` makes one try."""
 import json
+import os
 import time
+
+NAME = os.environ["WRITER"]
 
 
 def tell(**what):
@@ -19,4 +22,4 @@ def go(write):
                 continue
         tell(n=n)
         n += 1
-        time.sleep(0.2)
+        time.sleep(int(os.environ["PAUSE_MS"]) / 1000)

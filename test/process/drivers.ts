@@ -1,0 +1,240 @@
+/**
+ * The programs of docs/drivers.md, as they stand there, and those of two more libraries. Each writes numbered
+ * rows, and tells each that it was told OK for.
+ */
+import { spawn, type ChildProcess } from "node:child_process";
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { run } from "../../sandbox/run";
+import { jarOf, rootOf } from "../../testkit/applications/packages";
+import { setUpPhp } from "../../testkit/applications/php";
+import type { Login } from "../../testkit/applications/target";
+import { waitUntil } from "../../testkit/waits";
+
+const ROOT = join(__dirname, "../..");
+const PROGRAMS = join(__dirname, "long/drivers");
+const PACKAGES = [
+  ...["php-cli", "php-mysql", "python3-pymysql", "python3-mysqldb"],
+  ...["python3-sqlalchemy", "python3-django"],
+  ...["default-jdk-headless", "libhikaricp-java", "libmariadb-java"],
+];
+const JAVA = "/usr/lib/jvm/default-java/bin";
+const [CONNECTOR, MARIADB] = ["9.7.0", "4.0.0"];
+/** For a program to compile, and to connect: eight at once. */
+const START_MS = 180_000;
+
+/** What they write to. */
+export const TABLES = [
+  "CREATE TABLE IF NOT EXISTS app.orders (id VARCHAR(40) PRIMARY KEY)",
+  "CREATE TABLE IF NOT EXISTS app.written (driver VARCHAR(20), n INT, PRIMARY KEY (driver, n))",
+];
+/** Each row as "driver number". */
+export const ROWS = "SELECT id FROM app.orders UNION ALL SELECT CONCAT(driver, ' ', n) FROM app.written";
+
+interface Line {
+  readonly at: number;
+  readonly n?: number;
+  readonly error?: string;
+  readonly cipher?: string;
+}
+
+/** One of the programs. */
+export class Writer {
+  readonly lines: Line[] = [];
+  private rest = "";
+  private complaints = "";
+
+  /** @param pauseMs of one that saves the ids that it is given; the others choose their own */
+  constructor(
+    readonly name: string,
+    private readonly child: ChildProcess,
+    private readonly pauseMs: number | undefined,
+  ) {
+    child.stdout?.setEncoding("utf8").on("data", (text: string) => this.read(text));
+    child.stderr?.setEncoding("utf8").on("data", (text: string) => (this.complaints += text));
+    child.stdin?.on("error", () => undefined); // It has ended: `gaveUp` tells why.
+    this.give(1);
+  }
+
+  private give(n: number): void {
+    if (this.pauseMs !== undefined) this.child.stdin?.write(`${this.name} ${n}\n`);
+  }
+
+  get written(): number[] {
+    return this.lines.flatMap(({ n }) => n ?? []);
+  }
+
+  /** Its last words, when it has ended by itself. */
+  get gaveUp(): string | undefined {
+    return this.child.exitCode === null
+      ? undefined
+      : `${this.name} gave up: ${this.complaints.slice(-3_000)}`;
+  }
+
+  stop(): void {
+    this.child.kill("SIGKILL");
+  }
+
+  private read(text: string): void {
+    const lines = (this.rest + text).split("\n");
+    this.rest = lines.pop() ?? "";
+    if (this.pauseMs === undefined)
+      return void this.lines.push(...lines.map((line) => JSON.parse(line) as Line));
+    for (const line of lines) {
+      const n = Number(/^saved \S+ (\d+)$/.exec(line)?.[1]);
+      if (Number.isNaN(n)) {
+        this.complaints += `${line}\n`; // PHP tells errors there, too.
+        continue;
+      }
+      this.lines.push({ at: Date.now(), n });
+      setTimeout(() => this.give(n + 1), this.pauseMs);
+    }
+  }
+}
+
+/** The code below a heading of the page. */
+function snippet(heading: string, language: string): string {
+  const page = readFileSync(join(ROOT, "docs/drivers.md"), "utf8");
+  const section = page.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
+  const found = new RegExp(`\`\`\`${language}\n([\\s\\S]*?)\`\`\``).exec(section)?.[1];
+  if (found === undefined) throw new Error(`docs/drivers.md has no ${language} below ${heading}`);
+  return found;
+}
+
+/** For those that run on this machine, in their folder. */
+const withCa = (code: string): string => code.replaceAll("/etc/shop/ca.crt", "shop/ca.crt");
+
+export interface StartOptions {
+  /** Further ones of the same address. */
+  readonly hosts?: readonly string[];
+  /** Before each writer's name: others write to the same tables. */
+  readonly prefix?: string;
+  /** Between two rows of one writer. */
+  readonly pauseMs?: number;
+}
+
+export class Drivers {
+  readonly writers: Writer[] = [];
+  /** Below the checkout, where mysql2 is found. */
+  private readonly folder: string;
+
+  private constructor(
+    /** A root file system of Debian's, which all runs share. */
+    private readonly root: string,
+    name: string,
+  ) {
+    this.folder = join(ROOT, "out", name);
+  }
+
+  /** `name`: of their folder in out/. Needs the network the first time. */
+  static async of(name: string): Promise<Drivers> {
+    return new Drivers(await rootOf("drivers", PACKAGES), name);
+  }
+
+  /** Fetches and compiles. Needs the network. */
+  async prepare(): Promise<void> {
+    const { root, folder } = this;
+    const own = (name: string): string => join(folder, name);
+    rmSync(folder, { recursive: true, force: true });
+    for (const one of [own("tmp"), own("shop"), join(root, "etc/shop"), join(root, "proc")])
+      mkdirSync(one, { recursive: true });
+    writeFileSync(join(root, "etc/hosts"), "", { flag: "a" });
+    setUpPhp(root);
+    writeFileSync(own("tmp/save.php"), snippet("PHP", "php"));
+    writeFileSync(own("tmp/save.py"), snippet("Python", "python"));
+    writeFileSync(own("tmp/Save.java"), snippet("Java", "java"));
+    for (const name of ["writer.py", "with_sqlalchemy.py", "with_django.py", "Address.java"])
+      copyFileSync(join(PROGRAMS, name), own(`tmp/${name}`));
+    copyFileSync(await jarOf(`com.mysql:mysql-connector-j:${CONNECTOR}`), own("tmp/mysql.jar"));
+    copyFileSync(await jarOf(`org.mariadb.jdbc:mariadb-java-client:${MARIADB}`), own("tmp/mariadb.jar"));
+    writeFileSync(own("save.mjs"), withCa(snippet("Node.js", "js")));
+    writeFileSync(own("main.go"), withCa(snippet("Go", "go")));
+    writeFileSync(own("go.mod"), "module written\n\ngo 1.24\n");
+    const options = { cwd: folder, timeoutMs: 300_000 };
+    await run("go", ["get", "github.com/go-sql-driver/mysql@v1.9.3"], options);
+    await run("go", ["build", "-buildvcs=false", "-o", "written", "."], options);
+  }
+
+  /** Starts all, and waits for the first row of each. */
+  async start(login: Login, { hosts = [], prefix = "", pauseMs = 200 }: StartOptions = {}): Promise<void> {
+    const { ip, host, port, username, password, database, ca } = login;
+    writeFileSync(join(this.folder, "hosts"), `127.0.0.1 localhost\n${[ip, host, ...hosts].join(" ")}\n`);
+    writeFileSync(join(this.folder, "shop/ca.crt"), ca);
+    await this.java(snippet("Java", "sh").trim().split(" "));
+    const env = {
+      ...{ PATH: process.env["PATH"] ?? "", DB_host: host, DB_port: String(port) },
+      ...{ DB_username: username, DB_password: password, DB_database: database },
+      DB_uri: `mysql://${username}:${password}@${host}:${port}/${database}`,
+    };
+    for (const [name, words] of Object.entries(this.commands())) {
+      const own = { ...env, WRITER: prefix + name, PAUSE_MS: String(pauseMs) };
+      const child = spawn("unshare", words, { env: own, cwd: this.folder });
+      const isOfPage = name !== "sqlalchemy" && name !== "django";
+      this.writers.push(new Writer(own.WRITER, child, isOfPage ? pauseMs : undefined));
+    }
+    await this.goOn(1, START_MS);
+  }
+
+  /** Waits until each has written so many more rows. @throws when one gives up, or stands still */
+  async goOn(more: number, limitMs?: number): Promise<void> {
+    const until = this.writers.map(({ written }) => written.length + more);
+    for (const [at, writer] of this.writers.entries()) {
+      const isOver = (): boolean => writer.gaveUp !== undefined || writer.written.length >= (until[at] ?? 0);
+      await waitUntil(`a row of ${writer.name}`, isOver, limitMs);
+      if (writer.gaveUp !== undefined) throw new Error(writer.gaveUp);
+    }
+  }
+
+  /** Every row that one of them was told OK for, as ROWS has it. */
+  acknowledged(): string[] {
+    return this.writers.flatMap(({ name, written }) => written.map((n) => `${name} ${n}`));
+  }
+
+  /** Runs a program of Java's to its end. */
+  java([program = "", ...words]: readonly string[]): Promise<string> {
+    return run("unshare", this.inRoot(`${JAVA}/${program}`, ...words));
+  }
+
+  stop(): void {
+    for (const writer of this.writers) writer.stop();
+  }
+
+  /** Words for `unshare`, by the writers' names. Java has MariaDB's driver, which Debian has, or MySQL's. */
+  private commands(): Readonly<Record<string, string[]>> {
+    const pool = ["HikariCP", "slf4j-api"].map((name) => `/usr/share/java/${name}.jar`);
+    // They write a few rows a second: compiling well would take the members' processor.
+    const save = (jars: string): string[] =>
+      this.inRoot(
+        `${JAVA}/java`,
+        "-XX:TieredStopAtLevel=1",
+        "-XX:+UseSerialGC",
+        "-cp",
+        jars,
+        "/tmp/Save.java",
+      );
+    return {
+      php: this.inRoot("php", "/tmp/save.php"),
+      python: this.inRoot("/usr/bin/python3", "/tmp/save.py"),
+      sqlalchemy: this.inRoot("/usr/bin/python3", "/tmp/with_sqlalchemy.py"),
+      django: this.inRoot("/usr/bin/python3", "/tmp/with_django.py"),
+      node: this.here(process.execPath, "save.mjs"),
+      java: save("/usr/share/java/*"),
+      connectorj: save(["/tmp/mysql.jar", ...pool].join(":")),
+      go: this.here("./written"),
+    };
+  }
+
+  /** With this run's own files in it; Java looks for itself in /proc. */
+  private inRoot(...command: readonly string[]): string[] {
+    const shown = { "/proc": "proc", "$1/tmp": "tmp", "$1/shop": "etc/shop", "$1/hosts": "etc/hosts" };
+    const mounts = Object.entries(shown).map(([from, to]) => `mount --bind "${from}" "$0/${to}"`);
+    const entered = [...mounts, "shift", 'exec chroot "$0" "$@"'].join(" && ");
+    return ["--mount", "sh", "-c", entered, this.root, this.folder, ...command];
+  }
+
+  /** On this machine, where the Service's name is made known to this one program. */
+  private here(...command: readonly string[]): string[] {
+    const known = 'mount --bind "$0" /etc/hosts && exec "$@"';
+    return ["--mount", "sh", "-c", known, join(this.folder, "hosts"), ...command];
+  }
+}

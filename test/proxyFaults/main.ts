@@ -1,0 +1,81 @@
+/**
+ * `make proxy-faults [PROXY=haproxy,router] [N=50] [SEED=1] [FROM=12] [FAULT=…] [TOPOLOGY=…]`: real members
+ * behind real proxies, the programs of docs/drivers.md in front of each, and random faults of members and
+ * proxies. After each one no acknowledged row is lost, no connection is on a wrong member, and every program
+ * writes on. The first bad verdict ends the run; out/proxy-faults-failure/ then has the logs.
+ */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { LOCAL_ENV } from "../../agent/env";
+import { bundleOne } from "../../images/bundle";
+import { NODE } from "../../images/node";
+import { choice, setting } from "../../testkit/command/setting";
+import { fail } from "../../testkit/command/terminal";
+import { installMysqlPackage } from "../../testkit/process/mysqlPackage";
+import { HAPROXY, ROUTER } from "../../testkit/proxy/packages";
+import { PROXYSQL } from "../../testkit/proxy/proxysql";
+import type { SharedSettings } from "../faults/cluster";
+import { insideDirectory, runInside } from "../faults/isolate";
+import { createBridge } from "../faults/network";
+import { buildShim } from "../faults/shim";
+import { Drivers } from "../process/drivers";
+import { FAULTS, PROXIES, type FaultName, type ProxyType } from "./plan";
+import { runAll, type Run } from "./run";
+
+const ROOT = join(__dirname, "..", "..");
+const BUNDLES = { agent: "agent/main.ts", supervisor: "agent/supervisor/main.ts", guide: "proxy/main.ts" };
+
+/** They stand side by side before one cluster, and so have the same faults. */
+function readTypes(): readonly ProxyType[] {
+  const text = process.env["PROXY"] || "haproxy,router";
+  const known = Object.keys(PROXIES) as ProxyType[];
+  const named = text.split(",");
+  if (named.some((one) => !Object.hasOwn(PROXIES, one)))
+    throw new Error(`PROXY must be one or more of ${known.join(",")}; got ${text}`);
+  if (named.includes("proxysql") && !existsSync(PROXYSQL ?? ""))
+    throw new Error(`PROXY=proxysql needs PROXYSQL=path of its program; got ${PROXYSQL ?? "none"}`);
+  return known.filter((type) => named.includes(type));
+}
+
+async function readRun(): Promise<Run> {
+  const [types, seed, from, to] = [readTypes(), setting("SEED", 1), setting("FROM", 1), setting("N", 50)];
+  if (from > to) throw new Error(`FROM=${from} is behind the last incident, N=${to}`);
+  const only = process.env["FAULT"] ? choice<FaultName>("FAULT", "transfer", FAULTS) : undefined;
+  const drivers = new Map<ProxyType, Drivers>();
+  for (const type of types) drivers.set(type, await Drivers.of(`proxy-faults-${type}`));
+  return { types, seed, from, to, only, drivers };
+}
+
+async function main(): Promise<void> {
+  const topology = choice<"raft" | "async" | "group">("TOPOLOGY", "raft", { raft: 1, async: 1, group: 1 });
+  // Beside so many programs agents stall for seconds, and must not change the primary by that alone.
+  const electionTimeoutMs = setting("ELECTION_MS", 3_000);
+  const run = await readRun();
+  const directory = insideDirectory();
+  if (directory === undefined) {
+    // The namespaces have no way out.
+    await installMysqlPackage();
+    await HAPROXY.install();
+    if (run.types.includes("router")) await ROUTER.install();
+    for (const drivers of run.drivers.values()) await drivers.prepare();
+    process.exitCode = await runInside([process.execPath, "--import", "tsx", __filename]);
+    return;
+  }
+  console.log(`${run.types.join(" and ")}, topology ${topology}, seed ${run.seed}`);
+  await createBridge();
+  for (const [name, source] of Object.entries(BUNDLES))
+    await bundleOne(ROOT, source, join(directory, `${name}.js`));
+  const shared: SharedSettings = {
+    ...{ directory, bundles: directory, node: NODE, shimLibrary: await buildShim(directory) },
+    ...{ dataMegabytes: 1_000, disk: "memory", electionTimeoutMs, topology },
+    heartbeatMs: Math.round(electionTimeoutMs / 8),
+    env: { [LOCAL_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },
+  };
+  // The namespaces end with this process, and with them all that still runs there.
+  process.exit((await runAll(shared, run)) ? 0 : 1);
+}
+
+main().catch((cause: unknown) => {
+  fail(cause, []);
+  process.exit(1);
+});
