@@ -99,7 +99,8 @@ function joinOrWait(self: Account, inside: readonly Heard[]): Order {
     lists.some((id) => instanceOfMember(id) === instanceOfMember(self.from)),
   );
   if (isListed) return wait("waits until the group has noticed its former end");
-  if (inside.some(({ isBusy }) => isBusy)) return wait("waits until the primary has made its accounts");
+  if (inside.some(({ isBusy }) => isBusy))
+    return wait("waits until the primary has made its accounts, or changed the mode");
   if (inside.some(({ group }) => group?.members.includes(self.from) !== true))
     return wait("waits until the group has written down that it comes");
   return { do: "join" };

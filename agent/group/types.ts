@@ -70,7 +70,7 @@ export interface Account {
   readonly isOutdated?: boolean;
   /**
    * It makes accounts, for which every login waits. They wait for most members, and one that joins is among
-   * these before it has logged in.
+   * these before it has logged in. Or it changes how many members take writes.
    */
   readonly isBusy?: boolean;
   readonly asks?: Request;

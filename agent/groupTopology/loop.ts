@@ -71,7 +71,9 @@ export class GroupLoop {
       account.term > this.state.durable.term
     )
       this.desk.set({ leadership: "ending" });
-    const heard: HeardAccount = { ...account, at, since: isNews ? at : before.since };
+    // The group lists a mysqld that has ended for some seconds, and would not let the next one in meanwhile.
+    const serverUuid = account.serverUuid ?? before?.serverUuid;
+    const heard: HeardAccount = { ...account, serverUuid, at, since: isNews ? at : before.since };
     this.desk.set({ others: [...this.state.others.filter(({ from }) => from !== account.from), heard] });
   }
 

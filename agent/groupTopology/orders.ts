@@ -10,7 +10,7 @@ import type { Terms } from "../groupReplication/port";
 import type { Place } from "../groupReplication/sql";
 import { DataLost } from "../mysqld/boot";
 import type { Desk, WantedCluster } from "./desk";
-import { accountOf, isPrimary } from "./state";
+import { accountOf, isModeSettled, isPrimary } from "./state";
 
 /** After what failed; doubled each time. */
 const PAUSE = { firstMs: 1_000, mostMs: 30_000 } as const;
@@ -200,7 +200,8 @@ export class Orders {
         this.desk.set({ admitted: { terms } });
       });
     // A session keeps the numbering that it began with, and one that came to write stays where it is refused.
-    if (!isDeepStrictEqual(state.admitted?.terms, terms))
+    // Closing ends MySQL's own thread of a change of mode, too, and with it the member's place in the group.
+    if (!isDeepStrictEqual(state.admitted?.terms, terms) && isModeSettled(state))
       this.attempt("close", () => this.close({ tookWrites: terms === undefined }));
   }
 

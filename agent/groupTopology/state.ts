@@ -68,6 +68,12 @@ export function leaderOf(state: GroupState): string | undefined {
 export const isPrimary = (state: GroupState): boolean =>
   state.look?.standing === "in" && leaderOf(state) === state.durable.memberId;
 
+/** By its leader's word the group has that mode, and no change of it is under way on any member. */
+export function isModeSettled(state: GroupState): boolean {
+  const leader = state.others.find(({ from }) => from === leaderOf(state));
+  return leader?.standing === "in" && !leader.isBusy && (leader.isMulti ?? false) === state.look?.isMulti;
+}
+
 /** Whether clients may write here, whoever leads. */
 export function takesWrites({ look, admitted, isEnding }: GroupState): boolean {
   if (look?.standing !== "in" || look.offline || look.readOnly) return false;
@@ -95,9 +101,9 @@ function insideOf(state: GroupState): Pick<GroupAccount, "lists" | "primary" | "
 type Marks = Pick<GroupAccount, "isOutdated" | "isBusy" | "isCopying">;
 
 /** `abstain`: its data were lost, not given up. The last commits may have been there alone. */
-const marksOf = ({ isOutdated, isBusy, durable }: GroupState): Marks => ({
+const marksOf = ({ isOutdated, isBusy, durable, doing }: GroupState): Marks => ({
   ...(isOutdated && { isOutdated }),
-  ...(isBusy && { isBusy }),
+  ...((isBusy || doing === "switch mode") && { isBusy: true }),
   ...(durable.cloning && !durable.abstain && { isCopying: true }),
 });
 

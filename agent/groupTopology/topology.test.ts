@@ -238,6 +238,7 @@ test("several writers: each numbers its own rows, one leads, and the way back le
   const writers = (): readonly string[] => leader(members)?.topology.report().group?.writers ?? [];
   intent = { ...intent, initialised: true, writers: "all" };
   await waitUntil("three writers", () => writers().length === 3 && members.every(({ terms }) => terms));
+  expect(members.flatMap(({ orders }) => orders)).toEqual(["found", "join", "join"]);
   expect(members.map(({ terms }) => terms?.slot)).toEqual([1, 2, 3]);
   expect(first?.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
   expect(second?.topology.report().phase).toBe("in the group of shop-0, takes writes");

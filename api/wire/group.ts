@@ -44,7 +44,7 @@ export const GROUP_ACCOUNT = fields({
   writes: mark,
   /** Of the replicas' account: it entered the group with a former one. */
   isOutdated: mark,
-  /** It makes accounts: nobody joins meanwhile. */
+  /** It makes accounts, or changes the mode: nobody joins meanwhile. */
   isBusy: mark,
   /** It asks to begin a group. */
   asks: maybe(

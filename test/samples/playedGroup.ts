@@ -23,6 +23,8 @@ export class PlayedGroup {
   view = 0;
   rows = 0;
   isMulti = false;
+  /** Who closes meanwhile is thrown out. */
+  isSwitching = false;
   named: Named = { epoch: 0, holder: "" };
   has = (rows: number): string => (rows === 0 ? "" : `${CLUSTER}:1-${rows}`);
 }
@@ -147,12 +149,13 @@ export class Played {
     serve: (terms) => this.admit(terms),
     resume: ({ epoch }) => Promise.resolve(epoch === this.group.named.epoch),
     name: (_, to) => Promise.resolve(void (this.group.named = to)),
-    switchMode: (isMulti) => {
-      this.group.isMulti = isMulti;
+    switchMode: async (isMulti) => {
+      Object.assign(this.group, { isMulti, isSwitching: true });
       this.group.members.sort((a, b) => Number(b === this) - Number(a === this));
-      return Promise.resolve();
+      await new Promise<void>((done) => clockOf(this).after(1_000, done));
+      this.group.isSwitching = false;
     },
-    close: () => Promise.resolve(void (this.offline = true)),
+    close: () => Promise.resolve(this.group.isSwitching ? this.leave() : void (this.offline = true)),
     setConsistency: () => undefined,
     isOutdated: () => Promise.resolve(this.isOutdated),
     handOver: (uuid) => {
