@@ -1,15 +1,16 @@
 /**
  * The programs of the Jobs: `backup.js
- * backup|snapshot|dump|restore|databases|exchange|init|adopt|list|delete CONFIG`, and of the archive and the
- * link to another site, which run until they are ended: `backup.js archive|link CONFIG`. CONFIG is the JSON
- * file that the controller has made (api/wire/backups.ts, snapshots.ts, archive.ts, link.ts), `-` for
- * standard input. The answer, or the error in one sentence, is the termination message; the exit code is 0 or
- * 1.
+ * backup|snapshot|dump|restore|databases|exchange|init|move-in|adopt|list|delete CONFIG`, and of the archive
+ * and the link to another site, which run until they are ended: `backup.js archive|link CONFIG`. CONFIG is
+ * the JSON file that the controller has made (api/wire/backups.ts, snapshots.ts, archive.ts, link.ts), `-`
+ * for standard input. The answer, or the error in one sentence, is the termination message; the exit code is
+ * 0 or 1.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { ARCHIVE_ANNOTATION, type ArchiveState } from "../api/wire/archiveState";
 import type { ArchiveConfig } from "../api/wire/archive";
 import type { LinkConfig } from "../api/wire/link";
+import type { MoveInConfig } from "../api/wire/outside";
 import type {
   BackupConfig,
   DatabasesConfig,
@@ -36,6 +37,7 @@ import { restore } from "./copy/restore";
 import { proveSnapshot } from "./copy/snapshot";
 import { dump } from "./dump/dump";
 import { runLink } from "./link/link";
+import { moveIn } from "./outside/moveIn";
 import { init } from "./dump/init";
 import { findDump, restoreDump } from "./dump/restore";
 import { openStore } from "./store/open";
@@ -117,6 +119,7 @@ async function main([command = "", file]: readonly string[]): Promise<object> {
     process.once(signal, () => ending.abort(new Error(`the Job was ended by ${signal}`)));
   const config = JSON.parse(readFileSync(file === "-" ? 0 : file, "utf8")) as StoreJob;
   if (command === INIT) return makeFromSql(config as unknown as InitConfig, ending.signal);
+  if (command === MOVE_IN) return copyFromOutside(config as unknown as MoveInConfig, ending.signal);
   if (command === ADOPT) return takeAsData(config as unknown as AdoptConfig, ending.signal);
   if (command === EXCHANGE) return concludeDatabases(config as unknown as ExchangeConfig, ending.signal);
   if (command === LINK) return link(config as unknown as LinkConfig, ending.signal);
@@ -147,6 +150,20 @@ async function makeFromSql(config: InitConfig, signal: AbortSignal): Promise<obj
   }
 }
 
+const MOVE_IN = "move-in";
+
+async function copyFromOutside(config: MoveInConfig, signal: AbortSignal): Promise<object> {
+  const progress = new Reporter(tellPod(process.env));
+  try {
+    await moveIn(config, { progress, signal, log });
+    return {};
+  } finally {
+    progress.close();
+  }
+}
+
+const log = (text: string): void => console.error(`${new Date().toISOString()} ${text}`);
+
 const ADOPT = "adopt";
 
 /** A snapshot of somebody's needs no store. */
@@ -167,7 +184,7 @@ const ARCHIVE = "archive";
 /** Needs no store. */
 const EXCHANGE = "exchange";
 const LINK = "link";
-const OTHERS: readonly string[] = [ARCHIVE, LINK, INIT, EXCHANGE, ADOPT];
+const OTHERS: readonly string[] = [ARCHIVE, LINK, INIT, MOVE_IN, EXCHANGE, ADOPT];
 
 /** Of the 30 s that Kubernetes gives a pod. */
 const LAST_PIECE_MS = 20_000;
@@ -192,7 +209,6 @@ async function archive(config: ArchiveConfig, signal: AbortSignal): Promise<obje
 }
 
 async function link(config: LinkConfig, signal: AbortSignal): Promise<object> {
-  const log = (text: string): void => console.error(`${new Date().toISOString()} ${text}`);
   await runLink(config, { signal, log });
   return {};
 }

@@ -1833,7 +1833,8 @@ spec:
                   type: object
                   description: >-
                     Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the
-                    writes; MySQLOperation promote does that in one act.
+                    writes; MySQLOperation promote does that in one act. With endpoints it begins as a copy of a server that Porpoise does
+                    not run, and follows that until promote.
                   x-kubernetes-validations: *sourceRules
                   properties:
                     cluster: *sourceCluster
@@ -2931,7 +2932,7 @@ spec:
                       {
                         type: string,
                         maxLength: 128,
-                        description: "Its namespace and name, such as dc1/shop.",
+                        description: "Its namespace and name, such as dc1/shop; of a server outside, its host and port.",
                       }
                     lag: { type: string, maxLength: 16, description: "How far it is behind, such as 12ms." }
                     message:

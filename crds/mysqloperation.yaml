@@ -331,6 +331,11 @@ spec:
                         type: boolean,
                         description: "Of mode forced. true accepts that commits which have not arrived are lost; without it the operation only says which.",
                       }
+                    checkOnly:
+                      {
+                        type: boolean,
+                        description: "Of a cluster with replicaOf.endpoints. true says whether it could take the writes, and does nothing.",
+                      }
                 rotate:
                   type: object
                   description: Of type rotate.

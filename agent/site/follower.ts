@@ -1,4 +1,5 @@
 /** The channel of one leader to its cluster's link. */
+import { OUTSIDE_ID } from "../../api/wire/outside";
 import type { Server } from "../mysqld/server";
 import type { Session } from "../mysqld/session";
 import { replicationAccount } from "../mysqld/sql";
@@ -22,7 +23,7 @@ export class Follower {
   /** Looks how far it is, and begins it anew where it has ended or the link is another. */
   async keep(): Promise<void> {
     const { server, session } = this;
-    const { host, port } = server.followedSite ?? {};
+    const { host, port, clusterId } = server.followedSite ?? {};
     const { agentTls: tls = "" } = server.options.paths;
     const channel = await this.look();
     // Nobody knows another link now: the one that there is goes on.
@@ -35,7 +36,10 @@ export class Follower {
     this.link = link;
     const account = replicationAccount(await server.options.secrets());
     const workers = Number((await session.row(READ_WORKERS, LIMIT_MS))["workers"]);
-    await session.batch(followSite({ host, port }, account, { tls, workers }), LIMIT_MS);
+    await session.batch(
+      followSite({ host, port }, account, { tls, workers, isOutside: clusterId === OUTSIDE_ID }),
+      LIMIT_MS,
+    );
     server.options.log("follows the other site", { link });
   }
 

@@ -14,6 +14,7 @@ import { clean, type Server } from "../mysqld/server";
 import { errorNumber, type Session } from "../mysqld/session";
 import { Follower } from "./follower";
 import { noteEmpty } from "./note";
+import { askOutside, CutOver } from "./outside";
 import { isOver, onRows, phaseOf, whyNot, type Phase } from "./phase";
 import { Return } from "./return";
 import { isOneOfTwo, isToBegin, readSiteRows } from "./rows";
@@ -48,6 +49,7 @@ export class SiteKeeper {
   private given: SiteRow | undefined;
   /** Of this leadership, once it has shut its clients out for it. */
   private returning: Return | undefined;
+  private cutOver: CutOver | undefined;
   private queue: Promise<unknown> = Promise.resolve();
   private looking = false;
 
@@ -96,7 +98,8 @@ export class SiteKeeper {
 
   /** It no longer leads. What runs in the session was ended by whoever calls. */
   forget(): void {
-    this.phase = this.term = this.problem = this.returning = undefined;
+    this.cutOver?.want(0);
+    this.phase = this.term = this.problem = this.returning = this.cutOver = undefined;
     this.follower = new Follower(this.server);
     this.rows = [];
   }
@@ -106,6 +109,8 @@ export class SiteKeeper {
     if (this.events.openTerm() === undefined) throw new Refused("this member does not lead");
     if (request.do === "await") return this.awaitAll(request);
     if (request.do === "return") return this.comeBack(request);
+    if (request.do === "ask") return this.ofOutside(request.check);
+    if (request.do === "cutOver") return this.wantCutOver(request.forMs);
     return this.inTurn(async () => {
       this.phase ??= this.byRows();
       if (request.do === "take") return this.answer(await this.take(request.epoch));
@@ -216,6 +221,31 @@ export class SiteKeeper {
     server.hasSiteTable = true;
     await this.look();
     return 0;
+  }
+
+  private async ofOutside(check: boolean): Promise<SiteAnswer> {
+    const outside = await askOutside(this.server, { check });
+    return { ...(await this.answer(await this.lacks(outside.gtids))), outside };
+  }
+
+  private async lacks(gtids: string): Promise<number> {
+    return countGtid(subtractGtid(parseGtidSet(gtids), parseGtidSet((await this.answer()).gtids)));
+  }
+
+  /** In its turn: an answer to 0 says for good whether it has taken the writes. */
+  private async wantCutOver(forMs: number): Promise<SiteAnswer> {
+    const take = async (isWanted: () => boolean): Promise<void> => {
+      if (isWanted() && this.phase?.is === "follows") await this.take((this.status?.epoch ?? 0) + 1);
+      if (this.phase?.is !== "follows") this.cutOver?.want(0);
+    };
+    this.cutOver ??= new CutOver(this.server, {
+      lacks: (gtids) => this.lacks(gtids),
+      take: (isWanted) => this.inTurn(() => take(isWanted)),
+      failed: (error) => this.server.options.log("no cut-over yet", { error: errorText(error) }),
+    });
+    this.cutOver.want(forMs);
+    await this.inTurn(() => this.look());
+    return forMs > 0 && this.phase?.is === "follows" ? this.ofOutside(false) : this.answer();
   }
 
   private async note(gtids: string, forMs: number): Promise<number> {

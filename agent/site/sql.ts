@@ -58,16 +58,26 @@ export const LEAVE_SITE = [`STOP REPLICA ${ON_CHANNEL}`, `RESET REPLICA ALL ${ON
  */
 const WORKERS = 16;
 
+/**
+ * Keeps out the accounts of a server outside, and the tables of its provider; their GTIDs come all the same.
+ * A restart of mysqld forgets it, so it is set before each start of the channel.
+ */
+const NOT_ITS_OWN = `CHANGE REPLICATION FILTER REPLICATE_WILD_IGNORE_TABLE=('mysql.%', 'sys.%', 'porpoise%.%') ${ON_CHANNEL}`;
+
 export type Link = Required<Pick<FollowedSite, "host" | "port">>;
 
 /**
  * `tls`: the folder with the certificate and the authority of this cluster's members; the link has both.
- * `workers`: those of an ordinary replica.
+ * `workers`: those of an ordinary replica. `isOutside`: Porpoise does not run the source.
  */
 export function followSite(
   { host, port }: Link,
   { username, password }: Account,
-  { tls, workers }: { readonly tls: string; readonly workers: number },
+  {
+    tls,
+    workers,
+    isOutside,
+  }: { readonly tls: string; readonly workers: number; readonly isOutside: boolean },
 ): string[] {
   const source = [
     `SOURCE_HOST=${escape(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1`,
@@ -77,6 +87,7 @@ export function followSite(
   const login = `USER=${escape(username)} PASSWORD=${escape(password)}`;
   return [
     `CHANGE REPLICATION SOURCE TO ${source.join(", ")} ${ON_CHANNEL}`,
+    ...(isOutside ? [NOT_ITS_OWN] : []),
     `SET GLOBAL replica_parallel_workers=${Math.max(workers, WORKERS)}`,
     // It takes the number of this moment.
     `START REPLICA ${login} ${ON_CHANNEL}`,

@@ -1251,7 +1251,7 @@ export interface MySQLClusterSpecReplicaOfTls {
   readonly caSecretName?: string;
 }
 
-/** Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the writes; MySQLOperation promote does that in one act. */
+/** Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the writes; MySQLOperation promote does that in one act. With endpoints it begins as a copy of a server that Porpoise does not run, and follows that until promote. */
 export interface MySQLClusterSpecReplicaOf {
   /** A MySQLCluster. */
   readonly cluster?: string;
@@ -1810,7 +1810,7 @@ export interface MySQLClusterSpec {
   readonly encryption?: MySQLClusterSpecEncryption;
   /** What the data of a new cluster is created from; an empty database app with its account app when absent. init is fixed at creation. */
   readonly bootstrap?: MySQLClusterSpecBootstrap;
-  /** Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the writes; MySQLOperation promote does that in one act. */
+  /** Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the writes; MySQLOperation promote does that in one act. With endpoints it begins as a copy of a server that Porpoise does not run, and follows that until promote. */
   readonly replicaOf?: MySQLClusterSpecReplicaOf;
   /** Where backups go, and how they are made. */
   readonly backup?: MySQLClusterSpecBackup;
@@ -2043,7 +2043,7 @@ export interface MySQLClusterStatusTls {
 export interface MySQLClusterStatusReplicaOf {
   /** Waiting, CatchingUp, Following, Stalled; HandingOver, while the writer changes; Writing, until this one has given the writes away; Returning, after the other has taken them by force. */
   readonly state?: string;
-  /** Its namespace and name, such as dc1/shop. */
+  /** Its namespace and name, such as dc1/shop; of a server outside, its host and port. */
   readonly source?: string;
   /** How far it is behind, such as 12ms. */
   readonly lag?: string;

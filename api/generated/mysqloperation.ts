@@ -52,6 +52,8 @@ export interface MySQLOperationSpecPromote {
   readonly mode?: "planned" | "forced";
   /** Of mode forced. true accepts that commits which have not arrived are lost; without it the operation only says which. */
   readonly acceptDataLoss?: boolean;
+  /** Of a cluster with replicaOf.endpoints. true says whether it could take the writes, and does nothing. */
+  readonly checkOnly?: boolean;
 }
 
 /** Of type rotate. */

@@ -1,7 +1,8 @@
 /** How a new cluster begins. Pure. */
 import type { MySQLClusterSpec } from "./mysqlcluster";
+import { movesIn } from "./outside";
 
-type Spec = Pick<MySQLClusterSpec, "bootstrap" | "storage">;
+type Spec = Pick<MySQLClusterSpec, "bootstrap" | "storage" | "replicaOf">;
 
 /** What an empty server has not: a Job makes its data. */
 export function beginsWithSql({ bootstrap }: Pick<Spec, "bootstrap">): boolean {
@@ -11,4 +12,7 @@ export function beginsWithSql({ bootstrap }: Pick<Spec, "bootstrap">): boolean {
 
 /** Its first instance finds data on its volume, and founds the cluster with them. */
 export const beginsWithData = (spec: Spec): boolean =>
-  spec.bootstrap?.restore !== undefined || spec.storage?.dataSource !== undefined || beginsWithSql(spec);
+  spec.bootstrap?.restore !== undefined ||
+  spec.storage?.dataSource !== undefined ||
+  beginsWithSql(spec) ||
+  movesIn(spec);

@@ -34,12 +34,15 @@ export function tableOf(event: Buffer): string {
 const POST_HEADER_BYTES = 13;
 export const CHECKSUM_BYTES = 4;
 
-export function textOf(event: Buffer): string {
+/** Where the text of a statement begins, behind its settings and its database. */
+export function textAt(event: Buffer): number {
   const database = event.readUInt8(HEADER_BYTES + 8);
   const settings = event.readUInt16LE(HEADER_BYTES + 11);
-  const at = HEADER_BYTES + POST_HEADER_BYTES + settings + database + 1;
-  return event.toString("utf8", at, event.length - CHECKSUM_BYTES);
+  return HEADER_BYTES + POST_HEADER_BYTES + settings + database + 1;
 }
+
+export const textOf = (event: Buffer): string =>
+  event.toString("utf8", textAt(event), event.length - CHECKSUM_BYTES);
 
 /** mysqld writes them so, whatever was typed; the agents name no other account beside their own. */
 export function isAboutOwnAccounts(text: string, accounts: OwnAccounts): boolean {

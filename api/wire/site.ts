@@ -2,6 +2,7 @@
  * Two clusters with the same data, of which one takes writes (docs/design/protocol.md, A second site).
  * POST /v1/site: what the controller asks of the leader of either while the writer changes.
  */
+import { OUTSIDE_STATE } from "./outside";
 import {
   count,
   fields,
@@ -69,6 +70,10 @@ export const SITE_REQUEST = variant("do", [
   fields({ do: literal("note"), gtids, forMs: count }),
   /** To one that was deposed: what the new writer has answered. It gives up the rest, and follows. */
   fields({ do: literal("return"), gtids, purged: gtids, base: gtids }),
+  /** Of one that follows a server outside: asks that, with `check` also whether it is fit. */
+  fields({ do: literal("ask"), check: flag }),
+  /** For so long it takes the writes as soon as that server is closed, and all of it has come. 0 ends it. */
+  fields({ do: literal("cutOver"), forMs: count }),
 ]);
 export type SiteRequest = MessageOf<typeof SITE_REQUEST>;
 
@@ -112,6 +117,8 @@ export const SITE_ANSWER = fields({
   base: maybe(gtids),
   /** Of `return`: what the writer has to note before this one follows, in this order. */
   toNote: maybe(listOf(gtids)),
+  /** Of `ask` and `cutOver`; `missing` is what it lacks of that. */
+  outside: maybe(OUTSIDE_STATE),
 });
 export type SiteAnswer = MessageOf<typeof SITE_ANSWER>;
 

@@ -165,7 +165,7 @@ function unread(host: string, cause: unknown): Error {
  * mysql2's types leave it out. Its own `destroy` only says that no more will be sent, and the server would go
  * on sending.
  */
-const socketOf = (connection: Connection): Duplex =>
+export const socketOf = (connection: Connection): Duplex =>
   (connection as unknown as { readonly connection: { readonly stream: Duplex } }).connection.stream;
 
 /**
@@ -187,7 +187,11 @@ export class Dump {
 
   /** Asks for all that is not in `known`, from whatever file, and without end. */
   static async begin(where: Where, known: GtidSet): Promise<Dump> {
-    const { ask, socket } = await connect(where);
+    return Dump.over(await connect(where), known);
+  }
+
+  /** The session is its own from then on. */
+  static async over({ ask, socket }: Session, known: GtidSet): Promise<Dump> {
     try {
       const { uuid } = await ask("SELECT @@server_uuid uuid");
       await ask(

@@ -29,7 +29,7 @@ import { begin, NoSql, sqlText } from "./sqlText";
 const PATH = "sql";
 /** The administrator's rights, for one account and one time. */
 const ROLE = "porpoise_init";
-const ANYWHERE = "`%`.*";
+export const ANYWHERE = "`%`.*";
 
 export interface InitSurroundings {
   readonly store: Store | undefined;
@@ -84,7 +84,7 @@ async function makeDatabase(
 /**
  * What he has made is his. In a grant the name of a database is a pattern, but not with `partial_revokes`.
  */
-async function grantDatabases(server: Pick<Mysqld, "query">, owner: string): Promise<void> {
+export async function grantDatabases(server: Pick<Mysqld, "query">, owner: string): Promise<void> {
   const [row] = await server.query("SELECT @@partial_revokes is_literal");
   const isLiteral = Number(row?.["is_literal"]) === 1;
   for (const { name } of peoplesDatabases(await server.query(DATABASES))) {

@@ -139,7 +139,9 @@ async function initialise(
  */
 async function finish(server: Mysqld): Promise<GtidText> {
   const gtids = formatGtidSet(parseGtidSet(`${randomUUID()}:1`));
-  await server.query(`SET GLOBAL gtid_purged='${gtids}'`);
+  await server.query(`SET GLOBAL gtid_purged='+${gtids}'`);
+  // Also those of a server that the data were copied from.
+  const [{ gtids: all = gtids } = {}] = await server.query("SELECT @@GLOBAL.gtid_executed gtids");
   await server.query(`DROP USER ${LOADER}@localhost`);
-  return gtids;
+  return formatGtidSet(parseGtidSet(String(all)));
 }

@@ -30,6 +30,15 @@ function event({ type, serverId, position, flags = 0, seconds = 0 }: Head, body:
   return Buffer.concat([bytes, checksum]);
 }
 
+/** The same event with another end, from this byte on. */
+export function withEnd(original: Buffer, from: number, end: Buffer): Buffer {
+  const head = {
+    ...{ seconds: original.readUInt32LE(0), type: original.readUInt8(4), serverId: original.readUInt32LE(5) },
+    ...{ position: original.readUInt32LE(13), flags: original.readUInt16LE(17) },
+  };
+  return event(head, Buffer.concat([original.subarray(HEADER_BYTES, from), end]));
+}
+
 /** Each log of the source has a name of its own here, since positions begin anew in it. */
 export const logName = (number: number): string => `site.${String(number).padStart(6, "0")}`;
 

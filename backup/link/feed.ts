@@ -6,21 +6,14 @@
  * Nothing is kept. When either side fails, the receiver asks anew with what it has then.
  */
 import type { Writable } from "node:stream";
-import { once } from "node:events";
 import { EVENT, HEADER_BYTES, transactionHead } from "../../api/mysql/binlog";
 import type { OwnAccounts } from "../../api/mysql/events";
-import { hasGtid, type GtidSet } from "../../api/mysql/gtid";
+import type { GtidSet } from "../../api/mysql/gtid";
 import type { Sent } from "../binlogs/events";
 import { Committed } from "../binlogs/committed";
 import { Dump, type Where } from "../binlogs/source";
-import { heartbeat, logName, rotation } from "./events";
 import { forOthers, LOOKED_AT_BYTES } from "./ownRows";
-import { PacketWriter } from "./writer";
-
-/** The receiver gives up after four times its period, which is a second (sql.ts, changeSource). */
-const HEARTBEAT_MS = 1_000;
-/** Between two questions what is committed: the first wait is short, since most commits take as long. */
-const ASK_MS = { first: 5, most: 50 };
+import { HEARTBEAT_MS, Sender, untilCommitted } from "./sender";
 
 export interface FeedOptions {
   readonly where: Where;
@@ -41,18 +34,15 @@ interface Coming {
 }
 
 export class Feed {
-  private log = 0;
-  private position = 4;
-  private sentAt = performance.now();
   private coming: Coming | undefined;
-  private readonly out: PacketWriter;
+  private readonly out: Sender;
 
   private constructor(
     private readonly options: FeedOptions,
     private readonly dump: Dump,
     private readonly committed: Committed,
   ) {
-    this.out = new PacketWriter(options.to);
+    this.out = new Sender(options);
   }
 
   /** Ends only with an error: the source's, or the signal's. */
@@ -82,37 +72,22 @@ export class Feed {
 
   /** Only between transactions: within one its bytes are the sign of life. */
   private async beat(): Promise<void> {
-    if (this.coming !== undefined || this.log === 0) return;
-    if (performance.now() - this.sentAt < HEARTBEAT_MS) return;
-    await this.send(heartbeat(this.options.serverId, { log: logName(this.log), position: this.position }));
-  }
-
-  private async send(event: Buffer): Promise<void> {
-    await this.out.event(event);
-    this.sentAt = performance.now();
+    if (this.coming === undefined) await this.out.beat();
   }
 
   private async take(sent: Sent): Promise<void> {
-    if (sent.type === EVENT.formatDescription) return this.beginLog(sent.event);
+    if (sent.type === EVENT.formatDescription) return this.out.beginLog(sent.event);
     if (sent.type !== undefined) return this.begin(sent.type, sent.event);
     await this.goOn(sent.bytes);
-  }
-
-  /** The source begins another of its logs, in which positions begin anew. */
-  private async beginLog(description: Buffer): Promise<void> {
-    this.log += 1;
-    this.position = 4;
-    await this.send(rotation(this.options.serverId, logName(this.log)));
-    await this.send(description);
   }
 
   private async begin(type: number, event: Buffer): Promise<void> {
     if (type === EVENT.anonymous || this.coming !== undefined)
       throw new Error("the source sends a transaction that has no GTID, or begins inside another one");
     const { gtid, bytes } = transactionHead(type, event.subarray(HEADER_BYTES));
-    await this.untilCommitted(gtid);
+    await untilCommitted(this.committed, gtid, { signal: this.options.signal, beat: () => this.beat() });
     // A header has four bytes for it, and a log may be longer.
-    this.position = (event.readUInt32LE(13) - event.length + bytes) % 2 ** 32;
+    this.out.position = (event.readUInt32LE(13) - event.length + bytes) % 2 ** 32;
     this.coming = { left: bytes, ...(bytes <= LOOKED_AT_BYTES && { gathered: [] }) };
     await this.goOn(event);
   }
@@ -124,28 +99,9 @@ export class Feed {
     coming.left -= bytes.length;
     if (coming.gathered === undefined) await this.out.stream(bytes);
     else coming.gathered.push(bytes);
-    this.sentAt = performance.now();
     if (coming.left > 0) return;
     this.coming = undefined;
     if (coming.gathered)
-      await this.out.events(forOthers(Buffer.concat(coming.gathered), this.options.agents));
+      await this.out.stream(forOthers(Buffer.concat(coming.gathered), this.options.agents));
   }
-
-  private async untilCommitted(gtid: string): Promise<void> {
-    for (let pauseMs = ASK_MS.first; !hasGtid(this.committed.known, gtid);) {
-      await this.committed.ask();
-      if (hasGtid(this.committed.known, gtid)) return;
-      await pause(pauseMs, this.options.signal);
-      pauseMs = Math.min(2 * pauseMs, ASK_MS.most);
-      await this.beat();
-    }
-  }
-}
-
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  signal.throwIfAborted();
-  const timer = new AbortController();
-  const late = setTimeout(() => timer.abort(), ms);
-  await once(signal, "abort", { signal: timer.signal }).catch(() => undefined);
-  clearTimeout(late);
 }

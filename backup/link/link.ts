@@ -6,9 +6,12 @@ import { randomUUID } from "node:crypto";
 import { createServer, type Socket } from "node:net";
 import { once } from "node:events";
 import { errorText } from "../../api/kinds/errorText";
-import type { LinkConfig } from "../../api/wire/link";
+import type { FromOutside, LinkConfig } from "../../api/wire/link";
+import { ASK_OUTSIDE } from "../../api/wire/outside";
 import { ReplicationRefused } from "../binlogs/events";
+import { stateOf } from "../outside/state";
 import { Feed } from "./feed";
+import { OutsideFeed } from "./outsideFeed";
 import { packets, refusal } from "./packets";
 import { receive } from "./receiver";
 
@@ -26,7 +29,12 @@ export interface Around {
 
 /** Resolves with the signal. */
 export async function runLink(config: LinkConfig, { signal, log }: Around): Promise<void> {
-  const server = { uuid: randomUUID(), id: SERVER_ID, seconds: 0 };
+  const server = {
+    uuid: randomUUID(),
+    id: SERVER_ID,
+    seconds: 0,
+    ...("outside" in config && { ask: asking(config) }),
+  };
   const sockets = new Set<Socket>();
   const listener = createServer((socket) => {
     sockets.add(socket);
@@ -48,6 +56,13 @@ export async function runLink(config: LinkConfig, { signal, log }: Around): Prom
   for (const socket of sockets) socket.destroy();
 }
 
+const asking =
+  (config: FromOutside) =>
+  (statement: string): Promise<string> | undefined =>
+    statement === ASK_OUTSIDE.state || statement === ASK_OUTSIDE.checked
+      ? stateOf(config, statement === ASK_OUTSIDE.checked).then((state) => JSON.stringify(state))
+      : undefined;
+
 async function serve(
   socket: Socket,
   config: LinkConfig,
@@ -55,12 +70,15 @@ async function serve(
 ): Promise<void> {
   const gone = new AbortController();
   socket.on("close", () => gone.abort(new Error("the receiver has left")));
-  const { socket: to, known } = await receive(socket, config.own, server);
+  const asked = await receive(socket, config.own, server);
+  if (asked === undefined) return;
+  const { socket: to, known } = asked;
   to.on("close", () => gone.abort(new Error("the receiver has left")));
   to.resume(); // It says nothing more, and its end must be seen.
-  const options = { where: config, known, serverId: SERVER_ID, agents: config.agents };
+  const options = { known, serverId: SERVER_ID, to, signal: gone.signal };
   try {
-    await Feed.run({ ...options, to, signal: gone.signal });
+    if ("outside" in config) await OutsideFeed.run({ ...options, ...config });
+    else await Feed.run({ ...options, where: config, agents: config.agents });
   } catch (error) {
     // In the midst of an event the receiver takes this for a part of it, and begins anew.
     const errno = error instanceof ReplicationRefused && error.errno === PURGED ? PURGED : GONE;

@@ -100,10 +100,12 @@ const END = Buffer.concat([Buffer.of(0xfe), short(0), short(AUTOCOMMIT)]);
 export const refusal = (errno: number, reason: string): Buffer =>
   Buffer.concat([Buffer.of(0xff), short(errno), Buffer.from(`#HY000${reason}`, "utf8")]);
 
-/** Up to 250 bytes, which is enough here. */
+/** Up to 16 MB. */
 const counted = (text: string): Buffer => {
   const bytes = Buffer.from(text, "utf8");
-  return Buffer.concat([Buffer.of(bytes.length), bytes]);
+  const { length } = bytes;
+  const head = length <= 250 ? Buffer.of(length) : Buffer.of(0xfd, length, length >> 8, length >> 16);
+  return Buffer.concat([head, bytes]);
 };
 
 const TEXT_TYPE = 0xfd;

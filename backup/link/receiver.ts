@@ -12,6 +12,7 @@ import {
   COMMAND,
   greeting,
   OK,
+  oneValue,
   packets,
   passwordOf,
   refusal,
@@ -38,8 +39,12 @@ export interface Asked {
   readonly known: GtidSet;
 }
 
-/** Until it wants the log. @throws Error when it does not, or may not */
-export async function receive(socket: Socket, own: LinkConfig["own"], server: Server): Promise<Asked> {
+/** Until it wants the log; undefined = it had only questions. @throws Error when it does not, or may not */
+export async function receive(
+  socket: Socket,
+  own: LinkConfig["own"],
+  server: Server,
+): Promise<Asked | undefined> {
   socket.write(packets(0, [greeting("9.7.4-link")]));
   const first = await readPacket(socket);
   if (!wantsTls(first.payload)) {
@@ -48,7 +53,8 @@ export async function receive(socket: Socket, own: LinkConfig["own"], server: Se
   }
   const secured = await secure(socket, own.tls);
   await logIn(secured, own.account);
-  return { socket: secured, known: await answerUntilDump(secured, server) };
+  const known = await answerUntilDump(secured, server);
+  return known && { socket: secured, known };
 }
 
 /** Certificates are read anew each time. @throws Error when the client has none of this authority */
@@ -82,12 +88,17 @@ async function logIn(socket: TLSSocket, folder: string): Promise<void> {
   socket.write(packets(answer.number + 1, [OK]));
 }
 
-async function answerUntilDump(socket: TLSSocket, server: Server): Promise<GtidSet> {
+async function answerUntilDump(socket: TLSSocket, server: Server): Promise<GtidSet | undefined> {
   for (;;) {
     const { payload } = await readPacket(socket);
     const command = payload.readUInt8(0);
     if (command === COMMAND.dumpGtid) return setIn(payload);
-    if (command === COMMAND.quit) throw new Error("the receiver has left");
+    if (command === COMMAND.quit) return undefined;
+    const told = command === COMMAND.query ? await server.ask?.(payload.toString("utf8", 1)) : undefined;
+    if (told !== undefined) {
+      socket.write(packets(1, oneValue("answer", told)));
+      continue;
+    }
     const seconds = Math.floor(Date.now() / 1_000);
     const answer =
       command === COMMAND.query

@@ -6,6 +6,8 @@ export interface Server {
   /** No member has this number. */
   readonly id: number;
   readonly seconds: number;
+  /** The answer to a question of the leader's agent; undefined = that is none. */
+  readonly ask?: (statement: string) => Promise<string> | undefined;
 }
 
 /** ER_NOT_SUPPORTED_YET. */

@@ -8,6 +8,8 @@ import type { InitConfig, SqlSource } from "../../api/wire/backups";
 import { beginsWithSql } from "../../api/kinds/bootstrap";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
+import { movesIn, outsideName } from "../../api/kinds/outside";
+import type { MoveInConfig } from "../../api/wire/outside";
 import { POD_PATHS } from "../../api/wire/paths";
 import { SECRET_MODE } from "../cluster/pods/security";
 import { readOnly, type PodVolumes } from "../cluster/pods/volumes";
@@ -19,6 +21,7 @@ import type { KubeObject, Secret } from "../../kube/objects";
 import type { Concern } from "../run/concern";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
+import { findOutside } from "../run/outside";
 import { fillFirstVolume, standing, type Sought } from "./firstVolume";
 import { ofSql } from "./sqlOptions";
 
@@ -38,14 +41,33 @@ export const init: Concern = {
 export async function reconcileInit(context: Context): Promise<Partial<Observed>> {
   const { cluster, initialised } = context;
   const wanted = cluster.spec.bootstrap?.init;
-  if (!wanted || !beginsWithSql(cluster.spec) || initialised) return {};
+  const isMove = movesIn(cluster.spec);
+  if (initialised || !(isMove || beginsWithSql(cluster.spec))) return {};
   const { restoring, firstDataWait } = await fillFirstVolume(context, "init", () =>
-    findFilling(context, wanted),
+    isMove ? findCopy(context) : findFilling(context, wanted ?? {}),
   );
   if (!restoring) return {};
   return {
     restoring: { ...restoring, isCreation: true },
     ...(firstDataWait !== undefined && { firstDataWait }),
+  };
+}
+
+/** Of a cluster that follows a server outside: the statements come from there. */
+async function findCopy(context: Context): Promise<Sought> {
+  const { cluster, observed } = context;
+  const found = await findOutside(context);
+  if ("waitsFor" in found) return found;
+  const config: MoveInConfig = {
+    ...found.config,
+    data: POD_PATHS.data,
+    options: ofSql(observed.options ?? {}),
+  };
+  return {
+    ...{ command: "move-in", config, mark: "outside", place: { place: {} }, secrets: found.volumes },
+    doing: `Copies the databases of ${outsideName(cluster.spec)}`,
+    failed: "The first copy failed",
+    version: `${cluster.metadata.generation}-${found.version}`,
   };
 }
 

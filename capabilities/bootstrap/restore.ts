@@ -5,6 +5,7 @@
 import type { RestoreConfig } from "../../api/wire/backups";
 import type { AdoptConfig } from "../../api/wire/snapshots";
 import { beginsWithSql } from "../../api/kinds/bootstrap";
+import { movesIn } from "../../api/kinds/outside";
 import { firstData, type KnownBackup, type RestoreSource } from "../../api/plan/firstData";
 import { LABEL } from "../../api/kinds/labels";
 import { MYSQLBACKUP_KIND } from "../../api/kinds/mysqlbackup";
@@ -40,7 +41,7 @@ export const restore: Concern = {
 export async function reconcileRestore(context: Context): Promise<Partial<Observed>> {
   const { cluster, initialised } = context;
   const wanted = cluster.spec.bootstrap?.restore;
-  if (initialised || beginsWithSql(cluster.spec)) return {};
+  if (initialised || beginsWithSql(cluster.spec) || movesIn(cluster.spec)) return {};
   const { dataSource } = cluster.spec.storage;
   if (dataSource) return fillFirstVolume(context, "restore", () => findData(context, dataSource.name));
   if (!wanted) return halfFilled(context);

@@ -4,6 +4,7 @@
  */
 import { API_VERSION } from "../../api/kinds/names";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { movesIn } from "../../api/kinds/outside";
 import type { Context } from "../run/context";
 import {
   beforeOf,
@@ -14,7 +15,8 @@ import {
   type Procedure,
   type Situation,
 } from "./decision";
-import type { StepNow } from "./record";
+import { cutOver, isCutOver } from "./cutOver";
+import type { RecordStatus, StepNow } from "./record";
 import { isForced, takeByForce } from "./takeByForce";
 
 const MOVE = "move spec.replicaOf";
@@ -92,14 +94,21 @@ const planned: Procedure<Facts, Move> = {
   act: move,
 };
 
-const of = ({ operation }: Situation): Procedure =>
-  operation.spec.promote?.mode === "forced" ? takeByForce : planned;
+/** Which of them it is, is on record from its beginning. */
+const onRecord = (record: RecordStatus): Procedure =>
+  isCutOver(record) ? cutOver : isForced(record) ? takeByForce : planned;
+
+function of({ operation: { spec, status }, cluster }: Situation): Procedure {
+  if (status?.phase === "Running") return onRecord(status);
+  if (movesIn(cluster.spec)) return cutOver;
+  return spec.promote?.mode === "forced" ? takeByForce : planned;
+}
 
 export const promote: Procedure = {
   read: async (context, situation) => (await of(situation).read?.(context, situation)) ?? {},
   begin: (situation) => of(situation).begin(situation),
   next: (situation) => of(situation).next(situation),
-  isWhole: (record) => (isForced(record) ? takeByForce : planned).isWhole(record),
+  isWhole: (record) => onRecord(record).isWhole(record),
   cancel: (situation) => of(situation).cancel(situation),
   giveUp: (situation, end) => of(situation).giveUp?.(situation, end) ?? {},
   act: async (context, situation, effect) => of(situation).act?.(context, situation, effect),

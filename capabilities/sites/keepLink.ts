@@ -1,14 +1,18 @@
 /** Keeps the way to the other cluster, for as long as this one follows it or is about to. */
 import type { V1Service } from "@kubernetes/client-node";
 import { names } from "../../api/kinds/names";
+import { movesIn, outsideName } from "../../api/kinds/outside";
 import { LINK_PORT } from "../../api/wire/link";
+import { OUTSIDE_ID } from "../../api/wire/outside";
 import type { FollowedSite } from "../../api/wire/site";
-import type { Built } from "../../kube/objects";
+import type { Built, Secret } from "../../kube/objects";
 import { isStopped } from "../cluster/cluster";
 import type { Context } from "../run/context";
 import { withForeign, type Observed } from "../run/observed";
+import type { Place } from "../run/otherCluster";
+import { findOutside } from "../run/outside";
 import { readOwn, removeOwn } from "../run/ownObject";
-import { linkDeployment, linkSecret, linkService } from "./link";
+import { linkDeployment, linkSecret, linkService, sourceIn, type Source } from "./link";
 import { otherOf, readOther, type Other } from "./other";
 
 const refsOf = (c: string) => ({
@@ -19,10 +23,10 @@ const refsOf = (c: string) => ({
 
 /** Comes before the members are told what they are. */
 export async function keepLink(context: Context): Promise<Partial<Observed>> {
-  const { cluster, kube, applier, settings, initialised } = context;
+  const { cluster, applier, settings, initialised } = context;
   const refs = refsOf(context.name);
   const place = otherOf(cluster);
-  if (!place) {
+  if (!place && !movesIn(cluster.spec)) {
     // While it is there, what came with it is looked for.
     if (!(await readOwn(context, refs.deployment))) return {};
     await removeOwn(context, refs.service);
@@ -30,24 +34,48 @@ export async function keepLink(context: Context): Promise<Partial<Observed>> {
     await removeOwn(context, refs.deployment);
     return {};
   }
-  const name = `${place.namespace}/${place.name}`;
+  const name = place ? `${place.namespace}/${place.name}` : outsideName(cluster.spec);
   // What has data of its own begins nothing: it follows when it has given the writes away.
   const begins = cluster.spec.replicaOf !== undefined && !initialised ? { begins: true } : {};
   if (isStopped(cluster)) {
     await removeOwn(context, refs.deployment);
     return { site: { name, followed: begins } };
   }
-  const other = await readOther(kube, place, cluster);
-  if ("waitsFor" in other) return { site: { name, followed: begins, waitsFor: other.waitsFor } };
-  const objects = [
-    linkSecret(context, other),
+  const found = place ? await toCluster(context, place) : await toOutside(context);
+  if ("waitsFor" in found) return { site: { name, followed: begins, waitsFor: found.waitsFor } };
+  const { source, clusterId, secrets = [], executed } = found;
+  const foreign = await applier.all([
+    ...secrets,
     linkService(context),
-    linkDeployment(cluster, other, settings),
-  ];
-  const foreign = await applier.all(objects);
+    linkDeployment(cluster, source, settings),
+  ]);
   const service = await readOwn<Built<V1Service>>(context, refs.service);
-  const followed = { ...begins, clusterId: other.clusterId, ...addressIn(service) };
-  return { site: { name, followed, ...executedBy(other) }, ...withForeign(context, foreign) };
+  const followed = { ...begins, clusterId, ...addressIn(service) };
+  return {
+    site: { name, followed, ...(executed !== undefined && { executed }) },
+    ...withForeign(context, foreign),
+  };
+}
+
+type Found =
+  | { readonly waitsFor: string }
+  | {
+      readonly source: Source;
+      readonly clusterId: string;
+      readonly secrets?: Secret[];
+      readonly executed?: string;
+    };
+
+async function toCluster(context: Context, place: Place): Promise<Found> {
+  const other = await readOther(context.kube, place, context.cluster);
+  if ("waitsFor" in other) return other;
+  const source = sourceIn(context.name, other);
+  return { source, clusterId: other.clusterId, secrets: [linkSecret(context, other)], ...executedBy(other) };
+}
+
+async function toOutside(context: Context): Promise<Found> {
+  const source = await findOutside(context);
+  return "waitsFor" in source ? source : { source, clusterId: OUTSIDE_ID };
 }
 
 const addressIn = (service: Built<V1Service> | undefined): Pick<FollowedSite, "host" | "port"> => {

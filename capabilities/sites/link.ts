@@ -7,13 +7,13 @@ import { ANNOTATION, clusterLabels, LABEL } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
 import { portOf } from "../../api/plan/services";
 import { ADMIN_PORT } from "../../api/wire/agent";
-import { LINK_PORT, type LinkConfig } from "../../api/wire/link";
+import { LINK_PORT, type FromCluster, type FromOutside, type Listening } from "../../api/wire/link";
 import { POD_PATHS } from "../../api/wire/paths";
 import { ownerOf, type Built, type Secret } from "../../kube/objects";
 import { isOthers } from "../cluster/authorities";
 import type { Cluster } from "../cluster/cluster";
 import { buildPod, optionsBeside, type PodOptions } from "../cluster/pods/pod";
-import { readOnly, secretVolume, writable } from "../cluster/pods/volumes";
+import { readOnly, secretVolume, writable, type PodVolumes } from "../cluster/pods/volumes";
 import { secretObject, valueOf } from "../cluster/secrets";
 import type { Settings } from "../cluster/settings";
 import type { Context } from "../run/context";
@@ -70,7 +70,20 @@ export function linkService({ cluster, name, namespace }: Context): Built<V1Serv
   };
 }
 
-export function configOf({ cluster: { metadata, spec }, secrets: { system, tls } }: Other): LinkConfig {
+/** What a link reads, and what it needs for that. */
+export interface Source {
+  readonly config: FromCluster | FromOutside;
+  readonly volumes: readonly PodVolumes[];
+}
+
+export const sourceIn = (c: string, other: Other): Source => ({
+  config: configOf(other),
+  volumes: [readOnly(secretVolume("other", names.link(c)), PATHS.other)],
+});
+
+const LISTENING: Listening = { listen: { port: LINK_PORT }, own: { account: PATHS.account, tls: PATHS.tls } };
+
+function configOf({ cluster: { metadata, spec }, secrets: { system, tls } }: Other): FromCluster {
   const { name, namespace } = metadata;
   return {
     // MySQL's port may show a certificate by which nobody of ours may trust it.
@@ -79,8 +92,6 @@ export function configOf({ cluster: { metadata, spec }, secrets: { system, tls }
       : { host: `${names.primaryService(name)}.${namespace}.svc`, port: portOf(spec.services?.primary) },
     account: PATHS.other,
     tls: PATHS.other,
-    listen: { port: LINK_PORT },
-    own: { account: PATHS.account, tls: PATHS.tls },
     agents: [valueOf(system, "username"), valueOf(system, ACCOUNT[0])],
   };
 }
@@ -90,7 +101,7 @@ const CONFIG_ITEM = {
   fieldRef: { apiVersion: "v1", fieldPath: `metadata.annotations['${ANNOTATION.job}']` },
 };
 
-export function linkDeployment(cluster: Cluster, other: Other, settings: Settings): Built<V1Deployment> {
+export function linkDeployment(cluster: Cluster, source: Source, settings: Settings): Built<V1Deployment> {
   const { name: c, namespace } = cluster.metadata;
   const labels = clusterLabels(c, COMPONENT);
   const { tolerations = [], ...options } = optionsBeside(cluster);
@@ -105,7 +116,10 @@ export function linkDeployment(cluster: Cluster, other: Other, settings: Setting
       selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: COMPONENT } },
       template: buildPod({
         settings,
-        metadata: { labels, annotations: { [ANNOTATION.job]: JSON.stringify(configOf(other)) } },
+        metadata: {
+          labels,
+          annotations: { [ANNOTATION.job]: JSON.stringify({ ...source.config, ...LISTENING }) },
+        },
         recipe: {
           cluster,
           options: { ...options, tolerations: [...tolerations, ...LOST_NODE] },
@@ -126,7 +140,7 @@ export function linkDeployment(cluster: Cluster, other: Other, settings: Setting
             probes: { readinessProbe: { tcpSocket: { port: LINK_PORT }, periodSeconds: 5 } },
             volumes: [
               readOnly({ name: "config", downwardAPI: { items: [CONFIG_ITEM] } }, PATHS.config),
-              readOnly(secretVolume("other", names.link(c)), PATHS.other),
+              ...source.volumes,
               readOnly(secretVolume("account", names.systemSecret(c), ACCOUNT), PATHS.account),
               readOnly(secretVolume("agent-tls", names.agentSecret(c)), PATHS.tls),
               writable({ name: "tmp", emptyDir: {} }, POD_PATHS.tmp),

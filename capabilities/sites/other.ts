@@ -6,6 +6,7 @@ import { depositionOf } from "../../api/kinds/deposed";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
+import { movesIn } from "../../api/kinds/outside";
 import { abilitiesOf, SERIES } from "../../api/mysql/series";
 import type { Secret } from "../../kube/objects";
 import type { Kube } from "../../kube/port";
@@ -27,6 +28,7 @@ export function otherOf({ metadata, spec, status }: Cluster): Place | undefined 
   const { by } = depositionOf({ metadata }) ?? {};
   const { cluster: name, namespace = metadata.namespace } = spec.replicaOf ?? {};
   if (by === undefined && name !== undefined) return { name, namespace };
+  if (by === undefined && movesIn(spec)) return undefined;
   return placeIn(by ?? status?.replicaOf?.source);
 }
 

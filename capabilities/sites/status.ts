@@ -1,5 +1,6 @@
 /** What people read of the cluster that this one follows. Pure. */
 import { depositionOf } from "../../api/kinds/deposed";
+import { isOutsideName, movesIn } from "../../api/kinds/outside";
 import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import type { SiteStatus } from "../../api/wire/site";
 import { lagMaxMs } from "../cluster/cluster";
@@ -69,10 +70,18 @@ function messageOf(facts: Facts, missing: number): string | undefined {
   if (phase === "returns") return `It gives up what ${sourceOf(facts)} lacks, and follows it then.`;
   if (phase === undefined && depositionOf(cluster))
     return `${sourceOf(facts)} has taken the writes by force. This one follows it when it has a primary again.`;
+  if (phase === "writes" && movesIn(cluster.spec)) return "It has taken the writes: remove spec.replicaOf.";
   if (phase !== "follows") return undefined;
+  return whyFollowing(facts, missing);
+}
+
+function whyFollowing(facts: Facts, missing: number): string | undefined {
+  const { cluster } = facts;
   if (missing > 0) return `It lacks ${missing} transactions.`;
   if (cluster.spec.replicaOf !== undefined) return undefined;
   const other = sourceOf(facts) ?? "the other cluster";
+  if (isOutsideName(sourceOf(facts)))
+    return `It takes the writes of ${other} by a promote: put spec.replicaOf back.`;
   return `It takes the writes when ${other} follows it: name this cluster in its spec.replicaOf.`;
 }
 

@@ -1,7 +1,7 @@
 /** `backup.js link` as a process between two clusters on loopback. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { LinkConfig } from "../../api/wire/link";
+import type { FromCluster, FromOutside, LinkConfig } from "../../api/wire/link";
 import type { Service } from "../applications/service";
 import { startJob, type Job } from "./backupJob";
 import { ACCOUNTS, type Cluster } from "./cluster";
@@ -16,18 +16,25 @@ export interface LinkBetween {
 
 /** It listens at 127.0.0.1. Whoever starts it ends it. */
 export function startLink({ from, primary, to, port }: LinkBetween): Job {
-  const directory = join(to.directory, `link-${port}`);
-  const account = join(directory, "account");
+  return startLinkOf(to, port, {
+    source: { host: "127.0.0.1", port: primary.port },
+    account: accountOf(to, port),
+    tls: join(from.directory, "agent-tls"),
+    agents: [ACCOUNTS.system.username, "porpoise_repl"],
+  });
+}
+
+export function startLinkOf(to: Cluster, port: number, source: FromCluster | FromOutside): Job {
+  const own = { account: accountOf(to, port), tls: join(to.directory, "agent-tls") };
+  const config: LinkConfig = { ...source, listen: { host: "127.0.0.1", port }, own };
+  return startJob(join(to.directory, `link-${port}`), "link", config);
+}
+
+/** All clusters of tests have the same. */
+function accountOf({ directory }: Cluster, port: number): string {
+  const account = join(directory, `link-${port}`, "account");
   mkdirSync(account, { recursive: true });
   writeFileSync(join(account, "repl-username"), "porpoise_repl");
   writeFileSync(join(account, "repl-password"), ACCOUNTS.system.password);
-  const config: LinkConfig = {
-    source: { host: "127.0.0.1", port: primary.port },
-    account,
-    tls: join(from.directory, "agent-tls"),
-    listen: { host: "127.0.0.1", port },
-    own: { account, tls: join(to.directory, "agent-tls") },
-    agents: [ACCOUNTS.system.username, "porpoise_repl"],
-  };
-  return startJob(directory, "link", config);
+  return account;
 }

@@ -47,6 +47,7 @@ function needingVolumes({ spec }: MySQLCluster): Problem[] {
     ...(spec.overrides ?? []).map(({ storage }, i) => [["overrides", i, "storage"], storage] as const),
     ...(spec.readReplicas ?? []).map(({ storage }, i) => [["readReplicas", i, "storage"], storage] as const),
     [["bootstrap", "restore"], spec.bootstrap?.restore],
+    [["replicaOf", "endpoints"], spec.replicaOf?.endpoints],
     [["bootstrap", "init"], beginsWithSql(spec) ? spec.bootstrap?.init : undefined],
   ];
   const remedy = "Remove one of the two.";

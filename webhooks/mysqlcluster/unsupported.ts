@@ -29,9 +29,6 @@ interface Unsupported {
 /** In the order of the schema. */
 export const UNSUPPORTED: readonly Unsupported[] = [
   { path: "bootstrap.clone" },
-  { path: "replicaOf.endpoints", remedy: "Name a cluster." },
-  { path: "replicaOf.secretName" },
-  { path: "replicaOf.tls" },
   { path: "replicaOf.delay", fine: "0s" },
   { path: "backup.parallel", fine: 1 },
   {

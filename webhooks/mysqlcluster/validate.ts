@@ -26,6 +26,7 @@ import {
 import { validateResources } from "./resources";
 import { validateFirstDatabase } from "./firstDatabase";
 import { planDataSource, validateDataSource } from "./dataSource";
+import { planOutside, validateOutside } from "./outside";
 import { planFirstData, validateFixedRestore, validateRestoreTarget } from "./restoreTarget";
 import type { Facts, Rule } from "./rule";
 import { validateServices } from "./services";
@@ -92,6 +93,8 @@ const RULES: readonly Rule[] = [
   planFirstData,
   validateDataSource,
   planDataSource,
+  validateOutside,
+  planOutside,
   validateFirstDatabase,
   validateSupported,
 ];

@@ -16,3 +16,14 @@ test("a forced one does nothing before the loss is accepted", async () => {
   const lines = await asked({ type: "promote", promote: { mode: "forced", acceptDataLoss: true } }, FOLLOWER);
   expect(lines.join("\n")).toContain("for good: commits that have not arrived");
 });
+
+test("only a cut-over is rehearsed", async () => {
+  const check = { type: "promote", promote: { checkOnly: true } } as const;
+  expect(await asked(check, FOLLOWER)).toEqual([
+    "spec.promote.checkOnly: belongs to a cluster with replicaOf.endpoints. Remove it.",
+  ]);
+  const spec = { replicaOf: { endpoints: [{ host: "db" }], secretName: "db" } };
+  expect(await asked(check, { spec, status: { replicaOf: { source: "db:3306" } } })).toEqual([
+    "plan: promote: db:3306 is checked, and nothing is done",
+  ]);
+});

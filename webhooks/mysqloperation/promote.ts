@@ -1,3 +1,5 @@
+import type { MySQLOperation } from "../../api/kinds/mysqloperation";
+import { isOutsideName, movesIn } from "../../api/kinds/outside";
 import { refuse } from "../../api/kinds/problem";
 import { SWITCHOVER_GAP_MS } from "../../api/plan/plan";
 import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
@@ -6,7 +8,16 @@ export const promote: TypeRules = {
   ofCluster(cluster, act) {
     const { metadata, spec, status } = cluster;
     // The other may be lost at the moment at which the two have changed places.
-    const isAboutTo = act.spec.promote?.mode === "forced" && status?.replicaOf !== undefined;
+    const isAboutTo =
+      act.spec.promote?.mode === "forced" &&
+      status?.replicaOf !== undefined &&
+      !isOutsideName(status.replicaOf.source);
+    if (act.spec.promote?.checkOnly === true && !movesIn(spec))
+      return [
+        refuse(["spec", "promote", "checkOnly"], "belongs to a cluster with replicaOf.endpoints", {
+          remedy: "Remove it.",
+        }),
+      ];
     return spec.replicaOf === undefined && !isAboutTo
       ? [refuseType(act, `${metadata.name} follows nobody`, "Name one with replicaOf.")]
       : refuseStopped(cluster, act);
@@ -18,8 +29,9 @@ export const promote: TypeRules = {
       ? [refuse(["spec", "promote", "acceptDataLoss"], "belongs to mode forced", { got: "planned", remedy })]
       : [];
   },
-  plan({ spec }, { status }) {
+  plan({ spec }, { status, cluster }) {
     const { source = "the other cluster", lag, message } = status.replicaOf ?? {};
+    if (movesIn(cluster.spec)) return [planCutOver(spec, source)];
     if (spec.promote?.mode === "forced")
       return spec.promote.acceptDataLoss === true
         ? [
@@ -35,3 +47,12 @@ export const promote: TypeRules = {
     ];
   },
 };
+
+function planCutOver({ cluster, promote: how = {} }: MySQLOperation["spec"], source: string): string {
+  if (how.checkOnly === true) return `promote: ${source} is checked, and nothing is done`;
+  if (how.mode !== "forced")
+    return `promote: ${cluster} takes the writes as soon as you make ${source} read-only`;
+  return how.acceptDataLoss === true
+    ? `promote: ${cluster} takes the writes; for good: commits of ${source} that have not arrived`
+    : `promote: ${cluster} is asked what may be lost, and nothing is done`;
+}

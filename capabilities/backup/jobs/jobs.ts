@@ -81,6 +81,7 @@ export interface ProgramInput {
     | "databases"
     | "exchange"
     | "init"
+    | "move-in"
     | "delete"
     | "list"
     | "archive";

@@ -10,6 +10,7 @@ export const promote = verb({
   switches: {
     forced: { type: "boolean", help: "the cluster that it follows is lost" },
     "accept-data-loss": { type: "boolean", help: "with --forced: give up commits that have not arrived" },
+    check: { type: "boolean", help: "of a server outside: say whether it could be done, and do nothing" },
     ...TIMEOUT,
     ...ACT,
   },
@@ -19,8 +20,12 @@ kubectl porpoise promote shop --forced                         says what may be 
 kubectl porpoise promote shop --forced --accept-data-loss`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);
-    const { timeout, forced, "accept-data-loss": acceptDataLoss } = call.switches;
-    const how = { mode: forced ? "forced" : "planned", ...(acceptDataLoss && { acceptDataLoss }) } as const;
+    const { timeout, forced, check, "accept-data-loss": acceptDataLoss } = call.switches;
+    const how = {
+      mode: forced ? "forced" : "planned",
+      ...(acceptDataLoss && { acceptDataLoss }),
+      ...(check && { checkOnly: true }),
+    } as const;
     const details = { type: "promote", promote: how, timeout } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },

@@ -13,6 +13,7 @@ import {
   type Case,
   type Thing,
 } from "./things";
+import { OUTSIDE } from "./outside";
 import { OF_VERSIONS } from "./versions";
 
 export const NO_GROWTH: Thing = {
@@ -24,6 +25,7 @@ export const NO_GROWTH: Thing = {
 /** Told by the webhook. */
 export const BY_WEBHOOK: readonly Case[] = [
   ...OF_VERSIONS,
+  ...OUTSIDE,
   {
     create: cluster({ logs: { slow: {} }, config: { long_query_time: 2 } }),
     says: "spec.config.long_query_time: spec.logs decides it; got 2. Remove one of the two.",
@@ -326,11 +328,6 @@ export const BY_WEBHOOK: readonly Case[] = [
     there: [cluster()],
     patch: { spec: { replicaOf: { cluster: "shop", namespace: "dc1", delay: "1h" } } },
     says: "spec.replicaOf.delay: not supported yet; got 1h. Remove it.",
-  },
-  {
-    there: [cluster()],
-    patch: { spec: { replicaOf: { endpoints: [{ host: "db" }], secretName: "db" } } },
-    says: 'spec.replicaOf.endpoints: not supported yet; got [{"host":"db"}]. Name a cluster.',
   },
   {
     create: cluster({ bootstrap: { restore: { backup: "nightly", to: { time: "2126-11-13T02:30:00Z" } } } }),

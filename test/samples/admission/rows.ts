@@ -6,6 +6,7 @@
 import { OF_ACCOUNTS } from "./accountRows";
 import { OF_BACKUPS, OF_RESTORES } from "./backupRows";
 import { OF_GROUPS } from "./groups";
+import { OF_OUTSIDE } from "./outside";
 import { OF_STORAGE } from "./storageRows";
 
 export interface Row {
@@ -59,6 +60,7 @@ export const OF_CLUSTERS: readonly Row[] = [
     says: "spec.failover.zones: needs topology raft; got async. Remove it.",
   },
   ...OF_GROUPS,
+  ...OF_OUTSIDE,
   ...OF_STORAGE,
   {
     what: "a catalog of images whose name no ConfigMap can have",

@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import type { OutsideState } from "../../api/wire/outside";
+import { isFinal, stillAfter, type Still } from "./outside";
+
+const CLOSED: OutsideState = { gtids: "a", isWritable: false, isSealed: false };
+
+/** One look a second. */
+function finalAt(states: readonly OutsideState[]): number {
+  let still: Still | undefined;
+  return states.findIndex((state, second) => {
+    still = stillAfter(still, state, 1_000 * second);
+    return isFinal(state, still, 1_000 * second);
+  });
+}
+
+test("a server that is closed to everybody has committed its last", () => {
+  expect(
+    finalAt([
+      { ...CLOSED, isSealed: true, open: "a silent one" },
+      { ...CLOSED, isSealed: true },
+    ]),
+  ).toBe(1);
+});
+
+test("one whose administrators may write has to be still, and closed all the while", () => {
+  const later = { ...CLOSED, gtids: "b" };
+  expect(finalAt([CLOSED, CLOSED, CLOSED, CLOSED])).toBe(3);
+  expect(finalAt([CLOSED, CLOSED, later, later, later, later])).toBe(5);
+  expect(finalAt([CLOSED, { ...CLOSED, open: "it" }, CLOSED, CLOSED, CLOSED])).toBe(-1);
+});

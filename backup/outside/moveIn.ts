@@ -1,0 +1,156 @@
+/**
+ * The first data of a cluster that follows a server outside: all its databases as of one moment, with the
+ * GTIDs of that moment. Each table is read back and compared. What fails leaves nothing, and is begun anew.
+ */
+import { randomUUID } from "node:crypto";
+import { escape } from "mysql2";
+import { createConnection } from "mysql2/promise";
+import { errorText } from "../../api/kinds/errorText";
+import { formatGtidSet } from "../../api/mysql/gtid";
+import type { MoveInConfig } from "../../api/wire/outside";
+import { socketOf } from "../binlogs/source";
+import { programOf, type Mysqld } from "../copy/mysqld";
+import { noteOn } from "../copy/note";
+import type { Progress } from "../copy/progress";
+import { assertEmpty, targetOf } from "../copy/target";
+import type { Reached } from "../dump/client";
+import { DATABASES, peoplesDatabases } from "../dump/databases";
+import { ANYWHERE, grantDatabases } from "../dump/init";
+import { load } from "../dump/load";
+import { LOADER, makeData } from "../dump/newData";
+import { check, seriesIn } from "./check";
+import { withDefiner } from "./definer";
+import { inserts, ROWS_SESSION, rowsOf, Sum } from "./rows";
+import { nameOf, OutsideServer } from "./server";
+import { beginSnapshot } from "./snapshot";
+import { firstChange, readStructure, sqlName, type Named, type Program, type Table } from "./structure";
+
+/** In place of a backup's path. */
+const PATH = "outside";
+
+export interface Around {
+  readonly progress: Progress;
+  readonly signal: AbortSignal;
+  log(text: string): void;
+}
+
+/** Fills the volume, or finds it filled. @throws Error with what stands in the way */
+export async function moveIn(config: MoveInConfig, around: Around): Promise<void> {
+  const { data, options, outside, destination } = config;
+  const target = targetOf({ data });
+  if ((await noteOn(target))?.path === PATH) return;
+  await assertEmpty(data);
+  const source = await OutsideServer.first(outside);
+  try {
+    const { obstacles, notes } = await check(source, destination);
+    if (obstacles.length > 0) throw new Error(`${nameOf(source.endpoint)}: ${obstacles.join(" ")}`);
+    for (const note of notes) around.log(note);
+    await source.rows(ROWS_SESSION);
+    const who = `${escape(destination.owner)}@'%'`;
+    // The agent gives it the password of the Secret. For its views it may read all meanwhile.
+    const first = [`CREATE USER ${who} IDENTIFIED BY RANDOM PASSWORD`, `GRANT ALL ON ${ANYWHERE} TO ${who}`];
+    const making = { program: programOf(config, around.signal), options, path: PATH, clusterId: "", first };
+    await makeData(target, making, async (own) => {
+      const gtids = await copy({ source, own, config, around });
+      await own.query(`REVOKE ALL ON ${ANYWHERE} FROM ${who}`);
+      await grantDatabases(own, destination.owner);
+      await own.query(`SET GLOBAL gtid_purged='+${gtids}'`);
+    });
+  } finally {
+    source.close();
+  }
+}
+
+interface Copying {
+  readonly source: OutsideServer;
+  readonly own: Mysqld;
+  readonly config: MoveInConfig;
+  readonly around: Around;
+}
+
+/** @returns the transactions that the data are the outcome of */
+async function copy(copying: Copying): Promise<string> {
+  const { source, own, config, around } = copying;
+  const beside = async <T>(work: (server: OutsideServer) => Promise<T>): Promise<T> => {
+    const server = await OutsideServer.at(config.outside, source.endpoint);
+    return work(server).finally(() => server.close());
+  };
+  const { version } = await beside((server) => server.variables(["version"]));
+  const sizes = peoplesDatabases(await beside((server) => server.rows(DATABASES)));
+  const structure = await beside(readStructure);
+  const { databases, tables, programs } = structure;
+  const gtids = await beside((locking) => beginSnapshot(source, locking, { tables, signal: around.signal }));
+  around.progress.phase(
+    "copying",
+    sizes.reduce((sum, { bytes }) => sum + bytes, 0),
+  );
+  for (const statement of databases) await own.query(statement);
+  const isOld = seriesIn(version) === "5.7";
+  await source.rows("SAVEPOINT unlocked");
+  for (const table of tables) {
+    await naming(table, copyTable(copying, table, isOld));
+    // Or its lock would hold up a change of that table until the end, and all who wait behind that.
+    await source.rows("ROLLBACK TO SAVEPOINT unlocked");
+  }
+  await source.rows("ROLLBACK");
+  const changed = firstChange(structure, await beside(readStructure));
+  if (changed !== undefined)
+    throw new Error(`${changed} was changed during the copy: change no definition meanwhile.`);
+  for (const program of programs)
+    await naming(program, load(reached(copying), made(program, config), program.db));
+  return formatGtidSet(gtids);
+}
+
+const naming = (what: Named, work: Promise<void>): Promise<void> =>
+  work.catch((cause: unknown) =>
+    Promise.reject(new Error(`${sqlName(what)}: ${errorText(cause)}`, { cause })),
+  );
+
+const reached = ({ own, config, around }: Copying): Reached => ({
+  ...{ socket: own.socket, user: LOADER },
+  ...{ signal: around.signal, clients: config.clients },
+});
+
+/** Whatever the source has taken is taken here; what that changes silently, the comparison finds. */
+const LOADING =
+  "SET time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', foreign_key_checks=0, sql_generate_invisible_primary_key=OFF;\n";
+/** What MySQL 5.7 means where it names none. */
+const OLD_COLLATION = "SET default_collation_for_utf8mb4=utf8mb4_general_ci;\n";
+
+async function copyTable(copying: Copying, table: Table, isOld: boolean): Promise<void> {
+  const { source, own, around } = copying;
+  const [there, here] = [new Sum(), new Sum()];
+  const statements = async function* (): AsyncGenerator<Buffer> {
+    yield Buffer.concat([
+      Buffer.from(`${LOADING}${isOld ? OLD_COLLATION : ""}`),
+      table.definition,
+      Buffer.from(";\n"),
+    ]);
+    for await (const statement of inserts(table, rowsOf(source.connection, table, { isOld, sum: there }))) {
+      around.progress.add(statement.length);
+      yield statement;
+    }
+  };
+  await load(reached(copying), statements(), table.db);
+  const connection = await createConnection({ socketPath: own.socket, user: LOADER });
+  connection.on("error", () => undefined);
+  try {
+    await connection.query(ROWS_SESSION);
+    for await (const _ of rowsOf(connection, table, { isOld, sum: here })) around.signal.throwIfAborted();
+  } finally {
+    socketOf(connection).destroy();
+  }
+  if (String(here) !== String(there))
+    throw new Error(`the copy differs: ${String(there)} there, ${String(here)} here`);
+  around.log(`${sqlName(table)}: ${String(here)} on both sides`);
+}
+
+async function* made(
+  { session, definition }: Program,
+  { destination }: MoveInConfig,
+): AsyncGenerator<Buffer> {
+  const end = `end${randomUUID().slice(0, 8)}`;
+  yield Buffer.from(`SET ${session.join(", ")};\nDELIMITER ${end}\n`);
+  yield withDefiner(definition, destination.owner);
+  yield Buffer.from(`\n${end}\n`);
+}

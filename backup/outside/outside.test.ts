@@ -1,0 +1,98 @@
+/** What is decided about a server outside, without one. */
+import { describe, expect, test } from "vitest";
+import { judge, type Facts } from "./check";
+import { withDefiner } from "./definer";
+import { stateFrom, type Seen } from "./state";
+import { firstChange, viewsInOrder, type Program, type Structure } from "./structure";
+
+describe("the check", () => {
+  const FIT = {
+    ...{ version: "8.0.33", log_bin: "ON", gtid_mode: "ON", lower_case_table_names: "0" },
+    ...{ binlog_format: "ROW", binlog_row_image: "FULL", binlog_checksum: "CRC32" },
+  };
+  const obstacles = ({ variables, ...more }: Partial<Facts>): string =>
+    judge(
+      {
+        variables: { ...FIT, ...variables },
+        grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`"],
+        tables: [],
+        ...more,
+      },
+      { series: "8.4", lowerCaseTableNames: "0", owner: "app" },
+    ).obstacles.join(" ");
+
+  test.each<[Partial<Facts>, RegExp]>([
+    [{}, /^$/],
+    [{ variables: { version: "9.7.4" } }, /set spec.version/],
+    [{ variables: { version: "5.6.51-log" } }, /upgrade it to 5.7/],
+    [{ variables: { version: "10.11.6-MariaDB" } }, /MariaDB/],
+    [{ variables: { gtid_mode: "ON_PERMISSIVE" } }, /consistency=ON; SET GLOBAL gtid_mode=ON;$/],
+    [{ variables: { binlog_format: "MIXED" } }, /SET GLOBAL binlog_format=ROW;$/],
+    [{ variables: { lower_case_table_names: "2" } }, /with 1 in spec.config/],
+    [
+      { grants: ["GRANT SELECT, EVENT ON *.* TO `m`@`%`", "GRANT TRIGGER ON `a`.* TO `m`@`%`"] },
+      /GRANT REPLICATION SLAVE, LOCK TABLES, SHOW VIEW, TRIGGER ON \*\.\* TO `m`@`%`;$/,
+    ],
+    [
+      { grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`", "REVOKE SELECT ON `a`.* FROM `m`@`%`"] },
+      /kept out of a\./,
+    ],
+    [{ grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`", "REVOKE EVENT ON `mysql`.* FROM `m`@`%`"] }, /^$/],
+  ])("%j", (facts, says) => expect(obstacles(facts)).toMatch(says));
+});
+
+describe("whether more may be committed", () => {
+  const closed = { name: "a", closedTo: "all", isReplica: false, gtids: "" } as const;
+  const replica = { ...closed, name: "b", isReplica: true } as const;
+
+  test.each<[string, Seen[], RegExp]>([
+    ["all are closed", [closed, replica], /^no$/],
+    ["one takes writes", [closed, { ...replica, closedTo: "nobody" }], /^b to take no more writes/],
+    ["one is silent", [closed, { name: "b", silent: "timeout" }], /^b to answer/],
+    ["a replica is read-only at all times", [replica], /no replica/],
+  ])("%s", (_, all, open) => expect(stateFrom(all).open ?? "no").toMatch(open));
+
+  test("read_only alone lets administrators write", () => {
+    expect(stateFrom([{ ...closed, closedTo: "clients" }, replica]).isSealed).toBe(false);
+  });
+});
+
+test.each([
+  [
+    "CREATE DEFINER=`a``b`@`%` PROCEDURE p() DO 'DEFINER=`x`@`y`'",
+    "CREATE DEFINER=`app`@`%` PROCEDURE p() DO 'DEFINER=`x`@`y`'",
+  ],
+  [
+    "ALTER ALGORITHM=MERGE DEFINER=`r`@`h` SQL SECURITY DEFINER VIEW",
+    "ALTER ALGORITHM=MERGE DEFINER=`app`@`%` SQL SECURITY DEFINER VIEW",
+  ],
+  [
+    "CREATE TABLE t (a INT COMMENT 'CREATE DEFINER=`x`@`y`')",
+    "CREATE TABLE t (a INT COMMENT 'CREATE DEFINER=`x`@`y`')",
+  ],
+])("the definer of %s", (before, after) =>
+  expect(withDefiner(Buffer.from(before), "app").toString()).toBe(after),
+);
+
+const view = (name: string, text: string): Program => ({
+  db: "d",
+  name,
+  kind: "VIEW",
+  session: [],
+  definition: Buffer.from(text),
+});
+
+test("a view comes behind those that it reads", () => {
+  const views = [view("a", "from `d`.`c`"), view("b", ""), view("c", "from `d`.`b`")];
+  expect(viewsInOrder(views).map(({ name }) => name)).toEqual(["b", "c", "a"]);
+});
+
+test("a change of a definition during the copy is seen, and a counter is none", () => {
+  const of = (text: string, programs: Program[] = []): Structure => ({
+    ...{ databases: [], programs },
+    tables: [{ db: "d", name: "t", columns: [], definition: Buffer.from(text) }],
+  });
+  expect(firstChange(of("(a INT)"), of("(a INT) AUTO_INCREMENT=7"))).toBeUndefined();
+  expect(firstChange(of("(a INT)"), of("(a BIGINT)"))).toBe("`d`.`t`");
+  expect(firstChange(of("(a INT)"), of("(a INT)", [view("v", "")]))).toBe("`d`.`v`");
+});

@@ -1,0 +1,97 @@
+/** The rows of a table as the server writes them for a statement (dump/literals.ts), and a sum over all. */
+import { hash } from "node:crypto";
+import type { Connection as Streaming } from "mysql2";
+import { escapeId } from "mysql2";
+import type { Connection } from "mysql2/promise";
+import { literal, type Column } from "../dump/literals";
+import { quoted } from "../dump/quoted";
+import { sqlName, type Table } from "./structure";
+
+/**
+ * QUOTE takes bytes for text of the connection: of latin1 all are. A server waits a day for a slow reader.
+ */
+export const ROWS_SESSION =
+  "SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES', group_concat_max_len=4294967295, net_write_timeout=86400, wait_timeout=86400, max_execution_time=0";
+
+/** As long as those of mysqldump; one row may be longer. */
+const STATEMENT_BYTES = 2 ** 20;
+
+/** Whatever their order. */
+export class Sum {
+  private rows = 0;
+  private total = 0n;
+
+  add(row: Buffer): void {
+    this.rows += 1;
+    this.total += hash("sha1", row, "buffer").readBigUInt64LE(0);
+  }
+
+  toString(): string {
+    return `${this.rows} rows with the sum ${BigInt.asUintN(64, this.total).toString(16)}`;
+  }
+}
+
+/** What MySQL 5.7 can say, too. */
+function oldLiteral(column: Column): string {
+  const value = escapeId(column.name, true);
+  if (column.type === "float") return `IFNULL(CONCAT('''',${value}*1e0,''''),'NULL')`;
+  if (column.type !== "json") return literal(column);
+  return `IF(${value} IS NULL,'NULL',${quoted(`CAST(CAST(${value} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`)})`;
+}
+
+export interface Reading {
+  /** Its source is MySQL 5.7. */
+  readonly isOld: boolean;
+  /** Gets each row. */
+  readonly sum: Sum;
+}
+
+/** Each as `(1,'a')`. @throws the server's error; Error for a row that it cannot write */
+export async function* rowsOf(
+  connection: Connection,
+  table: Table,
+  { isOld, sum }: Reading,
+): AsyncGenerator<Buffer> {
+  const rowOf = (columns: readonly Column[]): string =>
+    `CONCAT('(',${columns.map((column) => (isOld ? oldLiteral : literal)(column)).join(",',',") || "''"},')')`;
+  // Their text is not the same in both series.
+  const summed = table.columns.filter(({ type }) => !isOld || type !== "json");
+  const fields = summed.length === table.columns.length ? [table.columns] : [table.columns, summed];
+  const { connection: core } = connection as unknown as { readonly connection: Streaming };
+  const sql = `SELECT ${fields.map(rowOf).join(", ")} FROM ${sqlName(table)}`;
+  const query = core.query({ sql, rowsAsArray: true, typeCast: (field) => field.buffer() });
+  const stream = query.stream({ highWaterMark: 16 });
+  // A connection that breaks tells no query of it.
+  const broken = (error: Error): void => void stream.destroy(error);
+  core.once("error", broken);
+  try {
+    for await (const [row, part = row] of stream as AsyncIterable<readonly (Buffer | null)[]>) {
+      if (!row || !part)
+        throw new Error(
+          "a row is longer than max_allowed_packet there: SET GLOBAL max_allowed_packet=1073741824",
+        );
+      sum.add(part);
+      yield row;
+    }
+  } finally {
+    core.off("error", broken);
+  }
+}
+
+export async function* inserts(
+  { name, columns }: Table,
+  rows: AsyncIterable<Buffer>,
+): AsyncGenerator<Buffer> {
+  const names = columns.map((column) => escapeId(column.name, true)).join(",");
+  const head = Buffer.from(`INSERT INTO ${escapeId(name, true)} (${names}) VALUES `);
+  const [comma, end] = [Buffer.from(",\n"), Buffer.from(";\n")];
+  let [parts, bytes] = [[] as Buffer[], 0];
+  for await (const row of rows) {
+    parts.push(parts.length === 0 ? head : comma, row);
+    bytes += row.length;
+    if (bytes < STATEMENT_BYTES) continue;
+    yield Buffer.concat([...parts, end]);
+    [parts, bytes] = [[], 0];
+  }
+  if (parts.length > 0) yield Buffer.concat([...parts, end]);
+}

@@ -1,0 +1,58 @@
+/** A session that sees a server's rows as of one moment, and the transactions that made them. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { GtidSet } from "../../api/mysql/gtid";
+import { errnoOf, type OutsideServer } from "./server";
+import { sqlName, type Table } from "./structure";
+
+/** Its writers wait for so long at most, and go on for a while before the next try. */
+const LOCK_S = 1;
+const PAUSE_MS = 3_000;
+const TRIES = 20;
+
+/** Managed servers give nobody the global lock. */
+const DENIED: ReadonlySet<number | undefined> = new Set([1045, 1227]);
+/** Too long, or a deadlock. */
+const BUSY: ReadonlySet<number | undefined> = new Set([1205, 1213]);
+
+/**
+ * Nothing is committed while `locking` holds its lock, which is for two round trips. Both are sessions on one
+ * server. @throws the server's error; Error when it never gets the lock
+ */
+export async function beginSnapshot(
+  reading: OutsideServer,
+  locking: OutsideServer,
+  { tables, signal }: { readonly tables: readonly Table[]; readonly signal: AbortSignal },
+): Promise<GtidSet> {
+  const uuids = [reading, locking].map(
+    async (one) => (await one.row("SELECT HEX(@@server_uuid) uuid"))["uuid"],
+  );
+  if (new Set((await Promise.all(uuids)).map(String)).size > 1)
+    throw new Error("its address leads to several servers: name one of them");
+  await reading.rows("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+  await locking.rows(`SET SESSION lock_wait_timeout=${LOCK_S}`);
+  for (let tries = 1; !(await lock(locking, tables)); tries += 1) {
+    if (tries === TRIES)
+      throw new Error(`long statements or transactions there kept a short lock out ${TRIES} times`);
+    await sleep(PAUSE_MS, undefined, { signal });
+  }
+  try {
+    await reading.rows("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY");
+    return await locking.committed();
+  } finally {
+    await locking.rows("UNLOCK TABLES");
+  }
+}
+
+async function lock(server: OutsideServer, tables: readonly Table[]): Promise<boolean> {
+  try {
+    await server.rows("FLUSH TABLES WITH READ LOCK").catch(async (error: unknown) => {
+      if (!DENIED.has(errnoOf(error))) throw error;
+      if (tables.length > 0)
+        await server.rows(`LOCK TABLES ${tables.map((one) => `${sqlName(one)} READ`).join(", ")}`);
+    });
+    return true;
+  } catch (error) {
+    if (BUSY.has(errnoOf(error))) return false;
+    throw error;
+  }
+}

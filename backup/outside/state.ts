@@ -1,0 +1,85 @@
+/** Whether the servers outside may commit any more, and what they have. */
+import { errorText } from "../../api/kinds/errorText";
+import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
+import type { FromOutside } from "../../api/wire/link";
+import type { Outside, OutsideState } from "../../api/wire/outside";
+import { check } from "./check";
+import { nameOf, OutsideServer } from "./server";
+
+/** Writers wait. */
+const ANSWER_MS = 3_000;
+
+/** Of a group's members only its primary has a channel that runs, and commits by itself. */
+const FOLLOWS =
+  "SELECT channel_name name FROM performance_schema.replication_connection_status WHERE service_state <> 'OFF'";
+const MEMBER = "SELECT * FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid";
+
+export type Seen =
+  | { readonly name: string; readonly silent: string }
+  | {
+      readonly name: string;
+      readonly closedTo: "nobody" | "clients" | "all";
+      readonly isReplica: boolean;
+      readonly gtids: string;
+    };
+
+export async function stateOf(
+  { outside, destination }: FromOutside,
+  checked: boolean,
+): Promise<OutsideState> {
+  const state = stateFrom(await Promise.all(outside.endpoints.map((endpoint) => look(outside, endpoint))));
+  if (!checked) return state;
+  try {
+    const server = await OutsideServer.first(outside);
+    return { ...state, ...(await check(server, destination).finally(() => server.close())) };
+  } catch (error) {
+    return { ...state, obstacles: [`${errorText(error)}.`] };
+  }
+}
+
+async function look(outside: Outside, endpoint: Outside["endpoints"][number]): Promise<Seen> {
+  const name = nameOf(endpoint);
+  let server: OutsideServer | undefined;
+  try {
+    server = await OutsideServer.at(outside, endpoint, ANSWER_MS);
+    const { clients, everybody } = await server.row(
+      "SELECT @@GLOBAL.read_only clients, @@GLOBAL.super_read_only everybody",
+    );
+    const [channels, member] = [await server.rows(FOLLOWS), await server.row(MEMBER)];
+    const isOwn = ({ name: channel }: Readonly<Record<string, unknown>>): boolean =>
+      channel === "group_replication_applier" && member["MEMBER_ROLE"] === "PRIMARY";
+    const closedTo = Number(everybody) === 1 ? "all" : Number(clients) === 1 ? "clients" : "nobody";
+    // Last: what a closed one has then is all.
+    return {
+      name,
+      closedTo,
+      isReplica: !channels.every(isOwn),
+      gtids: formatGtidSet(await server.committed()),
+    };
+  } catch (error) {
+    return { name, silent: errorText(error) };
+  } finally {
+    server?.close();
+  }
+}
+
+/** Pure. */
+export function stateFrom(all: readonly Seen[]): OutsideState {
+  const answers = all.flatMap((one) => ("silent" in one ? [] : [one]));
+  const silent = all.flatMap((one) => ("silent" in one ? [one] : []))[0];
+  const writable = answers.find(({ closedTo }) => closedTo === "nobody");
+  const open = [
+    writable && `${writable.name} to take no more writes. Run there: SET GLOBAL super_read_only=ON`,
+    // It may be the primary by now.
+    silent && `${silent.name} to answer, or to be removed from the endpoints: ${silent.silent}`,
+    answers.every(({ isReplica }) => isReplica)
+      ? "an endpoint that is no replica: add the primary, or stop the replication there"
+      : undefined,
+  ].find((why) => why !== undefined);
+  return {
+    gtids: formatGtidSet(parseGtidSet(answers.map(({ gtids }) => gtids).join(","))),
+    isWritable: writable !== undefined,
+    isSealed: answers.every(({ closedTo }) => closedTo === "all"),
+    ...(open !== undefined && { open }),
+  };
+}

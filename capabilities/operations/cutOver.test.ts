@@ -1,0 +1,152 @@
+/**
+ * A cluster that follows a server outside, from its first run to its promotion: whole runs of the controller.
+ */
+import { beforeEach, describe, expect, test } from "vitest";
+import { ANNOTATION } from "../../api/kinds/labels";
+import { instanceHost } from "../../api/kinds/names";
+import { OUTSIDE_ID, type OutsideState } from "../../api/wire/outside";
+import type { SiteRequest, SiteStatus } from "../../api/wire/site";
+import type { KubeObject } from "../../kube/objects";
+import { sample } from "../../testkit/controller/fakes";
+import { PlayedOperations } from "../../testkit/controller/playedOperations";
+
+const replicaOf = {
+  endpoints: [{ host: "second" }, { host: "first", port: 3307, weight: 90 }],
+  secretName: "old",
+};
+const FOLLOWS: SiteStatus = { phase: "follows", epoch: 0, writer: OUTSIDE_ID, isCurrent: true, lagMs: 4 };
+const OPEN: OutsideState = {
+  gtids: "",
+  isWritable: true,
+  isSealed: false,
+  open: "first:3307 to take no more writes",
+};
+
+let w: PlayedOperations;
+
+function putSecret(): void {
+  const data = { username: btoa("mover"), password: btoa("never shown") };
+  w.kube.put({
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "old", namespace: "retail" },
+    data,
+  } as KubeObject);
+}
+
+beforeEach(() => void (w = new PlayedOperations()));
+
+test("no instance is made before a Job has copied it; Job and link get the Secret as files", async () => {
+  w.kube.put(sample({ replicaOf }));
+  await w.run();
+  expect(JSON.stringify(w.cluster().status)).toContain("Waits for Secret old, which does not exist.");
+  putSecret();
+  await w.run();
+  expect(w.sets()).toEqual([]);
+  const [job] = w.kube.all("Job");
+  for (const object of [job, w.kube.find("Deployment retail/shop-link")]) {
+    const { template } = (object as unknown as { spec: { template: KubeObject } }).spec;
+    expect(JSON.parse(template.metadata.annotations?.[ANNOTATION.job] ?? "")).toMatchObject({
+      outside: {
+        endpoints: [
+          { host: "first", port: 3307 },
+          { host: "second", port: 3306 },
+        ],
+        verify: "identity",
+      },
+      destination: { owner: "app", series: "9.7", lowerCaseTableNames: "0" },
+    });
+    expect(JSON.stringify(template)).toContain('"secretName":"old"');
+  }
+  expect(JSON.stringify(job)).toContain('"move-in"');
+
+  const claim = w.kube.find<KubeObject>("PersistentVolumeClaim retail/data-shop-0-0")!;
+  w.kube.put({
+    ...claim,
+    metadata: { ...claim.metadata, annotations: { [ANNOTATION.restored]: "outside" } },
+  });
+  await w.run();
+  w.kubernetes();
+  w.serve(["shop-0"], { ready: false, role: "replica" });
+  await w.run();
+  expect(w.agents.intents.get(instanceHost("shop", "shop-0", "retail"))?.[0]).toMatchObject({
+    restored: true,
+    site: { begins: true, clusterId: OUTSIDE_ID },
+  });
+});
+
+describe("promote", () => {
+  let [asked, outside, status]: [SiteRequest[], OutsideState, SiteStatus] = [[], OPEN, FOLLOWS];
+  const site = (now: SiteStatus): void => {
+    status = now;
+    w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site: now });
+  };
+
+  beforeEach(async () => {
+    await w.ready();
+    putSecret();
+    w.change({ ...w.cluster().spec, replicaOf });
+    [asked, outside] = [[], OPEN];
+    site(FOLLOWS);
+    w.agents.onSite = (_, request) => {
+      asked.push(request);
+      return { status, gtids: "", missing: 0, outside };
+    };
+    await w.run();
+  });
+
+  test("says what it waits for, and ends when the cluster takes writes", async () => {
+    expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Following", source: "first:3307" });
+    w.ask("act", { type: "promote" });
+    await w.run();
+    expect(w.waits("act")).toBe("Waits for first:3307 to take no more writes.");
+    site({ phase: "writes", epoch: 1 });
+    await w.run();
+    expect(w.status("act").phase).toBe("Succeeded");
+    await w.run();
+    expect(w.cluster().status?.replicaOf ?? null).toBeNull();
+    expect(w.kube.find("Deployment retail/shop-link")).toBeUndefined();
+  });
+
+  test.each([
+    ["Cancelled", () => w.cancel("act")],
+    ["Failed", () => (w.nowMs += 2 * 3_600_000)],
+  ])("is %s only when the leader has stopped looking, and has not opened", async (phase, end) => {
+    w.ask("act", { type: "promote", timeout: "1h" });
+    await w.run();
+    end();
+    status = { phase: "writes", epoch: 1 };
+    await w.run();
+    expect(w.status("act").phase).toBe("Running");
+    status = FOLLOWS;
+    await w.run();
+    expect(asked.at(-1)).toEqual({ do: "cutOver", forMs: 0 });
+    expect(w.status("act")).toMatchObject({ phase, result: expect.stringContaining("open it again") });
+  });
+
+  test("a rehearsal only asks", async () => {
+    outside = { ...OPEN, obstacles: [], notes: ["A note."] };
+    w.ask("act", { type: "promote", promote: { checkOnly: true } });
+    await w.run();
+    expect(w.status("act").result).toMatch(/^shop can take the writes\. .+ A note\.$/);
+    outside = { ...OPEN, obstacles: ["binlog_format is MIXED."] };
+    w.ask("again", { type: "promote", promote: { checkOnly: true } });
+    await w.run();
+    expect(w.status("again")).toMatchObject({ phase: "Failed", result: "binlog_format is MIXED." });
+    expect(asked.map((request) => request.do)).toEqual(["ask", "ask"]);
+  });
+
+  test("by force only where no server takes writes, and the loss is accepted", async () => {
+    const force = async (name: string, acceptDataLoss: boolean): Promise<string | undefined> => {
+      w.ask(name, { type: "promote", promote: { mode: "forced", acceptDataLoss } });
+      await w.run();
+      return w.status(name).result;
+    };
+    expect(await force("open", true)).toMatch(/answers, and takes writes/);
+    outside = { ...OPEN, isWritable: false };
+    expect(await force("asks", false)).toMatch(/What may be lost/);
+    expect(asked.map((request) => request.do)).not.toContain("take");
+    await force("takes", true);
+    expect(asked.at(-1)).toEqual({ do: "take", epoch: 1 });
+  });
+});

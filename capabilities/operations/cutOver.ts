@@ -1,0 +1,146 @@
+/**
+ * type promote, of a cluster that follows a server outside. A person closes that server; the leader sees it,
+ * gets the rest and opens (agent/site/outside.ts). By force it opens without, if that server takes no writes
+ * that anybody here could see.
+ */
+import { errorText } from "../../api/kinds/errorText";
+import { outsideName } from "../../api/kinds/outside";
+import type { SiteAnswer, SiteRequest } from "../../api/wire/site";
+import { clusterRef, ownLeader } from "../run/otherCluster";
+import {
+  beforeOf,
+  cancelled,
+  failed,
+  succeeded,
+  type Decision,
+  type Procedure,
+  type Situation,
+} from "./decision";
+import { lossOf } from "./lostSite";
+import type { RecordStatus, StepNow } from "./record";
+
+const CUT = "cut over";
+/** The leader goes on looking for so long after each word: longer than between two runs. */
+const WANTED_MS = 15_000;
+
+type Effect = "check" | "wait" | "force" | "stop" | "finish";
+
+const step = (phase: StepNow["phase"]): readonly StepNow[] => [{ name: CUT, phase }];
+const sourceOf = (situation: Situation): string => beforeOf(situation, "outside") ?? "";
+const takesWrites = ({ members }: Situation): boolean => members.leader?.site?.phase === "writes";
+
+export const isCutOver = ({ before }: RecordStatus): boolean => before?.["outside"] !== undefined;
+
+export const cutOver: Procedure<object, Effect> = {
+  begin({ cluster, members }) {
+    if (members.leader?.site === undefined) return { waitsFor: "the first copy, and a primary" };
+    return { steps: step("Pending"), before: { outside: outsideName(cluster.spec) } };
+  },
+  next(situation) {
+    const { checkOnly, mode } = situation.operation.spec.promote ?? {};
+    if (checkOnly === true) return { steps: step("Running"), effect: "check" };
+    if (takesWrites(situation)) return done(situation);
+    return { steps: step("Running"), effect: mode === "forced" ? "force" : "wait" };
+  },
+  isWhole: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
+  cancel: (situation) =>
+    takesWrites(situation) ? cutOver.next(situation) : { steps: step("Running"), effect: "stop" },
+  // The leader is told first: it may open at this very moment.
+  giveUp: () => ({ end: undefined, effect: "stop" }),
+  async act(context, situation, effect) {
+    if (effect === "finish")
+      return void (await context.kube.patch(clusterRef(context), { spec: { replicaOf: null } }));
+    const { leader } = situation.members;
+    const own = leader && ownLeader(context, leader.name);
+    const unanswered = (why: string): Decision<Effect> =>
+      effect === "stop" ? { steps: step("Failed"), end: unsure(situation, why) } : waits(why);
+    if (!own) return unanswered("a primary here");
+    return carryOut(effect, { situation, order: (request) => own.order(request) }).catch((error: unknown) =>
+      unanswered(`its primary: ${errorText(error)}`),
+    );
+  },
+};
+
+const waits = (waitsFor: string): Decision<Effect> => ({ steps: step("Running"), waitsFor });
+
+function done(situation: Situation): Decision<Effect> {
+  const { name } = situation.cluster.metadata;
+  const end = succeeded(
+    `${name} takes writes, and follows ${sourceOf(situation)} no longer. Leave that server closed.`,
+  );
+  return { steps: step("Succeeded"), effect: "finish", end };
+}
+
+interface Acting {
+  readonly situation: Situation;
+  order(request: SiteRequest): Promise<SiteAnswer>;
+}
+
+async function carryOut(effect: Exclude<Effect, "finish">, acting: Acting): Promise<Decision<Effect>> {
+  const { situation, order } = acting;
+  if (effect === "check") return checked(situation, await order({ do: "ask", check: true }));
+  if (effect === "force") return force(acting);
+  const { status, outside, missing } = await order({
+    do: "cutOver",
+    forMs: effect === "wait" ? WANTED_MS : 0,
+  });
+  if (status.phase !== "follows") return waits("it to open");
+  if (effect === "stop") return { steps: step("Skipped"), end: givenUp(situation) };
+  if (status.problem !== undefined) return waits(`it to follow again: ${status.problem}`);
+  if (outside?.open !== undefined) return waits(outside.open);
+  return waits(
+    missing > 0
+      ? `${missing} transactions to arrive`
+      : `${sourceOf(situation)} to commit nothing for a moment`,
+  );
+}
+
+function givenUp(situation: Situation): Decision["end"] {
+  const { cancel, timeout } = situation.operation.spec;
+  const rest = `it follows as before. If ${sourceOf(situation)} was closed, open it again.`;
+  return cancel === true
+    ? cancelled(`Cancelled: ${rest}`)
+    : failed(`Not done within ${timeout}: ${rest}`, "TimedOut");
+}
+
+/** Other operations wait behind this one, and may be needed for a primary. */
+const unsure = (situation: Situation, why: string): Decision["end"] =>
+  failed(
+    `Ended while it waited for ${why}. Open ${sourceOf(situation)} again only when status.replicaOf.state is Following, and not within ${WANTED_MS / 1_000} s.`,
+  );
+
+function checked(situation: Situation, { status, outside, missing }: SiteAnswer): Decision<Effect> {
+  const { obstacles = [], notes = [], open } = outside ?? {};
+  const all = [
+    ...(status.problem === undefined ? [] : [`It does not follow: ${status.problem}.`]),
+    ...obstacles,
+  ];
+  if (all.length > 0) return { steps: step("Skipped"), end: failed(all.join(" "), "Refused") };
+  const behind = `It lacks ${missing} transactions, and is ${status.lagMs ?? 0} ms behind.`;
+  const next = open === undefined ? [] : [`A promote would wait for ${open}.`];
+  const result = [`${situation.cluster.metadata.name} can take the writes.`, behind, ...next, ...notes];
+  return { steps: step("Skipped"), end: succeeded(result.join(" ")) };
+}
+
+async function force({ situation, order }: Acting): Promise<Decision<Effect>> {
+  const { members, operation, cluster, now } = situation;
+  const source = sourceOf(situation);
+  const refused = (why: string): Decision<Effect> => ({
+    steps: step("Skipped"),
+    end: failed(why, "Refused"),
+  });
+  const { status, outside, missing } = await order({ do: "ask", check: false });
+  if (status.phase !== "follows" || !members.leader) return waits("it to open");
+  if (outside?.isWritable === true)
+    return refused(`${source} answers, and takes writes: nothing need be lost. Promote without force.`);
+  if (operation.spec.promote?.acceptDataLoss !== true) {
+    const known = missing > 0 ? ` Known to be missing: ${missing} transactions.` : "";
+    const loss = `${lossOf(members.leader, { answers: [] }, now)}${known}`;
+    const how = `Nobody here can keep ${source} closed if it returns. Ask again with acceptDataLoss: true.`;
+    return refused(`${cluster.metadata.name} can take the writes. What may be lost: ${loss} ${how}`);
+  }
+  const taken = await order({ do: "take", epoch: status.epoch + 1 });
+  return waits(
+    taken.missing === 0 ? "it to open" : `it to execute ${taken.missing} transactions that have arrived`,
+  );
+}

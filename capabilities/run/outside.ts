@@ -1,0 +1,52 @@
+/** How the programs that read a server outside reach it: the Job of the first copy, and the link. */
+import { names } from "../../api/kinds/names";
+import { endpointsOf } from "../../api/kinds/outside";
+import { seriesOf } from "../../api/mysql/versions";
+import type { FromOutside } from "../../api/wire/link";
+import type { Secret } from "../../kube/objects";
+import { readOnly, secretVolume, type PodVolumes } from "../cluster/pods/volumes";
+import { valueOf } from "../cluster/secrets";
+import type { Context } from "./context";
+
+const ACCOUNT = { folder: "/etc/porpoise/outside", keys: ["username", "password"] };
+const AUTHORITY = { folder: "/etc/porpoise/outside-ca", keys: ["ca.crt"] };
+
+export interface FoundOutside {
+  readonly config: FromOutside;
+  readonly volumes: readonly PodVolumes[];
+  /** Of its Secrets. */
+  readonly version: string;
+}
+
+/** `waitsFor`: the end of a sentence. */
+export async function findOutside(context: Context): Promise<FoundOutside | { readonly waitsFor: string }> {
+  const { cluster, kube, namespace, observed } = context;
+  const { secretName = "", tls: { verify = "identity", caSecretName } = {} } = cluster.spec.replicaOf ?? {};
+  const read = (name: string) => kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
+  const needed = [
+    { name: secretName, ...ACCOUNT },
+    ...(caSecretName === undefined ? [] : [{ name: caSecretName, ...AUTHORITY }]),
+  ];
+  const versions: string[] = [];
+  for (const { name, keys } of needed) {
+    const secret = await read(name);
+    if (!secret) return { waitsFor: `Secret ${name}, which does not exist` };
+    const lacking = keys.find((key) => secret.data?.[key] === undefined);
+    if (lacking !== undefined) return { waitsFor: `key ${lacking} in Secret ${name}` };
+    versions.push(secret.metadata.resourceVersion ?? "");
+  }
+  const owner = valueOf(await read(names.appSecret(context.name)), "username");
+  if (owner === "") return { waitsFor: `Secret ${names.appSecret(context.name)}` };
+  const ca = caSecretName === undefined ? {} : { ca: `${AUTHORITY.folder}/ca.crt` };
+  const lowerCaseTableNames = observed.options?.["lower_case_table_names"] ?? "0";
+  return {
+    config: {
+      outside: { endpoints: endpointsOf(cluster.spec), account: ACCOUNT.folder, verify, ...ca },
+      destination: { series: seriesOf(cluster.spec.version), lowerCaseTableNames, owner },
+    },
+    volumes: needed.map(({ name, keys, folder }, at) =>
+      readOnly(secretVolume(`outside-${at}`, name, keys), folder),
+    ),
+    version: versions.join("-"),
+  };
+}

@@ -1,0 +1,215 @@
+/**
+ * A MySQL of somebody else's is moved in under writers, as docs/move-in.md tells it: by the real Job, link
+ * and agent. `FROM=8.4,9.7` takes other series.
+ */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Connection, RowDataPacket } from "mysql2/promise";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { readSiteAnswer } from "../../../agentClient/agentAnswers";
+import type { FromOutside } from "../../../api/wire/link";
+import { OUTSIDE_ID, type MoveInConfig, type Outside } from "../../../api/wire/outside";
+import type { SiteRequest } from "../../../api/wire/site";
+import { bundle } from "../../../images/bundle";
+import { leftIn, mysqldScript, startJob, type Job } from "../../../testkit/process/backupJob";
+import { ACCOUNTS, Cluster, connectApp } from "../../../testkit/process/cluster";
+import { mysqlPackage, TESTED_SERIES } from "../../../testkit/process/mysqlPackage";
+import { PATIENT } from "../../../testkit/process/options";
+import { startLinkOf } from "../../../testkit/process/siteLink";
+import { sleep, waitUntil } from "../../../testkit/waits";
+import { clientPrograms } from "../../dumps/clients";
+import { contentsOf } from "../../dumps/contents";
+import { SHOP } from "../../dumps/shop";
+import { CASCADING, CHANGES, TABLES } from "../everyType";
+import { OutsideMysql } from "../outsideServer";
+
+const PORTS = { outside: 29_571, link: 29_572 };
+const LIMIT_MS = 120_000;
+
+/** What no text of a dump tells. */
+const EXACT = [
+  "SELECT id, c4 * 1e0 f FROM app.types ORDER BY id",
+  "SELECT n, f * 1e0 f FROM app.keyless ORDER BY 1, 2",
+  "SELECT table_name t, column_name c, REPLACE(collation_name, 'utf8mb3', 'utf8') collation FROM information_schema.columns WHERE table_schema IN ('app', 'shop') ORDER BY BINARY table_name, ordinal_position",
+];
+
+async function everything(connection: Connection): Promise<Record<string, unknown>> {
+  const all: Record<string, unknown> = {};
+  try {
+    for (const db of ["app", "shop"]) {
+      await connection.query(`USE ${db}`);
+      for (const [what, rows] of Object.entries(await contentsOf(connection)))
+        all[`${db}: ${what}`] = rows.map((row) => JSON.stringify(row)).sort();
+    }
+    for (const sql of EXACT) [all[sql]] = await connection.query(sql);
+    return all;
+  } finally {
+    connection.destroy();
+  }
+}
+
+describe.each((process.env["FROM"] ?? "5.7,8.0").split(","))("from MySQL %s", (series) => {
+  const directory = mkdtempSync(join(tmpdir(), "move-in-"));
+  const data = join(directory, "volume");
+  let outside: OutsideMysql;
+  let source: FromOutside;
+  let cluster: Cluster | undefined;
+  let link: Job | undefined;
+  let writing: Promise<unknown> | undefined;
+  let isWriting = true;
+  const acks: { id: string; at: number; isHere: boolean }[] = [];
+
+  async function copy(more: Partial<Outside> = {}): Promise<string | undefined> {
+    const config: MoveInConfig = {
+      ...{ ...source, outside: { ...source.outside, ...more }, data, options: {} },
+      ...{ mysqld: [mysqldScript(directory, mysqlPackage())], clients: await clientPrograms() },
+    };
+    return (await startJob(directory, "move-in", config).ended).result.error;
+  }
+
+  const leader = () => (cluster as Cluster).settled({ limitMs: LIMIT_MS, ready: 1 });
+
+  async function order(request: SiteRequest) {
+    const { status, body } = await (await leader()).ask("POST", "/v1/site", request, 20_000);
+    if (status !== 200) throw new Error(body);
+    return readSiteAnswer(body);
+  }
+
+  const caughtUp = (): Promise<void> =>
+    waitUntil(
+      "it follows",
+      async () => {
+        const { status, missing } = await order({ do: "ask", check: false });
+        if (status.isCurrent !== true || missing > 5) throw new Error(JSON.stringify({ status, missing }));
+        return true;
+      },
+      LIMIT_MS,
+    );
+
+  /** An application that knows both addresses, and tries the other after each error. */
+  async function write(label: string): Promise<void> {
+    let connection: Connection | undefined;
+    for (let [count, isHere] = [0, false]; isWriting; count++, await sleep(40)) {
+      const id = `${label}-${count}`;
+      try {
+        connection ??= await (isHere ? connectApp("127.0.66.1") : outside.connect());
+        await connection.query("INSERT INTO app.ids VALUES (?)", [id]);
+        acks.push({ id, at: performance.now(), isHere });
+      } catch {
+        connection?.destroy();
+        [connection, isHere] = [undefined, !isHere];
+      }
+    }
+    connection?.destroy();
+  }
+
+  beforeAll(async () => {
+    await bundle();
+    outside = await OutsideMysql.start(series, {
+      directory: join(directory, "outside"),
+      port: PORTS.outside,
+    });
+    const account = join(directory, "account");
+    for (const folder of [account, data]) mkdirSync(folder);
+    writeFileSync(join(account, "username"), "mover");
+    writeFileSync(join(account, "password"), "Mover-1\n");
+    const endpoints = [{ host: "localhost", port: PORTS.outside }];
+    source = {
+      outside: { endpoints, account, verify: "identity", ca: outside.ca },
+      destination: { series: TESTED_SERIES, lowerCaseTableNames: "0", owner: ACCOUNTS.app.username },
+    };
+    await outside.run([
+      ...SHOP,
+      ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...TABLES],
+      // Without a key, a row that came twice would be there twice.
+      "CREATE TABLE ids (id VARCHAR(60))",
+      "CREATE USER mover IDENTIFIED BY 'Mover-1'",
+      "GRANT SELECT ON *.* TO mover",
+    ]);
+  }, 600_000);
+
+  afterAll(async () => {
+    isWriting = false;
+    await writing;
+    link?.child.kill("SIGKILL");
+    await cluster?.close();
+    await outside.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+
+  test("a server that is not trusted is not read", async () => {
+    expect(await copy({ ca: undefined })).toMatch(/^localhost:\d+ cannot be read: .*certificate/);
+  });
+
+  test("what stands in the way is told at once, with statements that mend it", async () => {
+    const error = (await copy()) ?? "";
+    expect(error).toMatch(/It has no GTIDs.+The account lacks rights.+Only InnoDB/);
+    expect(leftIn(data)).toEqual([]);
+    const statements = error.match(/(SET GLOBAL|GRANT|ALTER TABLE) [^;]+(?=;)/g) ?? [];
+    await outside.run(statements);
+  });
+
+  test("it is copied under writers, and followed through changes of all kinds and the end of a mysqld here", async () => {
+    // With it the whole server is locked; without, as on a managed one, its tables.
+    if (series === "5.7") await outside.run(["GRANT RELOAD ON *.* TO mover"]);
+    writing = Promise.all(["a", "b"].map(write));
+    await waitUntil("the first writes", () => acks.length > 10);
+    expect(await copy()).toBeUndefined();
+    const site = { clusterId: OUTSIDE_ID, host: "127.0.0.1", port: PORTS.link, begins: true };
+    cluster = await Cluster.start({ members: 1, restored: data, net: 66, site, ...PATIENT });
+    link = startLinkOf(cluster, PORTS.link, source);
+    await caughtUp();
+    await outside.run(["USE app", ...CHANGES, ...CASCADING, "FLUSH BINARY LOGS"]);
+    process.kill(await (await leader()).mysqldPid(), "SIGKILL");
+    await outside.run([
+      "USE shop",
+      "ALTER USER `legacy`@`10.%` IDENTIFIED BY 'Legacy-2'",
+      "CREATE USER app IDENTIFIED BY 'not the password here'",
+      "GRANT SELECT ON shop.* TO app",
+      "DROP USER app",
+      "CREATE TABLE later (id INT PRIMARY KEY, name VARCHAR(20))",
+      "INSERT INTO later VALUES (1, 'zwölf')",
+      "ALTER TABLE later ADD COLUMN more INT DEFAULT 7",
+      "CREATE DEFINER=`legacy`@`10.%` VIEW of_later AS SELECT more FROM later",
+      "CREATE DEFINER=`legacy`@`10.%` PROCEDURE nothing() DO 0",
+      "CREATE DEFINER=`legacy`@`10.%` TRIGGER marked BEFORE INSERT ON later FOR EACH ROW SET NEW.more = NEW.more + 1",
+      "INSERT INTO later (id) VALUES (2)",
+    ]);
+    await caughtUp();
+    const definers = ["views", "routines", "triggers", "events"].map(
+      (kind) =>
+        `SELECT definer d FROM information_schema.${kind} WHERE definer NOT REGEXP '^(mysql\\\\.|porpoise)'`,
+    );
+    expect(await (await leader()).sql(definers.join(" UNION "))).toEqual([{ d: "app@%" }]);
+    expect(acks.filter(({ isHere }) => isHere)).toEqual([]);
+  }, 600_000);
+
+  test("it takes the writes when the other is closed, and not before: every row is there once, to the bit", async () => {
+    const { outside: checked } = await order({ do: "ask", check: true });
+    expect(checked).toMatchObject({ obstacles: [], isWritable: true });
+    const { status, outside: open } = await order({ do: "cutOver", forMs: 60_000 });
+    expect([status.phase, open?.open]).toEqual([
+      "follows",
+      expect.stringContaining("SET GLOBAL super_read_only=ON"),
+    ]);
+    const before = acks.length;
+    await waitUntil("more writes there", () => acks.length > before + 30);
+    expect(acks.filter(({ isHere }) => isHere)).toEqual([]);
+    await outside.run(["SET GLOBAL super_read_only=ON"]);
+    await waitUntil("writes here", () => acks.filter(({ isHere }) => isHere).length > 10);
+    isWriting = false;
+    await writing;
+    const gapMs =
+      (acks.find(({ isHere }) => isHere)?.at ?? 0) - (acks.filter(({ isHere }) => !isHere).at(-1)?.at ?? 0);
+    console.log(`from ${series}: ${acks.length} rows of writers, ${Math.round(gapMs)} ms without`);
+
+    const app = await (await leader()).connect();
+    const [rows] = await app.query<RowDataPacket[]>("SELECT id FROM app.ids");
+    expect(rows.map(({ id }) => String(id)).sort()).toEqual(acks.map(({ id }) => id).sort());
+    await app.query("DELETE FROM app.ids WHERE id IN (?)", [
+      acks.filter(({ isHere }) => isHere).map(({ id }) => id),
+    ]);
+    expect(await everything(app)).toEqual(await everything(await outside.connect()));
+  }, 600_000);
+});

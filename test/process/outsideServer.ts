@@ -1,0 +1,105 @@
+/** A MySQL of somebody else's on loopback, with TLS and as it comes: without GTIDs. */
+import { execFile, spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { createConnection, type Connection } from "mysql2/promise";
+import { testAuthority, writeCertificates } from "../../testkit/certificates";
+import { mysqlPackage } from "../../testkit/process/mysqlPackage";
+import { waitUntil } from "../../testkit/waits";
+import { bring57 } from "../dumps/older";
+import { rootDirectory } from "../dumps/servers";
+
+/** What to execute, and the options that name its files. */
+async function programOf(
+  series: string,
+): Promise<{ readonly command: string[]; readonly options: string[] }> {
+  if (series !== "5.7") {
+    const { command, config } = mysqlPackage(series);
+    const options = Object.entries(config).map(([name, value]) => `--${name}=${value}`);
+    return {
+      command: [command],
+      options: [...options, "--loose-mysqlx=0", "--innodb-redo-log-capacity=16M"],
+    };
+  }
+  const root = await rootDirectory("mysql");
+  const [home, libraries] = [await bring57(root), join(root, "usr/lib/x86_64-linux-gnu")];
+  const loader = [join(libraries, "ld-linux-x86-64.so.2"), "--library-path", libraries];
+  return { command: [...loader, join(home, "bin/mysqld")], options: [`--basedir=${home}`] };
+}
+
+export class OutsideMysql {
+  private constructor(
+    private readonly directory: string,
+    private readonly process: ChildProcess,
+  ) {}
+
+  /** Its certificate names `localhost`. */
+  static async start(
+    series: string,
+    { directory, port }: { directory: string; port: number },
+  ): Promise<OutsideMysql> {
+    const authority = await testAuthority("outside CA");
+    await writeCertificates(directory, await authority.issue(["localhost"]), authority.certificate);
+    const {
+      command: [file = "", ...leading],
+      options,
+    } = await programOf(series);
+    const at = (name: string): string => join(directory, name);
+    const words = [
+      ...[
+        ...leading,
+        "--no-defaults",
+        ...options,
+        "--user=root",
+        `--datadir=${at("data")}`,
+        "--secure-file-priv=",
+      ],
+      ...[`--ssl-cert=${at("tls.crt")}`, `--ssl-key=${at("tls.key")}`, `--log-error=${at("log")}`],
+      ...["--innodb-buffer-pool-size=32M", "--max-allowed-packet=64M", "--innodb-use-native-aio=OFF"],
+    ];
+    await promisify(execFile)(file, [...words, "--initialize-insecure"]);
+    const serving = [
+      "--bind-address=127.0.0.1",
+      `--port=${port}`,
+      `--socket=${at("s")}`,
+      "--log-bin=old",
+      "--server-id=1",
+    ];
+    const server = new OutsideMysql(directory, spawn(file, [...words, ...serving], { stdio: "ignore" }));
+    await waitUntil(`MySQL ${series}`, () => server.run(["DO 0"]).then(() => true));
+    return server;
+  }
+
+  get ca(): string {
+    return join(this.directory, "ca.crt");
+  }
+
+  /** As root. */
+  async connect(database?: string): Promise<Connection> {
+    const connection = await createConnection({
+      socketPath: join(this.directory, "s"),
+      user: "root",
+      database,
+    });
+    connection.on("error", () => undefined);
+    return connection;
+  }
+
+  async run(statements: readonly (string | readonly [string, readonly unknown[]])[]): Promise<void> {
+    const connection = await this.connect();
+    try {
+      for (const one of statements)
+        await (typeof one === "string" ? connection.query(one) : connection.query(one[0], [...one[1]]));
+    } finally {
+      connection.destroy();
+    }
+  }
+
+  async close(): Promise<void> {
+    if (this.process.exitCode !== null || this.process.signalCode !== null) return;
+    const gone = once(this.process, "exit");
+    this.process.kill("SIGKILL");
+    await gone;
+  }
+}
