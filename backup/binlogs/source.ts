@@ -30,7 +30,7 @@ const BUSY_S = 3_600;
  * mysqld tells readers apart by their UUID. Nothing else is done with this number, but 0 would mean "to the
  * end, then stop".
  */
-const SERVER_ID = 4_294_967_295;
+export const SERVER_ID = 4_294_967_295;
 
 export type Where = Pick<ArchiveConfig, "source" | "account" | "tls">;
 
@@ -187,19 +187,18 @@ export class Dump {
 
   /** Asks for all that is not in `known`, from whatever file, and without end. */
   static async begin(where: Where, known: GtidSet): Promise<Dump> {
-    return Dump.over(await connect(where), known);
+    return Dump.over(await connect(where), dumpCommand(known, SERVER_ID));
   }
 
-  /** The session is its own from then on. */
-  static async over({ ask, socket }: Session, known: GtidSet): Promise<Dump> {
+  /** The session is its own from then on. `identity`: what tells the server from others. */
+  static async over({ ask, socket }: Session, command: Buffer, identity = "@@server_uuid"): Promise<Dump> {
     try {
-      const { uuid } = await ask("SELECT @@server_uuid uuid");
+      const { uuid } = await ask(`SELECT ${identity} uuid`);
       await ask(
         `SET @source_binlog_checksum = 'CRC32', @source_heartbeat_period = ${HEARTBEAT_MS * 1e6}, @replica_uuid = '${randomUUID()}', SESSION net_write_timeout = ${BUSY_S}`,
       );
       socket.pause();
       socket.removeAllListeners("data");
-      const command = dumpCommand(known, SERVER_ID);
       const head = Buffer.alloc(4);
       head.writeUIntLE(command.length, 0, 3);
       socket.write(Buffer.concat([head, command]));

@@ -16,7 +16,7 @@ interface Head {
   readonly seconds?: number;
 }
 
-function event({ type, serverId, position, flags = 0, seconds = 0 }: Head, body: Buffer): Buffer {
+export function event({ type, serverId, position, flags = 0, seconds = 0 }: Head, body: Buffer): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt32LE(seconds, 0);
   header.writeUInt8(type, 4);
@@ -30,14 +30,14 @@ function event({ type, serverId, position, flags = 0, seconds = 0 }: Head, body:
   return Buffer.concat([bytes, checksum]);
 }
 
+export const headOf = (of: Buffer): Head => ({
+  ...{ seconds: of.readUInt32LE(0), type: of.readUInt8(4), serverId: of.readUInt32LE(5) },
+  ...{ position: of.readUInt32LE(13), flags: of.readUInt16LE(17) },
+});
+
 /** The same event with another end, from this byte on. */
-export function withEnd(original: Buffer, from: number, end: Buffer): Buffer {
-  const head = {
-    ...{ seconds: original.readUInt32LE(0), type: original.readUInt8(4), serverId: original.readUInt32LE(5) },
-    ...{ position: original.readUInt32LE(13), flags: original.readUInt16LE(17) },
-  };
-  return event(head, Buffer.concat([original.subarray(HEADER_BYTES, from), end]));
-}
+export const withEnd = (original: Buffer, from: number, end: Buffer): Buffer =>
+  event(headOf(original), Buffer.concat([original.subarray(HEADER_BYTES, from), end]));
 
 /** Each log of the source has a name of its own here, since positions begin anew in it. */
 export const logName = (number: number): string => `site.${String(number).padStart(6, "0")}`;
@@ -59,5 +59,8 @@ export const heartbeat = (
 /** A statement without a database, and with the settings of any session. */
 export function statement(head: Omit<Head, "type" | "flags">, sql: string): Buffer {
   // Session, seconds, length of the database's name, error, length of the settings; the name's end.
-  return event({ ...head, type: TYPE.query }, Buffer.concat([Buffer.alloc(13 + 1), Buffer.from(sql)]));
+  return event(
+    { ...head, type: TYPE.query, flags: 0 },
+    Buffer.concat([Buffer.alloc(13 + 1), Buffer.from(sql)]),
+  );
 }

@@ -1,6 +1,7 @@
 /**
  * What one receiver gets of a server that Porpoise does not run: its events one by one, since MySQL 5.7 does
- * not say how long a transaction is. As in feed.ts, only what is committed. Its accounts are kept out by the
+ * not say how long a transaction is. As in feed.ts, only what is committed;
+ * MariaDB does not tell that from what is in its log. Its accounts are kept out by the
  * receiver's own filter (agent/site/sql.ts).
  */
 import { EVENT, eventHeader, gtidOf, hasChecksum, HEADER_BYTES } from "../../api/mysql/binlog";
@@ -8,39 +9,45 @@ import { CHECKSUM_BYTES, textAt, TYPE } from "../../api/mysql/events";
 import { EMPTY, type GtidSet } from "../../api/mysql/gtid";
 import type { FromOutside } from "../../api/wire/link";
 import type { Sent } from "../binlogs/events";
-import { Dump, socketOf } from "../binlogs/source";
+import { dumpCommand } from "../binlogs/encode";
+import { Dump, SERVER_ID, socketOf } from "../binlogs/source";
 import { withDefiner } from "../outside/definer";
+import { gtidText, positionOf } from "../outside/mariadb";
 import { OutsideServer } from "../outside/server";
 import { withEnd } from "./events";
 import type { FeedOptions } from "./feed";
+import { FromMariadb } from "./mariadb";
 import { HEARTBEAT_MS, Sender, untilCommitted } from "./sender";
 
 type Options = Omit<FeedOptions, "where" | "agents"> & FromOutside;
 
 const ANSWER_MS = 15_000;
-/** Of a statement that is looked at; no definition is longer. */
-const STATEMENT_MAX = 16 * 2 ** 20;
+/** Of an event that is looked at: a statement, or any of MariaDB's. It is in memory several times. */
+const READ_MAX = 32 * 2 ** 20;
 /** By the names that they had until MySQL 8.0.26; the period is in nanoseconds. */
 const OLD_NAMES = "SET @master_binlog_checksum = 'CRC32', @master_heartbeat_period = 5000000000";
 
 export class OutsideFeed {
   known: GtidSet = EMPTY;
   private readonly out: Sender;
+  private readonly mariadb: FromMariadb | undefined;
   /** The event that is on its way: bytes that have not come yet, and of a statement those that have. */
   private coming: { left: number; readonly gathered?: Buffer[] } | undefined;
 
   private constructor(
     private readonly options: Options,
     private readonly asked: OutsideServer,
+    private readonly identity: string,
   ) {
     this.out = new Sender(options);
+    if (asked.isMariadb) this.mariadb = new FromMariadb(positionOf(options.known));
   }
 
   /** Ends only with an error: the source's, or the signal's. */
   static async run(options: Options): Promise<never> {
     const asked = await OutsideServer.first(options.outside, ANSWER_MS);
     try {
-      const feed = new OutsideFeed(options, asked);
+      const feed = new OutsideFeed(options, asked, await asked.identify());
       const dump = await feed.beginDump();
       return await feed.pass(dump).finally(() => dump.close());
     } finally {
@@ -54,18 +61,30 @@ export class OutsideFeed {
 
   private async beginDump(): Promise<Dump> {
     const { options, asked } = this;
-    const { uuid } = await asked.row("SELECT @@server_uuid uuid");
-    await this.ask();
-    // A server that has no tags does not understand a set with them.
-    const known = new Map(
-      [...options.known].filter(([source]) => !source.includes(":") || this.known.has(source)),
-    );
+    const { settings, command } = await this.request();
     const server = await OutsideServer.at(options.outside, asked.endpoint, ANSWER_MS);
-    const ask = async (sql: string) => server.row(OLD_NAMES).then(() => server.row(sql));
-    const dump = await Dump.over({ ask, socket: socketOf(server.connection) }, known);
-    if (dump.uuid === String(uuid)) return dump;
+    const ask = (sql: string) => server.row(settings).then(() => server.row(sql));
+    const dump = await Dump.over({ ask, socket: socketOf(server.connection) }, command, asked.identity);
+    if (dump.uuid === this.identity) return dump;
     dump.close();
     throw new Error("its address leads to several servers: name one of them");
+  }
+
+  /** For all that the receiver lacks. */
+  private async request(): Promise<{ readonly settings: string; readonly command: Buffer }> {
+    const { known } = this.options;
+    await this.ask();
+    if (this.mariadb) {
+      const position = positionOf(known).map(gtidText).join(",");
+      const settings = `${OLD_NAMES}, @mariadb_slave_capability = 4, @slave_connect_state = '${position}'`;
+      // The old command, from the beginning of no file: the position is in the session.
+      const command = Buffer.of(0x12, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+      command.writeUInt32LE(SERVER_ID, 7);
+      return { settings, command };
+    }
+    // A server that has no tags does not understand a set with them.
+    const plain = new Map([...known].filter(([source]) => !source.includes(":") || this.known.has(source)));
+    return { settings: OLD_NAMES, command: dumpCommand(plain, SERVER_ID) };
   }
 
   private async pass(dump: Dump): Promise<never> {
@@ -84,15 +103,16 @@ export class OutsideFeed {
     if (sent.type === EVENT.formatDescription) {
       if (!hasChecksum(body))
         throw new Error("the source's log has no checksums: binlog_checksum must stay CRC32");
-      await this.out.beginLog(sent.event);
+      const description = this.mariadb?.description(sent.event) ?? sent.event;
+      await this.out.beginLog(description);
+      this.count(description);
     } else {
       await untilCommitted(this, gtidOf(sent.type, body), {
         signal: this.options.signal,
         beat: () => this.out.beat(),
       });
-      await this.out.stream(sent.event);
+      await this.send(sent.event);
     }
-    this.count(sent.event);
   }
 
   /** The receiver adds up lengths, and ends at a sign of life that is behind its sum. */
@@ -105,7 +125,9 @@ export class OutsideFeed {
   private async goOn(bytes: Buffer): Promise<void> {
     if (this.coming === undefined) {
       const { type, length } = eventHeader(bytes);
-      const isRead = type === TYPE.query && length <= STATEMENT_MAX;
+      const isRead = (type === TYPE.query || this.mariadb !== undefined) && length <= READ_MAX;
+      if (this.mariadb && !isRead)
+        throw new Error("MariaDB sends a row of more than 32 MiB, which cannot be followed");
       this.coming = { left: length, ...(isRead && { gathered: [] }) };
       if (!isRead) this.count(bytes);
     }
@@ -115,14 +137,20 @@ export class OutsideFeed {
     else await this.out.stream(bytes);
     if (coming.left > 0) return;
     this.coming = undefined;
-    if (coming.gathered) await this.sendStatement(Buffer.concat(coming.gathered));
+    if (coming.gathered === undefined) return;
+    const whole = Buffer.concat(coming.gathered);
+    for (const event of this.mariadb?.take(whole) ?? [whole])
+      await this.send(event.readUInt8(4) === TYPE.query ? this.owned(event) : event);
   }
 
-  private async sendStatement(event: Buffer): Promise<void> {
-    const text = event.subarray(textAt(event), -CHECKSUM_BYTES);
+  private owned(statement: Buffer): Buffer {
+    const text = statement.subarray(textAt(statement), -CHECKSUM_BYTES);
     const ours = withDefiner(text, this.options.destination.owner);
-    const sent = ours === text ? event : withEnd(event, textAt(event), ours);
-    await this.out.stream(sent);
-    this.count(sent);
+    return ours === text ? statement : withEnd(statement, textAt(statement), ours);
+  }
+
+  private async send(event: Buffer): Promise<void> {
+    await this.out.stream(event);
+    this.count(event);
   }
 }

@@ -3,13 +3,15 @@ import { escapeId } from "mysql2";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { compareSeries } from "../../api/mysql/versions";
 import type { Destination } from "../../api/wire/outside";
-import type { OutsideServer } from "./server";
+import { isMariadb, type OutsideServer } from "./server";
 
 export interface Facts {
   readonly variables: Readonly<Record<string, string>>;
   /** As SHOW GRANTS says them. */
   readonly grants: readonly string[];
   readonly tables: readonly TableFacts[];
+  /** Of MariaDB: what MySQL does not have, or stores otherwise. */
+  readonly strange?: readonly string[];
 }
 
 export interface TableFacts {
@@ -27,13 +29,21 @@ export interface Findings {
 
 const VARIABLES = [
   ...["version", "log_bin", "gtid_mode", "binlog_format", "binlog_row_image", "binlog_checksum"],
-  ...["log_slave_updates", "log_replica_updates", "lower_case_table_names"],
+  ...["log_slave_updates", "log_replica_updates", "lower_case_table_names", "log_bin_compress"],
   ...["binlog_expire_logs_seconds", "expire_logs_days", "log_bin_trust_function_creators"],
 ];
 const TABLES =
   "SELECT table_schema db, table_name name, engine engine FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY 1, 2";
 const KEYED =
   "SELECT DISTINCT table_schema db, table_name name FROM information_schema.statistics WHERE non_unique = 0";
+
+const NOT_OWN = "table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
+const STRANGE = [
+  `SELECT CONCAT(table_schema, '.', table_name, ' is a ', table_type) what FROM information_schema.tables WHERE ${NOT_OWN} AND table_type IN ('SEQUENCE', 'SYSTEM VERSIONED')`,
+  `SELECT CONCAT_WS(' ', CONCAT(table_schema, '.', table_name, '.', column_name), 'is', column_type, collation_name) what FROM information_schema.columns WHERE ${NOT_OWN} AND (data_type IN ('uuid', 'inet4', 'inet6') OR column_type LIKE '%*/' OR collation_name REGEXP 'uca1400|nopad')`,
+  // It has a hidden column, which row events show.
+  `SELECT DISTINCT CONCAT(table_schema, '.', table_name, ' has a unique key by hash') what FROM information_schema.statistics WHERE ${NOT_OWN} AND index_type = 'HASH' AND non_unique = 0`,
+];
 
 export async function check(server: OutsideServer, destination: Destination): Promise<Findings> {
   const keyOf = ({ db, name }: Readonly<Record<string, unknown>>): string => JSON.stringify([db, name]);
@@ -43,7 +53,10 @@ export async function check(server: OutsideServer, destination: Destination): Pr
     ...{ engine: String(row["engine"]), hasKey: keyed.has(keyOf(row)) },
   }));
   const grants = (await server.rows("SHOW GRANTS")).map((row) => String(Object.values(row)[0]));
-  return judge({ variables: await server.variables(VARIABLES), grants, tables }, destination);
+  const strange: string[] = [];
+  for (const sql of server.isMariadb ? STRANGE : [])
+    strange.push(...(await server.rows(sql)).map(({ what }) => String(what)));
+  return judge({ variables: await server.variables(VARIABLES), grants, tables, strange }, destination);
 }
 
 export const seriesIn = (version = ""): string => /^\d+\.\d+/.exec(version)?.[0] ?? version;
@@ -54,14 +67,21 @@ export function judge(facts: Facts, destination: Destination): Findings {
   if (unfit !== undefined) return { obstacles: [unfit], notes: [] };
   const tables = facts.tables.filter(({ db }) => !isReservedDatabase(db));
   return {
-    obstacles: [...ofSettings(facts, destination), ...ofRights(facts.grants), ...ofEngines(tables)],
+    obstacles: [
+      ...ofSettings(facts, destination),
+      ...ofRights(facts.grants),
+      ...ofEngines(tables),
+      ...ofStrange(facts),
+    ],
     notes: notesOf({ ...facts, tables }, destination),
   };
 }
 
 function whyUnfit(version: string, { series }: Destination): string | undefined {
-  if (/mariadb/i.test(version))
-    return `It is MariaDB (${version}), which cannot be followed: import a dump (docs/dumps.md).`;
+  if (isMariadb(version))
+    return seriesIn(version) === "10.11"
+      ? undefined
+      : `It is ${version}, and of MariaDB only 10.11 is followed: import a dump (docs/dumps.md).`;
   if (compareSeries(seriesIn(version), "5.7") < 0) return `It is MySQL ${version}: upgrade it to 5.7 first.`;
   return compareSeries(seriesIn(version), series) > 0
     ? `It is MySQL ${version}, and this cluster ${series}: set spec.version to one that is not older.`
@@ -80,7 +100,10 @@ function ofSettings({ variables }: Facts, { lowerCaseTableNames }: Destination):
   const ours = names === "0" ? "0" : "1";
   return [
     ...(log === "ON" ? [] : ["It has no binary log. Restart it with log_bin and server_id=1 in its my.cnf."]),
-    ...(gtids === "ON"
+    ...(variables["log_bin_compress"] === "ON"
+      ? ["Its log is compressed. Run: SET GLOBAL log_bin_compress=OFF;"]
+      : []),
+    ...(gtids === "ON" || isMariadb(variables["version"] ?? "")
       ? []
       : [
           `It has no GTIDs. Run, and keep in its my.cnf: SET GLOBAL enforce_gtid_consistency=ON; ${steps.join(" ")}`,
@@ -132,6 +155,9 @@ function ofEngines(tables: readonly TableFacts[]): string[] {
     ? []
     : [`Only InnoDB's tables can be copied as of one moment. Run: ${firstOf(statements, " ")}`];
 }
+
+const ofStrange = ({ strange = [] }: Facts): string[] =>
+  strange.length === 0 ? [] : [`MySQL has no such thing, change it there: ${firstOf(strange, "; ")}.`];
 
 const DAY_S = 86_400;
 

@@ -20,7 +20,7 @@ import { load } from "../dump/load";
 import { LOADER, makeData } from "../dump/newData";
 import { check, seriesIn } from "./check";
 import { withDefiner } from "./definer";
-import { inserts, ROWS_SESSION, rowsOf, Sum } from "./rows";
+import { inserts, rowsOf, rowsSession, Sum } from "./rows";
 import { nameOf, OutsideServer } from "./server";
 import { beginSnapshot } from "./snapshot";
 import { firstChange, readStructure, sqlName, type Named, type Program, type Table } from "./structure";
@@ -45,7 +45,7 @@ export async function moveIn(config: MoveInConfig, around: Around): Promise<void
     const { obstacles, notes } = await check(source, destination);
     if (obstacles.length > 0) throw new Error(`${nameOf(source.endpoint)}: ${obstacles.join(" ")}`);
     for (const note of notes) around.log(note);
-    await source.rows(ROWS_SESSION);
+    await source.rows(rowsSession(source));
     const who = `${escape(destination.owner)}@'%'`;
     // The agent gives it the password of the Secret. For its views it may read all meanwhile.
     const first = [`CREATE USER ${who} IDENTIFIED BY RANDOM PASSWORD`, `GRANT ALL ON ${ANYWHERE} TO ${who}`];
@@ -75,7 +75,6 @@ async function copy(copying: Copying): Promise<string> {
     const server = await OutsideServer.at(config.outside, source.endpoint);
     return work(server).finally(() => server.close());
   };
-  const { version } = await beside((server) => server.variables(["version"]));
   const sizes = peoplesDatabases(await beside((server) => server.rows(DATABASES)));
   const structure = await beside(readStructure);
   const { databases, tables, programs } = structure;
@@ -85,7 +84,7 @@ async function copy(copying: Copying): Promise<string> {
     sizes.reduce((sum, { bytes }) => sum + bytes, 0),
   );
   for (const statement of databases) await own.query(statement);
-  const isOld = seriesIn(version) === "5.7";
+  const isOld = source.isMariadb || seriesIn(source.version) === "5.7";
   await source.rows("SAVEPOINT unlocked");
   for (const table of tables) {
     await naming(table, copyTable(copying, table, isOld));
@@ -114,7 +113,7 @@ const reached = ({ own, config, around }: Copying): Reached => ({
 /** Whatever the source has taken is taken here; what that changes silently, the comparison finds. */
 const LOADING =
   "SET time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', foreign_key_checks=0, sql_generate_invisible_primary_key=OFF;\n";
-/** What MySQL 5.7 means where it names none. */
+/** What MySQL 5.7 and MariaDB mean where they name none. */
 const OLD_COLLATION = "SET default_collation_for_utf8mb4=utf8mb4_general_ci;\n";
 
 async function copyTable(copying: Copying, table: Table, isOld: boolean): Promise<void> {
@@ -135,7 +134,7 @@ async function copyTable(copying: Copying, table: Table, isOld: boolean): Promis
   const connection = await createConnection({ socketPath: own.socket, user: LOADER });
   connection.on("error", () => undefined);
   try {
-    await connection.query(ROWS_SESSION);
+    await connection.query(rowsSession({ isMariadb: false }));
     for await (const _ of rowsOf(connection, table, { isOld, sum: here })) around.signal.throwIfAborted();
   } finally {
     socketOf(connection).destroy();

@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { judge, type Facts } from "./check";
 import { withDefiner } from "./definer";
+import { forMysql, gtidText, positionOf, setOf } from "./mariadb";
 import { stateFrom, type Seen } from "./state";
 import { firstChange, viewsInOrder, type Program, type Structure } from "./structure";
 
@@ -25,7 +26,12 @@ describe("the check", () => {
     [{}, /^$/],
     [{ variables: { version: "9.7.4" } }, /set spec.version/],
     [{ variables: { version: "5.6.51-log" } }, /upgrade it to 5.7/],
-    [{ variables: { version: "10.11.6-MariaDB" } }, /MariaDB/],
+    [{ variables: { version: "11.8.2-MariaDB" } }, /only 10.11/],
+    [{ variables: { version: "10.11.6-MariaDB", gtid_mode: "OFF" } }, /^$/],
+    [
+      { variables: { version: "10.11.6-MariaDB" }, strange: ["a.b has the type uuid"] },
+      /a.b has the type uuid/,
+    ],
     [{ variables: { gtid_mode: "ON_PERMISSIVE" } }, /consistency=ON; SET GLOBAL gtid_mode=ON;$/],
     [{ variables: { binlog_format: "MIXED" } }, /SET GLOBAL binlog_format=ROW;$/],
     [{ variables: { lower_case_table_names: "2" } }, /with 1 in spec.config/],
@@ -42,7 +48,7 @@ describe("the check", () => {
 });
 
 describe("whether more may be committed", () => {
-  const closed = { name: "a", closedTo: "all", isReplica: false, gtids: "" } as const;
+  const closed = { name: "a", closedTo: "all", closedBy: "read_only", isReplica: false, gtids: "" } as const;
   const replica = { ...closed, name: "b", isReplica: true } as const;
 
   test.each<[string, Seen[], RegExp]>([
@@ -96,3 +102,15 @@ test("a change of a definition during the copy is seen, and a counter is none", 
   expect(firstChange(of("(a INT)"), of("(a BIGINT)"))).toBe("`d`.`t`");
   expect(firstChange(of("(a INT)"), of("(a INT)", [view("v", "")]))).toBe("`d`.`v`");
 });
+
+test("MariaDB's position is found again in a set, by whichever server it was written", () => {
+  const known = setOf("0-1-77,0-4294967295-80,0-2-79,7-1-5");
+  expect(positionOf(known).map(gtidText)).toEqual(["0-4294967295-80", "7-1-5"]);
+});
+
+test.each([
+  ["  `a` varchar(36) DEFAULT uuid(),", "  `a` varchar(36) DEFAULT (uuid()),"],
+  ["  `a` text NOT NULL DEFAULT 'it''s' COMMENT 'x',", "  `a` text NOT NULL DEFAULT ('it''s') COMMENT 'x',"],
+  ["  `a` timestamp DEFAULT current_timestamp(),", undefined],
+  ["  `a` text COMMENT ' DEFAULT uuid()'", undefined],
+])("MariaDB's %s", (line, made) => expect(forMysql(line)).toBe(made ?? line));

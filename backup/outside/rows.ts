@@ -10,8 +10,8 @@ import { sqlName, type Table } from "./structure";
 /**
  * QUOTE takes bytes for text of the connection: of latin1 all are. A server waits a day for a slow reader.
  */
-export const ROWS_SESSION =
-  "SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES', group_concat_max_len=4294967295, net_write_timeout=86400, wait_timeout=86400, max_execution_time=0";
+export const rowsSession = ({ isMariadb }: { readonly isMariadb: boolean }): string =>
+  `SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES', net_write_timeout=86400, wait_timeout=86400, ${isMariadb ? "max_statement_time=0" : "max_execution_time=0, group_concat_max_len=4294967295"}`;
 
 /** As long as those of mysqldump; one row may be longer. */
 const STATEMENT_BYTES = 2 ** 20;
@@ -31,7 +31,7 @@ export class Sum {
   }
 }
 
-/** What MySQL 5.7 can say, too. */
+/** What MySQL 5.7 and MariaDB can say, too. */
 function oldLiteral(column: Column): string {
   const value = escapeId(column.name, true);
   if (column.type === "float") return `IFNULL(CONCAT('''',${value}*1e0,''''),'NULL')`;
@@ -40,7 +40,7 @@ function oldLiteral(column: Column): string {
 }
 
 export interface Reading {
-  /** Its source is MySQL 5.7. */
+  /** Its source is MySQL 5.7 or MariaDB. */
   readonly isOld: boolean;
   /** Gets each row. */
   readonly sum: Sum;

@@ -7,6 +7,7 @@ import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import type { Outside } from "../../api/wire/outside";
 import { socketOf } from "../binlogs/source";
 import type { Row } from "../copy/mysqld";
+import { setOf } from "./mariadb";
 
 const CONNECT_MS = 3_000;
 const GOODBYE_MS = 1_000;
@@ -16,6 +17,8 @@ type Endpoint = Outside["endpoints"][number];
 
 export const nameOf = ({ host, port }: Endpoint): string => `${host}:${port}`;
 
+export const isMariadb = (version: string): boolean => /mariadb/i.test(version);
+
 export const errnoOf = (error: unknown): number | undefined =>
   error instanceof Error && "errno" in error ? Number(error.errno) : undefined;
 
@@ -24,6 +27,7 @@ export class OutsideServer {
     readonly endpoint: Endpoint,
     readonly connection: Connection,
     private readonly answerMs: number,
+    readonly version: string,
   ) {}
 
   /** The files are read anew each time. @throws Error naming it */
@@ -48,7 +52,11 @@ export class OutsideServer {
       };
       const connection = await createConnection({ ...options, charset: "UTF8MB4_GENERAL_CI" });
       connection.on("error", () => undefined); // Whoever uses it learns it, too.
-      return new OutsideServer(endpoint, connection, answerMs);
+      const [[said]] = await connection.query<RowDataPacket[]>({
+        sql: "SELECT VERSION() version",
+        timeout: answerMs,
+      });
+      return new OutsideServer(endpoint, connection, answerMs, String(said?.["version"]));
     } catch (cause) {
       const reason = errorText(cause) || String((cause as NodeJS.ErrnoException).code);
       throw new Error(`${nameOf(endpoint)} cannot be read: ${reason}`, { cause });
@@ -78,7 +86,23 @@ export class OutsideServer {
     return (await this.rows(sql))[0] ?? {};
   }
 
+  get isMariadb(): boolean {
+    return isMariadb(this.version);
+  }
+
+  /** An expression for what tells it from other servers. */
+  get identity(): string {
+    return this.isMariadb ? "CONCAT(@@hostname, ':', @@server_id)" : "@@server_uuid";
+  }
+
+  async identify(): Promise<string> {
+    return String((await this.row(`SELECT ${this.identity} id`))["id"]);
+  }
+
+  /** Of MariaDB the last of each domain, which stands for all. */
   async committed(): Promise<GtidSet> {
+    if (this.isMariadb)
+      return setOf(String((await this.row("SELECT @@GLOBAL.gtid_binlog_pos last"))["last"]));
     const { gtids } = await this.row("SELECT @@GLOBAL.gtid_executed gtids");
     return parseGtidSet(String(gtids));
   }

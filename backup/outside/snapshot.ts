@@ -23,10 +23,7 @@ export async function beginSnapshot(
   locking: OutsideServer,
   { tables, signal }: { readonly tables: readonly Table[]; readonly signal: AbortSignal },
 ): Promise<GtidSet> {
-  const uuids = [reading, locking].map(
-    async (one) => (await one.row("SELECT HEX(@@server_uuid) uuid"))["uuid"],
-  );
-  if (new Set((await Promise.all(uuids)).map(String)).size > 1)
+  if ((await reading.identify()) !== (await locking.identify()))
     throw new Error("its address leads to several servers: name one of them");
   await reading.rows("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
   await locking.rows(`SET SESSION lock_wait_timeout=${LOCK_S}`);

@@ -14,14 +14,17 @@ const FOLLOWS =
   "SELECT channel_name name FROM performance_schema.replication_connection_status WHERE service_state <> 'OFF'";
 const MEMBER = "SELECT * FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid";
 
-export type Seen =
-  | { readonly name: string; readonly silent: string }
-  | {
-      readonly name: string;
-      readonly closedTo: "nobody" | "clients" | "all";
-      readonly isReplica: boolean;
-      readonly gtids: string;
-    };
+interface Role {
+  readonly closedTo: "nobody" | "clients" | "all";
+  /** Its strictest variable for that. */
+  readonly closedBy: string;
+  readonly isReplica: boolean;
+}
+
+export type Seen = { readonly name: string } & (
+  | { readonly silent: string }
+  | (Role & { readonly gtids: string })
+);
 
 export async function stateOf(
   { outside, destination }: FromOutside,
@@ -42,25 +45,35 @@ async function look(outside: Outside, endpoint: Outside["endpoints"][number]): P
   let server: OutsideServer | undefined;
   try {
     server = await OutsideServer.at(outside, endpoint, ANSWER_MS);
-    const { clients, everybody } = await server.row(
-      "SELECT @@GLOBAL.read_only clients, @@GLOBAL.super_read_only everybody",
-    );
-    const [channels, member] = [await server.rows(FOLLOWS), await server.row(MEMBER)];
-    const isOwn = ({ name: channel }: Readonly<Record<string, unknown>>): boolean =>
-      channel === "group_replication_applier" && member["MEMBER_ROLE"] === "PRIMARY";
-    const closedTo = Number(everybody) === 1 ? "all" : Number(clients) === 1 ? "clients" : "nobody";
+    const role = await (server.isMariadb ? ofMariadb : ofMysql)(server);
     // Last: what a closed one has then is all.
-    return {
-      name,
-      closedTo,
-      isReplica: !channels.every(isOwn),
-      gtids: formatGtidSet(await server.committed()),
-    };
+    return { name, ...role, gtids: formatGtidSet(await server.committed()) };
   } catch (error) {
     return { name, silent: errorText(error) };
   } finally {
     server?.close();
   }
+}
+
+async function ofMysql(server: OutsideServer): Promise<Role> {
+  const { clients, everybody } = await server.row(
+    "SELECT @@GLOBAL.read_only clients, @@GLOBAL.super_read_only everybody",
+  );
+  const [channels, member] = [await server.rows(FOLLOWS), await server.row(MEMBER)];
+  const isOwn = ({ name }: Readonly<Record<string, unknown>>): boolean =>
+    name === "group_replication_applier" && member["MEMBER_ROLE"] === "PRIMARY";
+  const closedTo = Number(everybody) === 1 ? "all" : Number(clients) === 1 ? "clients" : "nobody";
+  return { closedTo, isReplica: !channels.every(isOwn), closedBy: "super_read_only" };
+}
+
+async function ofMariadb(server: OutsideServer): Promise<Role> {
+  const { clients } = await server.row("SELECT @@GLOBAL.read_only clients");
+  const { Value: channels } = await server.row("SHOW GLOBAL STATUS LIKE 'Slaves_running'");
+  return {
+    closedTo: Number(clients) === 1 ? "clients" : "nobody",
+    isReplica: Number(channels) !== 0,
+    closedBy: "read_only",
+  };
 }
 
 /** Pure. */
@@ -69,7 +82,7 @@ export function stateFrom(all: readonly Seen[]): OutsideState {
   const silent = all.flatMap((one) => ("silent" in one ? [one] : []))[0];
   const writable = answers.find(({ closedTo }) => closedTo === "nobody");
   const open = [
-    writable && `${writable.name} to take no more writes. Run there: SET GLOBAL super_read_only=ON`,
+    writable && `${writable.name} to take no more writes. Run there: SET GLOBAL ${writable.closedBy}=ON`,
     // It may be the primary by now.
     silent && `${silent.name} to answer, or to be removed from the endpoints: ${silent.silent}`,
     answers.every(({ isReplica }) => isReplica)

@@ -4,6 +4,7 @@ import type { RowDataPacket } from "mysql2/promise";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import type { Column } from "../dump/literals";
 import { portable } from "../dump/portable";
+import { forMysql } from "./mariadb";
 import type { OutsideServer } from "./server";
 
 export interface Named {
@@ -42,7 +43,7 @@ const SESSION =
 const OWN = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 const DATABASES = `SELECT schema_name db, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata ORDER BY 1`;
 const TABLES = `SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema ${OWN} ORDER BY 1, 2`;
-const COLUMNS = `SELECT table_schema db, table_name name, column_name field, data_type type, column_type full, character_set_name charset FROM information_schema.columns WHERE table_schema ${OWN} AND generation_expression = '' ORDER BY 1, 2, ordinal_position`;
+const COLUMNS = `SELECT table_schema db, table_name name, column_name field, data_type type, column_type full, character_set_name charset FROM information_schema.columns WHERE table_schema ${OWN} AND IFNULL(generation_expression, '') = '' ORDER BY 1, 2, ordinal_position`;
 /** Views may call functions; triggers of one table run in the order in which they were made. */
 const PROGRAMS = [
   `SELECT routine_type kind, routine_schema db, routine_name name FROM information_schema.routines ORDER BY 1, 2, 3`,
@@ -82,7 +83,7 @@ export async function readStructure(server: OutsideServer): Promise<Structure> {
   const tables: Table[] = [];
   for (const table of (await ask(TABLES)).map(named)) {
     const told = (await show("TABLE", table))["Create Table"]?.toString("latin1") ?? "";
-    const definition = Buffer.from(portable(told), "latin1");
+    const definition = Buffer.from(portable(server.isMariadb ? forMysql(told) : told), "latin1");
     tables.push({ ...table, definition, columns: columns.get(sqlName(table)) ?? [] });
   }
   const programs: Program[] = [];

@@ -1,6 +1,7 @@
 /** A MySQL of somebody else's on loopback, with TLS and as it comes: without GTIDs. */
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { cp, mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { createConnection, type Connection } from "mysql2/promise";
@@ -8,12 +9,21 @@ import { testAuthority, writeCertificates } from "../../testkit/certificates";
 import { mysqlPackage } from "../../testkit/process/mysqlPackage";
 import { waitUntil } from "../../testkit/waits";
 import { bring57 } from "../dumps/older";
-import { rootDirectory } from "../dumps/servers";
+import { mariadb, rootDirectory } from "../dumps/servers";
 
 /** What to execute, and the options that name its files. */
 async function programOf(
   series: string,
 ): Promise<{ readonly command: string[]; readonly options: string[] }> {
+  if (series === "mariadb") {
+    const root = await rootDirectory("bookworm");
+    const libraries = ["lib", "usr/lib"].map((each) => join(root, each, "x86_64-linux-gnu"));
+    const loader = [join(libraries[0] ?? "", "ld-linux-x86-64.so.2"), "--library-path", libraries.join(":")];
+    return {
+      command: [...loader, join(root, "usr/sbin/mariadbd")],
+      options: [`--basedir=${join(root, "usr")}`],
+    };
+  }
   if (series !== "5.7") {
     const { command, config } = mysqlPackage(series);
     const options = Object.entries(config).map(([name, value]) => `--${name}=${value}`);
@@ -26,6 +36,16 @@ async function programOf(
   const [home, libraries] = [await bring57(root), join(root, "usr/lib/x86_64-linux-gnu")];
   const loader = [join(libraries, "ld-linux-x86-64.so.2"), "--library-path", libraries];
   return { command: [...loader, join(home, "bin/mysqld")], options: [`--basedir=${home}`] };
+}
+
+/** By a script, which runs in its own root directory alone. */
+async function installMariadb(datadir: string): Promise<void> {
+  const root = await rootDirectory("bookworm");
+  const folder = await mkdtemp(join(root, "tmp/data-"));
+  const words = mariadb("bookworm").initialise.map((word) => word.replace("DATA", folder.slice(root.length)));
+  await promisify(execFile)("chroot", [root, ...words]);
+  await cp(folder, datadir, { recursive: true });
+  await rm(folder, { recursive: true });
 }
 
 export class OutsideMysql {
@@ -58,7 +78,8 @@ export class OutsideMysql {
       ...[`--ssl-cert=${at("tls.crt")}`, `--ssl-key=${at("tls.key")}`, `--log-error=${at("log")}`],
       ...["--innodb-buffer-pool-size=32M", "--max-allowed-packet=64M", "--innodb-use-native-aio=OFF"],
     ];
-    await promisify(execFile)(file, [...words, "--initialize-insecure"]);
+    if (series === "mariadb") await installMariadb(at("data"));
+    else await promisify(execFile)(file, [...words, "--initialize-insecure"]);
     const serving = [
       "--bind-address=127.0.0.1",
       `--port=${port}`,
@@ -75,12 +96,11 @@ export class OutsideMysql {
     return join(this.directory, "ca.crt");
   }
 
-  /** As root. */
-  async connect(database?: string): Promise<Connection> {
+  /** Nobody has a password. */
+  async connect(user = "root"): Promise<Connection> {
     const connection = await createConnection({
       socketPath: join(this.directory, "s"),
-      user: "root",
-      database,
+      user,
     });
     connection.on("error", () => undefined);
     return connection;

@@ -49,9 +49,10 @@ async function everything(connection: Connection): Promise<Record<string, unknow
   }
 }
 
-describe.each((process.env["FROM"] ?? "5.7,8.0").split(","))("from MySQL %s", (series) => {
+describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", (series) => {
   const directory = mkdtempSync(join(tmpdir(), "move-in-"));
   const data = join(directory, "volume");
+  const close = `SET GLOBAL ${series === "mariadb" ? "" : "super_"}read_only=ON`;
   let outside: OutsideMysql;
   let source: FromOutside;
   let cluster: Cluster | undefined;
@@ -93,7 +94,7 @@ describe.each((process.env["FROM"] ?? "5.7,8.0").split(","))("from MySQL %s", (s
     for (let [count, isHere] = [0, false]; isWriting; count++, await sleep(40)) {
       const id = `${label}-${count}`;
       try {
-        connection ??= await (isHere ? connectApp("127.0.66.1") : outside.connect());
+        connection ??= await (isHere ? connectApp("127.0.66.1") : outside.connect("clerk"));
         await connection.query("INSERT INTO app.ids VALUES (?)", [id]);
         acks.push({ id, at: performance.now(), isHere });
       } catch {
@@ -124,6 +125,8 @@ describe.each((process.env["FROM"] ?? "5.7,8.0").split(","))("from MySQL %s", (s
       ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...TABLES],
       // Without a key, a row that came twice would be there twice.
       "CREATE TABLE ids (id VARCHAR(60))",
+      "CREATE USER clerk@localhost",
+      "GRANT INSERT ON app.* TO clerk@localhost",
       "CREATE USER mover IDENTIFIED BY 'Mover-1'",
       "GRANT SELECT ON *.* TO mover",
     ]);
@@ -144,7 +147,7 @@ describe.each((process.env["FROM"] ?? "5.7,8.0").split(","))("from MySQL %s", (s
 
   test("what stands in the way is told at once, with statements that mend it", async () => {
     const error = (await copy()) ?? "";
-    expect(error).toMatch(/It has no GTIDs.+The account lacks rights.+Only InnoDB/);
+    expect(error).toMatch(/(It has no GTIDs|binlog_format is MIXED).+The account lacks rights.+Only InnoDB/);
     expect(leftIn(data)).toEqual([]);
     const statements = error.match(/(SET GLOBAL|GRANT|ALTER TABLE) [^;]+(?=;)/g) ?? [];
     await outside.run(statements);
@@ -175,6 +178,8 @@ describe.each((process.env["FROM"] ?? "5.7,8.0").split(","))("from MySQL %s", (s
       "CREATE DEFINER=`legacy`@`10.%` PROCEDURE nothing() DO 0",
       "CREATE DEFINER=`legacy`@`10.%` TRIGGER marked BEFORE INSERT ON later FOR EACH ROW SET NEW.more = NEW.more + 1",
       "INSERT INTO later (id) VALUES (2)",
+      // With GTIDs MySQL 5.7 refuses it.
+      ...(series === "5.7" ? [] : ["CREATE TABLE selected AS SELECT id, name FROM later"]),
     ]);
     await caughtUp();
     const definers = ["views", "routines", "triggers", "events"].map(
@@ -189,14 +194,11 @@ describe.each((process.env["FROM"] ?? "5.7,8.0").split(","))("from MySQL %s", (s
     const { outside: checked } = await order({ do: "ask", check: true });
     expect(checked).toMatchObject({ obstacles: [], isWritable: true });
     const { status, outside: open } = await order({ do: "cutOver", forMs: 60_000 });
-    expect([status.phase, open?.open]).toEqual([
-      "follows",
-      expect.stringContaining("SET GLOBAL super_read_only=ON"),
-    ]);
+    expect([status.phase, open?.open]).toEqual(["follows", expect.stringContaining(close)]);
     const before = acks.length;
     await waitUntil("more writes there", () => acks.length > before + 30);
     expect(acks.filter(({ isHere }) => isHere)).toEqual([]);
-    await outside.run(["SET GLOBAL super_read_only=ON"]);
+    await outside.run([close]);
     await waitUntil("writes here", () => acks.filter(({ isHere }) => isHere).length > 10);
     isWriting = false;
     await writing;

@@ -1,0 +1,61 @@
+/** MariaDB's words in MySQL's: its GTIDs, and the definitions of its tables. Pure. */
+import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
+
+export interface MariaGtid {
+  readonly domain: number;
+  readonly server: number;
+  readonly number: number;
+}
+
+/** "mariadb" */
+const MARK = "6d617269616462";
+
+/**
+ * The UUID has domain and server, so that nobody has to remember them. `part` 1: the CREATE of a
+ * `CREATE TABLE … SELECT`, which is a transaction of its own here.
+ */
+export function uuidOf({ domain, server }: MariaGtid, part = 0): Buffer {
+  const bytes = Buffer.concat([Buffer.from(MARK, "hex"), Buffer.of(part), Buffer.alloc(8)]);
+  bytes.writeUInt32BE(domain, 8);
+  bytes.writeUInt32BE(server, 12);
+  return bytes;
+}
+
+/** Of `0-1-77,2-1-5`: the last of each domain. Whoever has executed that has all before it. */
+export function setOf(position: string): GtidSet {
+  const names = (position.match(/\d+-\d+-\d+/g) ?? []).map((one) => {
+    const [domain = 0, server = 0, number = 0] = one.split("-").map(Number);
+    const hex = uuidOf({ domain, server, number }).toString("hex");
+    return `${hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")}:${number}`;
+  });
+  return parseGtidSet(names.join(","));
+}
+
+/** Where one who has these goes on: the last of each domain. */
+export function positionOf(known: GtidSet): readonly MariaGtid[] {
+  const last = new Map<number, MariaGtid>();
+  for (const [source, intervals] of known) {
+    const hex = source.replaceAll("-", "");
+    if (!hex.startsWith(`${MARK}00`)) continue;
+    const [domain, server] = [parseInt(hex.slice(16, 24), 16), parseInt(hex.slice(24, 32), 16)];
+    const number = intervals.at(-1)?.[1] ?? 0;
+    if (number > (last.get(domain)?.number ?? 0)) last.set(domain, { domain, server, number });
+  }
+  return [...last.values()];
+}
+
+export const gtidText = ({ domain, server, number }: MariaGtid): string => `${domain}-${server}-${number}`;
+
+const COLUMN = "^(  `(?:[^`]|``)+` ";
+/** MySQL takes these only in parentheses: a function, and any default of a text. */
+const FUNCTION = new RegExp(
+  `${COLUMN}[^'\\n]* DEFAULT )((?!current_timestamp\\()\\w+\\([^'\\n]*\\))(?= COMMENT |,?$)`,
+  "gm",
+);
+const OF_TEXT = new RegExp(
+  `${COLUMN}\\w*(?:text|blob) (?:[^'\\n]* )?DEFAULT )('(?:[^'\\\\]|''|\\\\.)*')`,
+  "gm",
+);
+
+export const forMysql = (definition: string): string =>
+  definition.replace(FUNCTION, "$1($2)").replace(OF_TEXT, "$1($2)");
