@@ -17,6 +17,7 @@ export interface Channel {
   /** Of that, so many are not executed yet, and will be. */
   readonly backlog: number;
   readonly executed: GtidSet;
+  readonly delayMs: number;
 }
 
 /** Between two looks something is always on its way. */
@@ -39,10 +40,12 @@ export function channelOf(
   const came = parseGtidSet(clean(row["Retrieved_Gtid_Set"]));
   const executed = parseGtidSet(clean(row["Executed_Gtid_Set"]));
   const backlog = row["Replica_SQL_Running"] === "Yes" ? countGtid(subtractGtid(came, executed)) : 0;
-  const seen = { isEnded, came, executed, backlog, ...behindAfter({ came, executed }, before, now) };
+  const delayMs = 1_000 * Number(row["SQL_Delay"] ?? 0);
+  const seen = { isEnded, came, executed, backlog, delayMs, ...behindAfter({ came, executed }, before, now) };
   if (!isConnected) return { ...seen, isCurrent: false, ...problemIn(row) };
-  const lagMs = lagOf(row, seen.behindSince, now);
-  return { ...seen, isCurrent: lagMs <= CURRENT_MS, lagMs };
+  // Of a delayed one something waits at all times.
+  const lagMs = lagOf(row, seen.behindSince && (delayMs > 0 ? now : seen.behindSince), now);
+  return { ...seen, isCurrent: lagMs <= CURRENT_MS + delayMs, lagMs };
 }
 
 /** What a leader has heard of the other site, over all its channels. Times of commits: ms since 1970. */

@@ -4,7 +4,7 @@ import type { Server } from "../mysqld/server";
 import type { Session } from "../mysqld/session";
 import { replicationAccount } from "../mysqld/sql";
 import { channelOf, heardAfter, siteIn, type Channel, type Heard } from "./channel";
-import { followSite, LEAVE_SITE, READ_CAME_AT, READ_WORKERS, SITE_SESSION } from "./sql";
+import { delaySite, followSite, LEAVE_SITE, READ_CAME_AT, READ_WORKERS, SITE_SESSION } from "./sql";
 
 const LIMIT_MS = 10_000;
 
@@ -23,24 +23,33 @@ export class Follower {
   /** Looks how far it is, and begins it anew where it has ended or the link is another. */
   async keep(): Promise<void> {
     const { server, session } = this;
-    const { host, port, clusterId } = server.followedSite ?? {};
+    const { host, port, clusterId, delayMs = 0 } = server.followedSite ?? {};
     const { agentTls: tls = "" } = server.options.paths;
     const channel = await this.look();
+    if (channel && !channel.isEnded && channel.delayMs !== delayMs)
+      return void (await session.batch(delaySite(delayMs, await this.workers()), LIMIT_MS));
     // Nobody knows another link now: the one that there is goes on.
     if (host === undefined || port === undefined) return;
     const link = `${host}:${port}`;
-    if (channel && this.link === link && !channel.isEnded) return;
-    // What has come is executed first: the other site may never send it again.
-    if (channel && channel.backlog > 0) return;
+    if (channel && this.goesOn(channel, link)) return;
     if (channel) await session.batch(LEAVE_SITE, LIMIT_MS);
     this.link = link;
     const account = replicationAccount(await server.options.secrets());
-    const workers = Number((await session.row(READ_WORKERS, LIMIT_MS))["workers"]);
+    const workers = await this.workers();
     await session.batch(
-      followSite({ host, port }, account, { tls, workers, isOutside: clusterId === OUTSIDE_ID }),
+      followSite({ host, port, delayMs }, account, { tls, workers, isOutside: clusterId === OUTSIDE_ID }),
       LIMIT_MS,
     );
     server.options.log("follows the other site", { link });
+  }
+
+  /** What has come is executed first, unless that takes a delay: the other site may never send it again. */
+  private goesOn({ isEnded, backlog, delayMs }: Channel, link: string): boolean {
+    return (this.link === link && !isEnded) || (backlog > 0 && delayMs === 0);
+  }
+
+  private async workers(): Promise<number> {
+    return Number((await this.session.row(READ_WORKERS, LIMIT_MS))["workers"]);
   }
 
   private async look(): Promise<Channel | undefined> {

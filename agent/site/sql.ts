@@ -3,6 +3,7 @@ import { isIP } from "node:net";
 import { escape } from "mysql2";
 import type { FollowedSite } from "../../api/wire/site";
 import type { Account } from "../mysqld/options";
+import { delaySeconds } from "../mysqld/sql";
 import type { Row } from "../mysqld/session";
 import type { SiteRow } from "./writer";
 
@@ -64,14 +65,14 @@ const WORKERS = 16;
  */
 const NOT_ITS_OWN = `CHANGE REPLICATION FILTER REPLICATE_WILD_IGNORE_TABLE=('mysql.%', 'sys.%', 'porpoise%.%') ${ON_CHANNEL}`;
 
-export type Link = Required<Pick<FollowedSite, "host" | "port">>;
+export type Link = Required<Pick<FollowedSite, "host" | "port" | "delayMs">>;
 
 /**
  * `tls`: the folder with the certificate and the authority of this cluster's members; the link has both.
  * `workers`: those of an ordinary replica. `isOutside`: Porpoise does not run the source.
  */
 export function followSite(
-  { host, port }: Link,
+  { host, port, delayMs }: Link,
   { username, password }: Account,
   {
     tls,
@@ -80,7 +81,7 @@ export function followSite(
   }: { readonly tls: string; readonly workers: number; readonly isOutside: boolean },
 ): string[] {
   const source = [
-    `SOURCE_HOST=${escape(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1`,
+    `SOURCE_HOST=${escape(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1, SOURCE_DELAY=${delaySeconds(delayMs)}`,
     "SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=4294967295, SOURCE_HEARTBEAT_PERIOD=1",
     `SOURCE_SSL=1, SOURCE_SSL_CA='${tls}/ca.crt', SOURCE_SSL_CERT='${tls}/tls.crt', SOURCE_SSL_KEY='${tls}/tls.key', SOURCE_SSL_VERIFY_SERVER_CERT=${Number(isIP(host) === 0)}`,
   ];
@@ -88,9 +89,20 @@ export function followSite(
   return [
     `CHANGE REPLICATION SOURCE TO ${source.join(", ")} ${ON_CHANNEL}`,
     ...(isOutside ? [NOT_ITS_OWN] : []),
-    `SET GLOBAL replica_parallel_workers=${Math.max(workers, WORKERS)}`,
-    // It takes the number of this moment.
-    `START REPLICA ${login} ${ON_CHANNEL}`,
-    `SET GLOBAL replica_parallel_workers=${workers}`,
+    ...withWorkers(`START REPLICA ${login} ${ON_CHANNEL}`, workers),
   ];
 }
+
+/** Only while the receiver runs: else what has come would be thrown away. */
+export const delaySite = (delayMs: number, workers: number): string[] => [
+  `STOP REPLICA SQL_THREAD ${ON_CHANNEL}`,
+  `CHANGE REPLICATION SOURCE TO SOURCE_DELAY=${delaySeconds(delayMs)} ${ON_CHANNEL}`,
+  ...withWorkers(`START REPLICA SQL_THREAD ${ON_CHANNEL}`, workers),
+];
+
+/** An applier takes the number of the moment of its start. */
+const withWorkers = (start: string, workers: number): string[] => [
+  `SET GLOBAL replica_parallel_workers=${Math.max(workers, WORKERS)}`,
+  start,
+  `SET GLOBAL replica_parallel_workers=${workers}`,
+];

@@ -52,6 +52,8 @@ export const FOLLOWED_SITE = fields({
    */
   begins: maybe(flag),
   deposed: maybe(DEPOSED),
+  /** How long after the other it executes a transaction; absent = at once. */
+  delayMs: maybe(count),
 });
 export type FollowedSite = MessageOf<typeof FOLLOWED_SITE>;
 

@@ -1,5 +1,6 @@
 /** Asks every agent for its status and tells it the intent when it holds an older one. */
 import { depositionOf } from "../../api/kinds/deposed";
+import { siteDelayMs } from "../../api/kinds/siteDelay";
 import type { Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { Context } from "../run/context";
@@ -34,8 +35,12 @@ export async function reconcileMembers(context: Context): Promise<Partial<Observ
 function siteIn({ cluster, observed, initialised }: Context): Pick<Intent, "site"> {
   const { epoch = 0, writer } = depositionOf(cluster) ?? {};
   if (writer !== undefined) return { site: { ...observed.site?.followed, deposed: { epoch, writer } } };
-  if (observed.site) return { site: observed.site.followed };
-  return cluster.spec.replicaOf && !initialised ? { site: { begins: true } } : {};
+  const delayMs = siteDelayMs(cluster.spec);
+  const delay = delayMs > 0 ? { delayMs } : {};
+  if (observed.site) return { site: { ...observed.site.followed, ...delay } };
+  if (cluster.spec.replicaOf && !initialised) return { site: { begins: true, ...delay } };
+  // Nor may a run that has not found the link end the delay.
+  return delayMs > 0 ? { site: delay } : {};
 }
 
 async function observeMember(

@@ -1,6 +1,7 @@
 /** What people read of the cluster that this one follows. Pure. */
 import { depositionOf } from "../../api/kinds/deposed";
 import { isOutsideName, movesIn } from "../../api/kinds/outside";
+import { siteDelayMs } from "../../api/kinds/siteDelay";
 import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import type { SiteStatus } from "../../api/wire/site";
 import { lagMaxMs } from "../cluster/cluster";
@@ -54,9 +55,9 @@ function stateOf({ cluster, members }: Facts, missing: number): ReplicaOf["state
 }
 
 /** Of what the other one had when it was last told. */
-function missingIn({ members, observed: { site } }: Facts): number {
+function missingIn({ cluster, members, observed: { site } }: Facts): number {
   const { executed } = members.leader ?? {};
-  if (site?.executed === undefined || executed === undefined) return 0;
+  if (site?.executed === undefined || executed === undefined || siteDelayMs(cluster.spec) > 0) return 0;
   return countGtid(subtractGtid(parseGtidSet(site.executed), parseGtidSet(executed)));
 }
 
@@ -92,7 +93,7 @@ export function conditions(facts: Facts): readonly Finding[] {
   if (own.problem !== undefined)
     return [bad("Replicating", "Broken", `Does not follow ${source}: ${own.problem}.`)];
   const { lagMs = 0 } = own;
-  return lagMs > lagMaxMs(facts.cluster)
+  return lagMs > lagMaxMs(facts.cluster) + siteDelayMs(facts.cluster.spec)
     ? [bad("Replicating", "Lagging", `Behind ${source} by ${Math.round(lagMs / 1_000)} s.`)]
     : [];
 }

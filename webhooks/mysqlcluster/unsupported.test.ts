@@ -48,6 +48,7 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "replicaOf.endpoints[].host": ["api/kinds/outside.ts", "{ host, port = 3306 }"],
   "replicaOf.endpoints[].port": ["api/kinds/outside.ts", "{ host, port = 3306 }"],
   "replicaOf.endpoints[].weight": ["api/kinds/outside.ts", "b.weight"],
+  "replicaOf.delay": ["api/kinds/siteDelay.ts", "replicaOf?.delay"],
   "replicaOf.secretName": ["capabilities/run/outside.ts", "name: secretName"],
   "replicaOf.tls.verify": ["backup/outside/server.ts", 'verify === "identity"'],
   "replicaOf.tls.caSecretName": ["capabilities/run/outside.ts", "name: caSecretName"],

@@ -29,7 +29,6 @@ interface Unsupported {
 /** In the order of the schema. */
 export const UNSUPPORTED: readonly Unsupported[] = [
   { path: "bootstrap.clone" },
-  { path: "replicaOf.delay", fine: "0s" },
   { path: "backup.parallel", fine: 1 },
   {
     path: "logs.resources",

@@ -27,3 +27,9 @@ test("only a cut-over is rehearsed", async () => {
     "plan: promote: db:3306 is checked, and nothing is done",
   ]);
 });
+
+test("what a delay holds back is executed by a person's word", async () => {
+  expect(await asked({ type: "promote" }, { spec: { replicaOf: { cluster: "east", delay: "1h" } } })).toEqual(
+    ["spec.type: shop follows with a delay; got promote. Set replicaOf.delay: 0s first."],
+  );
+});

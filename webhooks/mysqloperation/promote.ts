@@ -1,6 +1,7 @@
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { isOutsideName, movesIn } from "../../api/kinds/outside";
 import { refuse } from "../../api/kinds/problem";
+import { siteDelayMs } from "../../api/kinds/siteDelay";
 import { SWITCHOVER_GAP_MS } from "../../api/plan/plan";
 import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
 
@@ -12,6 +13,8 @@ export const promote: TypeRules = {
       act.spec.promote?.mode === "forced" &&
       status?.replicaOf !== undefined &&
       !isOutsideName(status.replicaOf.source);
+    if (siteDelayMs(spec) > 0)
+      return [refuseType(act, `${metadata.name} follows with a delay`, "Set replicaOf.delay: 0s first.")];
     if (act.spec.promote?.checkOnly === true && !movesIn(spec))
       return [
         refuse(["spec", "promote", "checkOnly"], "belongs to a cluster with replicaOf.endpoints", {

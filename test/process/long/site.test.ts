@@ -3,7 +3,9 @@
  * writes go there and back under writers, through a failover on either side.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
 import { waitUntil } from "../../../testkit/waits";
+import { executed } from "../checksums";
 import { TwoSites, type Site } from "../twoSites";
 import { outageMs, Writer } from "../writers";
 
@@ -52,4 +54,25 @@ test("the writes go there and back, through the end of a mysqld on each side: no
     (["a", "b"] as const).map(async (site) => (await sites.leader(site)).sql("CHECKSUM TABLE app.ids")),
   );
   expect(sums[0]).toEqual(sums[1]);
+}, 400_000);
+
+test("a delayed follower holds back what has come, and executes it without the other when the delay ends", async () => {
+  const [a, b] = [await sites.leader("a"), await sites.leader("b")];
+  const channel = async () => (await b.sql("SHOW REPLICA STATUS FOR CHANNEL 'site'"))[0] ?? {};
+  const has = async (): Promise<boolean> =>
+    (await b.sql("SELECT 1 FROM app.ids WHERE id = 'late'")).length > 0;
+  await sites.clusters.b.putIntent({ site: { ...sites.followedBy("b"), delayMs: 3_600_000 } });
+  await waitUntil("the delay", async () => Number((await channel())["SQL_Delay"]) === 3_600);
+  await a.sql("INSERT INTO app.ids VALUES ('late')");
+  const all = parseGtidSet(await executed(a));
+  await waitUntil("it has come", async () => {
+    const { Retrieved_Gtid_Set: came, Executed_Gtid_Set: done } = await channel();
+    return containsGtid(parseGtidSet(`${String(came)},${String(done)}`), all);
+  });
+  await sites.until("b", ({ isCurrent, lagMs = 0 }) => isCurrent === true && lagMs > 2_000);
+  expect(await has()).toBe(false);
+  await sites.cut("b");
+  await sites.until("b", ({ problem }) => problem !== undefined);
+  await sites.clusters.b.putIntent({ site: sites.followedBy("b") });
+  await waitUntil("it is executed", has);
 }, 400_000);

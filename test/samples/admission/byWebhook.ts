@@ -325,11 +325,6 @@ export const BY_WEBHOOK: readonly Case[] = [
     says: "spec.storage.storageClass: names none; got fast -> default. Name the class.",
   },
   {
-    there: [cluster()],
-    patch: { spec: { replicaOf: { cluster: "shop", namespace: "dc1", delay: "1h" } } },
-    says: "spec.replicaOf.delay: not supported yet; got 1h. Remove it.",
-  },
-  {
     create: cluster({ bootstrap: { restore: { backup: "nightly", to: { time: "2126-11-13T02:30:00Z" } } } }),
     says: "spec.bootstrap.restore.to.time: has not come yet; got 2126-11-13T02:30:00Z. Name a moment in the past, or latest: true.",
   },

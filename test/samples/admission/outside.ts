@@ -37,6 +37,12 @@ const ALL: readonly (Case & { readonly what: string })[] = [
     says: "spec.replicaOf.cluster: it has the data of a server outside. Promote it first.",
   },
   {
+    what: "a promotion of a delayed follower",
+    there: [cluster({ replicaOf: { cluster: "west", delay: "1h" } })],
+    create: of("MySQLOperation", { type: "promote" }),
+    says: "spec.type: shop follows with a delay; got promote. Set replicaOf.delay: 0s first.",
+  },
+  {
     what: "a rehearsal between two clusters",
     there: [cluster({ replicaOf: { cluster: "west" } })],
     create: of("MySQLOperation", { type: "promote", promote: { checkOnly: true } }),
