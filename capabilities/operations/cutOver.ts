@@ -90,7 +90,7 @@ async function carryOut(effect: Exclude<Effect, "finish">, acting: Acting): Prom
   if (outside?.open !== undefined) return waits(outside.open);
   return waits(
     missing > 0
-      ? `${missing} transactions to arrive`
+      ? `the rest to be executed: it is ${status.lagMs ?? 0} ms behind`
       : `${sourceOf(situation)} to commit nothing for a moment`,
   );
 }
@@ -109,14 +109,14 @@ const unsure = (situation: Situation, why: string): Decision["end"] =>
     `Ended while it waited for ${why}. Open ${sourceOf(situation)} again only when status.replicaOf.state is Following, and not within ${WANTED_MS / 1_000} s.`,
   );
 
-function checked(situation: Situation, { status, outside, missing }: SiteAnswer): Decision<Effect> {
+function checked(situation: Situation, { status, outside }: SiteAnswer): Decision<Effect> {
   const { obstacles = [], notes = [], open } = outside ?? {};
   const all = [
     ...(status.problem === undefined ? [] : [`It does not follow: ${status.problem}.`]),
     ...obstacles,
   ];
   if (all.length > 0) return { steps: step("Skipped"), end: failed(all.join(" "), "Refused") };
-  const behind = `It lacks ${missing} transactions, and is ${status.lagMs ?? 0} ms behind.`;
+  const behind = `It is ${status.lagMs ?? 0} ms behind.`;
   const next = open === undefined ? [] : [`A promote would wait for ${open}.`];
   const result = [`${situation.cluster.metadata.name} can take the writes.`, behind, ...next, ...notes];
   return { steps: step("Skipped"), end: succeeded(result.join(" ")) };
@@ -134,7 +134,7 @@ async function force({ situation, order }: Acting): Promise<Decision<Effect>> {
   if (outside?.isWritable === true)
     return refused(`${source} answers, and takes writes: nothing need be lost. Promote without force.`);
   if (operation.spec.promote?.acceptDataLoss !== true) {
-    const known = missing > 0 ? ` Known to be missing: ${missing} transactions.` : "";
+    const known = missing > 0 ? ` Known to be missing: at least ${missing} transactions.` : "";
     const loss = `${lossOf(members.leader, { answers: [] }, now)}${known}`;
     const how = `Nobody here can keep ${source} closed if it returns. Ask again with acceptDataLoss: true.`;
     return refused(`${cluster.metadata.name} can take the writes. What may be lost: ${loss} ${how}`);

@@ -69,7 +69,7 @@ export function lossOf(own: MemberStatus, { cluster, answers }: OtherNow, now: D
   const seconds = Math.max(0, Math.round((now.getTime() - Date.parse(hasUntil ?? "")) / 1_000));
   const since =
     hasUntil === undefined
-      ? "whatever the other has committed since its last transaction came here; this primary has seen none come."
+      ? "whatever the other has committed since its last transaction came here; this primary does not know when that was."
       : `whatever the other has committed after ${hasUntil}, which is ${seconds} s ago.`;
   const told = [...answers, ...(cluster?.status?.members ?? [])].map(({ executed = "" }) => executed);
   const missing = subtractGtid(parseGtidSet(told.join(",")), parseGtidSet(own.executed ?? ""));

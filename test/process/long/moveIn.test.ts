@@ -26,6 +26,8 @@ import { OutsideMysql } from "../outsideServer";
 
 const PORTS = { outside: 29_571, link: 29_572 };
 const LIMIT_MS = 120_000;
+/** Between two rows: what the source committed one by one is applied so, and on full cores that is slow. */
+const PAUSE_MS = 300;
 
 /** What no text of a dump tells. */
 const EXACT = [
@@ -77,21 +79,22 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
     return readSiteAnswer(body);
   }
 
-  const caughtUp = (): Promise<void> =>
-    waitUntil(
-      "it follows",
-      async () => {
-        const { status, missing } = await order({ do: "ask", check: false });
-        if (status.isCurrent !== true || missing > 5) throw new Error(JSON.stringify({ status, missing }));
-        return true;
-      },
-      LIMIT_MS,
-    );
+  /** With all that is there now. */
+  async function caughtUp(): Promise<void> {
+    let gtids: string | undefined;
+    const hasAll = async (): Promise<boolean> => {
+      gtids ??= (await order({ do: "ask", check: false })).outside?.gtids;
+      const { status, missing } = await order({ do: "await", gtids: gtids ?? "", forMs: 2_000 });
+      if (status.isCurrent !== true || missing > 0) throw new Error(JSON.stringify({ status, missing }));
+      return true;
+    };
+    await waitUntil("it follows", hasAll, LIMIT_MS);
+  }
 
   /** An application that knows both addresses, and tries the other after each error. */
   async function write(label: string): Promise<void> {
     let connection: Connection | undefined;
-    for (let [count, isHere] = [0, false]; isWriting; count++, await sleep(40)) {
+    for (let [count, isHere] = [0, false]; isWriting; count++, await sleep(PAUSE_MS)) {
       const id = `${label}-${count}`;
       try {
         connection ??= await (isHere ? connectApp("127.0.66.1") : outside.connect("clerk"));
