@@ -1845,8 +1845,7 @@ spec:
                     delay:
                       {
                         type: string,
-                        maxLength: 5,
-                        pattern: "^(0|[1-9][0-9]{0,3})(s|m|h|d)$",
+                        maxLength: 20,
                         default: 0s,
                         description: "How long after the other it applies a change, such as 1h.",
                       }

@@ -229,7 +229,7 @@ describe("only the rim knows its library", () => {
     ],
     [
       /^mysql2/,
-      /^(agent\/(mysqld|site|systemAccounts|users|(groupR|r)eplication|verify)|backup\/(binlogs|copy|databases|dump|link)|metrics|proxy|bench|test|testkit|quickstart|sandbox)\//,
+      /^(agent\/(mysqld|site|systemAccounts|users|(groupR|r)eplication|verify)|backup\/(binlogs|copy|databases|dump|link|outside)|metrics|proxy|bench|test|testkit|quickstart|sandbox)\//,
     ],
     [/^valibot$/, /^api\/wire\//],
     [/^express$/, /^agent\/http\/|^test\//],

@@ -27,12 +27,19 @@ const READ_MAX = 32 * 2 ** 20;
 /** By the names that they had until MySQL 8.0.26; the period is in nanoseconds. */
 const OLD_NAMES = "SET @master_binlog_checksum = 'CRC32', @master_heartbeat_period = 5000000000";
 
+/**
+ * The event that is on its way: bytes that have not come yet, and of one that is looked at those that have.
+ */
+interface Coming {
+  left: number;
+  readonly gathered?: Buffer[];
+}
+
 export class OutsideFeed {
   known: GtidSet = EMPTY;
   private readonly out: Sender;
   private readonly mariadb: FromMariadb | undefined;
-  /** The event that is on its way: bytes that have not come yet, and of a statement those that have. */
-  private coming: { left: number; readonly gathered?: Buffer[] } | undefined;
+  private coming: Coming | undefined;
 
   private constructor(
     private readonly options: Options,
@@ -121,17 +128,18 @@ export class OutsideFeed {
     out.position = Math.max(out.position + eventHeader(header).length, header.readUInt32LE(13)) % 2 ** 32;
   }
 
+  private begin(header: Buffer): Coming {
+    const { type, length } = eventHeader(header);
+    const isRead = (type === TYPE.query || this.mariadb !== undefined) && length <= READ_MAX;
+    if (isRead) return { left: length, gathered: [] };
+    if (this.mariadb) throw new Error("MariaDB sends a row of more than 32 MiB, which cannot be followed");
+    this.count(header);
+    return { left: length };
+  }
+
   /** An event's header comes by itself. */
   private async goOn(bytes: Buffer): Promise<void> {
-    if (this.coming === undefined) {
-      const { type, length } = eventHeader(bytes);
-      const isRead = (type === TYPE.query || this.mariadb !== undefined) && length <= READ_MAX;
-      if (this.mariadb && !isRead)
-        throw new Error("MariaDB sends a row of more than 32 MiB, which cannot be followed");
-      this.coming = { left: length, ...(isRead && { gathered: [] }) };
-      if (!isRead) this.count(bytes);
-    }
-    const { coming } = this;
+    const coming = (this.coming ??= this.begin(bytes));
     coming.left -= bytes.length;
     if (coming.gathered) coming.gathered.push(bytes);
     else await this.out.stream(bytes);

@@ -135,7 +135,8 @@ async function copyTable(copying: Copying, table: Table, isOld: boolean): Promis
   connection.on("error", () => undefined);
   try {
     await connection.query(rowsSession({ isMariadb: false }));
-    for await (const _ of rowsOf(connection, table, { isOld, sum: here })) around.signal.throwIfAborted();
+    const rows = rowsOf(connection, table, { isOld, sum: here });
+    while ((await rows.next()).done !== true) around.signal.throwIfAborted();
   } finally {
     socketOf(connection).destroy();
   }

@@ -37,6 +37,7 @@ export function validateWritten({ next: { spec } }: Change): Problem[] {
     ...inForm(["spec", "version"], spec.version, VERSION),
     ...inCores(["spec", "resources"], spec.resources),
     ...pools,
+    ...inForm(["spec", "replicaOf", "delay"], spec.replicaOf?.delay, DELAY),
   ];
 }
 

@@ -99,7 +99,7 @@ async function settled(): Promise<Site> {
 }
 
 const next = random(SEED);
-const pick = <T>(all: readonly T[]): T => all[Math.floor(next() * all.length)] as T;
+const pick = <T>(all: readonly T[]): T => all[Math.floor(next() * all.length)];
 const incidents = Array.from({ length: N }, () => ({
   fault: pick(Object.keys(FAULTS)),
   of: pick(["writer", "follower"]),
@@ -116,10 +116,11 @@ test.each(incidents)(
     const site = of === "writer" ? from : to;
     const leader = await sites.leader(site);
     const aim = { site, awayMs, mysqld: await leader.mysqldPid(), agent: await leader.agentPid() };
-    let [now, over]: [number, Promise<unknown> | undefined] = [0, undefined];
+    let now = 0;
+    const struck: Promise<unknown>[] = [];
     const pass = (): void => {
-      if (now++ === moment) over = FAULTS[fault]?.(aim);
-      if (over && fault === "controller ended") throw new Error("the controller has ended");
+      if (now++ === moment) struck.push(FAULTS[fault](aim));
+      if (struck.length > 0 && fault === "controller ended") throw new Error("the controller has ended");
     };
     const disturbed = (who: Site): SiteLeader => ({
       async order(request) {
@@ -130,7 +131,7 @@ test.each(incidents)(
       },
     });
     const outcome = await handOver(disturbed(from), { leader: disturbed(to), clusterId: IDS[to] });
-    await over;
+    await Promise.all(struck);
     const writer = await settled();
     console.log(
       `${outcome.is}: ${writer === to ? "the other" : "the same"} writes; ${given.length} commits so far`,

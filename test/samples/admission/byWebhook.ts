@@ -85,6 +85,10 @@ export const BY_WEBHOOK: readonly Case[] = [
     says: "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 1 hour. Write it as 1h.",
   },
   {
+    create: cluster({ replicaOf: { cluster: "west", delay: "1 hour" } }),
+    says: "spec.replicaOf.delay: must be a whole number of s, m, h or d; got 1 hour. Write it as 1h.",
+  },
+  {
     create: cluster({ readReplicas: [{ name: "eu", delay: 90 }] }),
     says: "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 90. Write it as 1h.",
   },
