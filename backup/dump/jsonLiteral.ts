@@ -41,9 +41,12 @@ const COLUMN_TYPE = `CASE ${CODE} ${CASES.join(" ")} END`;
 /** So they come from such a column again; others become their text. */
 const BINARY = `CONCAT('(SELECT c FROM JSON_TABLE(JSON_ARRAY(FROM_BASE64(''',REPLACE(${CODED},0x0A,''),''')),''$[0]'' COLUMNS (c ',${COLUMN_TYPE},' PATH ''$'')) x)')`;
 
+/** ASCII in the session's character set: MySQL 8.4 does not mix that of JSON with it. */
+const plainText = (text: string): string => `CAST(${text} AS CHAR)`;
+
 const LEAF = `CASE JSON_TYPE(w.v) ${Object.entries(OF_TYPE)
-  .map(([type, made]) => `WHEN '${type}' THEN ${made}`)
-  .join(" ")} ELSE IFNULL(${BINARY},${quoted(`CAST(${TEXT} AS BINARY)`)}) END`;
+  .map(([type, made]) => `WHEN '${type}' THEN ${plainText(made)}`)
+  .join(" ")} ELSE IFNULL(${plainText(BINARY)},${quoted(`CAST(${TEXT} AS BINARY)`)}) END`;
 
 /** All values of a document with their paths. */
 const walk = (value: string): string => `WITH RECURSIVE w (p, v) AS (

@@ -29,6 +29,12 @@ const LIMIT_MS = 120_000;
 /** Between two rows: what the source committed one by one is applied so, and on full cores that is slow. */
 const PAUSE_MS = 300;
 
+/** The copy compares the types within, too. */
+const TYPED_JSON = [
+  "CREATE TABLE documents (j JSON)",
+  "INSERT INTO documents VALUES (JSON_OBJECT('größe', 1.50, 'at', DATE'2020-01-01', 'bytes', x'deadbeef', 'ü', '🐬'))",
+];
+
 /** What no text of a dump tells. */
 const EXACT = [
   "SELECT id, c4 * 1e0 f FROM app.types ORDER BY id",
@@ -126,6 +132,7 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
     await outside.run([
       ...SHOP,
       ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...TABLES],
+      ...(series === "5.7" || series === "mariadb" ? [] : TYPED_JSON),
       // Without a key, a row that came twice would be there twice.
       "CREATE TABLE ids (id VARCHAR(60))",
       "CREATE USER clerk@localhost",
