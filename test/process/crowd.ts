@@ -65,6 +65,8 @@ export function wrongIn(counts: Counts, primary: string): string[] {
 }
 
 export class Crowd {
+  /** What those were told who failed in the last count. */
+  readonly errors = new Set<string>();
   private readonly open: ReadonlyMap<DoorName, Set<Connection>>;
 
   /** `size`: at each door. */
@@ -87,6 +89,7 @@ export class Crowd {
 
   /** Asks through each connection. One that fails is given up. */
   async count(): Promise<Counts> {
+    this.errors.clear();
     const counts: Partial<Record<DoorName, Count>> = {};
     for (const [door, all] of this.open) {
       const places = await Promise.all([...all].map((connection) => this.placeOf(connection, door)));
@@ -105,6 +108,7 @@ export class Crowd {
     try {
       return (await behind(connection, door)).uuid;
     } catch (error) {
+      this.errors.add(`${door}: ${String(error)}`);
       connection.destroy();
       this.open.get(door)?.delete(connection);
       return (error as { code?: string }).code === "PROTOCOL_SEQUENCE_TIMEOUT" ? HANG : CUT;

@@ -68,7 +68,9 @@ export async function crowdFailsOver(
   const allAreRight = async (primary: string): Promise<void> => {
     await crowd.fill();
     const { read = {}, ...writers } = await crowd.count();
-    expect(Object.values(writers)).toEqual(doors.slice(1).map(() => ({ [primary]: CROWD })));
+    expect(Object.values(writers), [...crowd.errors].join("; ")).toEqual(
+      doors.slice(1).map(() => ({ [primary]: CROWD })),
+    );
     const onReplicas = members.filter((one) => one !== primary).map((one) => read[one] ?? 0);
     expect(onReplicas.reduce((sum, n) => sum + n)).toBe(CROWD);
   };
