@@ -258,6 +258,10 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     void this.scheduler.stop();
   }
 
+  async holdClients(): Promise<void> {
+    await this.options.holdClients?.();
+  }
+
   async handOver(uuid: string): Promise<void> {
     await this.server.session("group").query(setPrimary(uuid, HAND_OVER_S), HAND_OVER_MS);
   }

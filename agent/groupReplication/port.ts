@@ -62,6 +62,8 @@ export interface GroupPort extends MemberMysqld {
   serve(terms?: Terms): Promise<void>;
   /** Cuts off clients, and lets none in. `tookWrites`: some will still be led here to write. */
   close(past?: { readonly tookWrites: boolean }): Promise<void>;
+  /** Before a planned change: proxies that can, let their clients wait. Never throws. */
+  holdClients(): Promise<void>;
   /** Makes another member primary. `uuid`: of its mysqld. */
   handOver(uuid: string): Promise<void>;
   /** Of the group that it leads: every member takes writes from now on, or this one alone. */

@@ -158,6 +158,7 @@ export class Orders {
     if (next?.serverUuid === undefined) throw new Error("no other member of the group can lead now");
     this.desk.set({ leadership: "ending" });
     ports.tell(accountOf(this.desk.state));
+    await ports.mysqld.holdClients();
     const named = state.look?.named;
     if (named !== undefined) {
       // Its clients' commits come before the row. If the row stays as it is, this member opens again.

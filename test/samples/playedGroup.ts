@@ -157,6 +157,7 @@ export class Played {
     },
     close: () => Promise.resolve(this.group.isSwitching ? this.leave() : void (this.offline = true)),
     setConsistency: () => undefined,
+    holdClients: () => Promise.resolve(),
     isOutdated: () => Promise.resolve(this.isOutdated),
     handOver: (uuid) => {
       const { members } = this.group;
