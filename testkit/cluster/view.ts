@@ -75,7 +75,7 @@ function servicesTrouble(view: View): string | undefined {
   const primary = primaryOf(view);
   const ipOf = (instance?: string): string => view.pods.find((pod) => pod.instance === instance)?.ip ?? "?";
   const wanted = ipOf(primary?.name);
-  const isAll = view.cluster?.spec.group?.writers === "all";
+  const isAll = view.cluster?.spec?.group?.writers === "all";
   const writers = (isAll ? [...view.members.keys()].map(ipOf) : [wanted]).sort().join();
   if ([...view.primary.addresses].sort().join() !== writers) {
     return `the primary's Service leads to ${view.primary.addresses.join() || "nobody"}, not ${writers}`;

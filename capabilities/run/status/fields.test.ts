@@ -44,11 +44,11 @@ test("every field that is described is filled, and no other", () => {
   const disk = { freeBytes: 1e9, totalBytes: 2e9 };
   const quorum = { voters: 3, needed: 2, alive: 2 };
   const lastEnd = { at, how: "ended by itself: code 1", errors: ["[ERROR] x"] };
-  const site = { phase: "follows", epoch: 1, writer: "d", lagMs: 12, isCurrent: true };
+  const site = { phase: "follows", epoch: 1, writer: "d", lagMs: 12, isCurrent: true, givenUp: "a:7" };
   const own = { lastEnd, executed: "a:1-9", lagMs: 3, disk, mysqlVersion: "9.7.4" };
   const observed: Partial<Observed> = {
     instances: [
-      instance("shop-0", { ...own, role: "primary", quorum, lastFailover, site }),
+      instance("shop-0", { ...own, role: "primary", quorum, lastFailover, site, lossy: true }),
       instance("shop-1", { ...own, discarded }),
       instance("shop-2"),
     ],
