@@ -80,8 +80,9 @@ export async function underWriters(
   cluster: Cluster,
   label: string,
   fault: () => Promise<void>,
+  { pauseMs = 0 } = {},
 ): Promise<{ outage: number; writers: Writer[] }> {
-  const writers = [1, 2].map((each) => new Writer(cluster, `${label}-${each}`));
+  const writers = [1, 2].map((each) => new Writer(cluster, `${label}-${each}`, pauseMs));
   const written = () => writers.reduce((sum, { acks }) => sum + acks.length, 0);
   try {
     await waitUntil("the first writes", () => written() > 20);

@@ -115,12 +115,14 @@ test.runIf(isOn)(
     const primary = await cluster.settled();
     const { term } = await primary.status();
     const replicas = cluster.instances.filter((each) => each !== primary);
-    const { outage, writers } = await underWriters(cluster, "series", async () => {
+    const upgrade = async (): Promise<void> => {
       for (const each of [...replicas, primary]) {
         await restartOn(each, NEXT);
         await cluster.settled({ limitMs: UPGRADE_MS });
       }
-    });
+    };
+    // On two cores a replica that was away for a minute never catches up with writers that do not pause.
+    const { outage, writers } = await underWriters(cluster, "series", upgrade, { pauseMs: 50 });
     console.log(`8.0 -> 8.4: last OK -> first OK ${outage} ms`);
     const next = await cluster.settled({ above: term });
     expect(await verdict(cluster, next, writers)).toEqual(CLEAN);
