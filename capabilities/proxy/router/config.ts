@@ -57,7 +57,8 @@ function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, places: R
     "[routing:split]",
     `bind_port=${PROXY_PORTS.split}`,
     "destinations=metadata-cache://porpoise/?role=PRIMARY_AND_SECONDARY",
-    "routing_strategy=round-robin",
+    // With round-robin some of many who begin at once find no server (2003). HAProxy deals out the reads.
+    "routing_strategy=first-available",
     "protocol=classic",
     "access_mode=auto",
     "connection_sharing=1",

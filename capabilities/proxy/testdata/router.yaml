@@ -134,7 +134,7 @@ spec:
           [routing:split]
           bind_port=3308
           destinations=metadata-cache://porpoise/?role=PRIMARY_AND_SECONDARY
-          routing_strategy=round-robin
+          routing_strategy=first-available
           protocol=classic
           access_mode=auto
           connection_sharing=1

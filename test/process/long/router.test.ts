@@ -17,7 +17,7 @@ import { waitUntil } from "../../../testkit/waits";
 import { connected, memberBehind, whoAnswers } from "../answering";
 import { doorsOf } from "../crowd";
 import { Knocking, type Door } from "../knocking";
-import { crowdFailsOver, nextPrimary, opened, SLOW_MS, startCluster } from "../proxied";
+import { crowdFailsOver, nextPrimary, opened, replicasAreRead, SLOW_MS, startCluster } from "../proxied";
 
 const ROUNDS = Number(process.env["ROUNDS"] ?? 3);
 
@@ -55,6 +55,7 @@ test(
     await ready(pod);
     primary = await opened(cluster);
     expect(await whoAnswers(cluster, through(PROXY_PORTS.write))).toBe(primary.name);
+    await replicasAreRead(pod.host, 2);
   },
   2 * SLOW_MS,
 );
