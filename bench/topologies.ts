@@ -34,12 +34,13 @@ async function main(): Promise<void> {
   const found: Figures = { gaps: new Map(), lost: new Map(), perSecond: new Map() };
   try {
     await measureLoad(forms, found.perSecond, { rounds, ms });
-    for (const [round, form] of turns(n)) {
+    for (const [at, [round, form]] of turns(n).entries()) {
       note(`turn ${round + 1}: ${form}`);
       const door = await forms.become(form);
       for (const name of rows) await strike(form, name, { door, draw, found });
+      // A run that is stopped keeps its whole rounds.
+      if ((at + 1) % FORMS.length === 0) publish(found, rows);
     }
-    publish(found, rows);
   } finally {
     await step("the clusters removed", () => forms.remove());
   }
