@@ -23,6 +23,7 @@ interface Figures {
   readonly gaps: Map<string, number[]>;
   readonly lost: Map<string, number[]>;
   readonly perSecond: Map<Form, number[]>;
+  readonly wrong: { divergent: number; falseFailovers: number };
 }
 
 async function main(): Promise<void> {
@@ -31,7 +32,12 @@ async function main(): Promise<void> {
   const draw = random(setting("SEED", Date.now() % 100_000));
   await install(step);
   const forms = await Forms.start();
-  const found: Figures = { gaps: new Map(), lost: new Map(), perSecond: new Map() };
+  const found: Figures = {
+    gaps: new Map(),
+    lost: new Map(),
+    perSecond: new Map(),
+    wrong: { divergent: 0, falseFailovers: 0 },
+  };
   try {
     await measureLoad(forms, found.perSecond, { rounds, ms });
     for (const [at, [round, form]] of turns(n).entries()) {
@@ -86,13 +92,15 @@ async function strike(
     note(`${key}: ${raw.outageMs} ms, ${raw.lost} of ${raw.acknowledged} rows lost`);
     if (raw.outageMs !== undefined) add(found.gaps, key, raw.outageMs);
     add(found.lost, key, raw.lost);
+    found.wrong.divergent += raw.divergent;
+    found.wrong.falseFailovers += raw.falseFailovers;
   } catch (cause) {
     note(`${key}: failed: ${errorLine(cause)}`);
     await door.subject.repair();
   }
 }
 
-function publish({ gaps, lost, perSecond }: Figures, names: readonly TrialName[]): void {
+function publish({ gaps, lost, perSecond, wrong }: Figures, names: readonly TrialName[]): void {
   const usual = perSecond.get("raft") ?? [];
   const rows: Row[] = FORMS.flatMap((form) => [
     ...row(`${form}: commits`, "1/s", perSecond.get(form) ?? []),
@@ -116,7 +124,7 @@ function publish({ gaps, lost, perSecond }: Figures, names: readonly TrialName[]
   const faults = [...lost.values()].reduce((sum, { length }) => sum + length, 0);
   const path = writeResult({
     ...{ name: "topologies", seed: null, rows, faults },
-    ...{ lost: safe, divergent: 0, falseFailovers: 0 },
+    ...{ lost: safe, ...wrong },
   });
   publishResult("topologies");
   rows.forEach(({ row: name, p50, max, n, unit }) =>
