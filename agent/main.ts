@@ -284,6 +284,7 @@ function createPersonRequests(
     verification: createVerification({
       self: env.instance,
       reader: mysql.tables,
+      link: () => mysql.openLink(),
       others: () => comparedWith(env.instance, parts.intents, peers),
       leads: () => topology.canCommit(),
       now: systemClock.now,

@@ -1,6 +1,6 @@
 /**
  * The programs of the Jobs: `backup.js
- * backup|snapshot|dump|restore|databases|exchange|init|move-in|adopt|list|delete CONFIG`, and of the archive
+ * backup|snapshot|dump|restore|databases|exchange|init|move-in|clone|adopt|list|delete CONFIG`, and of the archive
  * and the link to another site, which run until they are ended: `backup.js archive|link CONFIG`. CONFIG is
  * the JSON file that the controller has made (api/wire/backups.ts, snapshots.ts, archive.ts, link.ts), `-`
  * for standard input. The answer, or the error in one sentence, is the termination message; the exit code is
@@ -9,6 +9,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { ARCHIVE_ANNOTATION, type ArchiveState } from "../api/wire/archiveState";
 import type { ArchiveConfig } from "../api/wire/archive";
+import type { CloneConfig } from "../api/wire/clone";
 import type { LinkConfig } from "../api/wire/link";
 import type { MoveInConfig } from "../api/wire/outside";
 import type {
@@ -31,7 +32,8 @@ import { backUp, type Surroundings } from "./copy/backup";
 import { deleteBackup, objectsIn } from "./copy/storedBackups";
 import { bringDatabases } from "./databases/bringDatabases";
 import { concludeDatabases } from "./databases/conclude";
-import { adopt } from "./copy/adopt";
+import { cloneCluster, type Cloned } from "./copy/cloneCluster";
+import { adopt, type Adopted } from "./copy/adopt";
 import { Reporter, tellPod } from "./copy/progress";
 import { restore } from "./copy/restore";
 import { proveSnapshot } from "./copy/snapshot";
@@ -108,83 +110,62 @@ function accountsIn(all: readonly string[] = []): { readonly accounts?: readonly
   return { accounts: left === 0 ? accounts : [...accounts, `and ${left} more`] };
 }
 
-async function main([command = "", file]: readonly string[]): Promise<object> {
-  const run = (
-    COMMANDS as Readonly<Record<string, (config: never, around: Surroundings) => Promise<object>>>
-  )[command];
-  if ((run === undefined && !OTHERS.includes(command)) || file === undefined)
-    throw new Error(`usage: backup.js ${[...Object.keys(COMMANDS), ...OTHERS].join("|")} CONFIG.json`);
-  const ending = new AbortController();
-  for (const signal of ["SIGTERM", "SIGINT"] as const)
-    process.once(signal, () => ending.abort(new Error(`the Job was ended by ${signal}`)));
-  const config = JSON.parse(readFileSync(file === "-" ? 0 : file, "utf8")) as StoreJob;
-  if (command === INIT) return makeFromSql(config as unknown as InitConfig, ending.signal);
-  if (command === MOVE_IN) return copyFromOutside(config as unknown as MoveInConfig, ending.signal);
-  if (command === ADOPT) return takeAsData(config as unknown as AdoptConfig, ending.signal);
-  if (command === EXCHANGE) return concludeDatabases(config as unknown as ExchangeConfig, ending.signal);
-  if (command === LINK) return link(config as unknown as LinkConfig, ending.signal);
-  if (run === undefined) return archive(config as unknown as ArchiveConfig, ending.signal);
-  const progress = new Reporter(tellPod(process.env));
-  try {
-    return await run(config as never, {
-      store: await openStore(config.store),
-      progress,
-      signal: ending.signal,
-    });
-  } finally {
-    progress.close();
-  }
-}
-
-const INIT = "init";
-
-/** Its SQL need not lie in a store. */
-async function makeFromSql(config: InitConfig, signal: AbortSignal): Promise<object> {
-  const store = config.store && (await openStore(config.store));
-  const progress = new Reporter(tellPod(process.env));
-  try {
-    await init(config, { store, progress, signal });
-    return {};
-  } finally {
-    progress.close();
-  }
-}
-
-const MOVE_IN = "move-in";
-
-async function copyFromOutside(config: MoveInConfig, signal: AbortSignal): Promise<object> {
-  const progress = new Reporter(tellPod(process.env));
-  try {
-    await moveIn(config, { progress, signal, log });
-    return {};
-  } finally {
-    progress.close();
-  }
-}
+type Around = Pick<Surroundings, "progress" | "signal">;
 
 const log = (text: string): void => console.error(`${new Date().toISOString()} ${text}`);
 
-const ADOPT = "adopt";
+/** What needs no store, or not always. */
+const WITHOUT_STORE = {
+  async init(config: InitConfig, around: Around): Promise<object> {
+    await init(config, { ...around, store: config.store && (await openStore(config.store)) });
+    return {};
+  },
+  async "move-in"(config: MoveInConfig, around: Around): Promise<object> {
+    await moveIn(config, { ...around, log });
+    return {};
+  },
+  clone: (config: CloneConfig, around: Around) => asData(() => cloneCluster(config, around)),
+  adopt: (config: AdoptConfig, around: Around) => asData(() => adopt(config, around)),
+  exchange: (config: ExchangeConfig, { signal }: Around) => concludeDatabases(config, signal),
+  archive: (config: ArchiveConfig, { signal }: Around) => archive(config, signal),
+  async link(config: LinkConfig, { signal }: Around): Promise<object> {
+    await runLink(config, { signal, log });
+    return {};
+  },
+} as const;
 
-/** A snapshot of somebody's needs no store. */
-async function takeAsData(config: AdoptConfig, signal: AbortSignal): Promise<JobResult> {
-  const begunAt = new Date().toISOString();
+/** These tell no progress. */
+const SILENT: readonly string[] = ["exchange", "archive", "link"];
+
+type Commands<Has> = Readonly<Record<string, (config: never, around: Has) => Promise<object>>>;
+
+async function main([command = "", file]: readonly string[]): Promise<object> {
+  const withStore = (COMMANDS as Commands<Surroundings>)[command];
+  const run =
+    (WITHOUT_STORE as Commands<Around>)[command] ??
+    (withStore &&
+      (async (config: StoreJob, around: Around) =>
+        withStore(config as never, { ...around, store: await openStore(config.store) })));
+  if (run === undefined || file === undefined)
+    throw new Error(
+      `usage: backup.js ${Object.keys({ ...COMMANDS, ...WITHOUT_STORE }).join("|")} CONFIG.json`,
+    );
+  const ending = new AbortController();
+  for (const signal of ["SIGTERM", "SIGINT"] as const)
+    process.once(signal, () => ending.abort(new Error(`the Job was ended by ${signal}`)));
+  const config = JSON.parse(readFileSync(file === "-" ? 0 : file, "utf8")) as never;
   const progress = new Reporter(tellPod(process.env));
-  try {
-    const { path, gtids, version, dataBytes, accounts } = await adopt(config, { progress, signal });
-    const held = gtids.length > MESSAGE_MAX ? {} : { gtids };
-    const about = { path, version, dataBytes, storedBytes: 0, begunAt, endedAt: new Date().toISOString() };
-    return { ...about, ...held, ...accountsIn(accounts) };
-  } finally {
-    progress.close();
-  }
+  if (SILENT.includes(command)) progress.close();
+  return run(config, { progress, signal: ending.signal }).finally(() => progress.close());
 }
 
-const ARCHIVE = "archive";
-/** Needs no store. */
-const EXCHANGE = "exchange";
-const LINK = "link";
-const OTHERS: readonly string[] = [ARCHIVE, LINK, INIT, MOVE_IN, EXCHANGE, ADOPT];
+async function asData(make: () => Promise<Cloned & Partial<Adopted>>): Promise<JobResult> {
+  const begunAt = new Date().toISOString();
+  const { path, gtids, version = "", dataBytes = 0, accounts } = await make();
+  const held = gtids.length > MESSAGE_MAX ? {} : { gtids };
+  const about = { path, version, dataBytes, storedBytes: 0, begunAt, endedAt: new Date().toISOString() };
+  return { ...about, ...held, ...accountsIn(accounts) };
+}
 
 /** Of the 30 s that Kubernetes gives a pod. */
 const LAST_PIECE_MS = 20_000;
@@ -205,11 +186,6 @@ async function archive(config: ArchiveConfig, signal: AbortSignal): Promise<obje
     return tellAll(state);
   };
   await Promise.race([keepArchive(config, { signal, tell }), late]);
-  return {};
-}
-
-async function link(config: LinkConfig, signal: AbortSignal): Promise<object> {
-  await runLink(config, { signal, log });
   return {};
 }
 

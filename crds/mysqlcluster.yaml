@@ -131,10 +131,10 @@ spec:
                   message: "spec.bootstrap.init: can be neither added nor taken out. Undo that."
                 - rule: has(self.encryption) == has(oldSelf.encryption) && (!has(self.encryption) || self.encryption == oldSelf.encryption)
                   fieldPath: .encryption
-                  message: "spec.encryption: fixed at creation. Make a new cluster."
+                  message: "spec.encryption: fixed at creation. Make a new cluster with replicaOf, promote it."
                 - rule: has(self.serverIdBase) == has(oldSelf.serverIdBase) && (!has(self.serverIdBase) || self.serverIdBase == oldSelf.serverIdBase)
                   fieldPath: .serverIdBase
-                  message: "spec.serverIdBase: fixed at creation. Make a new cluster."
+                  message: "spec.serverIdBase: fixed at creation. Make a new cluster with replicaOf, promote it."
                 - rule: >-
                     !has(self.maintenance) || has(self.maintenance.windows) ||
                     (self.maintenance.restarts == 'now' && self.maintenance.upgrade == 'none')
@@ -155,7 +155,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: self == oldSelf || (self != 'group' && oldSelf != 'group')
                       messageExpression: >-
-                        'spec.topology: cannot change to or from group; got ' + oldSelf + ' -> ' + self + '. Make a new cluster, load a dump into it.'
+                        'spec.topology: cannot change to or from group; got ' + oldSelf + ' -> ' + self + '. Make a new cluster with replicaOf, promote it.'
                 instances:
                   type: integer
                   format: int32
@@ -314,7 +314,7 @@ spec:
                       items: { type: string, enum: [ReadWriteOnce, ReadWriteOncePod] }
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "spec.storage.accessModes: fixed at creation. Make a new cluster."
+                          message: "spec.storage.accessModes: fixed at creation. Make a new cluster with replicaOf, promote it."
                     scaleIn:
                       type: string
                       enum: [retain, delete]
@@ -445,7 +445,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: has(self.emptyDir) == has(oldSelf.emptyDir) && (!has(self.emptyDir) || self.emptyDir == oldSelf.emptyDir)
                       fieldPath: .emptyDir
-                      message: "spec.storage.emptyDir: fixed at creation. Make a new cluster."
+                      message: "spec.storage.emptyDir: fixed at creation. Make a new cluster with replicaOf, promote it."
                     - rule: has(self.dataSource) == has(oldSelf.dataSource) && (!has(self.dataSource) || self.dataSource == oldSelf.dataSource)
                       fieldPath: .dataSource
                       message: "spec.storage.dataSource: fixed at creation. Make a new cluster."
@@ -1718,15 +1718,17 @@ spec:
                           }
                     clone:
                       type: object
-                      description: A copy of a server that runs. Not supported yet.
-                      x-kubernetes-validations: &sourceRules
+                      description: "A copy, made once, of a MySQLCluster or of a server outside."
+                      x-kubernetes-validations:
                         - rule: has(self.cluster) != has(self.endpoints)
                           messageExpression: >-
                             'takes one of cluster, endpoints; got ' + (has(self.cluster) ? 'both' : 'none') + '. Name one.'
-                        - rule: "!has(self.__namespace__) || has(self.cluster)"
+                        - &namespaceOfCluster
+                          rule: "!has(self.__namespace__) || has(self.cluster)"
                           fieldPath: .namespace
                           message: "namespace: needs cluster; got no cluster. Remove it."
-                        - rule: "!has(self.endpoints) || has(self.secretName)"
+                        - &accountOfEndpoints
+                          rule: "!has(self.endpoints) || has(self.secretName)"
                           fieldPath: .endpoints
                           message: "endpoints: need secretName; got none. Name the Secret with username and password."
                       properties:
@@ -1811,37 +1813,58 @@ spec:
                             type: string,
                             enum: [auto, clone, dump],
                             default: auto,
-                            description: "clone: the data files, same version; dump: SQL, any version. auto takes the faster that fits.",
+                            description: "clone: the data files, of a cluster; dump: SQL, of a server outside. auto takes the one that fits.",
                           }
                         databases:
-                          {
+                          &sourceDatabases {
                             type: array,
                             maxItems: 256,
                             x-kubernetes-list-type: set,
-                            description: "With dump: only these databases.",
+                            description: "Of a server outside: only these databases.",
                             items: { type: string, minLength: 1, maxLength: 64 },
                           }
                         users:
-                          {
+                          &sourceUsers {
                             type: array,
                             maxItems: 256,
                             x-kubernetes-list-type: set,
-                            description: "With dump: the accounts that are copied too, such as api@%.",
+                            description: "Of a server outside: the accounts that are copied too, such as api@%.",
                             items: { type: string, minLength: 1, maxLength: 288 },
                           }
                 replicaOf:
                   type: object
                   description: >-
                     Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the
-                    writes; MySQLOperation promote does that in one act. With endpoints it begins as a copy of a server that Porpoise does
-                    not run, and follows that until promote.
-                  x-kubernetes-validations: *sourceRules
+                    writes; MySQLOperation promote does that in one act. With endpoints and no clusterId it begins as a copy of a server
+                    that Porpoise does not run, and follows that until promote.
+                  x-kubernetes-validations:
+                    - rule: has(self.cluster) != (has(self.endpoints) || has(self.clusterId))
+                      messageExpression: >-
+                        'takes one of cluster, endpoints; got ' + (has(self.cluster) ? 'both' : 'none') + '. Name one.'
+                    - *namespaceOfCluster
+                    - *accountOfEndpoints
                   properties:
                     cluster: *sourceCluster
                     namespace: *sourceNamespace
                     endpoints: *sourceEndpoints
                     secretName: *sourceSecret
                     tls: *sourceTls
+                    databases: *sourceDatabases
+                    users: *sourceUsers
+                    clusterId:
+                      {
+                        type: string,
+                        maxLength: 36,
+                        pattern: "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$",
+                        description: "status.clusterId of a MySQLCluster in another Kubernetes. endpoints lead to its primary; without them it is followed by store alone.",
+                      }
+                    store:
+                      {
+                        type: string,
+                        minLength: 1,
+                        maxLength: 63,
+                        description: "One of spec.backup.stores that has the other cluster's backups and archive: the first copy comes from there, and whatever its primary cannot give.",
+                      }
                     delay:
                       {
                         type: string,
@@ -2931,7 +2954,7 @@ spec:
                       {
                         type: string,
                         maxLength: 128,
-                        description: "Its namespace and name, such as dc1/shop; of a server outside, its host and port.",
+                        description: "Its namespace and name, such as dc1/shop; of a server outside, its host and port; in another Kubernetes, its id @ where it is read.",
                       }
                     lag: { type: string, maxLength: 16, description: "How far it is behind, such as 12ms." }
                     message:
@@ -2939,6 +2962,12 @@ spec:
                         type: string,
                         maxLength: 1024,
                         description: "What it waits for, and who can end that.",
+                      }
+                    secrets:
+                      {
+                        type: string,
+                        maxLength: 1024,
+                        description: "Which of its Secrets differ from the other's, and what that means for a promote.",
                       }
                     givenUp:
                       {

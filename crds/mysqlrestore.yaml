@@ -79,7 +79,13 @@ spec:
                   fieldPath: .conclude
                   messageExpression: >-
                     'spec.conclude: is done and cannot be undone; got ' + oldSelf.conclude + ' -> ' + (has(self.conclude) ? self.conclude : 'nothing') + '. Put it back.'
-                - rule: has(self.backup) != has(self.store)
+                - rule: has(self.followed) == has(oldSelf.followed)
+                  fieldPath: .followed
+                  message: "spec.followed: fixed at creation. Make a new MySQLRestore."
+                - rule: "!has(self.followed) || self.followed && !has(self.backup) && !has(self.store) && !has(self.to) && !has(self.databases) && !has(self.skipGtids)"
+                  fieldPath: .followed
+                  message: "spec.followed: is true, and takes all data as they are now. Remove backup, store, to, databases and skipGtids."
+                - rule: has(self.followed) || has(self.backup) != has(self.store)
                   fieldPath: .backup
                   messageExpression: >-
                     'spec.backup: takes one of backup, store with path; got ' + (has(self.backup) ? 'both' : 'neither') + '. Keep one.'
@@ -106,6 +112,9 @@ spec:
                   maxLength: 253
                   x-kubernetes-validations: [{ rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')", messageExpression: "'must be a name in Kubernetes; got ' + self + '. Use small letters, digits, dashes and dots.'" }]
                   description: Name of a MySQLBackup of this namespace. Fixed at creation.
+                followed:
+                  type: boolean
+                  description: In place of a backup, a copy of the cluster that this one follows (its replicaOf). Fixed at creation.
                 store:
                   type: string
                   minLength: 1

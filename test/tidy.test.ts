@@ -90,8 +90,8 @@ const ORDERS: Readonly<Record<string, readonly string[]>> = {
       "binlog",
       "peers",
       "mysqld",
-      "site",
       "systemAccounts",
+      "site",
       "users",
     ],
     ...[

@@ -7,10 +7,12 @@ import { closeGate } from "../mysqld/gate";
 import type { MysqlOptions } from "../mysqld/options";
 import type { Session } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import { replicationAccount, setGlobals } from "../mysqld/sql";
+import { refuseWrites, replicationAccount, setGlobals } from "../mysqld/sql";
 import { Counts } from "../replication/counts";
 import { KeptMysqld } from "../replication/keptMysqld";
 import { afterLook, UNKNOWN_LAG } from "../replication/lag";
+import { leaveOtherSite } from "../replication/verbs/otherSite";
+import { readDeposed, readSiteRows, takesNoWrites } from "../site/rows";
 import { STARTS_AGAIN } from "../supervisor/protocol";
 import type { Epoch, MemberId } from "../topology/member";
 import { lookOf, namedIn, type Look, type Named } from "./look";
@@ -20,17 +22,19 @@ import {
   AFTER_BACKLOG,
   beginGroup,
   EVENTUAL,
+  IS_SEALED,
   LOOK,
   nameLeader,
   numbering,
   READ_TERM,
-  refuseWrites,
+  seal,
   setConsistency,
   setPrimary,
   settings,
   startGroup,
   STOP_GROUP,
   switchMode,
+  UNSEAL,
   type Consistency,
   type Place,
 } from "./sql";
@@ -208,14 +212,38 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
 
   async open(epoch: Epoch, terms?: Terms): Promise<void> {
     const { isReadOnly } = this.server;
-    await this.admit(terms, [refuseWrites(isReadOnly)]);
+    const follows = await this.readSite();
+    // Readers may be connected already.
+    if (follows) await this.server.session("open").query(refuseWrites(true), LOOK_MS);
+    await this.prepareSite(this.server.session("open"), !follows);
+    await this.admit(terms, [refuseWrites(isReadOnly || follows)]);
     this.server.openedReadOnly = isReadOnly;
     this.leads(epoch);
   }
 
+  /** @returns whether another site has the writes */
+  private async readSite(): Promise<boolean> {
+    const { server } = this;
+    await readDeposed(server);
+    server.siteRows = await readSiteRows(server.session("open"), START_MS);
+    server.hasSiteTable = server.siteRows.length > 0;
+    return takesNoWrites(server, server.siteRows);
+  }
+
+  protected override async prepareSite(session: Session, writes: boolean): Promise<void> {
+    const isSealed = (await session.query(IS_SEALED, START_MS)).length > 0;
+    if (isSealed === writes) await session.query(seal(!writes), START_MS);
+  }
+
+  async unseal(): Promise<void> {
+    const session = this.server.session("open");
+    const [, sealed = []] = await session.batch([EVENTUAL, IS_SEALED], LOOK_MS);
+    if (sealed.length > 0) await session.batch([AFTER_BACKLOG, READ_TERM, EVENTUAL, ...UNSEAL], START_MS);
+  }
+
   async reopen(terms?: Terms): Promise<void> {
     await closeGate(this.server, "fence", this.server.limits.readOnlyMs);
-    await this.admit(terms, [refuseWrites(this.server.openedReadOnly)]);
+    await this.admit(terms, this.site.isClosed ? [] : [refuseWrites(this.server.openedReadOnly)]);
   }
 
   private async admit(terms: Terms | undefined, before: readonly string[]): Promise<void> {
@@ -226,36 +254,43 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   async resume(own: Named): Promise<boolean> {
     const { epoch, holder } = await this.readNamed("open", LOOK_MS);
     if (epoch !== own.epoch || holder !== own.holder) return false;
+    await this.readSite();
     this.leads(epoch);
     return true;
   }
 
   private leads(epoch: Epoch): void {
     this.epoch = epoch;
+    this.server.handsOver = false;
     this.server.keepSessions("primary");
-    void this.provision();
-    this.scheduler.start();
+    this.opened();
   }
 
   async serve(terms?: Terms): Promise<void> {
-    this.endLeadership();
+    await this.endLeadership();
     // Those who came to write are still led here for a moment: being told so, they connect again.
     if (this.server.lateMs === 0) await this.admit(terms, terms ? [refuseWrites(terms.refusesWrites)] : []);
   }
 
   async close({ tookWrites = false } = {}): Promise<void> {
-    this.endLeadership();
+    await this.endLeadership();
     if (tookWrites) this.server.ledUntil = performance.now();
     await closeGate(this.server, "fence", this.server.limits.readOnlyMs);
     this.writeDown();
   }
 
-  private endLeadership(): void {
+  private async endLeadership(): Promise<void> {
     if (this.epoch === undefined) return;
     this.epoch = undefined;
     this.server.ledUntil = performance.now();
     this.server.keepSessions("replica");
     void this.scheduler.stop();
+    await this.leaveSite();
+  }
+
+  /** MySQL changes no primary that has a channel of its own. */
+  private leaveSite(): Promise<void> {
+    return leaveOtherSite({ server: this.server, check: () => undefined }).catch(() => undefined);
   }
 
   async holdClients(): Promise<void> {
@@ -263,7 +298,13 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   }
 
   async handOver(uuid: string): Promise<void> {
-    await this.server.session("group").query(setPrimary(uuid, HAND_OVER_S), HAND_OVER_MS);
+    await this.leaveSite();
+    try {
+      await this.server.session("group").query(setPrimary(uuid, HAND_OVER_S), HAND_OVER_MS);
+    } catch (error) {
+      this.server.handsOver = false;
+      throw error;
+    }
   }
 
   async switchMode(isMulti: boolean): Promise<void> {

@@ -50,6 +50,8 @@ export interface GroupPort extends MemberMysqld {
   name(from: Named, to: Named): Promise<void>;
   /** Lets writers in. `terms`: absent = it is the only one that takes writes. */
   open(epoch: Epoch, terms?: Terms): Promise<void>;
+  /** Of a primary that its group has left closed, for it follows another site: the agents may write there. */
+  unseal(): Promise<void>;
   /** Cuts off the clients of the open leader, which come back on other terms. */
   reopen(terms?: Terms): Promise<void>;
   /** It was open, and is: the agent alone was restarted. @returns whether the row is still this one */

@@ -2,11 +2,11 @@
 import { expect, test } from "vitest";
 import { setGlobals } from "../mysqld/sql";
 import { lookOf } from "./look";
+import { refuseWrites } from "../mysqld/sql";
 import {
   beginGroup,
   nameLeader,
   numbering,
-  refuseWrites,
   setConsistency,
   setPrimary,
   settings,

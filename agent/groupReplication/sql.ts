@@ -98,9 +98,21 @@ export const switchMode = (isMulti: boolean): string =>
 export const numbering = (slot: number | undefined): Readonly<Record<string, string>> =>
   slot === undefined ? {} : { auto_increment_increment: String(SLOTS), auto_increment_offset: String(slot) };
 
-/** Where the group has closed it, it stays closed: OFF would take super_read_only along. */
-export const refuseWrites = (refuses: boolean): string =>
-  `SET GLOBAL read_only=IF(@@global.super_read_only, 1, ${Number(refuses)})`;
+const OPENS = "mysql_disable_super_read_only_if_primary";
+
+/**
+ * A group opens its new primary by itself, to readers who are connected there as well. One that follows
+ * another site must not: it is sealed, and the agent opens. For the whole group; told to its primary.
+ */
+export const seal = (isSealed: boolean): string =>
+  `SELECT group_replication_${isSealed ? "disable" : "enable"}_member_action('${OPENS}', 'AFTER_PRIMARY_ELECTION')`;
+/** One row where it is. */
+export const IS_SEALED = `SELECT 1 FROM mysql.replication_group_member_actions WHERE name = '${OPENS}' AND NOT enabled`;
+/** To the agents alone: `read_only` stays. */
+export const UNSEAL = [
+  "SET @is_primary = (SELECT COUNT(*) FROM performance_schema.replication_group_members WHERE member_id = @@global.server_uuid AND member_role = 'PRIMARY' AND member_state = 'ONLINE')",
+  "SET GLOBAL super_read_only=IF(@is_primary, 0, 1)",
+];
 
 /** The session's next statements wait for nobody, or for all that the group has committed before them. */
 export const EVENTUAL = "SET SESSION group_replication_consistency='EVENTUAL'";

@@ -190,6 +190,7 @@ export class Orders {
     if (!isPrimary(state) || leadership === "ending") return this.serve(terms);
     if (leadership === "open") return this.keepLeading(terms, wanted);
     if (look?.readOnly === false) this.attempt("open", () => this.lead(terms));
+    else this.attempt("unseal", () => this.desk.ports.mysqld.unseal());
   }
 
   private serve(terms: Terms | undefined): void {

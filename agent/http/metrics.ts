@@ -71,6 +71,7 @@ function addGauges(registry: Registry, source: MetricsSource): void {
     "Commits that wait to be certified by a group",
     () => source.status().group?.certifying,
   );
+  addSite(gauge, source);
   gauge("connections_used_up", "1 when clients are refused for want of connections", () =>
     Number(source.status().crowd !== undefined),
   );
@@ -91,6 +92,26 @@ function addGauges(registry: Registry, source: MetricsSource): void {
   addOutages(registry, source);
   addWaits(registry, source);
   addRole(registry, source);
+}
+
+/** On the primary of a cluster that follows another one, or a server outside. */
+function addSite(
+  gauge: (name: string, help: string, read: () => number | undefined) => void,
+  source: MetricsSource,
+): void {
+  const following = (): MemberStatus["site"] => {
+    const { site } = source.status();
+    return site?.phase === "follows" || site?.phase === "returns" ? site : undefined;
+  };
+  gauge("site_stalled", "1 while it should follow the other site, and cannot", () =>
+    Number(following()?.problem !== undefined),
+  );
+  gauge("site_lag_seconds", "How far it is behind the other site", () => seconds(following()?.lagMs));
+  gauge(
+    "site_backlog",
+    "Transactions of the other site that have come, and wait",
+    () => following()?.backlog,
+  );
 }
 
 /** mysqld counts; after its restart it begins anew, as Prometheus expects of a counter. */

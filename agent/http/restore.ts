@@ -9,7 +9,7 @@ import { errorText } from "../../api/kinds/errorText";
 import { instanceOfMember } from "../../api/kinds/names";
 import type { Log } from "../log";
 import type { Closure, Topology } from "../topology/topology";
-import { keepOwnAccounts, type MemberPaths } from "../mysqld/keptAccounts";
+import { forgetAccounts, keepOwnAccounts, type MemberPaths } from "../mysqld/keptAccounts";
 import { discard, isOrdered, orderSwap, type RestorePaths } from "../dataSwap/swap";
 
 export interface RestorePorts {
@@ -41,7 +41,8 @@ export function createRestoring(ports: RestorePorts): Restoring {
     if (isOrdered(paths, wanted.clusterId)) return { done: false, keepsAccounts };
     const reason = swapRefusal(instanceOfMember(id), topology.closure(), wanted, lying(paths));
     if (reason !== undefined) return { status: 409, reason };
-    const lost = await keepAccounts(paths).then(() => undefined, errorText);
+    const keeping = wanted.follows === true ? forgetAccounts(paths) : keepAccounts(paths);
+    const lost = await keeping.then(() => undefined, errorText);
     // Data that do not serve are left at once: those from before have the same accounts.
     if (lost !== undefined && wanted.take === "prepared")
       return { status: 409, reason: `the accounts cannot be read: ${lost}` };

@@ -6,6 +6,7 @@
  * of the term, before the barrier.
  */
 import { errorText } from "../../api/kinds/errorText";
+import { EVENT_TABLE } from "../../api/mysql/ownData";
 import { sleep } from "../sleep";
 import {
   eventChanges,
@@ -18,7 +19,7 @@ import {
 } from "./scheduledEvents";
 import type { Server } from "./server";
 import { errorNumber, type Row, type Session } from "./session";
-import { alterEvent, EVENT_NOTES, EVENT_TABLE, EVENTS, forgetEvent, noteEvent } from "./sql";
+import { alterEvent, EVENT_NOTES, EVENTS, forgetEvent, noteEvent } from "./sql";
 
 /** The next primary does not know what the user altered in this time before a failover. A look takes 1 ms. */
 const LOOK_MS = 1_000;

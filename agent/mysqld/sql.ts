@@ -213,6 +213,10 @@ export function semiSyncProblems(row: Readonly<Record<string, unknown>>, k: numb
     .map(([name, value]) => `${name} is ${String(row[name])}, not ${value}`);
 }
 
+/** Where a fence or its group has closed it, it stays closed: OFF would take super_read_only along. */
+export const refuseWrites = (refuses: boolean): string =>
+  `SET GLOBAL read_only=IF(@@global.super_read_only, 1, ${Number(refuses)})`;
+
 /** Lazy flushes of a replica: 0.4 s instead of 1.7 s of drain under load (mysql.md, Time of a failover). */
 export const RELAXED = ["SET GLOBAL sync_binlog=0", "SET GLOBAL innodb_flush_log_at_trx_commit=2"];
 export const DURABLE = ["SET GLOBAL sync_binlog=1", "SET GLOBAL innodb_flush_log_at_trx_commit=1"];
@@ -316,11 +320,6 @@ export const EVENTS = `SELECT event_schema \`schema\`, event_name name, definer 
   character_set_client charset, collation_connection collation
   FROM information_schema.events`;
 
-/**
- * Made when there is a first event to note: not by `firstBoot`, whose tables must be equal on all members.
- */
-export const EVENT_TABLE =
-  "CREATE TABLE IF NOT EXISTS porpoise.event (`schema` VARCHAR(64) NOT NULL, name VARCHAR(64) NOT NULL, enabled TINYINT UNSIGNED NOT NULL, altered BIGINT UNSIGNED NOT NULL, PRIMARY KEY (`schema`, name)) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
 export const EVENT_NOTES =
   "SELECT `schema` `schema`, name name, enabled enabled, altered altered FROM porpoise.event";
 

@@ -8,6 +8,7 @@ import type { Row } from "../mysqld/session";
 import type { LoginsPort } from "../users/logins/keeper";
 import type { MysqlPort } from "./port";
 import type { OutputSettings } from "../supervisor/printed";
+import type { LinkSession } from "../site/askLink";
 
 /** Options that MySQL takes without a restart. */
 export interface OnlineConfig {
@@ -53,6 +54,8 @@ export interface SiteIntent {
 export interface SitePort {
   /** @throws Refused with the reason; Error when mysqld does not answer */
   orderSite(request: SiteRequest): Promise<SiteAnswer>;
+  /** @throws Error when there is none, or it does not answer */
+  openLink(): Promise<LinkSession>;
 }
 
 /** For the comparison of all members' data (verify/). */

@@ -12,9 +12,7 @@ import type { Event, Term, Verb } from "../raft/types";
 import { dataUnsafe } from "../store/record";
 import { withTimeout } from "../timeout";
 import type { Epoch } from "../topology/member";
-import type { SiteAnswer, SiteRequest } from "../../api/wire/site";
-import { SiteKeeper } from "../site/keeper";
-import type { DelayControl, MemberMysqld, SiteIntent } from "./control";
+import type { DelayControl, MemberMysqld } from "./control";
 import { setDelay } from "./delay";
 import { KeptMysqld } from "./keptMysqld";
 import { Monitor } from "./monitor";
@@ -42,7 +40,6 @@ class RealMysql extends KeptMysqld implements Mysql {
   private readonly monitor: Monitor;
   private readonly observer: Observer;
   private readonly runner: VerbRunner;
-  private readonly site: SiteKeeper;
   private listener: ((event: Event) => void) | undefined;
   private early: Event[] | undefined = [];
 
@@ -62,10 +59,6 @@ class RealMysql extends KeptMysqld implements Mysql {
       (error) => this.restartApplier(error),
     );
     this.runner = new VerbRunner(this.server, this.monitor, (event) => this.onVerbEnd(event));
-    this.site = new SiteKeeper(this.server, {
-      openTerm: () => (this.server.handsOver ? undefined : this.monitor.openTerm),
-      changed: (writes) => (writes ? this.beginWrites() : void this.scheduler.stop()),
-    });
   }
 
   start(term: Term, verb: Verb): void {
@@ -108,20 +101,6 @@ class RealMysql extends KeptMysqld implements Mysql {
     return this.monitor.openTerm;
   }
 
-  /** Another site may have the writes. */
-  protected override writesTerm(): Epoch | undefined {
-    return this.site.isClosed ? undefined : this.monitor.openTerm;
-  }
-
-  override orderSite(request: SiteRequest): Promise<SiteAnswer> {
-    return this.site.obey(request);
-  }
-
-  override setSite(site: SiteIntent): void {
-    super.setSite(site);
-    this.site.hear(site.follows?.deposed);
-  }
-
   protected seen(): MysqldSnapshot {
     return this.observer.snapshot;
   }
@@ -140,7 +119,7 @@ class RealMysql extends KeptMysqld implements Mysql {
 
   override snapshot(): MysqldSnapshot {
     const { waiting, waits, blocked } = this.monitor;
-    return { ...super.snapshot(), waiting, waits, blocked, site: this.site.status };
+    return { ...super.snapshot(), waiting, waits, blocked };
   }
 
   setDelay(delayMs: number): void {
@@ -198,17 +177,8 @@ class RealMysql extends KeptMysqld implements Mysql {
     // No client is let in from here on, so these logins delay none.
     if (event.type === "quiesced" || event.type === "fenced") this.server.keepSessions("replica");
     this.emit(event);
-    if (event.type === "opened") {
-      this.site.opened();
-      if (!this.site.isClosed) this.beginWrites();
-    }
+    if (event.type === "opened") this.opened();
     if (event.type === "followed" || (event.type === "fenced" && !event.killed)) void this.scheduler.stop();
-  }
-
-  /** What only the writer does: accounts of the Secrets, and scheduled events. */
-  private beginWrites(): void {
-    void this.provision();
-    this.scheduler.start();
   }
 
   /** `follow` has done it where nobody comes for the former primary any more. */

@@ -20,6 +20,8 @@ import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { limitTemporaryFiles } from "../mysqld/spill";
 import { stopMysqld } from "../mysqld/stop";
 import { BACKUP_LOCKS, TRANSACTIONS, unfinished, type Unfinished } from "../mysqld/unfinished";
+import { LinkSession } from "../site/askLink";
+import { SiteKeeper } from "../site/keeper";
 import type { OutputSettings } from "../supervisor/printed";
 import { endRemoteRoot } from "../systemAccounts/rootAccess";
 import { keepAccounts } from "../systemAccounts/systemAccounts";
@@ -37,8 +39,9 @@ export abstract class KeptMysqld implements MemberMysqld {
   protected readonly server: Server;
   protected readonly keeper: OptionKeeper;
   protected readonly scheduler: EventScheduler;
+  protected readonly site: SiteKeeper;
   /** Makes the accounts of the Secrets, where this member leads. */
-  protected readonly provision: () => Promise<void>;
+  private readonly provision: () => Promise<void>;
   private readonly shutRootOut: () => Promise<void>;
   private readonly accounts: DeclaredAccounts;
   readonly know: LoginsPort["know"];
@@ -76,6 +79,11 @@ export abstract class KeptMysqld implements MemberMysqld {
         },
       },
     );
+    this.site = new SiteKeeper(this.server, {
+      openTerm: () => (this.server.handsOver ? undefined : this.openTerm()),
+      changed: (writes) => (writes ? this.beginWrites() : void this.scheduler.stop()),
+      prepare: (session, writes) => this.prepareSite(session, writes),
+    });
     const writesTerm = (): Epoch | undefined => this.writesTerm();
     this.provision = keepAccounts(this.server, writesTerm);
     this.shutRootOut = endRemoteRoot(this.server);
@@ -90,9 +98,9 @@ export abstract class KeptMysqld implements MemberMysqld {
     if (keyring) setInterval(() => void keyring.followSecret(), limits.filesMs).unref();
   }
 
-  /** The term in which accounts are made here. */
-  protected writesTerm(): Epoch | undefined {
-    return this.openTerm();
+  /** The term in which accounts are made here: another site may have the writes. */
+  private writesTerm(): Epoch | undefined {
+    return this.site.isClosed ? undefined : this.openTerm();
   }
 
   private readerOf(purpose: string): TableReader {
@@ -134,6 +142,7 @@ export abstract class KeptMysqld implements MemberMysqld {
       accountsDue: (this.writesTerm() !== undefined && !this.server.hasProvisioned) || undefined,
       isRootTaken: (openTerm !== undefined && this.server.isRootTaken) || undefined,
       keyring: this.server.keyring?.state,
+      site: this.site.status,
       reservedNames: openTerm === undefined || names.length === 0 ? undefined : names,
     };
   }
@@ -166,10 +175,32 @@ export abstract class KeptMysqld implements MemberMysqld {
   setSite({ clusterIds, follows }: SiteIntent): void {
     this.server.clusterIds = clusterIds;
     this.server.followedSite = follows;
+    this.site.hear(follows?.deposed);
   }
 
-  orderSite(_request: SiteRequest): Promise<SiteAnswer> {
-    return Promise.reject(new Error("this topology cannot follow another cluster"));
+  orderSite(request: SiteRequest): Promise<SiteAnswer> {
+    return this.site.obey(request);
+  }
+
+  openLink(): Promise<LinkSession> {
+    return LinkSession.open(this.server);
+  }
+
+  /** Before it stops taking writes for another site's sake, and before it takes them. */
+  protected prepareSite(_session: Session, _writes: boolean): Promise<void> {
+    return Promise.resolve();
+  }
+
+  /** This member has just opened as the leader. */
+  protected opened(): void {
+    this.site.opened();
+    if (!this.site.isClosed) this.beginWrites();
+  }
+
+  /** What only the writer does: accounts of the Secrets, and scheduled events. */
+  private beginWrites(): void {
+    void this.provision();
+    this.scheduler.start();
   }
 
   setStopped(stopped: boolean): void {

@@ -54,6 +54,7 @@ export function createWitnessMysql({ supervisorSocket, log }: WitnessOptions): M
     setRootAccess: () => undefined,
     setReadOnly: () => undefined,
     setSite: () => undefined,
+    openLink: () => Promise.reject(new Error("a witness has no link")),
     orderSite: () => Promise.reject(new Error("a witness has no mysqld")),
     setStopped: () => undefined,
     async tryBundle(path) {

@@ -1,18 +1,32 @@
 /** The channel of one leader to its cluster's link. */
+import { FEED, type Feed } from "../../api/wire/link";
 import { OUTSIDE_ID } from "../../api/wire/outside";
 import type { Server } from "../mysqld/server";
 import type { Session } from "../mysqld/session";
 import { replicationAccount } from "../mysqld/sql";
+import { askLink } from "./askLink";
 import { channelOf, heardAfter, siteIn, type Channel, type Heard } from "./channel";
-import { delaySite, followSite, LEAVE_SITE, READ_CAME_AT, READ_WORKERS, SITE_SESSION } from "./sql";
+import {
+  delaySite,
+  DOUBT_PASSWORDS,
+  followSite,
+  LEAVE_SITE,
+  READ_CAME_AT,
+  READ_WORKERS,
+  SITE_SESSION,
+} from "./sql";
 
 const LIMIT_MS = 10_000;
+const FEED_MS = 2_000;
 
 export class Follower {
   /** As last seen; undefined = there is none. */
   channel: Channel | undefined;
   heard: Heard = { at: performance.now() };
+  /** While the link reads the other's archive. */
+  archive: Feed["archive"];
   private link: string | undefined;
+  private askAt = 0;
 
   constructor(private readonly server: Server) {}
 
@@ -26,6 +40,7 @@ export class Follower {
     const { host, port, clusterId, delayMs = 0 } = server.followedSite ?? {};
     const { agentTls: tls = "" } = server.options.paths;
     const channel = await this.look();
+    this.askForFeed();
     if (channel && !channel.isEnded && channel.delayMs !== delayMs)
       return void (await session.batch(delaySite(delayMs, await this.workers()), LIMIT_MS));
     // Nobody knows another link now: the one that there is goes on.
@@ -33,14 +48,31 @@ export class Follower {
     const link = `${host}:${port}`;
     if (channel && this.goesOn(channel, link)) return;
     if (channel) await session.batch(LEAVE_SITE, LIMIT_MS);
+    await session.query(DOUBT_PASSWORDS, LIMIT_MS);
     this.link = link;
     const account = replicationAccount(await server.options.secrets());
     const workers = await this.workers();
     await session.batch(
-      followSite({ host, port, delayMs }, account, { tls, workers, isOutside: clusterId === OUTSIDE_ID }),
+      followSite({ host, port, delayMs }, account, {
+        tls,
+        workers,
+        outside: clusterId === OUTSIDE_ID ? server.followedSite : undefined,
+      }),
       LIMIT_MS,
     );
     server.options.log("follows the other site", { link });
+  }
+
+  /** Now and then; never waited for. */
+  private askForFeed(): void {
+    if (this.server.followedSite?.hasArchive !== true) this.archive = undefined;
+    else if (performance.now() >= this.askAt) {
+      this.askAt = performance.now() + FEED_MS;
+      void askLink(this.server, { about: "feed" }, FEED).then(
+        ({ archive }) => (this.archive = archive),
+        () => undefined, // The channel says so.
+      );
+    }
   }
 
   /** What has come is executed first, unless that takes a delay: the other site may never send it again. */

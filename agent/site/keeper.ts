@@ -6,12 +6,15 @@
  * (I5).
  */
 import { errorText } from "../../api/kinds/errorText";
-import { containsGtid, countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
+import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import type { Deposed, SiteAnswer, SiteRequest, SiteStatus } from "../../api/wire/site";
 import type { Epoch } from "../topology/member";
 import { closeGate } from "../mysqld/gate";
 import { clean, type Server } from "../mysqld/server";
 import { errorNumber, type Session } from "../mysqld/session";
+import { awaitExecuted } from "./awaitExecuted";
+import { FarSite } from "./far";
+import { refuseWrites } from "../mysqld/sql";
 import { Follower } from "./follower";
 import { noteEmpty } from "./note";
 import { askOutside, CutOver } from "./outside";
@@ -26,6 +29,7 @@ const LOOK_MS = 1_000;
 const LIMIT_MS = 10_000;
 /** For one step of an order: writers wait. */
 const STEP_MS = 2_000;
+const ASKING_MS = 50;
 const DUPLICATE = 1062;
 
 export interface SiteEvents {
@@ -33,6 +37,8 @@ export interface SiteEvents {
   openTerm(): Epoch | undefined;
   /** Clients may write from now on, or no longer. */
   changed(writes: boolean): void;
+  /** Before it stops taking writes, and before it takes them: what its topology needs for that. */
+  prepare(session: Session, writes: boolean): Promise<void>;
 }
 
 /** Why an order is not carried out, as a sentence. */
@@ -50,6 +56,7 @@ export class SiteKeeper {
   /** Of this leadership, once it has shut its clients out for it. */
   private returning: Return | undefined;
   private cutOver: CutOver | undefined;
+  private far: FarSite;
   private queue: Promise<unknown> = Promise.resolve();
   private looking = false;
 
@@ -58,6 +65,7 @@ export class SiteKeeper {
     private readonly events: SiteEvents,
   ) {
     this.follower = new Follower(server);
+    this.far = new FarSite(server);
     setInterval(() => this.tick(), LOOK_MS).unref();
   }
 
@@ -68,10 +76,12 @@ export class SiteKeeper {
 
   get status(): SiteStatus | undefined {
     const { phase, rows, server } = this;
-    const { channel, heard } = this.follower;
+    const { channel, heard, archive } = this.follower;
     if (phase === undefined || this.events.openTerm() !== this.term) return undefined;
     const problem = this.returning?.obstacle ?? this.problem;
-    return statusOf({ phase, rows, channel, heard, problem }, server, performance.now());
+    const far = server.followedSite?.isFar === true ? this.far.seen : undefined;
+    const clock = { now: performance.now(), wall: Date.now() };
+    return statusOf({ phase, rows, channel, heard, problem, archive, far }, server, clock);
   }
 
   /** Clients that write here are shut out at once. */
@@ -101,6 +111,7 @@ export class SiteKeeper {
     this.cutOver?.want(0);
     this.phase = this.term = this.problem = this.returning = this.cutOver = undefined;
     this.follower = new Follower(this.server);
+    this.far = new FarSite(this.server);
     this.rows = [];
   }
 
@@ -111,8 +122,10 @@ export class SiteKeeper {
     if (request.do === "return") return this.comeBack(request);
     if (request.do === "ask") return this.ofOutside(request.check);
     if (request.do === "cutOver") return this.wantCutOver(request.forMs);
+    if (request.do === "far") return this.far.await(request.gtids, request.forMs);
     return this.inTurn(async () => {
       this.phase ??= this.byRows();
+      if (request.do === "want") return this.want(request.forMs);
       if (request.do === "take") return this.answer(await this.take(request.epoch));
       if (request.do === "note") return this.answer(await this.note(request.gtids, request.forMs));
       const reason = whyNot(this.phase, request.do);
@@ -156,7 +169,12 @@ export class SiteKeeper {
           if (this.term === term) this.problem = errorText(error);
         },
       )
-      .finally(() => (this.looking = false));
+      .finally(() => {
+        this.looking = false;
+        // Nobody tells it when the row that names it has come, and writers wait from then on.
+        if (this.phase?.is === "follows" && performance.now() < this.far.asksUntil)
+          setTimeout(() => this.tick(), ASKING_MS).unref();
+      });
   }
 
   /** Reads the rows, and does what they say. */
@@ -172,11 +190,24 @@ export class SiteKeeper {
     const isNamed = (before.is === "follows" || before.is === "returns") && phase.is === "writes";
     if (isNamed || isOver(phase, performance.now())) return this.open();
     this.phase = phase;
-    if (phase.is === "gives") return this.giveAgain();
-    if (phase.is === "returns") return this.goBack();
-    if (phase.is !== "follows") return;
-    if (isToBegin(server, this.rows)) await this.begin();
-    if (lastOf(this.rows, clusterIds) !== undefined) await this.follower.keep();
+    await this.actAs(phase);
+    if (server.followedSite?.isFar === true) await this.far.letRead(this.session);
+  }
+
+  private async actAs({ is: phase }: Phase): Promise<void> {
+    const { server, rows } = this;
+    if (phase === "gives") return this.giveAgain();
+    if (phase === "returns") return this.goBack();
+    if (phase === "writes" && server.followedSite?.isFar === true)
+      this.far.watch(lastOf(rows, server.clusterIds)?.epoch ?? 0, (word) => this.hear(word));
+    if (phase !== "follows") return;
+    if (isToBegin(server, rows)) await this.begin();
+    if (lastOf(this.rows, server.clusterIds) !== undefined) await this.follower.keep();
+  }
+
+  private async want(forMs: number): Promise<SiteAnswer> {
+    if (this.phase?.is === "follows") await this.far.ask(this.session, forMs);
+    return this.answer();
   }
 
   /** Nothing of the other site is executed before all that only this one has is gone. */
@@ -199,7 +230,8 @@ export class SiteKeeper {
     const { returning } = this;
     returning?.tell(request);
     this.tick();
-    return { ...(await this.answer()), toNote: returning?.toNote };
+    const needsCopy = returning?.obstacle !== undefined;
+    return { ...(await this.answer()), toNote: returning?.toNote, needsCopy };
   }
 
   /** @returns how many transactions it has to execute first */
@@ -275,6 +307,7 @@ export class SiteKeeper {
   /** As for a hand-over: whoever is connected is cut, so that no transaction holds it up. */
   private async shut(): Promise<void> {
     this.events.changed(false);
+    await this.events.prepare(this.session, false);
     await closeGate(this.server, SITE_SESSION, STEP_MS);
     this.assertLeads();
     await this.session.batch(
@@ -292,8 +325,9 @@ export class SiteKeeper {
   private async open(): Promise<void> {
     const { server, session, events } = this;
     await this.follower.leave();
+    await events.prepare(session, true);
     this.assertLeads();
-    await session.query(`SET GLOBAL read_only=${server.isReadOnly ? "ON" : "OFF"}`, LIMIT_MS);
+    await session.query(refuseWrites(server.isReadOnly), LIMIT_MS);
     this.phase = { is: "writes" };
     server.options.log("takes the writes of both sites", {});
     events.changed(true);
@@ -326,20 +360,9 @@ export class SiteKeeper {
     }
   }
 
-  private async awaitAll({ gtids, forMs }: Extract<SiteRequest, { do: "await" }>): Promise<SiteAnswer> {
-    const until = performance.now() + forMs;
-    const wanted = parseGtidSet(gtids);
-    const asking = this.server.session("siteWait");
-    for (;;) {
-      const [, [row] = []] = await asking.batch(
-        [`SELECT WAIT_FOR_EXECUTED_GTID_SET('${gtids}', 0.2) late`, "SELECT @@global.gtid_executed executed"],
-        LIMIT_MS,
-      );
-      const executed = parseGtidSet(clean(row?.["executed"]));
-      const isThere = containsGtid(executed, wanted);
-      if (!isThere && performance.now() < until) continue;
-      if (isThere) await this.inTurn(() => this.look());
-      return this.answer(countGtid(subtractGtid(wanted, executed)));
-    }
+  private async awaitAll(request: Extract<SiteRequest, { do: "await" }>): Promise<SiteAnswer> {
+    const missing = await awaitExecuted(this.server.session("siteWait"), request);
+    if (missing === 0) await this.inTurn(() => this.look());
+    return this.answer(missing);
   }
 }

@@ -1,46 +1,14 @@
 /**
  * The cut-over from a server that Porpoise does not run. Only the link can ask that; nobody here closes it.
  */
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
-import { ASK_OUTSIDE, OUTSIDE_ID, OUTSIDE_STATE, type OutsideState } from "../../api/wire/outside";
-import { messageInText } from "../../api/wire/schema";
-import { connect } from "../mysqld/connect";
+import { OUTSIDE_STATE, type OutsideState } from "../../api/wire/outside";
 import type { Server } from "../mysqld/server";
-import { replicationAccount } from "../mysqld/sql";
 import { sleep } from "../sleep";
-import { withTimeout } from "../timeout";
-
-const ANSWER_MS = 12_000;
+import { askLink } from "./askLink";
 
 /** @throws Error when the link does not answer */
-export async function askOutside(
-  { followedSite, options }: Server,
-  { check = false } = {},
-): Promise<OutsideState> {
-  const { clusterId, host, port } = followedSite ?? {};
-  if (clusterId !== OUTSIDE_ID || host === undefined) throw new Error("it has no link to a server outside");
-  const { username: user, password } = replicationAccount(await options.secrets());
-  const [ca, cert, key] = await Promise.all(
-    ["ca.crt", "tls.crt", "tls.key"].map((name) => readFile(join(options.paths.agentTls ?? "", name))),
-  );
-  const connection = await connect({ host, port, user, password, ssl: { ca, cert, key } });
-  try {
-    const asked = connection.query(check ? ASK_OUTSIDE.checked : ASK_OUTSIDE.state);
-    const [rows] = await withTimeout(
-      asked,
-      ANSWER_MS,
-      () => new Error(`the link does not answer in ${ANSWER_MS} ms`),
-    );
-    const state = messageInText(OUTSIDE_STATE, String((rows as { answer: string }[])[0]?.answer));
-    if (typeof state === "string") throw new Error(`the link's answer: ${state}`);
-    void connection.end().catch(() => undefined);
-    return state;
-  } catch (error) {
-    connection.destroy();
-    throw error;
-  }
-}
+export const askOutside = (server: Server, { check = false } = {}): Promise<OutsideState> =>
+  askLink(server, { about: "outside", check }, OUTSIDE_STATE);
 
 /**
  * `read_only` lets administrators write on, and managed servers have nothing stricter: they must be still.

@@ -78,7 +78,7 @@ export class Return {
       this.obstacle = undefined;
     } catch (error) {
       if (!(error instanceof NotUndone)) throw error;
-      this.obstacle = `${error.message}. Its data are as they were: make it anew (docs/second-site.md)`;
+      this.obstacle = `${error.message}. Its data are as they were`;
       this.againAt = performance.now() + AGAIN_MS;
     }
     return this.isClean;

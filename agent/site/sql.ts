@@ -38,6 +38,10 @@ export const emptyTransactions = (gtids: readonly string[]): string[] => [
   "SET SESSION gtid_next='AUTOMATIC'",
 ];
 
+/** The other site may change them from now on: who takes the writes back makes those of its Secrets again. */
+export const DOUBT_PASSWORDS =
+  "UPDATE porpoise.account SET digest = '' WHERE name REGEXP '^(before )?(app|root|remote):'";
+
 export const READ_WORKERS = "SELECT @@global.replica_parallel_workers workers";
 
 /** All that could open mysqld runs in this one, which whoever closes it ends first (I5). */
@@ -63,13 +67,18 @@ const WORKERS = 16;
  * Keeps out the accounts of a server outside, and the tables of its provider; their GTIDs come all the same.
  * A restart of mysqld forgets it, so it is set before each start of the channel.
  */
-const NOT_ITS_OWN = `CHANGE REPLICATION FILTER REPLICATE_WILD_IGNORE_TABLE=('mysql.%', 'sys.%', 'porpoise%.%') ${ON_CHANNEL}`;
+function filterOf({ databases = [] }: OutsideFilter): string {
+  const only = databases.map((name) => escape(`${name.replace(/[_%\\]/g, "\\$&")}.%`)).join(", ");
+  return `CHANGE REPLICATION FILTER REPLICATE_WILD_IGNORE_TABLE=('mysql.%', 'sys.%', 'porpoise%.%'), REPLICATE_WILD_DO_TABLE=(${only}) ${ON_CHANNEL}`;
+}
+
+type OutsideFilter = Pick<FollowedSite, "databases">;
 
 export type Link = Required<Pick<FollowedSite, "host" | "port" | "delayMs">>;
 
 /**
  * `tls`: the folder with the certificate and the authority of this cluster's members; the link has both.
- * `workers`: those of an ordinary replica. `isOutside`: Porpoise does not run the source.
+ * `workers`: those of an ordinary replica. `outside`: Porpoise does not run the source.
  */
 export function followSite(
   { host, port, delayMs }: Link,
@@ -77,8 +86,8 @@ export function followSite(
   {
     tls,
     workers,
-    isOutside,
-  }: { readonly tls: string; readonly workers: number; readonly isOutside: boolean },
+    outside,
+  }: { readonly tls: string; readonly workers: number; readonly outside?: OutsideFilter | undefined },
 ): string[] {
   const source = [
     `SOURCE_HOST=${escape(host)}, SOURCE_PORT=${port}, SOURCE_AUTO_POSITION=1, SOURCE_DELAY=${delaySeconds(delayMs)}`,
@@ -88,7 +97,7 @@ export function followSite(
   const login = `USER=${escape(username)} PASSWORD=${escape(password)}`;
   return [
     `CHANGE REPLICATION SOURCE TO ${source.join(", ")} ${ON_CHANNEL}`,
-    ...(isOutside ? [NOT_ITS_OWN] : []),
+    ...(outside ? [filterOf(outside)] : []),
     ...withWorkers(`START REPLICA ${login} ${ON_CHANNEL}`, workers),
   ];
 }

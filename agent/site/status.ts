@@ -5,19 +5,26 @@ import type { Channel, Heard } from "./channel";
 import type { Phase } from "./phase";
 import { deposedBy, lastBy, lastOf, type SiteRow } from "./writer";
 
+interface Clock {
+  /** Monotonic ms, and since 1970. */
+  readonly now: number;
+  readonly wall: number;
+}
+
 export interface Seen {
   readonly phase: Phase;
   readonly rows: readonly SiteRow[];
   readonly channel: Channel | undefined;
   readonly heard: Heard;
   readonly problem: string | undefined;
+  readonly archive?: SiteStatus["archive"];
+  readonly far?: SiteStatus["far"];
 }
 
-/** `now`: monotonic ms. */
 export function statusOf(
   seen: Seen,
   { clusterIds: ids, deposed }: Pick<Server, "clusterIds" | "deposed">,
-  now: number,
+  clock: Clock,
 ): SiteStatus {
   const { phase, rows } = seen;
   const { epoch = 0, writer } = deposedBy(rows, ids, deposed) ?? lastOf(rows, ids) ?? {};
@@ -27,14 +34,28 @@ export function statusOf(
     ...{ phase: phase.is, epoch, writer },
     ...(taken && { taken: { epoch: taken.epoch, former: taken.former } }),
     ...(undone?.epoch === epoch && ids.includes(undone.former) && { givenUp: undone.note }),
-    ...((phase.is === "follows" || phase.is === "returns") && ofFollower(seen, now)),
+    ...((phase.is === "follows" || phase.is === "returns") && ofFollower(seen, clock)),
+    ...(phase.is === "writes" && seen.far && { far: seen.far }),
   };
 }
 
-const ofFollower = ({ phase, channel, heard, problem }: Seen, now: number): Partial<SiteStatus> => ({
-  isCurrent: phase.is === "follows" && channel?.isCurrent === true,
-  lagMs: channel?.lagMs,
-  problem: problem ?? channel?.problem,
-  silentMs: Math.round(now - heard.at),
-  hasUntil: heard.hasUntil === undefined ? undefined : new Date(heard.hasUntil).toISOString(),
-});
+function ofFollower(seen: Seen, { now, wall }: Clock): Partial<SiteStatus> {
+  const { phase, channel, heard, problem, archive } = seen;
+  const hasUntil = hasUntilOf(seen);
+  const until = hasUntil === undefined ? undefined : new Date(hasUntil).toISOString();
+  return {
+    isCurrent: phase.is === "follows" && channel?.isCurrent === true,
+    lagMs: archive ? hasUntil && Math.max(0, wall - hasUntil) : channel?.lagMs,
+    backlog: channel?.backlog,
+    problem: problem ?? channel?.problem,
+    silentMs: Math.round(now - heard.at),
+    hasUntil: until,
+    ...(archive && { archive: { until } }),
+  };
+}
+
+/** What the link has passed on of an archive counts when all that came is executed. */
+function hasUntilOf({ channel, heard, archive }: Seen): number | undefined {
+  const archived = channel?.lagMs === 0 ? Date.parse(archive?.until ?? "") || 0 : 0;
+  return Math.floor(Math.max(heard.hasUntil ?? 0, archived)) || undefined;
+}

@@ -3,6 +3,7 @@
  * executed what the leader had. Equal is equal. Where clients write into that very part it may differ for
  * that reason alone; then it is read once more under a lock that keeps it as it is until all have answered.
  */
+import { OUTSIDE_GTIDS } from "../../api/wire/outside";
 import type { ChecksumAnswer, ChecksumRequest } from "../../api/wire/verification";
 import { sumOf, type Part } from "./parts";
 import type { Row } from "../mysqld/session";
@@ -60,7 +61,7 @@ interface Asked {
 }
 
 /** What the others must have executed: read after the part itself, in the same round trip. */
-const EXECUTED = "SELECT @@global.gtid_executed gtids";
+const EXECUTED = OUTSIDE_GTIDS;
 const gtidsIn = (rows: readonly Row[] | undefined): string =>
   String(rows?.[0]?.["gtids"] ?? "").replaceAll("\n", "");
 

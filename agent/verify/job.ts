@@ -10,7 +10,9 @@ import { sleep } from "../sleep";
 import { compare, type Others, type Verdict } from "./compare";
 import { endOf, inWords, lastOf, type Part } from "./parts";
 import type { TableReader } from "../replication/control";
-import { readShape } from "./reader";
+import type { LinkSession } from "../site/askLink";
+import { withOutside, type Sides } from "./outside";
+import { readShape, type Reader } from "./reader";
 import type { TableShape } from "./shape";
 import { errorNumber } from "../mysqld/session";
 
@@ -19,6 +21,8 @@ export interface VerificationPorts {
   readonly reader: TableReader;
   /** Members with data that are to have all that the leader has. */
   readonly others: () => Others;
+  /** To the link, by which a server outside is read. */
+  readonly link?: () => Promise<LinkSession>;
   readonly leads: () => boolean;
   /** Monotonic ms. */
   readonly now: () => number;
@@ -87,9 +91,10 @@ class Job {
   isInterrupted = false;
   /** How long the own mysqld has worked for this, in all, by its own clock. */
   private readMs = 0;
-  private readonly reader: TableReader = {
+  private sides: Sides;
+  private reader: Reader = {
     ask: async (statements, limitMs) => {
-      const answers = await this.ports.reader.ask([BEGIN_CLOCK, ...statements, READ_CLOCK], limitMs);
+      const answers = await this.sides.reader.ask([BEGIN_CLOCK, ...statements, READ_CLOCK], limitMs);
       this.readMs += Number(answers.at(-1)?.[0]?.["us"] ?? 0) / 1_000;
       return answers.slice(1, -1);
     },
@@ -99,13 +104,16 @@ class Job {
     private readonly ports: VerificationPorts,
     private readonly wanted: VerifyRequest,
   ) {
+    this.sides = { name: ports.self, reader: ports.reader, others: ports.others, close: () => undefined };
     const instances = [ports.self, ...ports.others().names];
     this.state = { instances, tables: 0, tablesDone: 0, rows: 0, different: [], skipped: [], done: false };
     this.askedAt = ports.now();
-    void this.run().then(
-      () => this.note({ done: true }),
-      (error: unknown) => this.note({ failure: reasonOf(error) }),
-    );
+    void this.run()
+      .then(
+        () => this.note({ done: true }),
+        (error: unknown) => this.note({ failure: reasonOf(error) }),
+      )
+      .finally(() => this.sides.close());
   }
 
   get id(): string {
@@ -125,7 +133,16 @@ class Job {
     this.state = { ...this.state, ...change };
   }
 
+  private async turnOutside(): Promise<void> {
+    const { link, self, reader } = this.ports;
+    if (link === undefined) throw new Error(`${self} has no link`);
+    this.sides = await withOutside(await link(), self, reader);
+    this.reader = { ...this.reader, across: this.sides.reader.across };
+    this.note({ instances: [self, this.sides.name] });
+  }
+
   private async run(): Promise<void> {
+    if (this.wanted.outside === true) await this.turnOutside();
     const [tables = []] = await this.reader.ask([tablesIn(this.wanted.databases)], LOOK_LIMIT_MS);
     this.note({ tables: tables.length });
     for (const { db, name } of tables) {
@@ -144,7 +161,7 @@ class Job {
       await (shape.key.length === 0 ? this.compareWhole(shape) : this.compareParts(shape));
     } catch (error) {
       const number = errorNumber(error);
-      if (number === undefined) throw error;
+      if (number === undefined || number === NOT_REACHED) throw error;
       if (number === NO_SUCH_TABLE) return;
       const finding = {
         table: `${database}.${table}`,
@@ -191,7 +208,7 @@ class Job {
 
   private async comparePart(shape: TableShape, part: Part, rowsBefore: number): Promise<Verdict> {
     this.assertWanted();
-    const { others, now } = this.ports;
+    const [{ now }, { others }] = [this.ports, this.sides];
     const [startedAt, readBefore] = [now(), this.readMs];
     const verdict = await compare(this.reader, others(), { shape, part });
     this.note({ rows: this.state.rows + verdict.rows });
@@ -229,9 +246,13 @@ export function nextRows(rows: number, readMs: number): number {
 const nameOf = ({ database, table }: TableShape): string => `${database}.${table}`;
 
 const NO_SUCH_TABLE = 1146;
+/** Of the link: it has lost the server outside. */
+const NOT_REACHED = 2013;
 
 /** MySQL's own words could quote a row. */
 function reasonOf(error: unknown): string {
   const number = errorNumber(error);
-  return number === undefined ? errorText(error) : `mysqld answers with error ${number}`;
+  return number === undefined || number === NOT_REACHED
+    ? errorText(error)
+    : `mysqld answers with error ${number}`;
 }

@@ -5,19 +5,21 @@ import { messageIn } from "../../api/wire/schema";
 import type { Row } from "../mysqld/session";
 import type { TableReader } from "../replication/control";
 import { sumOf, type Part } from "./parts";
-import { columnsOf, shapeOf, type TableShape } from "./shape";
+import { columnsOf, shapeOf, type Across, type TableShape } from "./shape";
 
 /** For one part; the next ones are smaller when it takes long. */
 export const PART_LIMIT_MS = 20_000;
 const LOOK_LIMIT_MS = 10_000;
 
+export type Reader = TableReader & { readonly across?: Across | undefined };
+
 export async function readShape(
-  reader: TableReader,
+  reader: Reader,
   database: string,
   table: string,
 ): Promise<TableShape | undefined> {
   const [columns = []] = await reader.ask([columnsOf(database, table)], LOOK_LIMIT_MS);
-  return shapeOf(database, table, columns);
+  return shapeOf(database, table, columns, reader.across);
 }
 
 export interface Sum {

@@ -23,7 +23,7 @@ export interface KeyColumn {
 }
 
 export const columnsOf = (database: string, table: string): string =>
-  `SELECT c.COLUMN_NAME name, c.DATA_TYPE type, c.COLUMN_TYPE whole, c.EXTRA extra, k.SEQ_IN_INDEX position,
+  `SELECT c.COLUMN_NAME name, c.DATA_TYPE type, c.COLUMN_TYPE whole, c.EXTRA extra, c.COLLATION_NAME collation, k.SEQ_IN_INDEX position,
     t.DATA_LENGTH bytes, k.SUB_PART prefix
   FROM information_schema.COLUMNS c
   JOIN information_schema.TABLES t ON t.TABLE_SCHEMA = c.TABLE_SCHEMA AND t.TABLE_NAME = c.TABLE_NAME
@@ -32,15 +32,27 @@ export const columnsOf = (database: string, table: string): string =>
   WHERE c.TABLE_SCHEMA = ${escape(database)} AND c.TABLE_NAME = ${escape(table)}
   ORDER BY c.ORDINAL_POSITION`;
 
+/** The servers that are compared are of different kinds or series. */
+export interface Across {
+  /** MySQL 5.7 writes documents otherwise. */
+  readonly withoutJson: boolean;
+}
+
 /** Undefined: there is no such table. */
-export function shapeOf(database: string, table: string, columns: readonly Row[]): TableShape | undefined {
+export function shapeOf(
+  database: string,
+  table: string,
+  columns: readonly Row[],
+  across?: Across,
+): TableShape | undefined {
   const [first] = columns;
   if (!first) return undefined;
   // What is not stored is computed by each server for itself.
   const stored = columns.filter((column) => !String(column["extra"]).includes("VIRTUAL"));
-  const texts = stored.map((column) => textOf(identifier(String(column["name"])), String(column["type"])));
+  const told = across?.withoutJson === true ? stored.filter(({ type }) => type !== "json") : stored;
+  const texts = told.map((column) => textOf(identifier(String(column["name"])), String(column["type"])));
   const nulls = stored.map((column) => `ISNULL(${identifier(String(column["name"]))})`);
-  const shape = columns.map(({ name, whole, position }) => [name, whole, position]);
+  const shape = columns.map(across ? inAnySeries : ({ name, whole, position }) => [name, whole, position]);
   return {
     database,
     table,
@@ -50,6 +62,14 @@ export function shapeOf(database: string, table: string, columns: readonly Row[]
     bytes: Number(first["bytes"] ?? 0),
   };
 }
+
+/** Widths of integers and names of collations have changed between them. */
+const inAnySeries = ({ name, type, collation, position }: Row): readonly unknown[] => [
+  name,
+  String(type).replace("geometrycollection", "geomcollection"),
+  String(collation ?? "").replace(/^utf8_/, "utf8mb3_"),
+  Number(position ?? 0),
+];
 
 /** As text a FLOAT loses digits. Texts are compared as they are stored, whatever their collation. */
 function textOf(column: string, type: string): string {
@@ -70,11 +90,11 @@ const KINDS: readonly (readonly [RegExp, KeyColumn["kind"]])[] = [
 /** One in which a column is ordered otherwise than it is written (ENUM) is none for us. */
 function keyOf(columns: readonly Row[]): readonly KeyColumn[] {
   const inKey = columns
-    .filter(({ position }) => position !== null)
+    .filter(({ position }) => Number(position) > 0)
     .sort((a, b) => Number(a["position"]) - Number(b["position"]));
   const key = inKey.map(({ name, type, prefix }) => ({
     name: String(name),
-    kind: prefix === null ? KINDS.find(([pattern]) => pattern.test(String(type)))?.[1] : undefined,
+    kind: (prefix ?? null) === null ? KINDS.find(([pattern]) => pattern.test(String(type)))?.[1] : undefined,
   }));
   return key.every((column): column is KeyColumn => column.kind !== undefined) ? key : [];
 }

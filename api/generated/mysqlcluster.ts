@@ -1204,7 +1204,7 @@ export interface MySQLClusterSpecBootstrapCloneTls {
   readonly caSecretName?: string;
 }
 
-/** A copy of a server that runs. Not supported yet. */
+/** A copy, made once, of a MySQLCluster or of a server outside. */
 export interface MySQLClusterSpecBootstrapClone {
   /** A MySQLCluster. */
   readonly cluster?: string;
@@ -1216,11 +1216,11 @@ export interface MySQLClusterSpecBootstrapClone {
   readonly secretName?: string;
   /** How far the servers are trusted. */
   readonly tls?: MySQLClusterSpecBootstrapCloneTls;
-  /** clone: the data files, same version; dump: SQL, any version. auto takes the faster that fits. Default: "auto". */
+  /** clone: the data files, of a cluster; dump: SQL, of a server outside. auto takes the one that fits. Default: "auto". */
   readonly method?: "auto" | "clone" | "dump";
-  /** With dump: only these databases. */
+  /** Of a server outside: only these databases. */
   readonly databases?: readonly string[];
-  /** With dump: the accounts that are copied too, such as api@%. */
+  /** Of a server outside: the accounts that are copied too, such as api@%. */
   readonly users?: readonly string[];
 }
 
@@ -1230,7 +1230,7 @@ export interface MySQLClusterSpecBootstrap {
   readonly init?: MySQLClusterSpecBootstrapInit;
   /** A backup. The first instance begins with it, the others copy from that one. Once the cluster has its data, this may be removed or changed; that takes effect if the cluster is created again. */
   readonly restore?: MySQLClusterSpecBootstrapRestore;
-  /** A copy of a server that runs. Not supported yet. */
+  /** A copy, made once, of a MySQLCluster or of a server outside. */
   readonly clone?: MySQLClusterSpecBootstrapClone;
 }
 
@@ -1251,7 +1251,7 @@ export interface MySQLClusterSpecReplicaOfTls {
   readonly caSecretName?: string;
 }
 
-/** Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the writes; MySQLOperation promote does that in one act. With endpoints it begins as a copy of a server that Porpoise does not run, and follows that until promote. */
+/** Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the writes; MySQLOperation promote does that in one act. With endpoints and no clusterId it begins as a copy of a server that Porpoise does not run, and follows that until promote. */
 export interface MySQLClusterSpecReplicaOf {
   /** A MySQLCluster. */
   readonly cluster?: string;
@@ -1263,6 +1263,14 @@ export interface MySQLClusterSpecReplicaOf {
   readonly secretName?: string;
   /** How far the servers are trusted. */
   readonly tls?: MySQLClusterSpecReplicaOfTls;
+  /** Of a server outside: only these databases. */
+  readonly databases?: readonly string[];
+  /** Of a server outside: the accounts that are copied too, such as api@%. */
+  readonly users?: readonly string[];
+  /** status.clusterId of a MySQLCluster in another Kubernetes. endpoints lead to its primary; without them it is followed by store alone. */
+  readonly clusterId?: string;
+  /** One of spec.backup.stores that has the other cluster's backups and archive: the first copy comes from there, and whatever its primary cannot give. */
+  readonly store?: string;
   /** How long after the other it applies a change, such as 1h. Default: "0s". */
   readonly delay?: string;
 }
@@ -1810,7 +1818,7 @@ export interface MySQLClusterSpec {
   readonly encryption?: MySQLClusterSpecEncryption;
   /** What the data of a new cluster is created from; an empty database app with its account app when absent. init is fixed at creation. */
   readonly bootstrap?: MySQLClusterSpecBootstrap;
-  /** Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the writes; MySQLOperation promote does that in one act. With endpoints it begins as a copy of a server that Porpoise does not run, and follows that until promote. */
+  /** Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the writes; MySQLOperation promote does that in one act. With endpoints and no clusterId it begins as a copy of a server that Porpoise does not run, and follows that until promote. */
   readonly replicaOf?: MySQLClusterSpecReplicaOf;
   /** Where backups go, and how they are made. */
   readonly backup?: MySQLClusterSpecBackup;
@@ -2043,12 +2051,14 @@ export interface MySQLClusterStatusTls {
 export interface MySQLClusterStatusReplicaOf {
   /** Waiting, CatchingUp, Following, Stalled; HandingOver, while the writer changes; Writing, until this one has given the writes away; Returning, after the other has taken them by force. */
   readonly state?: string;
-  /** Its namespace and name, such as dc1/shop; of a server outside, its host and port. */
+  /** Its namespace and name, such as dc1/shop; of a server outside, its host and port; in another Kubernetes, its id @ where it is read. */
   readonly source?: string;
   /** How far it is behind, such as 12ms. */
   readonly lag?: string;
   /** What it waits for, and who can end that. */
   readonly message?: string;
+  /** Which of its Secrets differ from the other's, and what that means for a promote. */
+  readonly secrets?: string;
   /** After a forced promotion of the other, the transactions that only this one had, and where they are kept. */
   readonly givenUp?: string;
 }

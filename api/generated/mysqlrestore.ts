@@ -20,6 +20,8 @@ export interface MySQLRestoreSpec {
   readonly clusterNamespace?: string;
   /** Name of a MySQLBackup of this namespace. Fixed at creation. */
   readonly backup?: string;
+  /** In place of a backup, a copy of the cluster that this one follows (its replicaOf). Fixed at creation. */
+  readonly followed?: boolean;
   /** For a backup whose MySQLBackup is gone: a store of the cluster's spec.backup.stores. Fixed at creation. */
   readonly store?: string;
   /** Where in that store, below its prefix. Fixed at creation. */

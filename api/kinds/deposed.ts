@@ -7,7 +7,7 @@ import type { Metadata } from "./metadata";
 
 export interface Deposition {
   readonly epoch: number;
-  /** The other's cluster id, and its "namespace/name". */
+  /** The other's cluster id, and its name as `status.replicaOf.source` has it. */
   readonly writer: string;
   readonly by: string;
 }
@@ -17,6 +17,6 @@ export const formatDeposition = ({ epoch, writer, by }: Deposition): string => `
 /** What somebody has spoilt deposes nobody. */
 export function depositionOf({ metadata }: { readonly metadata: Metadata }): Deposition | undefined {
   const text = metadata.annotations?.[ANNOTATION.deposed] ?? "";
-  const [, by, writer = "", epoch] = /^([^\s/]+\/[^\s/]+) ([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];
+  const [, by, writer = "", epoch] = /^([^\s/@]+[/@][^\s/]+) ([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];
   return by === undefined ? undefined : { epoch: Number(epoch), writer, by };
 }

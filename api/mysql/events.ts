@@ -17,6 +17,7 @@ export const OF_ONE_CLUSTER: ReadonlySet<string> = new Set([
   "porpoise.term",
   "porpoise.nudge",
   "porpoise.account",
+  "porpoise.ask",
 ]);
 
 /** Accounts by which a cluster's members know each other. */
@@ -39,6 +40,12 @@ export function textAt(event: Buffer): number {
   const database = event.readUInt8(HEADER_BYTES + 8);
   const settings = event.readUInt16LE(HEADER_BYTES + 11);
   return HEADER_BYTES + POST_HEADER_BYTES + settings + database + 1;
+}
+
+/** The default one of a statement; "" = it had none. */
+export function databaseOf(event: Buffer): string {
+  const end = textAt(event) - 1;
+  return event.toString("utf8", end - event.readUInt8(HEADER_BYTES + 8), end);
 }
 
 export const textOf = (event: Buffer): string =>

@@ -12,6 +12,12 @@ export const OWN_TABLES: readonly string[] = [
 ];
 
 /**
+ * Made when there is a first event to note: not by `firstBoot`, whose tables must be equal on all members.
+ */
+export const EVENT_TABLE =
+  "CREATE TABLE IF NOT EXISTS porpoise.event (`schema` VARCHAR(64) NOT NULL, name VARCHAR(64) NOT NULL, enabled TINYINT UNSIGNED NOT NULL, altered BIGINT UNSIGNED NOT NULL, PRIMARY KEY (`schema`, name)) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
+
+/**
  * MD5(), SHA1() and SHA() need a component since MySQL 9.6, and applications still call them. It is there
  * from the first start on, on every member: replication stops at a view that calls a missing function. mysqld
  * loads the components in this table, and starts without one whose library the image lacks.

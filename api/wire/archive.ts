@@ -88,6 +88,8 @@ export interface ArchiveConfig {
   readonly source: ServerAddress & {
     /** The host is all members: the one that is open for writes is read. */
     readonly isEveryone?: true;
+    /** Its certificate has to have the host's name: the authority signs for others, too. */
+    readonly isNamed?: true;
   };
   /**
    * Names with the addresses of all members: they are asked for binary logs that the primary does not have,

@@ -189,6 +189,8 @@ export interface BackupConfig extends JobConfig {
     readonly port: number;
     /** Whose clients wait for the copy's reads: sets the limit of the clone (api/mysql/clone.ts). */
     readonly serves: "replica" | "primary";
+    /** Its certificate has to have the host's name: the authority signs for others, too. */
+    readonly isNamed?: true;
   };
   /** Folder with `repl-username` and `repl-password` of Secret `<c>-system`. */
   readonly account: string;
@@ -250,6 +252,8 @@ export interface RestoreConfig extends JobConfig {
    * it.
    */
   readonly options?: Readonly<Record<string, string>>;
+  /** Of a dump: the new cluster follows the one that it was made of, so it counts that one's GTIDs as its own. */
+  readonly follows?: boolean;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** How far the Job of a backup or a restore is, in an annotation of its pod. */
 import { custom } from "valibot";
-import { fields, must, wordOf, type MessageOf } from "./schema";
+import { fields, maybe, must, sentence, wordOf, type MessageOf } from "./schema";
 
 export const PROGRESS_ANNOTATION = "porpoise.dev/progress";
 
@@ -15,5 +15,7 @@ export const JOB_PROGRESS = fields({
   bytes: amount,
   totalBytes: amount,
   bytesPerSecond: amount,
+  /** Where it is, as "table 3 of 17, shop.orders". */
+  part: maybe(sentence(160)),
 });
 export type JobProgress = MessageOf<typeof JOB_PROGRESS>;

@@ -4,6 +4,19 @@
  */
 import type { ArchiveConfig } from "./archive";
 import type { Destination, Outside } from "./outside";
+import {
+  count,
+  fields,
+  flag,
+  gtids,
+  listOf,
+  literal,
+  mapOf,
+  maybe,
+  text,
+  variant,
+  type MessageOf,
+} from "./schema";
 
 export type LinkConfig = Listening & (FromCluster | FromOutside);
 
@@ -12,13 +25,12 @@ export interface FromOutside {
   readonly destination: Destination;
 }
 
+/** At least one of `live` and `archive`. */
 export interface FromCluster {
-  /** Whoever leads the other site: its Service of the primary. */
-  readonly source: ArchiveConfig["source"];
-  /** Folder with `repl-username` and `repl-password` of the other site. */
-  readonly account: string;
-  /** Folder with the other site's `ca.crt`. */
-  readonly tls: string;
+  /** Whoever leads the other site, with the folders of that site's account and authority. */
+  readonly live?: Pick<ArchiveConfig, "source" | "account" | "tls">;
+  /** Read for as long as no primary there can give what is missing. */
+  readonly archive?: Pick<ArchiveConfig, "store" | "key" | "clusterId">;
   /** Names of the accounts of the other site's agents: what changes them alone stays there. */
   readonly agents: readonly string[];
 }
@@ -32,3 +44,44 @@ export interface Listening {
 
 /** Beside MySQL's ports, in the link's own pod. */
 export const LINK_PORT = 3306;
+
+/** The leader's agent asks by a statement of this word and a question as JSON. The answer is one value. */
+export const ASK = "ASK ";
+
+export const LINK_QUESTION = variant("about", [
+  /** OUTSIDE_STATE; with `check` also whether that server is fit. */
+  fields({ about: literal("outside"), check: flag }),
+  /** OUTSIDE_ROWS, in one session that lasts as long as the connection to the link. */
+  fields({ about: literal("rows"), statements: listOf(text) }),
+  /** FEED */
+  fields({ about: literal("feed") }),
+  /** FAR_PRIMARY, once it has executed these or the time is up. */
+  fields({ about: literal("far"), gtids, forMs: count }),
+]);
+export type LinkQuestion = MessageOf<typeof LINK_QUESTION>;
+
+/** Of each statement, all values as texts; NULL is left out. */
+export const OUTSIDE_ROWS = fields({ answers: listOf(listOf(mapOf(text))) });
+
+export const FEED = fields({
+  /** The archive is read. Absent: the other's primary, or nothing. */
+  archive: maybe(
+    fields({
+      /** All that was committed by then has been passed on (RFC 3339); absent = nobody knows yet. */
+      until: maybe(text),
+    }),
+  ),
+});
+export type Feed = MessageOf<typeof FEED>;
+
+/** The primary of a cluster in another Kubernetes, as the account of its replicas sees it. */
+export const FAR_PRIMARY = fields({
+  gtids,
+  purged: gtids,
+  /** Of `porpoise.site`, read after these; none where it lets nobody read them. */
+  rows: listOf(mapOf(text)),
+  /** Its cluster's ids, while that asks for the writes. */
+  asks: listOf(text),
+  isReadOnly: flag,
+});
+export type FarPrimary = MessageOf<typeof FAR_PRIMARY>;

@@ -8,7 +8,7 @@ export const OUTSIDE_ID = "00000000-0000-0000-0000-000000000000";
 export interface Outside {
   /** The first that answers is read. */
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
-  /** Folder with `username` and `password`. */
+  /** Folder with `username` and `password`; `password-<name>` for accounts that come along. */
   readonly account: string;
   readonly verify: "identity" | "ca" | "none";
   /** A PEM file; absent = the public authorities. */
@@ -22,19 +22,25 @@ export interface Destination {
   readonly lowerCaseTableNames: string;
   /** The application's account: views and programs become its own. */
   readonly owner: string;
+  /** Absent = all. */
+  readonly databases?: readonly string[];
+  /** Accounts that come along, as `api@%`. */
+  readonly users?: readonly string[];
 }
 
-/** What `backup.js move-in` is told: it makes the first data of a cluster that follows it. */
+/** What `backup.js move-in` is told: it makes the first data of a cluster. */
 export interface MoveInConfig extends Pick<
   InitConfig,
   "data" | "options" | "mysqld" | "clients" | "encryption"
 > {
   readonly outside: Outside;
   readonly destination: Destination;
+  /** Nobody follows it afterwards, so it needs no binary log. */
+  readonly isOnce?: boolean;
 }
 
-/** What the leader asks its link, as statements. The answer is one value: OUTSIDE_STATE as JSON. */
-export const ASK_OUTSIDE = { state: "SELECT outside()", checked: "SELECT outside_checked()" } as const;
+/** What it has committed. The link answers that for MariaDB as well. */
+export const OUTSIDE_GTIDS = "SELECT @@global.gtid_executed gtids";
 
 export const OUTSIDE_STATE = fields({
   /** All that the endpoints which answer have committed; read after whether they are closed. */

@@ -1,5 +1,5 @@
 /** POST /v1/restore: the controller restores one member's volume in place. */
-import { fields, flag, literal, mark, matching, must, oneOf, variant, type MessageOf } from "./schema";
+import { fields, flag, literal, mark, matching, maybe, must, oneOf, variant, type MessageOf } from "./schema";
 
 /** prepared: what a Job has restored. former: what was there before, to take a restore back. */
 const dataBeside = oneOf("prepared", "former");
@@ -11,6 +11,8 @@ const dataBeside = oneOf("prepared", "former");
 const RESTORE_SWAP = fields({
   step: literal("swap"),
   take: dataBeside,
+  /** They are those of the cluster that this one follows, and keep its accounts. */
+  follows: maybe(flag),
   clusterId: matching(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, "a UUID"),
 });
 export type RestoreSwap = MessageOf<typeof RESTORE_SWAP>;

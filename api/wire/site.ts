@@ -54,8 +54,17 @@ export const FOLLOWED_SITE = fields({
   deposed: maybe(DEPOSED),
   /** How long after the other it executes a transaction; absent = at once. */
   delayMs: maybe(count),
+  /** It is in another Kubernetes, and the link reaches its primary. */
+  isFar: maybe(flag),
+  /** The link may read its archive. */
+  hasArchive: maybe(flag),
+  /** Of a server outside: those that are followed; absent = all. */
+  databases: maybe(listOf(text)),
 });
 export type FollowedSite = MessageOf<typeof FOLLOWED_SITE>;
+
+/** A leader goes on wanting the writes for so long after each word: longer than between two runs. */
+export const WANTED_MS = 15_000;
 
 export const SITE_REQUEST = variant("do", [
   /** Takes no more writes for so long, and then again. Answers what it has committed. */
@@ -76,6 +85,10 @@ export const SITE_REQUEST = variant("do", [
   fields({ do: literal("ask"), check: flag }),
   /** For so long it takes the writes as soon as that server is closed, and all of it has come. 0 ends it. */
   fields({ do: literal("cutOver"), forMs: count }),
+  /** For so long it asks a cluster in another Kubernetes for the writes. 0 ends it. */
+  fields({ do: literal("want"), forMs: count }),
+  /** What that cluster's leader would answer to `await`. */
+  fields({ do: literal("far"), gtids, forMs: count }),
 ]);
 export type SiteRequest = MessageOf<typeof SITE_REQUEST>;
 
@@ -94,6 +107,8 @@ export const SITE_STATUS = fields({
   isCurrent: maybe(flag),
   /** How far it is behind the writer; absent = not known. */
   lagMs: maybe(count),
+  /** Transactions that have come, and are not executed yet. */
+  backlog: maybe(count),
   /** Why it does not follow, in a sentence. */
   problem: maybe(text),
   /** For how long nothing has come by the link, as far as this leader has looked. */
@@ -104,6 +119,10 @@ export const SITE_STATUS = fields({
   taken: maybe(fields({ epoch: count, former: text })),
   /** What it has given up when it returned, in a sentence. */
   givenUp: maybe(text),
+  /** It follows by the archive; `until`: it has what was committed by then (RFC 3339), as far as is known. */
+  archive: maybe(fields({ until: maybe(text) })),
+  /** Of a writer: the cluster in another Kubernetes, or why nothing is known of it. */
+  far: maybe(fields({ phase: maybe(text), asks: maybe(flag), problem: maybe(text) })),
 });
 export type SiteStatus = MessageOf<typeof SITE_STATUS>;
 
@@ -119,8 +138,12 @@ export const SITE_ANSWER = fields({
   base: maybe(gtids),
   /** Of `return`: what the writer has to note before this one follows, in this order. */
   toNote: maybe(listOf(gtids)),
+  /** Of `return`: what only it has cannot be undone. */
+  needsCopy: maybe(flag),
   /** Of `ask` and `cutOver`; `missing` is what it lacks of that. */
   outside: maybe(OUTSIDE_STATE),
+  /** Of `far`: that cluster asks for the writes. */
+  asks: maybe(flag),
 });
 export type SiteAnswer = MessageOf<typeof SITE_ANSWER>;
 

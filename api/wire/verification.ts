@@ -11,6 +11,8 @@ export const VERIFY_REQUEST = fields({
   id: name,
   /** Absent = all. */
   databases: maybe(listOf(name)),
+  /** The leader is compared with the server outside that it follows, not with the members. */
+  outside: maybe(flag),
 });
 export type VerifyRequest = MessageOf<typeof VERIFY_REQUEST>;
 

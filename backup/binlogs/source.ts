@@ -21,6 +21,7 @@ import { EventReader, type Sent } from "./events";
 
 const CONNECT_MS = 10_000;
 const ANSWER_MS = 15_000;
+const GOODBYE_MS = 1_000;
 /** An idle server says so often that it is there. */
 const HEARTBEAT_MS = 5_000;
 const SILENT_MS = 30_000;
@@ -32,7 +33,7 @@ const BUSY_S = 3_600;
  */
 export const SERVER_ID = 4_294_967_295;
 
-export type Where = Pick<ArchiveConfig, "source" | "account" | "tls">;
+export type Where = Pick<ArchiveConfig, "source" | "account" | "tls"> & { readonly connectMs?: number };
 
 /** What the primary had committed. */
 export interface Committed {
@@ -46,11 +47,15 @@ export interface Committed {
   readonly purged: GtidSet;
 }
 
-type Ask = (statement: string) => Promise<Readonly<Record<string, unknown>>>;
+type Row = Readonly<Record<string, unknown>>;
 
 export interface Session {
-  readonly ask: Ask;
+  /** The first row. */
+  readonly ask: (statement: string) => Promise<Row>;
+  rows(statement: string): Promise<readonly Row[]>;
   readonly socket: Duplex;
+  /** Says goodbye first: a server logs each connection that just ends. */
+  close(): void;
 }
 
 /** @throws Error that says why there is no primary to ask */
@@ -103,7 +108,7 @@ export async function readLogs<T>(where: Where, work: (logs: Logs) => Promise<T>
         const { Info: gtids } = await ask(`SHOW BINLOG EVENTS IN '${file}' LIMIT 1, 1`);
         return parseGtidSet(String(gtids));
       } catch (error) {
-        if (isNoLog(error)) return undefined;
+        if (errnoIn(error) === NO_LOG) return undefined;
         throw error;
       }
     };
@@ -115,10 +120,12 @@ export async function readLogs<T>(where: Where, work: (logs: Logs) => Promise<T>
 
 /** `Error when executing command SHOW BINLOG EVENTS: Could not find target log`. */
 const NO_LOG = 1220;
-const isNoLog = (error: unknown): boolean => {
+
+/** Of what a session has thrown. */
+export function errnoIn(error: unknown): number | undefined {
   const cause = error instanceof Error ? error.cause : undefined;
-  return cause instanceof Error && "errno" in cause && cause.errno === NO_LOG;
-};
+  return cause instanceof Error && "errno" in cause ? Number(cause.errno) : undefined;
+}
 
 /** To the primary; where the host is everyone, to the member that is open. */
 export async function connect(where: Where): Promise<Session> {
@@ -137,19 +144,25 @@ export async function connect(where: Where): Promise<Session> {
   throw new Error([`${where.source.host} leads to no primary`, ...refused].join("; "));
 }
 
-async function connectTo({ source, account, tls }: Where, host: string): Promise<Session> {
+async function connectTo(where: Where, host: string): Promise<Session> {
+  const { source, account, tls, connectMs = CONNECT_MS } = where;
   const { username: user, password } = await readAccount(account);
-  const ssl = { ca: await readFile(join(tls, "ca.crt")) };
+  const ssl = { ca: await readFile(join(tls, "ca.crt")), verifyIdentity: source.isNamed === true };
   try {
-    const options = { host, port: source.port, user, password, ssl, connectTimeout: CONNECT_MS };
+    const options = { host, port: source.port, user, password, ssl, connectTimeout: connectMs };
     const connection = await createConnection(options);
     connection.on("error", () => undefined); // Whoever uses it learns it, too.
-    const ask: Ask = async (sql) => {
+    const read = async (sql: string): Promise<readonly Row[]> => {
       const asking = connection.query<RowDataPacket[]>({ sql, timeout: ANSWER_MS });
       const [rows] = await asking.catch((error: unknown) => Promise.reject(unread(host, error)));
-      return Array.isArray(rows) ? (rows[0] ?? {}) : {};
+      return Array.isArray(rows) ? rows : [];
     };
-    return { ask, socket: socketOf(connection) };
+    const socket = socketOf(connection);
+    const close = (): void => {
+      connection.end().catch(() => undefined);
+      setTimeout(() => socket.destroy(), GOODBYE_MS).unref();
+    };
+    return { ask: async (sql) => (await read(sql))[0] ?? {}, rows: read, socket, close };
   } catch (error) {
     throw unread(host, error);
   }
@@ -191,7 +204,11 @@ export class Dump {
   }
 
   /** The session is its own from then on. `identity`: what tells the server from others. */
-  static async over({ ask, socket }: Session, command: Buffer, identity = "@@server_uuid"): Promise<Dump> {
+  static async over(
+    { ask, socket }: Pick<Session, "ask" | "socket">,
+    command: Buffer,
+    identity = "@@server_uuid",
+  ): Promise<Dump> {
     try {
       const { uuid } = await ask(`SELECT ${identity} uuid`);
       await ask(

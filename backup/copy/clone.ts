@@ -24,7 +24,7 @@ const STAGES =
 
 export interface CloneInput {
   readonly program: Program;
-  readonly config: BackupConfig;
+  readonly config: Pick<BackupConfig, "source" | "tls" | "scratch" | "bytesPerSecond">;
   readonly account: Account;
   readonly donor: Donor;
   readonly progress: Progress;
@@ -66,7 +66,11 @@ export async function cloneInto(target: string, input: CloneInput): Promise<void
   }
 }
 
-function settings({ source, tls, bytesPerSecond }: BackupConfig): Readonly<Record<string, string | number>> {
+function settings({
+  source,
+  tls,
+  bytesPerSecond,
+}: CloneInput["config"]): Readonly<Record<string, string | number>> {
   const asked = bytesPerSecond === undefined ? undefined : Math.max(1, Math.floor(bytesPerSecond / MIB));
   return {
     clone_valid_donor_list: `${source.host}:${source.port}`,

@@ -48,13 +48,16 @@ export async function readAccount(folder: string): Promise<Account> {
 }
 
 /** @throws Error naming the instance and why it cannot be read */
-export async function connectDonor({ source, tls }: BackupConfig, account: Account): Promise<Donor> {
+export async function connectDonor(
+  { source, tls }: Pick<BackupConfig, "source" | "tls">,
+  account: Account,
+): Promise<Donor> {
   const { host, port, instance } = source;
   const ca = await readFile(join(tls, "ca.crt"));
   try {
     const connection = await createConnection({
       ...{ host, port, user: account.username, password: account.password },
-      ...{ ssl: { ca }, connectTimeout: CONNECT_MS },
+      ...{ ssl: { ca, verifyIdentity: source.isNamed === true }, connectTimeout: CONNECT_MS },
     });
     const watched = watch(connection);
     try {

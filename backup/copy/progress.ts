@@ -14,6 +14,8 @@ export interface Progress {
   add(bytes: number): void;
   /** So many bytes in all. */
   at(bytes: number, totalBytes?: number): void;
+  /** Where it is within the phase, for people. */
+  part?(part: string): void;
 }
 
 const EVERY_MS = 2_000;
@@ -39,6 +41,10 @@ export class Reporter implements Progress {
 
   at(bytes: number, totalBytes = this.now.totalBytes): void {
     this.now = { ...this.now, bytes, totalBytes };
+  }
+
+  part(part: string): void {
+    this.now = { ...this.now, part };
   }
 
   close(): void {

@@ -24,11 +24,8 @@ import { openData } from "./opened";
 import { paceOf } from "./pace";
 import { BrokenPart, checkParts, joinParts } from "./parts";
 import { bringSnapshot } from "./snapshot";
-import { assertEmpty, emptyBeside, targetOf } from "./target";
+import { assertEmpty, emptyBeside, SPARE, targetOf } from "./target";
 import { decompressor } from "./zstd";
-
-/** Share of a volume that a server in use is left. */
-const SPARE = 0.05;
 
 export interface Restored extends FoundBackup {
   /** What the data hold. */

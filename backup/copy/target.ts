@@ -4,6 +4,9 @@ import { basename, dirname, join, relative } from "node:path";
 import type { RestoreConfig } from "../../api/wire/backups";
 import { POD_PATHS } from "../../api/wire/paths";
 
+/** Share of a volume that a server in use is left. */
+export const SPARE = 0.05;
+
 export interface Target {
   readonly datadir: string;
   /** Says that the data are whole (api/wire/backups.ts, RestoredData). */

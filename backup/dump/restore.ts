@@ -5,6 +5,7 @@ import { pipeline } from "node:stream/promises";
 import { escape } from "mysql2";
 import type { DumpFile, DumpManifest, RestoreConfig } from "../../api/wire/backups";
 import type { GtidText } from "../../api/mysql/gtid";
+import { EVENT_TABLE } from "../../api/mysql/ownData";
 import { dumpFileTitle, isDump, parseDump, partsOf } from "../catalog/dump";
 import { assertKey, parseKey } from "../catalog/encryption";
 import { keyOf, missingOf } from "../catalog/layout";
@@ -45,7 +46,7 @@ export async function findDump(
 
 /**
  * Fills the volume, or finds it filled by an attempt before this one. @returns the transactions that the data
- * have: none of the former cluster's. @throws Error with the reason; the volume is empty then
+ * have. @throws Error with the reason; the volume is empty then
  */
 export async function restoreDump(
   { path, manifest }: FoundDump,
@@ -82,9 +83,17 @@ export async function restoreDump(
         `REPLACE INTO porpoise.account (name, salt, digest) VALUES (${escape(`root:${name}`)}, '', '')`,
       );
     accounts = await peoplesAccounts(server);
+    if (config.follows === true) for (const one of toFollow(manifest)) await server.query(one);
   });
   return { gtids, accounts };
 }
+
+/** The other's agents go on changing their notes of events, which no dump has. */
+const toFollow = ({ gtids }: DumpManifest): readonly string[] => [
+  EVENT_TABLE,
+  "INSERT INTO porpoise.event SELECT event_schema, event_name, status = 'ENABLED', UNIX_TIMESTAMP(last_altered) FROM information_schema.events",
+  `SET GLOBAL gtid_purged=${escape(`+${gtids}`)}`,
+];
 
 /** What one server has had, another one may have: its tables may be older than a rule of the cluster. */
 export const AS_THEY_WERE: Options = {

@@ -5,7 +5,6 @@
  *
  * Nothing is kept. When either side fails, the receiver asks anew with what it has then.
  */
-import type { Writable } from "node:stream";
 import { EVENT, HEADER_BYTES, transactionHead } from "../../api/mysql/binlog";
 import type { OwnAccounts } from "../../api/mysql/events";
 import type { GtidSet } from "../../api/mysql/gtid";
@@ -13,15 +12,14 @@ import type { Sent } from "../binlogs/events";
 import { Committed } from "../binlogs/committed";
 import { Dump, type Where } from "../binlogs/source";
 import { forOthers, LOOKED_AT_BYTES } from "./ownRows";
-import { HEARTBEAT_MS, Sender, untilCommitted } from "./sender";
+import { HEARTBEAT_MS, untilCommitted, type Sender } from "./sender";
 
 export interface FeedOptions {
   readonly where: Where;
   /** What the receiver has. */
   readonly known: GtidSet;
-  readonly serverId: number;
   readonly agents: OwnAccounts;
-  readonly to: Writable;
+  readonly out: Sender;
   /** The receiver is gone. */
   readonly signal: AbortSignal;
 }
@@ -42,7 +40,7 @@ export class Feed {
     private readonly dump: Dump,
     private readonly committed: Committed,
   ) {
-    this.out = new Sender(options);
+    this.out = options.out;
   }
 
   /** Ends only with an error: the source's, or the signal's. */

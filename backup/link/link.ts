@@ -6,42 +6,41 @@ import { randomUUID } from "node:crypto";
 import { createServer, type Socket } from "node:net";
 import { once } from "node:events";
 import { errorText } from "../../api/kinds/errorText";
-import type { FromOutside, LinkConfig } from "../../api/wire/link";
-import { ASK_OUTSIDE } from "../../api/wire/outside";
+import type { LinkConfig } from "../../api/wire/link";
 import { ReplicationRefused } from "../binlogs/events";
-import { stateOf } from "../outside/state";
-import { Feed } from "./feed";
 import { OutsideFeed } from "./outsideFeed";
-import { packets, refusal } from "./packets";
+import { GONE, packets, refusal } from "./packets";
+import { Questions } from "./questions";
 import { receive } from "./receiver";
+import { Sender } from "./sender";
+import { SiteFeed } from "./siteFeed";
 
 /** Below the one with which the log is read (source.ts): no member has either. */
 const SERVER_ID = 4_294_967_294;
 /** The receiver tries again by itself after any other error; after this one it would not. */
 const PURGED = 1236;
-/** MySQL's own for a source that is not there: the receiver comes again. */
-const GONE = 2013;
 
 export interface Around {
   readonly signal: AbortSignal;
   log(text: string): void;
 }
 
+interface Link {
+  readonly uuid: string;
+  /** Of another cluster. */
+  readonly feed: SiteFeed | undefined;
+}
+
 /** Resolves with the signal. */
 export async function runLink(config: LinkConfig, { signal, log }: Around): Promise<void> {
-  const server = {
-    uuid: randomUUID(),
-    id: SERVER_ID,
-    seconds: 0,
-    ...("outside" in config && { ask: asking(config) }),
-  };
+  const link = { uuid: randomUUID(), feed: "outside" in config ? undefined : new SiteFeed(config) };
   const sockets = new Set<Socket>();
   const listener = createServer((socket) => {
     sockets.add(socket);
     socket.setNoDelay(true);
     socket.on("error", () => undefined);
     socket.on("close", () => sockets.delete(socket));
-    void serve(socket, config, server)
+    void serve(socket, config, link)
       .catch((error: unknown) => {
         // A probe of Kubernetes' says nothing.
         if (socket.bytesRead > 0) log(errorText(error));
@@ -56,29 +55,20 @@ export async function runLink(config: LinkConfig, { signal, log }: Around): Prom
   for (const socket of sockets) socket.destroy();
 }
 
-const asking =
-  (config: FromOutside) =>
-  (statement: string): Promise<string> | undefined =>
-    statement === ASK_OUTSIDE.state || statement === ASK_OUTSIDE.checked
-      ? stateOf(config, statement === ASK_OUTSIDE.checked).then((state) => JSON.stringify(state))
-      : undefined;
-
-async function serve(
-  socket: Socket,
-  config: LinkConfig,
-  server: Parameters<typeof receive>[2],
-): Promise<void> {
+async function serve(socket: Socket, config: LinkConfig, { uuid, feed }: Link): Promise<void> {
   const gone = new AbortController();
   socket.on("close", () => gone.abort(new Error("the receiver has left")));
-  const asked = await receive(socket, config.own, server);
+  const questions = new Questions(config, feed);
+  const server = { uuid, id: SERVER_ID, seconds: 0, ask: (text: string) => questions.answer(text) };
+  const asked = await receive(socket, config.own, server).finally(() => questions.close());
   if (asked === undefined) return;
   const { socket: to, known } = asked;
   to.on("close", () => gone.abort(new Error("the receiver has left")));
   to.resume(); // It says nothing more, and its end must be seen.
   const options = { known, serverId: SERVER_ID, to, signal: gone.signal };
   try {
-    if ("outside" in config) await OutsideFeed.run({ ...options, ...config });
-    else await Feed.run({ ...options, where: config, agents: config.agents });
+    if ("outside" in config) await OutsideFeed.run({ ...options, ...config, out: new Sender(options) });
+    else await feed?.run(options);
   } catch (error) {
     // In the midst of an event the receiver takes this for a part of it, and begins anew.
     const errno = error instanceof ReplicationRefused && error.errno === PURGED ? PURGED : GONE;

@@ -5,7 +5,7 @@
  * receiver's own filter (agent/site/sql.ts).
  */
 import { EVENT, eventHeader, gtidOf, hasChecksum, HEADER_BYTES } from "../../api/mysql/binlog";
-import { CHECKSUM_BYTES, textAt, TYPE } from "../../api/mysql/events";
+import { CHECKSUM_BYTES, databaseOf, textAt, TYPE } from "../../api/mysql/events";
 import { EMPTY, type GtidSet } from "../../api/mysql/gtid";
 import type { FromOutside } from "../../api/wire/link";
 import type { Sent } from "../binlogs/events";
@@ -13,13 +13,14 @@ import { dumpCommand } from "../binlogs/encode";
 import { Dump, SERVER_ID, socketOf } from "../binlogs/source";
 import { withDefiner } from "../outside/definer";
 import { gtidText, positionOf } from "../outside/mariadb";
+import { isOfOtherDatabase } from "../outside/otherDatabases";
 import { OutsideServer } from "../outside/server";
-import { withEnd } from "./events";
+import { headOf, statement, withEnd } from "./events";
 import type { FeedOptions } from "./feed";
 import { FromMariadb } from "./mariadb";
-import { HEARTBEAT_MS, Sender, untilCommitted } from "./sender";
+import { HEARTBEAT_MS, untilCommitted, type Sender } from "./sender";
 
-type Options = Omit<FeedOptions, "where" | "agents"> & FromOutside;
+type Options = Pick<FeedOptions, "known" | "out" | "signal"> & FromOutside;
 
 const ANSWER_MS = 15_000;
 /** Of an event that is looked at: a statement, or any of MariaDB's. It is in memory several times. */
@@ -46,7 +47,7 @@ export class OutsideFeed {
     private readonly asked: OutsideServer,
     private readonly identity: string,
   ) {
-    this.out = new Sender(options);
+    this.out = options.out;
     if (asked.isMariadb) this.mariadb = new FromMariadb(positionOf(options.known));
   }
 
@@ -122,10 +123,8 @@ export class OutsideFeed {
     }
   }
 
-  /** The receiver adds up lengths, and ends at a sign of life that is behind its sum. */
   private count(header: Buffer): void {
-    const { out } = this;
-    out.position = Math.max(out.position + eventHeader(header).length, header.readUInt32LE(13)) % 2 ** 32;
+    this.out.count(eventHeader(header).length, header.readUInt32LE(13));
   }
 
   private begin(header: Buffer): Coming {
@@ -148,13 +147,17 @@ export class OutsideFeed {
     if (coming.gathered === undefined) return;
     const whole = Buffer.concat(coming.gathered);
     for (const event of this.mariadb?.take(whole) ?? [whole])
-      await this.send(event.readUInt8(4) === TYPE.query ? this.owned(event) : event);
+      for (const ours of event.readUInt8(4) === TYPE.query ? this.owned(event) : [event])
+        await this.send(ours);
   }
 
-  private owned(statement: Buffer): Buffer {
-    const text = statement.subarray(textAt(statement), -CHECKSUM_BYTES);
-    const ours = withDefiner(text, this.options.destination.owner);
-    return ours === text ? statement : withEnd(statement, textAt(statement), ours);
+  private owned(event: Buffer): readonly Buffer[] {
+    const { destination } = this.options;
+    const text = event.subarray(textAt(event), -CHECKSUM_BYTES);
+    if (isOfOtherDatabase(text.toString("utf8", 0, 4_096), databaseOf(event), destination))
+      return ["BEGIN", "COMMIT"].map((sql) => statement(headOf(event), sql));
+    const ours = withDefiner(text, destination);
+    return [ours === text ? event : withEnd(event, textAt(event), ours)];
   }
 
   private async send(event: Buffer): Promise<void> {

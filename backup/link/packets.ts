@@ -124,3 +124,6 @@ export function oneValue(name: string, value: string): readonly Buffer[] {
   ]);
   return [Buffer.of(1), column, END, counted(value), END];
 }
+
+/** MySQL's own number for a source that is not there: a receiver comes again. */
+export const GONE = 2013;

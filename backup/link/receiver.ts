@@ -3,13 +3,16 @@ import { readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { createServer, type TLSSocket } from "node:tls";
+import { errorText } from "../../api/kinds/errorText";
 import { previousGtids } from "../../api/mysql/binlog";
 import type { GtidSet } from "../../api/mysql/gtid";
 import type { LinkConfig } from "../../api/wire/link";
+import { errnoOf } from "../outside/server";
 import { readAccount } from "../copy/donor";
 import {
   ASK_PASSWORD,
   COMMAND,
+  GONE,
   greeting,
   OK,
   oneValue,
@@ -26,7 +29,7 @@ const ACCESS_DENIED = 1045;
 /** A receiver never sends more at once than the set that it has. */
 const PAYLOAD_MAX = 16 * 2 ** 20;
 /** For each word of a receiver, until it has asked for the log. */
-const SILENT_MS = 30_000;
+const SILENT_MS = 60_000;
 
 interface Packet {
   readonly number: number;
@@ -94,9 +97,9 @@ async function answerUntilDump(socket: TLSSocket, server: Server): Promise<GtidS
     const command = payload.readUInt8(0);
     if (command === COMMAND.dumpGtid) return setIn(payload);
     if (command === COMMAND.quit) return undefined;
-    const told = command === COMMAND.query ? await server.ask?.(payload.toString("utf8", 1)) : undefined;
+    const told = command === COMMAND.query ? server.ask?.(payload.toString("utf8", 1)) : undefined;
     if (told !== undefined) {
-      socket.write(packets(1, oneValue("answer", told)));
+      socket.write(packets(1, await told.then((text) => oneValue("answer", text), unanswered)));
       continue;
     }
     const seconds = Math.floor(Date.now() / 1_000);
@@ -107,6 +110,9 @@ async function answerUntilDump(socket: TLSSocket, server: Server): Promise<GtidS
     socket.write(packets(1, answer));
   }
 }
+
+/** The number of a server's error stays: the one who asks acts on it. */
+const unanswered = (error: unknown): readonly Buffer[] => [refusal(errnoOf(error) ?? GONE, errorText(error))];
 
 /** Flags, number, name of a file with its length, position, then the set with its length. */
 function setIn(payload: Buffer): GtidSet {

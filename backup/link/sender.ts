@@ -29,11 +29,19 @@ export class Sender {
   }
 
   /** The source begins another of its logs, in which positions begin anew. */
-  async beginLog(description: Buffer): Promise<void> {
+  async beginLog(description?: Buffer): Promise<void> {
     this.log += 1;
     this.position = MAGIC.length;
     await this.stream(rotation(this.options.serverId, logName(this.log)));
-    await this.stream(description);
+    if (description) await this.stream(description);
+  }
+
+  /**
+   * So many bytes are sent, and end there in the source's log. The receiver adds up lengths, and ends at a
+   * sign of life that is behind its sum.
+   */
+  count(bytes: number, end: number): void {
+    this.position = Math.max(this.position + bytes, end) % 2 ** 32;
   }
 
   /** Where nothing was sent for a while. Never within an event. */

@@ -3,6 +3,8 @@ import { escapeId } from "mysql2";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { compareSeries } from "../../api/mysql/versions";
 import type { Destination } from "../../api/wire/outside";
+import { comesAlong } from "./otherDatabases";
+import { PROVIDER_VARIABLES, providerOf } from "./providers";
 import { isMariadb, type OutsideServer } from "./server";
 
 export interface Facts {
@@ -12,6 +14,8 @@ export interface Facts {
   readonly tables: readonly TableFacts[];
   /** Of MariaDB: what MySQL does not have, or stores otherwise. */
   readonly strange?: readonly string[];
+  /** It is copied, and not followed. */
+  readonly isOnce?: boolean;
 }
 
 export interface TableFacts {
@@ -31,6 +35,7 @@ const VARIABLES = [
   ...["version", "log_bin", "gtid_mode", "binlog_format", "binlog_row_image", "binlog_checksum"],
   ...["log_slave_updates", "log_replica_updates", "lower_case_table_names", "log_bin_compress"],
   ...["binlog_expire_logs_seconds", "expire_logs_days", "log_bin_trust_function_creators"],
+  ...PROVIDER_VARIABLES,
 ];
 const TABLES =
   "SELECT table_schema db, table_name name, engine engine FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY 1, 2";
@@ -39,13 +44,17 @@ const KEYED =
 
 const NOT_OWN = "table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 const STRANGE = [
-  `SELECT CONCAT(table_schema, '.', table_name, ' is a ', table_type) what FROM information_schema.tables WHERE ${NOT_OWN} AND table_type IN ('SEQUENCE', 'SYSTEM VERSIONED')`,
-  `SELECT CONCAT_WS(' ', CONCAT(table_schema, '.', table_name, '.', column_name), 'is', column_type, collation_name) what FROM information_schema.columns WHERE ${NOT_OWN} AND (data_type IN ('uuid', 'inet4', 'inet6') OR column_type LIKE '%*/' OR collation_name REGEXP 'uca1400|nopad')`,
+  `SELECT table_schema db, CONCAT(table_schema, '.', table_name, ' is a ', table_type) what FROM information_schema.tables WHERE ${NOT_OWN} AND table_type IN ('SEQUENCE', 'SYSTEM VERSIONED')`,
+  `SELECT table_schema db, CONCAT_WS(' ', CONCAT(table_schema, '.', table_name, '.', column_name), 'is', column_type, collation_name) what FROM information_schema.columns WHERE ${NOT_OWN} AND (data_type IN ('uuid', 'inet4', 'inet6') OR column_type LIKE '%*/' OR collation_name REGEXP 'uca1400|nopad')`,
   // It has a hidden column, which row events show.
-  `SELECT DISTINCT CONCAT(table_schema, '.', table_name, ' has a unique key by hash') what FROM information_schema.statistics WHERE ${NOT_OWN} AND index_type = 'HASH' AND non_unique = 0`,
+  `SELECT DISTINCT table_schema db, CONCAT(table_schema, '.', table_name, ' has a unique key by hash') what FROM information_schema.statistics WHERE ${NOT_OWN} AND index_type = 'HASH' AND non_unique = 0`,
 ];
 
-export async function check(server: OutsideServer, destination: Destination): Promise<Findings> {
+export async function check(
+  server: OutsideServer,
+  destination: Destination,
+  { isOnce }: Pick<Facts, "isOnce"> = {},
+): Promise<Findings> {
   const keyOf = ({ db, name }: Readonly<Record<string, unknown>>): string => JSON.stringify([db, name]);
   const keyed = new Set((await server.rows(KEYED)).map(keyOf));
   const tables = (await server.rows(TABLES)).map((row) => ({
@@ -55,8 +64,12 @@ export async function check(server: OutsideServer, destination: Destination): Pr
   const grants = (await server.rows("SHOW GRANTS")).map((row) => String(Object.values(row)[0]));
   const strange: string[] = [];
   for (const sql of server.isMariadb ? STRANGE : [])
-    strange.push(...(await server.rows(sql)).map(({ what }) => String(what)));
-  return judge({ variables: await server.variables(VARIABLES), grants, tables, strange }, destination);
+    for (const { db, what } of await server.rows(sql))
+      if (comesAlong(String(db), destination)) strange.push(String(what));
+  return judge(
+    { variables: await server.variables(VARIABLES), grants, tables, strange, isOnce },
+    destination,
+  );
 }
 
 export const seriesIn = (version = ""): string => /^\d+\.\d+/.exec(version)?.[0] ?? version;
@@ -65,11 +78,12 @@ export const seriesIn = (version = ""): string => /^\d+\.\d+/.exec(version)?.[0]
 export function judge(facts: Facts, destination: Destination): Findings {
   const unfit = whyUnfit(facts.variables["version"] ?? "", destination);
   if (unfit !== undefined) return { obstacles: [unfit], notes: [] };
-  const tables = facts.tables.filter(({ db }) => !isReservedDatabase(db));
+  const tables = facts.tables.filter(({ db }) => !isReservedDatabase(db) && comesAlong(db, destination));
   return {
     obstacles: [
-      ...ofSettings(facts, destination),
-      ...ofRights(facts.grants),
+      ...(facts.isOnce === true ? [] : ofLog(facts)),
+      ...ofNames(facts, destination),
+      ...ofRights(facts),
       ...ofEngines(tables),
       ...ofStrange(facts),
     ],
@@ -92,44 +106,51 @@ const GTID_STEPS = ["OFF", "OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"];
 /** What the applier, and the link, need. */
 const NEEDED = { binlog_format: "ROW", binlog_row_image: "FULL", binlog_checksum: "CRC32" };
 
-function ofSettings({ variables }: Facts, { lowerCaseTableNames }: Destination): string[] {
-  const { log_bin: log, gtid_mode: gtids = "OFF", lower_case_table_names: names = "0" } = variables;
-  const steps = GTID_STEPS.slice(GTID_STEPS.indexOf(gtids) + 1).map(
-    (step) => `SET GLOBAL gtid_mode=${step};`,
-  );
-  const ours = names === "0" ? "0" : "1";
-  return [
-    ...(log === "ON" ? [] : ["It has no binary log. Restart it with log_bin and server_id=1 in its my.cnf."]),
-    ...(variables["log_bin_compress"] === "ON"
-      ? ["Its log is compressed. Run: SET GLOBAL log_bin_compress=OFF;"]
-      : []),
-    ...(gtids === "ON" || isMariadb(variables["version"] ?? "")
-      ? []
-      : [
-          `It has no GTIDs. Run, and keep in its my.cnf: SET GLOBAL enforce_gtid_consistency=ON; ${steps.join(" ")}`,
-        ]),
-    ...Object.entries(NEEDED).flatMap(([name, value]) =>
-      variables[name] === value
-        ? []
-        : [
-            `${name} is ${variables[name]}. Run, and let its clients connect anew: SET GLOBAL ${name}=${value};`,
-          ],
-    ),
-    ...(ours === lowerCaseTableNames
-      ? []
-      : [`lower_case_table_names is ${names} there. Create this cluster with ${ours} in spec.config.`]),
+function ofLog({ variables }: Facts): string[] {
+  const { log_bin: log, gtid_mode: gtids = "OFF", version = "" } = variables;
+  const provider = providerOf(variables);
+  const mend = (run: string, settings: readonly string[]): string =>
+    provider
+      ? `Set ${settings.join(", then ")} ${provider.options}.`
+      : `${run}: ${settings.map((one) => `SET GLOBAL ${one};`).join(" ")}`;
+  const steps = GTID_STEPS.slice(GTID_STEPS.indexOf(gtids) + 1).map((step) => `gtid_mode=${step}`);
+  const logOn = provider?.log ?? "Restart it with log_bin and server_id=1 in its my.cnf.";
+  const problems: readonly (readonly [holds: boolean, text: string])[] = [
+    [log !== "ON", `It has no binary log. ${logOn}`],
+    [
+      variables["log_bin_compress"] === "ON",
+      `Its log is compressed. ${mend("Run", ["log_bin_compress=OFF"])}`,
+    ],
+    [
+      gtids !== "ON" && !isMariadb(version),
+      `It has no GTIDs. ${mend("Run, and keep in its my.cnf", ["enforce_gtid_consistency=ON", ...steps])}`,
+    ],
+    ...Object.entries(NEEDED).map(([name, value]) => {
+      const remedy = mend("Run, and let its clients connect anew", [`${name}=${value}`]);
+      return [variables[name] !== value, `${name} is ${variables[name]}. ${remedy}`] as const;
+    }),
   ];
+  return problems.flatMap(([holds, text]) => (holds ? [text] : []));
+}
+
+function ofNames({ variables }: Facts, { lowerCaseTableNames }: Destination): string[] {
+  const { lower_case_table_names: names = "0" } = variables;
+  const ours = names === "0" ? "0" : "1";
+  return ours === lowerCaseTableNames
+    ? []
+    : [`lower_case_table_names is ${names} there. Create this cluster with ${ours} in spec.config.`];
 }
 
 /** Without the last three, views, triggers and events would be missing without a word. */
 const RIGHTS = ["REPLICATION SLAVE", "SELECT", "LOCK TABLES", "SHOW VIEW", "TRIGGER", "EVENT"];
 
-function ofRights(grants: readonly string[]): string[] {
+function ofRights({ grants, isOnce }: Facts): string[] {
   const everywhere = grants.flatMap((line) => {
     const [, rights, who] = /^GRANT (.+?) ON \*\.\* TO (\S+)/.exec(line) ?? [];
     return rights === undefined || who === undefined ? [] : [{ rights: rights.split(/, ?/), who }];
   });
   const has = new Set(everywhere.flatMap(({ rights }) => rights));
+  if (isOnce === true) has.add("REPLICATION SLAVE");
   const lacks = has.has("ALL PRIVILEGES") ? [] : RIGHTS.filter((right) => !has.has(right));
   const revoked = grants.flatMap((line) => {
     const [, rights, db = "", who] = /^REVOKE (.+?) ON `(.+)`\.\* FROM (\S+)/.exec(line) ?? [];
@@ -161,13 +182,15 @@ const ofStrange = ({ strange = [] }: Facts): string[] =>
 
 const DAY_S = 86_400;
 
-function notesOf({ variables, tables }: Facts, { owner }: Destination): string[] {
+function notesOf({ variables, tables }: Facts, { owner, users }: Destination): string[] {
+  const provider = providerOf(variables);
   const keyless = tables.filter(({ hasKey }) => !hasKey).map(sqlName);
   const keptS =
     Number(variables["binlog_expire_logs_seconds"] ?? 0) ||
     DAY_S * Number(variables["expire_logs_days"] ?? 0);
   const notes: readonly (readonly [holds: boolean, note: string])[] = [
-    [true, `Accounts do not come along: views and programs belong to ${owner} here.`],
+    [users === undefined, `No account comes along: views and programs belong to ${owner} here.`],
+    [provider !== undefined, provider?.keep ?? ""],
     [keyless.length > 0, `Changes of tables without a key are followed slowly: ${firstOf(keyless, ", ")}.`],
     [keptS > 0 && keptS < DAY_S, `Its binary logs last ${keptS} s, and the copy must be done by then.`],
     [

@@ -1,6 +1,6 @@
 /**
- * The first data of a cluster that follows a server outside: all its databases as of one moment, with the
- * GTIDs of that moment. Each table is read back and compared. What fails leaves nothing, and is begun anew.
+ * The first data of a cluster from a server outside: its databases as of one moment, and for one that follows
+ * it the GTIDs of that moment. Each table is read back and compared. What fails leaves nothing, and is begun anew.
  */
 import { randomUUID } from "node:crypto";
 import { escape } from "mysql2";
@@ -14,14 +14,15 @@ import { noteOn } from "../copy/note";
 import type { Progress } from "../copy/progress";
 import { assertEmpty, targetOf } from "../copy/target";
 import type { Reached } from "../dump/client";
-import { DATABASES, peoplesDatabases } from "../dump/databases";
+import { choose, DATABASES, peoplesDatabases } from "../dump/databases";
 import { ANYWHERE, grantDatabases } from "../dump/init";
 import { load } from "../dump/load";
 import { LOADER, makeData } from "../dump/newData";
+import { readAccounts } from "./accounts";
 import { check, seriesIn } from "./check";
 import { withDefiner } from "./definer";
 import { inserts, rowsOf, rowsSession, Sum } from "./rows";
-import { nameOf, OutsideServer } from "./server";
+import { errnoOf, nameOf, OutsideServer } from "./server";
 import { beginSnapshot } from "./snapshot";
 import { firstChange, readStructure, sqlName, type Named, type Program, type Table } from "./structure";
 
@@ -42,7 +43,12 @@ export async function moveIn(config: MoveInConfig, around: Around): Promise<void
   await assertEmpty(data);
   const source = await OutsideServer.first(outside);
   try {
-    const { obstacles, notes } = await check(source, destination);
+    const accounts = await readAccounts(source, config);
+    const found = await check(source, destination, config);
+    const [obstacles, notes] = [
+      [...found.obstacles, ...accounts.obstacles],
+      [...found.notes, ...accounts.notes],
+    ];
     if (obstacles.length > 0) throw new Error(`${nameOf(source.endpoint)}: ${obstacles.join(" ")}`);
     for (const note of notes) around.log(note);
     await source.rows(rowsSession(source));
@@ -51,10 +57,11 @@ export async function moveIn(config: MoveInConfig, around: Around): Promise<void
     const first = [`CREATE USER ${who} IDENTIFIED BY RANDOM PASSWORD`, `GRANT ALL ON ${ANYWHERE} TO ${who}`];
     const making = { program: programOf(config, around.signal), options, path: PATH, clusterId: "", first };
     await makeData(target, making, async (own) => {
-      const gtids = await copy({ source, own, config, around });
+      for (const statement of accounts.made) await own.query(statement);
+      const gtids = await copy({ source, own, config, around }, accounts.granted);
       await own.query(`REVOKE ALL ON ${ANYWHERE} FROM ${who}`);
       await grantDatabases(own, destination.owner);
-      await own.query(`SET GLOBAL gtid_purged='+${gtids}'`);
+      if (config.isOnce !== true) await own.query(`SET GLOBAL gtid_purged='+${gtids}'`);
     });
   } finally {
     source.close();
@@ -68,15 +75,17 @@ interface Copying {
   readonly around: Around;
 }
 
-/** @returns the transactions that the data are the outcome of */
-async function copy(copying: Copying): Promise<string> {
+/** `grants`: of the accounts that come along. @returns the transactions that the data are the outcome of */
+async function copy(copying: Copying, grants: readonly string[]): Promise<string> {
   const { source, own, config, around } = copying;
   const beside = async <T>(work: (server: OutsideServer) => Promise<T>): Promise<T> => {
     const server = await OutsideServer.at(config.outside, source.endpoint);
     return work(server).finally(() => server.close());
   };
-  const sizes = peoplesDatabases(await beside((server) => server.rows(DATABASES)));
-  const structure = await beside(readStructure);
+  const all = peoplesDatabases(await beside((server) => server.rows(DATABASES)));
+  const sizes = choose(all, config.destination.databases, { ignoresCase: false });
+  const structureNow = () => beside((server) => readStructure(server, config.destination));
+  const structure = await structureNow();
   const { databases, tables, programs } = structure;
   const gtids = await beside((locking) => beginSnapshot(source, locking, { tables, signal: around.signal }));
   around.progress.phase(
@@ -86,19 +95,37 @@ async function copy(copying: Copying): Promise<string> {
   for (const statement of databases) await own.query(statement);
   const isOld = source.isMariadb || seriesIn(source.version) === "5.7";
   await source.rows("SAVEPOINT unlocked");
-  for (const table of tables) {
+  for (const [at, table] of tables.entries()) {
+    around.progress.part?.(`table ${at + 1} of ${tables.length} (${table.db}.${table.name})`);
     await naming(table, copyTable(copying, table, isOld));
     // Or its lock would hold up a change of that table until the end, and all who wait behind that.
     await source.rows("ROLLBACK TO SAVEPOINT unlocked");
   }
   await source.rows("ROLLBACK");
-  const changed = firstChange(structure, await beside(readStructure));
+  const changed = firstChange(structure, await structureNow());
   if (changed !== undefined)
     throw new Error(`${changed} was changed during the copy: change no definition meanwhile.`);
+  // A view on a view needs its definer's rights; a right to a view, the view.
+  const early = await refusedOf(own, grants);
   for (const program of programs)
     await naming(program, load(reached(copying), made(program, config), program.db));
+  for (const grant of await refusedOf(own, early)) around.log(`not given, for want of its object: ${grant}`);
   return formatGtidSet(gtids);
 }
+
+/** MySQL keeps rights to what was dropped, and gives none. */
+async function refusedOf(own: Mysqld, grants: readonly string[]): Promise<readonly string[]> {
+  const refused: string[] = [];
+  for (const grant of grants)
+    await own.query(grant).catch((error: unknown) => {
+      if (!NO_OBJECT.has(errnoOf(error))) throw error;
+      refused.push(grant);
+    });
+  return refused;
+}
+
+/** No such column, table, routine. */
+const NO_OBJECT: ReadonlySet<number | undefined> = new Set([1054, 1146, 1305]);
 
 const naming = (what: Named, work: Promise<void>): Promise<void> =>
   work.catch((cause: unknown) =>
@@ -151,6 +178,6 @@ async function* made(
 ): AsyncGenerator<Buffer> {
   const end = `end${randomUUID().slice(0, 8)}`;
   yield Buffer.from(`SET ${session.join(", ")};\nDELIMITER ${end}\n`);
-  yield withDefiner(definition, destination.owner);
+  yield withDefiner(definition, destination);
   yield Buffer.from(`\n${end}\n`);
 }

@@ -48,7 +48,13 @@ describe("the check", () => {
 });
 
 describe("whether more may be committed", () => {
-  const closed = { name: "a", closedTo: "all", closedBy: "read_only", isReplica: false, gtids: "" } as const;
+  const closed = {
+    name: "a",
+    closedTo: "all",
+    closedBy: "Run there: SET GLOBAL read_only=ON",
+    isReplica: false,
+    gtids: "",
+  } as const;
   const replica = { ...closed, name: "b", isReplica: true } as const;
 
   test.each<[string, Seen[], RegExp]>([
@@ -72,12 +78,13 @@ test.each([
     "ALTER ALGORITHM=MERGE DEFINER=`r`@`h` SQL SECURITY DEFINER VIEW",
     "ALTER ALGORITHM=MERGE DEFINER=`app`@`%` SQL SECURITY DEFINER VIEW",
   ],
+  ["CREATE DEFINER=`api`@`%` EVENT e", "CREATE DEFINER=`api`@`%` EVENT e"],
   [
     "CREATE TABLE t (a INT COMMENT 'CREATE DEFINER=`x`@`y`')",
     "CREATE TABLE t (a INT COMMENT 'CREATE DEFINER=`x`@`y`')",
   ],
 ])("the definer of %s", (before, after) =>
-  expect(withDefiner(Buffer.from(before), "app").toString()).toBe(after),
+  expect(withDefiner(Buffer.from(before), { owner: "app", users: ["api@%"] }).toString()).toBe(after),
 );
 
 const view = (name: string, text: string): Program => ({

@@ -20,7 +20,7 @@ export const nameOf = ({ host, port }: Endpoint): string => `${host}:${port}`;
 export const isMariadb = (version: string): boolean => /mariadb/i.test(version);
 
 export const errnoOf = (error: unknown): number | undefined =>
-  error instanceof Error && "errno" in error ? Number(error.errno) : undefined;
+  error instanceof Error && "errno" in error && Number(error.errno) > 0 ? Number(error.errno) : undefined;
 
 export class OutsideServer {
   private constructor(
@@ -80,6 +80,17 @@ export class OutsideServer {
   async rows(sql: string): Promise<readonly Row[]> {
     const [rows] = await this.connection.query<RowDataPacket[]>({ sql, timeout: this.answerMs });
     return Array.isArray(rows) ? rows : [];
+  }
+
+  /** Values as the server has written them; NULL is left out. */
+  async texts(sql: string): Promise<readonly Readonly<Record<string, string>>[]> {
+    const [rows] = await this.connection.query<RowDataPacket[]>({
+      ...{ sql, timeout: this.answerMs },
+      typeCast: (field) => field.string("utf8"),
+    });
+    const known = (row: Row) =>
+      Object.entries(row).filter(([, value]) => value !== null) as [string, string][];
+    return Array.isArray(rows) ? rows.map((row) => Object.fromEntries(known(row))) : [];
   }
 
   async row(sql: string): Promise<Row> {

@@ -4,6 +4,7 @@ import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import type { FromOutside } from "../../api/wire/link";
 import type { Outside, OutsideState } from "../../api/wire/outside";
 import { check } from "./check";
+import { PROVIDER_VARIABLES, providerOf } from "./providers";
 import { nameOf, OutsideServer } from "./server";
 
 /** Writers wait. */
@@ -16,7 +17,7 @@ const MEMBER = "SELECT * FROM performance_schema.replication_group_members WHERE
 
 interface Role {
   readonly closedTo: "nobody" | "clients" | "all";
-  /** Its strictest variable for that. */
+  /** What a person does for that, as a sentence without its end. */
   readonly closedBy: string;
   readonly isReplica: boolean;
 }
@@ -63,7 +64,11 @@ async function ofMysql(server: OutsideServer): Promise<Role> {
   const isOwn = ({ name }: Readonly<Record<string, unknown>>): boolean =>
     name === "group_replication_applier" && member["MEMBER_ROLE"] === "PRIMARY";
   const closedTo = Number(everybody) === 1 ? "all" : Number(clients) === 1 ? "clients" : "nobody";
-  return { closedTo, isReplica: !channels.every(isOwn), closedBy: "super_read_only" };
+  const provider = providerOf(await server.variables(["version", ...PROVIDER_VARIABLES]));
+  const closedBy = provider
+    ? `Set read_only=1 ${provider.options}`
+    : "Run there: SET GLOBAL super_read_only=ON";
+  return { closedTo, isReplica: !channels.every(isOwn), closedBy };
 }
 
 async function ofMariadb(server: OutsideServer): Promise<Role> {
@@ -72,7 +77,7 @@ async function ofMariadb(server: OutsideServer): Promise<Role> {
   return {
     closedTo: Number(clients) === 1 ? "clients" : "nobody",
     isReplica: Number(channels) !== 0,
-    closedBy: "read_only",
+    closedBy: "Run there: SET GLOBAL read_only=ON",
   };
 }
 
@@ -82,7 +87,7 @@ export function stateFrom(all: readonly Seen[]): OutsideState {
   const silent = all.flatMap((one) => ("silent" in one ? [one] : []))[0];
   const writable = answers.find(({ closedTo }) => closedTo === "nobody");
   const open = [
-    writable && `${writable.name} to take no more writes. Run there: SET GLOBAL ${writable.closedBy}=ON`,
+    writable && `${writable.name} to take no more writes. ${writable.closedBy}`,
     // It may be the primary by now.
     silent && `${silent.name} to answer, or to be removed from the endpoints: ${silent.silent}`,
     answers.every(({ isReplica }) => isReplica)

@@ -2,9 +2,11 @@
 import { escape, escapeId } from "mysql2";
 import type { RowDataPacket } from "mysql2/promise";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
+import type { Destination } from "../../api/wire/outside";
 import type { Column } from "../dump/literals";
 import { portable } from "../dump/portable";
 import { forMysql } from "./mariadb";
+import { comesAlong } from "./otherDatabases";
 import type { OutsideServer } from "./server";
 
 export interface Named {
@@ -57,14 +59,15 @@ const text = (row: Told, field: string): string => row[field]?.toString() ?? "";
 const named = (row: Told): Named => ({ db: text(row, "db"), name: text(row, "name") });
 
 /** The session is left as SESSION says. @throws the server's error */
-export async function readStructure(server: OutsideServer): Promise<Structure> {
+export async function readStructure(server: OutsideServer, destination: Destination): Promise<Structure> {
   await server.rows(SESSION);
   const ask = async (sql: string): Promise<readonly Told[]> => {
     const [rows] = await server.connection.query<RowDataPacket[]>({
       sql,
       typeCast: (field) => field.buffer(),
     });
-    return rows.filter((row) => !isReservedDatabase(text(row, "db")));
+    const isWanted = (db: string): boolean => !isReservedDatabase(db) && comesAlong(db, destination);
+    return rows.filter((row) => !("db" in row) || isWanted(text(row, "db")));
   };
   const show = async (kind: string, what: Named): Promise<Told> =>
     (await ask(`SHOW CREATE ${kind} ${sqlName(what)}`))[0] ?? {};

@@ -27,6 +27,8 @@ export interface Filling extends VolumeFilling {
   readonly version: string;
   /** What it reads is looked at each time, so a correction counts at once. */
   readonly isSeen?: true;
+  /** What has failed may be gone a moment later. */
+  readonly isRepeated?: true;
   /** Told once, before anything is made. */
   readonly warning?: () => Promise<string | undefined>;
 }
@@ -36,10 +38,18 @@ export type Sought = Filling | { readonly waitsFor: string } | { readonly failur
 
 type FirstVolumeFacts = Partial<Observed>;
 /** A Job that has ended goes after an hour (jobs.ts), and then nobody remembers that it failed. */
-const wayOut = (job: string, { isSeen }: Filling): string =>
-  isSeen === true
-    ? "Correct it: it is tried again within a minute."
-    : `It is tried again after an hour, and at once when the spec changes or Job ${job} is deleted.`;
+function wayOut(job: string, { isSeen, isRepeated }: Filling): string {
+  if (isSeen === true) return "Correct it: it is tried again within a minute.";
+  const when = isRepeated === true ? `within ${REPEAT_MS / 60_000} minutes` : "after an hour";
+  return `It is tried again ${when}, and at once when the spec changes or Job ${job} is deleted.`;
+}
+
+const REPEAT_MS = 300_000;
+
+export const repeated = ({ cluster, now }: Context): Pick<Filling, "version" | "isRepeated"> => ({
+  version: `${cluster.metadata.generation}-${Math.floor(now.getTime() / REPEAT_MS)}`,
+  isRepeated: true,
+});
 
 declare module "../run/observed" {
   interface Observed {

@@ -5,7 +5,7 @@
  */
 import type { V1Volume } from "@kubernetes/client-node";
 import type { InitConfig, SqlSource } from "../../api/wire/backups";
-import { beginsWithSql } from "../../api/kinds/bootstrap";
+import { beginsOutside, beginsWithSql } from "../../api/kinds/bootstrap";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
 import { movesIn, outsideName } from "../../api/kinds/outside";
@@ -41,7 +41,7 @@ export const init: Concern = {
 export async function reconcileInit(context: Context): Promise<Partial<Observed>> {
   const { cluster, initialised } = context;
   const wanted = cluster.spec.bootstrap?.init;
-  const isMove = movesIn(cluster.spec);
+  const isMove = beginsOutside(cluster.spec);
   if (initialised || !(isMove || beginsWithSql(cluster.spec))) return {};
   const { restoring, firstDataWait } = await fillFirstVolume(context, "init", () =>
     isMove ? findCopy(context) : findFilling(context, wanted ?? {}),
@@ -53,19 +53,22 @@ export async function reconcileInit(context: Context): Promise<Partial<Observed>
   };
 }
 
-/** Of a cluster that follows a server outside: the statements come from there. */
+/** Of a cluster that begins as a copy of a server outside: the statements come from there. */
 async function findCopy(context: Context): Promise<Sought> {
   const { cluster, observed } = context;
-  const found = await findOutside(context);
+  const isOnce = !movesIn(cluster.spec);
+  const source = (isOnce ? cluster.spec.bootstrap?.clone : cluster.spec.replicaOf) ?? {};
+  const found = await findOutside(context, source);
   if ("waitsFor" in found) return found;
   const config: MoveInConfig = {
     ...found.config,
+    ...(isOnce && { isOnce }),
     data: POD_PATHS.data,
     options: ofSql(observed.options ?? {}),
   };
   return {
     ...{ command: "move-in", config, mark: "outside", place: { place: {} }, secrets: found.volumes },
-    doing: `Copies the databases of ${outsideName(cluster.spec)}`,
+    doing: `Copies the databases of ${outsideName(source)}`,
     failed: "The first copy failed",
     version: `${cluster.metadata.generation}-${found.version}`,
   };

@@ -4,8 +4,7 @@
  */
 import type { RestoreConfig } from "../../api/wire/backups";
 import type { AdoptConfig } from "../../api/wire/snapshots";
-import { beginsWithSql } from "../../api/kinds/bootstrap";
-import { movesIn } from "../../api/kinds/outside";
+import { beginsAsCopy, beginsOutside, beginsWithSql } from "../../api/kinds/bootstrap";
 import { firstData, type KnownBackup, type RestoreSource } from "../../api/plan/firstData";
 import { LABEL } from "../../api/kinds/labels";
 import { MYSQLBACKUP_KIND } from "../../api/kinds/mysqlbackup";
@@ -23,7 +22,8 @@ import type { KubeObject } from "../../kube/objects";
 import type { Concern } from "../run/concern";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
-import { fillFirstVolume, halfFilled, standing, type Filling, type Sought } from "./firstVolume";
+import { findClone, findCopied, forgetAccess } from "./clone";
+import { fillFirstVolume, halfFilled, repeated, standing, type Filling, type Sought } from "./firstVolume";
 import { ofSql } from "./sqlOptions";
 
 /** Comes before instances: while it goes on none is made. */
@@ -41,11 +41,25 @@ export const restore: Concern = {
 export async function reconcileRestore(context: Context): Promise<Partial<Observed>> {
   const { cluster, initialised } = context;
   const wanted = cluster.spec.bootstrap?.restore;
-  if (initialised || beginsWithSql(cluster.spec) || movesIn(cluster.spec)) return {};
+  if (initialised || beginsWithSql(cluster.spec) || beginsOutside(cluster.spec)) return {};
+  if (beginsAsCopy(cluster.spec)) return fillWithCopy(context);
   const { dataSource } = cluster.spec.storage;
   if (dataSource) return fillFirstVolume(context, "restore", () => findData(context, dataSource.name));
   if (!wanted) return halfFilled(context);
   return fillFirstVolume(context, "restore", () => findFilling(context, wanted));
+}
+
+/** The newest backup spares the other cluster, and the archive has the rest. */
+async function fillWithCopy(context: Context): Promise<Partial<Observed>> {
+  const { store } = context.cluster.spec.replicaOf ?? {};
+  const facts = await fillFirstVolume(context, "restore", async () => {
+    if (store === undefined) return findClone(context);
+    const site = await findCopied(context);
+    const found = "waitsFor" in site ? site : await findFilling(context, { store, path: site.clusterId });
+    return "config" in found ? { ...found, ...repeated(context) } : found;
+  });
+  if (!facts.restoring) await forgetAccess(context);
+  return facts;
 }
 
 /** Of a VolumeSnapshot that somebody has: there is no store, and nothing is known of it but what is on it. */
@@ -72,6 +86,8 @@ async function findFilling(context: Context, wanted: RestoreSource): Promise<Sou
   const source = await findSource(kube, wanted, { cluster, asking: namespace });
   if (!("path" in source)) return source;
   const { place, path, snapshot } = source;
+  if (cluster.spec.replicaOf && source.isPartial)
+    return { failure: `MySQLBackup ${wanted.backup} has some databases alone, and a follower needs all.` };
   const { backup, to, skipGtids } = wanted;
   const location = locationOf(place.place, path);
   const declared = await declaredNames(context);
@@ -82,6 +98,7 @@ async function findFilling(context: Context, wanted: RestoreSource): Promise<Sou
     ...(skipGtids !== undefined && { skipGtids }),
     ...(encryption && { key: `${BACKUP_PATHS.key}/key` }),
     ...(snapshot && { snapshot: POD_PATHS.data }),
+    ...(cluster.spec.replicaOf && { follows: true }),
   };
   return {
     ...{ command: "restore", config, place, secrets: keySecret(cluster), mark: path },

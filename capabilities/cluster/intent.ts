@@ -4,6 +4,7 @@ import type { Intent, WantedMember } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { closingOptions } from "./cleanStop";
 import { parseDurationMs } from "../../api/kinds/duration";
+import { depositionOf } from "../../api/kinds/deposed";
 import { fencesOf } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { membersOf, type SpecMember } from "../../api/kinds/members";
@@ -116,7 +117,7 @@ const lossyIn = ({ topology, failover }: Cluster["spec"]): Pick<Intent, "lossy">
 
 /** A group that begins anew is compared with `published`: less must not be opened as if it were all. */
 function groupIn(
-  { spec, status }: Cluster,
+  { metadata, spec, status }: Cluster,
   clusterId: string,
 ): Pick<Intent, "published" | "consistency" | "writers"> {
   if (spec.topology !== "group") return {};
@@ -127,7 +128,8 @@ function groupIn(
   return {
     ...(published !== undefined && { published }),
     ...(consistency && { consistency }),
-    ...(multiPrimary && { writers }),
+    // Only a single primary can be closed for another site.
+    ...(multiPrimary && !depositionOf({ metadata }) && { writers }),
   };
 }
 

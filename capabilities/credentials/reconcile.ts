@@ -13,6 +13,7 @@ import { identityChange, ownersChange } from "../cluster/retainedSecrets";
 import { changeSecret, ensureSecret, valueOf, together, type SecretChange } from "../cluster/secrets";
 import { followed, ledTo, followedJdbc, type Login } from "./addresses";
 import { NODE_TLS } from "../cluster/nodeUrl";
+import { differing, loginChange, readFollowedLogins } from "./followed";
 import { secretFaults } from "./secretFaults";
 import { makePassword, passwordMaker } from "../cluster/password";
 import { appValues, rootValues, systemValues, type ApplicationAddress } from "./secrets";
@@ -42,12 +43,18 @@ export async function reconcileCredentials(context: Context): Promise<Partial<Ob
       },
     ),
   ]);
+  const logins = await readFollowedLogins(context);
+  const login = loginChange(app, logins.app);
+  const own = { ...place, own: [hosts.front, hosts.primary] };
+  const addresses = appChange({ ...app, data: { ...app.data, ...login } }, authority, own);
   await Promise.all([
-    keep(context, root),
-    keep(context, app, { data: appChange(app, authority, { ...place, own: [hosts.front, hosts.primary] }) }),
+    keep(context, root, { data: loginChange(root, logins.root) }),
+    keep(context, app, { data: (login ?? addresses) && { ...login, ...addresses } }),
     keep(context, system, { annotations: identityChange(system, context, false) }),
   ]);
-  return { applicationHost: place.host, secrets: secretFaults({ root, app, system }) };
+  const differs = differing(name, { root, app }, logins);
+  const secrets = { ...secretFaults({ root, app, system }), ...(differs !== undefined && { differs }) };
+  return { applicationHost: place.host, secrets };
 }
 
 /** What spec.bootstrap.init calls the account of the application, and its database. */

@@ -34,11 +34,13 @@ export async function reconcileMembers(context: Context): Promise<Partial<Observ
 /** A new cluster that is to follow another must know it from its first moment, whatever is known of that. */
 function siteIn({ cluster, observed, initialised }: Context): Pick<Intent, "site"> {
   const { epoch = 0, writer } = depositionOf(cluster) ?? {};
+  // The other's data may have no row that names this cluster.
+  const copied = observed.exchange?.follows && { begins: true };
   if (writer !== undefined) return { site: { ...observed.site?.followed, deposed: { epoch, writer } } };
   const delayMs = siteDelayMs(cluster.spec);
   const delay = delayMs > 0 ? { delayMs } : {};
-  if (observed.site) return { site: { ...observed.site.followed, ...delay } };
-  if (cluster.spec.replicaOf && !initialised) return { site: { begins: true, ...delay } };
+  if (observed.site) return { site: { ...observed.site.followed, ...delay, ...copied } };
+  if (copied ?? (cluster.spec.replicaOf && !initialised)) return { site: { begins: true, ...delay } };
   // Nor may a run that has not found the link end the delay.
   return delayMs > 0 ? { site: delay } : {};
 }

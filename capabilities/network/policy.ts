@@ -52,9 +52,23 @@ export function proxyPolicy(
   };
 }
 
+/** The link and the first copy of a cluster that follows this one from a namespace that it admits. */
+function sitesOf(values: readonly string[]): V1NetworkPolicyPeer[] {
+  if (values.length === 0) return [];
+  const named = {
+    matchExpressions: [{ key: "kubernetes.io/metadata.name", operator: "In", values: [...values] }],
+  };
+  const podSelector = {
+    matchLabels: { [LABEL.managedBy]: MANAGER },
+    matchExpressions: [{ key: LABEL.component, operator: "In", values: ["link", "restore"] }],
+  };
+  return [{ namespaceSelector: values.includes("*") ? {} : named, podSelector }];
+}
+
 export function networkPolicy(
   { cluster, name, namespace }: ClusterPlace,
   wanted: PolicySpec,
+  admitted: readonly string[] = [],
 ): Built<V1NetworkPolicy> {
   const [clients, monitoring] = [peers(wanted.clients), peers(wanted.monitoring)];
   const members: V1NetworkPolicyPeer = { podSelector: { matchLabels: { [LABEL.cluster]: name } } };
@@ -81,7 +95,7 @@ export function networkPolicy(
         open(AGENT_PORT, [members, controller]),
         open(HEALTH_PORT, monitoring && [members, controller, ...monitoring]),
         // Where members reach each other, if MySQL's port shows a certificate of others.
-        open(ADMIN_PORT, [members, helpers]),
+        open(ADMIN_PORT, [members, helpers, ...sitesOf(admitted)]),
       ],
     },
   };

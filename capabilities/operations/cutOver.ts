@@ -5,7 +5,7 @@
  */
 import { errorText } from "../../api/kinds/errorText";
 import { outsideName } from "../../api/kinds/outside";
-import type { SiteAnswer, SiteRequest } from "../../api/wire/site";
+import { WANTED_MS, type SiteAnswer, type SiteRequest } from "../../api/wire/site";
 import { clusterRef, ownLeader } from "../run/otherCluster";
 import {
   beforeOf,
@@ -20,8 +20,6 @@ import { lossOf } from "./lostSite";
 import type { RecordStatus, StepNow } from "./record";
 
 const CUT = "cut over";
-/** The leader goes on looking for so long after each word: longer than between two runs. */
-const WANTED_MS = 15_000;
 
 type Effect = "check" | "wait" | "force" | "stop" | "finish";
 
@@ -34,7 +32,7 @@ export const isCutOver = ({ before }: RecordStatus): boolean => before?.["outsid
 export const cutOver: Procedure<object, Effect> = {
   begin({ cluster, members }) {
     if (members.leader?.site === undefined) return { waitsFor: "the first copy, and a primary" };
-    return { steps: step("Pending"), before: { outside: outsideName(cluster.spec) } };
+    return { steps: step("Pending"), before: { outside: outsideName(cluster.spec.replicaOf) } };
   },
   next(situation) {
     const { checkOnly, mode } = situation.operation.spec.promote ?? {};
@@ -66,7 +64,7 @@ const waits = (waitsFor: string): Decision<Effect> => ({ steps: step("Running"),
 function done(situation: Situation): Decision<Effect> {
   const { name } = situation.cluster.metadata;
   const end = succeeded(
-    `${name} takes writes, and follows ${sourceOf(situation)} no longer. Leave that server closed.`,
+    `${name} takes writes, and follows ${sourceOf(situation)} no longer. Leave that server closed; for a way back let it follow now (docs/move-in.md).`,
   );
   return { steps: step("Succeeded"), effect: "finish", end };
 }
@@ -116,7 +114,7 @@ function checked(situation: Situation, { status, outside }: SiteAnswer): Decisio
     ...obstacles,
   ];
   if (all.length > 0) return { steps: step("Skipped"), end: failed(all.join(" "), "Refused") };
-  const behind = `It is ${status.lagMs ?? 0} ms behind.`;
+  const behind = `It is ${status.lagMs ?? 0} ms behind; verify compares all rows with that server.`;
   const next = open === undefined ? [] : [`A promote would wait for ${open}.`];
   const result = [`${situation.cluster.metadata.name} can take the writes.`, behind, ...next, ...notes];
   return { steps: step("Skipped"), end: succeeded(result.join(" ")) };

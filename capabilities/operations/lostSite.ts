@@ -4,16 +4,28 @@ import { ANNOTATION } from "../../api/kinds/labels";
 import { membersOf } from "../../api/kinds/members";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { countGtid, formatGtidSet, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
+import { farIn } from "../../api/kinds/outside";
+import type { SiteAnswer } from "../../api/wire/site";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { openMembers } from "../cluster/members/leadership";
 import type { Context } from "../run/context";
-import { agentOf, clusterRef, type Place } from "../run/otherCluster";
+import { agentOf, clusterRef, ownLeader, type Place } from "../run/otherCluster";
 
 export interface OtherNow {
   /** Absent = it was deleted. */
   readonly cluster?: MySQLCluster;
   /** Of its members that answer at this moment. */
   readonly answers: readonly MemberStatus[];
+  /** It is in another Kubernetes: what its primary says, if that answers. */
+  readonly far?: Partial<SiteAnswer>;
+}
+
+export async function askFarSite(context: Context, leader: MemberStatus | undefined): Promise<OtherNow> {
+  const { name, followed } = context.observed.site ?? {};
+  if (!farIn(name)) return { answers: [] };
+  const own = followed?.isFar === true && leader ? ownLeader(context, leader.name) : undefined;
+  const far = await own?.order({ do: "far", gtids: "", forMs: 0 }).catch(() => undefined);
+  return { answers: [], far: far ?? {} };
 }
 
 /** Its status may be of before. Nobody is asked in a namespace that does not admit this one. */
@@ -39,10 +51,10 @@ export async function askOther(context: Context, place: Place): Promise<OtherNow
  * followed. Pure.
  */
 export function whyNotLost(
-  { cluster, answers }: OtherNow,
+  { cluster, answers, far }: OtherNow,
   { namespace, writer }: { readonly namespace: string; readonly writer: string },
 ): string | undefined {
-  if (!cluster) return undefined;
+  if (!cluster) return whyFarNotLost(far);
   const { annotations = {}, name, namespace: there } = cluster.metadata;
   const where = `${there}/${name}`;
   if (!admits(cluster, namespace))
@@ -60,11 +72,16 @@ export function whyNotLost(
     : `${where} answers, and ${open.name} takes writes: nothing need be lost. Promote without force, or stop ${where} first.`;
 }
 
+const whyFarNotLost = (far: OtherNow["far"]): string | undefined =>
+  far?.status?.phase === "writes"
+    ? "The other cluster answers, and takes writes: nothing need be lost. Promote without force, or stop it first."
+    : undefined;
+
 /** Of a set in a sentence. */
 const NAMED_MAX = 200;
 
 /** What this one lacks, and what the other's return will cost, as sentences. Pure. */
-export function lossOf(own: MemberStatus, { cluster, answers }: OtherNow, now: Date): string {
+export function lossOf(own: MemberStatus, { cluster, answers, far }: OtherNow, now: Date): string {
   const { hasUntil } = own.site ?? {};
   const seconds = Math.max(0, Math.round((now.getTime() - Date.parse(hasUntil ?? "")) / 1_000));
   const since =
@@ -72,12 +89,17 @@ export function lossOf(own: MemberStatus, { cluster, answers }: OtherNow, now: D
       ? "whatever the other has committed since its last transaction came here; this primary does not know when that was."
       : `whatever the other has committed after ${hasUntil}, which is ${seconds} s ago.`;
   const told = [...answers, ...(cluster?.status?.members ?? [])].map(({ executed = "" }) => executed);
-  const missing = subtractGtid(parseGtidSet(told.join(",")), parseGtidSet(own.executed ?? ""));
+  const missing = subtractGtid(
+    parseGtidSet([...told, far?.gtids].join(",")),
+    parseGtidSet(own.executed ?? ""),
+  );
   const text = formatGtidSet(missing);
   const named = text.length > NAMED_MAX ? `${text.slice(0, NAMED_MAX)}…` : text;
   const known =
     missing.size === 0 ? "" : ` Known to be missing: ${countGtid(missing)} transactions (${named}).`;
-  const cost =
-    " When it returns it keeps them in a file and undoes them; if they change more than rows, it has to be made anew.";
-  return `${since}${known}${cluster ? cost : ""}`;
+  return `${since}${known}${(cluster ?? far) ? COST : ""}${far ? UNSEEN : ""}`;
 }
+
+const COST =
+  " When it returns it keeps them in a file and undoes them; if they change more than rows, it copies all data anew.";
+const UNSEEN = " Until its link reaches this cluster it may take writes: keep clients away from it.";

@@ -4,7 +4,7 @@
  */
 import { API_VERSION } from "../../api/kinds/names";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { movesIn } from "../../api/kinds/outside";
+import { isFar, movesIn } from "../../api/kinds/outside";
 import type { Context } from "../run/context";
 import {
   beforeOf,
@@ -15,6 +15,7 @@ import {
   type Procedure,
   type Situation,
 } from "./decision";
+import { askFar, isAskingFar } from "./askFar";
 import { cutOver, isCutOver } from "./cutOver";
 import type { RecordStatus, StepNow } from "./record";
 import { isForced, takeByForce } from "./takeByForce";
@@ -95,13 +96,17 @@ const planned: Procedure<Facts, Move> = {
 };
 
 /** Which of them it is, is on record from its beginning. */
-const onRecord = (record: RecordStatus): Procedure =>
-  isCutOver(record) ? cutOver : isForced(record) ? takeByForce : planned;
+function onRecord(record: RecordStatus): Procedure {
+  if (isCutOver(record)) return cutOver;
+  if (isForced(record)) return takeByForce;
+  return isAskingFar(record) ? askFar : planned;
+}
 
 function of({ operation: { spec, status }, cluster }: Situation): Procedure {
   if (status?.phase === "Running") return onRecord(status);
   if (movesIn(cluster.spec)) return cutOver;
-  return spec.promote?.mode === "forced" ? takeByForce : planned;
+  if (spec.promote?.mode === "forced") return takeByForce;
+  return isFar(cluster.spec) ? askFar : planned;
 }
 
 export const promote: Procedure = {

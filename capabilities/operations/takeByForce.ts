@@ -7,6 +7,7 @@ import { admits } from "../../api/kinds/allowedNamespaces";
 import { depositionOf, formatDeposition } from "../../api/kinds/deposed";
 import { errorText } from "../../api/kinds/errorText";
 import { ANNOTATION } from "../../api/kinds/labels";
+import { isByArchive, isFar } from "../../api/kinds/outside";
 import { openMembers } from "../cluster/members/leadership";
 import type { Context } from "../run/context";
 import { clusterRef, ownLeader, placeIn } from "../run/otherCluster";
@@ -20,7 +21,7 @@ import {
   type Procedure,
   type Situation,
 } from "./decision";
-import { askOther, lossOf, whyNotLost, type OtherNow } from "./lostSite";
+import { askFarSite, askOther, lossOf, whyNotLost, type OtherNow } from "./lostSite";
 import type { RecordStatus, StepNow } from "./record";
 
 const ASK = "ask what may be lost";
@@ -53,7 +54,9 @@ const isBegun = (situation: Situation): boolean => recorded(situation, TAKE)?.ph
 export const takeByForce: Procedure<Facts, Effect> = {
   async read(context, situation) {
     const place = placeIn(sourceOf(situation));
-    return { other: place ? await askOther(context, place) : { answers: [] } };
+    return {
+      other: place ? await askOther(context, place) : await askFarSite(context, situation.members.leader),
+    };
   },
   begin(situation) {
     const { cluster, members, other } = situation;
@@ -63,7 +66,9 @@ export const takeByForce: Procedure<Facts, Effect> = {
     if ((phase !== "follows" && phase !== "returns") || writer === undefined || source === "")
       return { waitsFor: "it to be a follower: it takes writes, or has never followed" };
     const known = [cluster, other.cluster].map((one) => (one && depositionOf(one)?.epoch) ?? 0);
-    const theirs = other.answers.map(({ site }) => site?.epoch ?? 0);
+    const theirs = [...other.answers.map(({ site }) => site), other.far?.status].map(
+      (site) => site?.epoch ?? 0,
+    );
     const next = Math.max(epoch, ...known, ...theirs) + 1;
     return { steps: steps("Pending", "Pending"), before: { source, writer, epoch: String(next) } };
   },
@@ -91,7 +96,9 @@ function ask(situation: Now): Decision<Effect> {
   if (!leader?.site) return { steps: steps("Running", "Pending"), waitsFor: "a primary here" };
   // The link may reach what the controller does not.
   if ((leader.site.silentMs ?? Infinity) < SILENT_MS && openMembers(other.answers).length === 0) {
-    const isOver = now.getTime() - Date.parse(operation.status?.startTime ?? "") > LISTENING_MS;
+    // An archive goes on sending after the end of its cluster.
+    const isOver =
+      !leader.site.archive && now.getTime() - Date.parse(operation.status?.startTime ?? "") > LISTENING_MS;
     return isOver
       ? refused(`Transactions of ${source} still arrive: it is not lost. Stop it first.`)
       : {
@@ -148,5 +155,7 @@ async function changePlaces({ kube, cluster, name, namespace }: Context, { other
   const former = other.cluster;
   if (former && admits(cluster, former.metadata.namespace) && admits(former, namespace))
     await kube.patch(clusterRef(former.metadata), { spec: { replicaOf: { cluster: name, namespace } } });
+  // By this link it learns what the other gives up when it returns.
+  if (isFar(cluster.spec) && !isByArchive(cluster.spec)) return;
   await kube.patch(clusterRef(cluster.metadata), { spec: { replicaOf: null } });
 }

@@ -2,9 +2,10 @@
  * type verify: the leader's agent compares the tables on all instances (agent/verify), and is asked how far
  * it is. It goes on only while it is asked; after an election the next leader begins anew.
  */
-import type { VerifyFinding, VerifyReport } from "../../api/wire/verification";
+import type { VerifyFinding, VerifyReport, VerifyRequest } from "../../api/wire/verification";
 import { addressOf, OldAgent } from "../../agentClient/agents";
 import { errorText } from "../../api/kinds/errorText";
+import { movesIn } from "../../api/kinds/outside";
 import type { Context } from "../run/context";
 import {
   cancelled,
@@ -52,11 +53,8 @@ async function ask(context: Context, situation: Situation): Promise<Decision<Ask
   const leader = situation.instances.find(({ name }) => name === situation.members.leader?.name);
   const address = leader && addressOf(context, leader);
   if (!credentials || !address) return { steps: step("Running"), waitsFor: "a primary with an address" };
-  const { metadata, spec } = situation.operation;
-  const { databases } = spec.verify ?? {};
-  const wanted = { id: metadata.uid ?? metadata.name, ...(databases && { databases }) };
   try {
-    const answer = await context.agents.verify(address, credentials, wanted);
+    const answer = await context.agents.verify(address, credentials, requestOf(situation));
     if ("refused" in answer) return { steps: step("Running"), waitsFor: answer.refused };
     return decide(answer);
   } catch (error) {
@@ -64,6 +62,13 @@ async function ask(context: Context, situation: Situation): Promise<Decision<Ask
     const remedy = "Set spec.update.agent: now, and ask again when it is renewed.";
     return { steps: step("Failed"), end: failed(`${error.message}. ${remedy}`, "Refused") };
   }
+}
+
+/** While it follows a server outside, that is what it is compared with. */
+function requestOf({ operation: { metadata, spec }, cluster, members }: Situation): VerifyRequest {
+  const outside = movesIn(cluster.spec) && members.leader?.site?.phase === "follows";
+  const { databases = outside ? cluster.spec.replicaOf?.databases : undefined } = spec.verify ?? {};
+  return { id: metadata.uid ?? metadata.name, ...(databases && { databases }), ...(outside && { outside }) };
 }
 
 /** Pure. */

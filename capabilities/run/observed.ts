@@ -19,6 +19,8 @@ export interface Observed {
     readonly lacking?: string;
     /** Names that nobody can log in with. */
     readonly frayed?: string;
+    /** Logins of a follower that are not those of the other cluster. */
+    readonly differs?: string;
   };
   /** The host in the Secrets of the cluster's applications. */
   readonly applicationHost: string;
@@ -56,6 +58,8 @@ export interface Observed {
     readonly closed: boolean;
     /** The instance on whose volume the data from before are, or are about to be. */
     readonly keptOn?: string;
+    /** The data are those of the cluster that this one follows. */
+    readonly follows?: true;
   };
   /** The operation that is being carried out. */
   readonly operation: {
@@ -77,7 +81,7 @@ export interface Observed {
 export interface OtherSite {
   /** As the agents are told it. */
   readonly followed: FollowedSite;
-  /** "namespace/name" of the other cluster. */
+  /** As `status.replicaOf.source` has it. */
   readonly name: string;
   /** What its primary had executed when it was last told. */
   readonly executed?: string;

@@ -36,6 +36,20 @@ export function ownLeader(context: Context, name: string): SiteLeader | undefine
   return { order: (request) => context.agents.orderSite(address, credentials, request) };
 }
 
+/**
+ * The primary of a cluster in another Kubernetes, as the own leader reads it: it takes no orders.
+ * `whileAsking`: a follower that does not ask for the writes any more has not answered.
+ */
+export const farLeader = (own: SiteLeader, { whileAsking = false } = {}): SiteLeader => ({
+  async order(request) {
+    if (request.do !== "await") throw new Error("a cluster in another Kubernetes is only read");
+    const answer = await own.order({ ...request, do: "far" });
+    if (whileAsking && answer.status.phase === "follows" && answer.asks !== true)
+      throw new Error("it does not ask for them any more");
+    return answer;
+  },
+});
+
 export async function leaderOf(
   context: Context,
   place: Place,

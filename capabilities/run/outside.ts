@@ -1,6 +1,6 @@
 /** How the programs that read a server outside reach it: the Job of the first copy, and the link. */
 import { names } from "../../api/kinds/names";
-import { endpointsOf } from "../../api/kinds/outside";
+import { accountsOf, endpointsOf, type NamedSource } from "../../api/kinds/outside";
 import { seriesOf } from "../../api/mysql/versions";
 import type { FromOutside } from "../../api/wire/link";
 import type { Secret } from "../../kube/objects";
@@ -19,9 +19,13 @@ export interface FoundOutside {
 }
 
 /** `waitsFor`: the end of a sentence. */
-export async function findOutside(context: Context): Promise<FoundOutside | { readonly waitsFor: string }> {
+export async function findOutside(
+  context: Context,
+  source: NamedSource,
+): Promise<FoundOutside | { readonly waitsFor: string }> {
   const { cluster, kube, namespace, observed } = context;
-  const { secretName = "", tls: { verify = "identity", caSecretName } = {} } = cluster.spec.replicaOf ?? {};
+  const { secretName = "", tls: { verify = "identity", caSecretName } = {}, databases } = source;
+  const users = accountsOf(source);
   const read = (name: string) => kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
   const needed = [
     { name: secretName, ...ACCOUNT },
@@ -41,11 +45,12 @@ export async function findOutside(context: Context): Promise<FoundOutside | { re
   const lowerCaseTableNames = observed.options?.["lower_case_table_names"] ?? "0";
   return {
     config: {
-      outside: { endpoints: endpointsOf(cluster.spec), account: ACCOUNT.folder, verify, ...ca },
-      destination: { series: seriesOf(cluster.spec.version), lowerCaseTableNames, owner },
+      outside: { endpoints: endpointsOf(source), account: ACCOUNT.folder, verify, ...ca },
+      destination: { series: seriesOf(cluster.spec.version), lowerCaseTableNames, owner, databases, users },
     },
+    // Accounts that come along may have their passwords beside.
     volumes: needed.map(({ name, keys, folder }, at) =>
-      readOnly(secretVolume(`outside-${at}`, name, keys), folder),
+      readOnly(secretVolume(`outside-${at}`, name, users && at === 0 ? undefined : keys), folder),
     ),
     version: versions.join("-"),
   };

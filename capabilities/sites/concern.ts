@@ -1,4 +1,6 @@
 /** Another cluster with the same data (spec.replicaOf): the way to it, and which of the two takes writes. */
+import { MYSQLRESTORE_KIND } from "../../api/kinds/mysqlrestore";
+import { API_VERSION } from "../../api/kinds/names";
 import { KEEP } from "../../api/kinds/rights";
 import { SERVICES } from "../../api/plan/services";
 import type { Concern } from "../run/concern";
@@ -25,6 +27,14 @@ export const link: Concern = {
 /** Comes after members. */
 export const sites: Concern = {
   name: "sites",
+  rights: [
+    {
+      apiVersion: API_VERSION,
+      kinds: [MYSQLRESTORE_KIND],
+      verbs: ["get", "create"],
+      why: "creates one for a lost site that returns, where only a copy of the writer helps",
+    },
+  ],
   only: "running",
   reconcile: moveWriter,
   conditions,

@@ -91,3 +91,14 @@ async function notePurged(from: SiteLeader, purged: GtidSet): Promise<undefined>
   const { missing } = await from.order({ do: "note", gtids: formatGtidSet(purged), forMs: NOTE_MS });
   if (missing > 0) throw new Error(`${missing} transactions of its agents are still to be noted here`);
 }
+
+/** What the other one does meanwhile, as the rest of a sentence; undefined = it takes the writes. */
+export function whyNotOver(outcome: HandedOver): string | undefined {
+  if (outcome.is === "done") return undefined;
+  if (outcome.is === "named") return `may be the writer by now: ${outcome.reason}`;
+  if (outcome.is === "putBack") return `does not take the writes yet: ${outcome.reason}`;
+  const { missing, nearer } = outcome;
+  const until = `takes the writes when the rest fits in a pause of ${PAUSE_MS / 1_000} s`;
+  const trend = nearer ? "gets nearer" : "gets no nearer: let less be written for a while";
+  return `lacks ${missing} transactions and ${until}. It ${trend}`;
+}

@@ -1,19 +1,23 @@
 /** Keeps the way to the other cluster, for as long as this one follows it or is about to. */
 import type { V1Service } from "@kubernetes/client-node";
 import { names } from "../../api/kinds/names";
-import { movesIn, outsideName } from "../../api/kinds/outside";
+import { farIn, farName, isFar, movesIn, outsideName } from "../../api/kinds/outside";
 import { LINK_PORT } from "../../api/wire/link";
 import { OUTSIDE_ID } from "../../api/wire/outside";
 import type { FollowedSite } from "../../api/wire/site";
-import type { Built, Secret } from "../../kube/objects";
+import type { Built, KubeObject, Secret } from "../../kube/objects";
+import { lendSecrets } from "../backup/jobs/launch";
+import { findPlace } from "../backup/jobs/places";
+import { storeFor } from "../backup/jobs/source";
 import { isStopped } from "../cluster/cluster";
 import type { Context } from "../run/context";
 import { withForeign, type Observed } from "../run/observed";
 import type { Place } from "../run/otherCluster";
+import { accessSecret, findFar, findNear, type FoundSite } from "../run/otherSite";
 import { findOutside } from "../run/outside";
 import { readOwn, removeOwn } from "../run/ownObject";
-import { linkDeployment, linkSecret, linkService, sourceIn, type Source } from "./link";
-import { otherOf, readOther, type Other } from "./other";
+import { linkDeployment, linkService, sourceIn, type Source } from "./link";
+import { otherOf, whyUnfit } from "./other";
 
 const refsOf = (c: string) => ({
   deployment: { apiVersion: "apps/v1", kind: "Deployment", name: names.link(c) },
@@ -23,67 +27,114 @@ const refsOf = (c: string) => ({
 
 /** Comes before the members are told what they are. */
 export async function keepLink(context: Context): Promise<Partial<Observed>> {
-  const { cluster, applier, settings, initialised } = context;
-  const refs = refsOf(context.name);
+  const { cluster, initialised } = context;
   const place = otherOf(cluster);
-  if (!place && !movesIn(cluster.spec)) {
-    // While it is there, what came with it is looked for.
-    if (!(await readOwn(context, refs.deployment))) return {};
-    await removeOwn(context, refs.service);
-    await removeOwn(context, refs.secret);
-    await removeOwn(context, refs.deployment);
-    return {};
-  }
-  const name = place ? `${place.namespace}/${place.name}` : outsideName(cluster.spec);
+  if (!place && cluster.spec.replicaOf === undefined) return withoutSpec(context);
+  const name = nameOf(context, place);
   // What has data of its own begins nothing: it follows when it has given the writes away.
   const begins = cluster.spec.replicaOf !== undefined && !initialised ? { begins: true } : {};
   if (isStopped(cluster)) {
-    await removeOwn(context, refs.deployment);
+    await removeOwn(context, refsOf(context.name).deployment);
     return { site: { name, followed: begins } };
   }
-  const found = place ? await toCluster(context, place) : await toOutside(context);
+  const found = movesIn(cluster.spec) && !place ? await toOutside(context) : await toCluster(context, place);
   if ("waitsFor" in found) return { site: { name, followed: begins, waitsFor: found.waitsFor } };
-  const { source, clusterId, secrets = [], executed } = found;
-  const foreign = await applier.all([
-    ...secrets,
-    linkService(context),
-    linkDeployment(cluster, source, settings),
-  ]);
-  const service = await readOwn<Built<V1Service>>(context, refs.service);
-  const followed = { ...begins, clusterId, ...addressIn(service) };
+  const foreign = await apply(context, found);
+  const followed = { ...begins, ...found.followed, ...(await addressOf(context)) };
+  const { executed } = found;
   return {
     site: { name, followed, ...(executed !== undefined && { executed }) },
     ...withForeign(context, foreign),
   };
 }
 
-type Found =
-  | { readonly waitsFor: string }
-  | {
-      readonly source: Source;
-      readonly clusterId: string;
-      readonly secrets?: Secret[];
-      readonly executed?: string;
-    };
-
-async function toCluster(context: Context, place: Place): Promise<Found> {
-  const other = await readOther(context.kube, place, context.cluster);
-  if ("waitsFor" in other) return other;
-  const source = sourceIn(context.name, other);
-  return { source, clusterId: other.clusterId, secrets: [linkSecret(context, other)], ...executedBy(other) };
+function nameOf({ cluster: { spec } }: Context, place: Place | undefined): string {
+  if (place) return `${place.namespace}/${place.name}`;
+  return isFar(spec) ? farName(spec) : outsideName(spec.replicaOf);
 }
 
-async function toOutside(context: Context): Promise<Found> {
-  const source = await findOutside(context);
-  return "waitsFor" in source ? source : { source, clusterId: OUTSIDE_ID };
+/** A link to another Kubernetes stays as it is until the writes have come over: no spec names that any more. */
+async function withoutSpec(context: Context): Promise<Partial<Observed>> {
+  const refs = refsOf(context.name);
+  // While it is there, what came with it is looked for.
+  if (!(await readOwn(context, refs.deployment))) return {};
+  const { source: name = "" } = context.cluster.status?.replicaOf ?? {};
+  const far = farIn(name);
+  if (far) {
+    const followed = { clusterId: far.clusterId, isFar: far.isReached, hasArchive: true };
+    return { site: { name, followed: { ...followed, ...(await addressOf(context)) } } };
+  }
+  await removeOwn(context, refs.service);
+  await removeOwn(context, refs.secret);
+  await removeOwn(context, refs.deployment);
+  return {};
 }
 
-const addressIn = (service: Built<V1Service> | undefined): Pick<FollowedSite, "host" | "port"> => {
+interface Found {
+  readonly source: Source;
+  readonly followed: FollowedSite;
+  readonly secrets?: Secret[];
+  readonly executed?: string;
+}
+
+type Sought = Found | { readonly waitsFor: string };
+
+async function apply(context: Context, { source, secrets = [] }: Found) {
+  const { cluster, applier, settings, kube, name, namespace } = context;
+  const foreign = await applier.all([
+    ...secrets,
+    linkService(context),
+    linkDeployment(cluster, source, settings),
+  ]);
+  const { store } = source;
+  const owner =
+    store?.home === undefined ? undefined : await readOwn<KubeObject>(context, refsOf(name).deployment);
+  if (store && owner) await lendSecrets(kube, { name: names.link(name), namespace, store }, owner);
+  return foreign;
+}
+
+/** `place`: absent = it is in another Kubernetes. */
+async function toCluster(context: Context, place: Place | undefined): Promise<Sought> {
+  const { cluster, kube, namespace } = context;
+  const site = await (place ? findNear(context, place) : findFar(context));
+  if ("waitsFor" in site) return site;
+  const unfit = site.cluster && whyUnfit(site.cluster);
+  if (unfit !== undefined) return { waitsFor: unfit };
+  const { store: wanted } = cluster.spec.replicaOf ?? {};
+  const named = wanted === undefined ? undefined : storeFor(cluster, wanted);
+  const store = named && ("waitsFor" in named ? named : await findPlace(kube, named, namespace));
+  if (store && "waitsFor" in store) return store;
+  return {
+    source: sourceIn(cluster, site, store),
+    followed: followedOf(site, store !== undefined),
+    secrets: site.primary ? [accessSecret(context, site)] : [],
+    ...executedBy(site),
+  };
+}
+
+const followedOf = ({ clusterId, cluster, primary }: FoundSite, hasArchive: boolean): FollowedSite => ({
+  clusterId,
+  ...(!cluster && primary && { isFar: true }),
+  ...(hasArchive && { hasArchive }),
+});
+
+async function toOutside(context: Context): Promise<Sought> {
+  const { replicaOf = {} } = context.cluster.spec;
+  const source = await findOutside(context, replicaOf);
+  const { databases } = replicaOf;
+  return "waitsFor" in source
+    ? source
+    : { source, followed: { clusterId: OUTSIDE_ID, ...(databases && { databases }) } };
+}
+
+async function addressOf(context: Context): Promise<Pick<FollowedSite, "host" | "port">> {
+  const service = await readOwn<Built<V1Service>>(context, refsOf(context.name).service);
   const { clusterIP: host = "" } = service?.spec ?? {};
   return host === "" ? {} : { host, port: LINK_PORT };
-};
+}
 
-function executedBy({ cluster: { status } }: Other): Pick<Observed["site"], "executed"> {
-  const { executed } = status?.members?.find(({ name }) => name === status.primary) ?? {};
+function executedBy({ cluster }: FoundSite): Pick<Observed["site"], "executed"> {
+  const { members = [], primary } = cluster?.status ?? {};
+  const { executed } = members.find(({ name }) => name === primary) ?? {};
   return executed === undefined ? {} : { executed };
 }

@@ -1,31 +1,25 @@
-/**
- * The pod between this cluster and the one that it follows, its name for the members, and its copy of what
- * the other one's log is read with. Pure.
- */
+/** The pod between this cluster and the one that it follows, and its name for the members. Pure. */
 import type { V1Deployment, V1ResourceRequirements, V1Service } from "@kubernetes/client-node";
 import { ANNOTATION, clusterLabels, LABEL } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
-import { portOf } from "../../api/plan/services";
-import { ADMIN_PORT } from "../../api/wire/agent";
 import { LINK_PORT, type FromCluster, type FromOutside, type Listening } from "../../api/wire/link";
 import { POD_PATHS } from "../../api/wire/paths";
-import { ownerOf, type Built, type Secret } from "../../kube/objects";
-import { isOthers } from "../cluster/authorities";
+import { ownerOf, type Built } from "../../kube/objects";
+import { BACKUP_PATHS, keySecret, podMeta } from "../backup/jobs/jobs";
+import { configOf, storeVolumes, type FoundPlace } from "../backup/jobs/places";
+import { besideOthers } from "../backup/jobs/sameNode";
 import type { Cluster } from "../cluster/cluster";
-import { buildPod, optionsBeside, type PodOptions } from "../cluster/pods/pod";
-import { readOnly, secretVolume, writable, type PodVolumes } from "../cluster/pods/volumes";
-import { secretObject, valueOf } from "../cluster/secrets";
+import { buildPod, leavesLostNode, optionsBeside } from "../cluster/pods/pod";
+import { annotationFile, readOnly, secretVolume, writable, type PodVolumes } from "../cluster/pods/volumes";
 import type { Settings } from "../cluster/settings";
 import type { Context } from "../run/context";
-import type { Other } from "./other";
+import { ACCESS_FOLDER, type FoundSite } from "../run/otherSite";
 
 export const COMPONENT = "link";
 const GRACE_SECONDS = 5;
 
 const PATHS = {
   config: "/etc/porpoise/link",
-  /** Of the other site, and of the own. */
-  other: "/etc/porpoise/other",
   account: "/etc/porpoise/account",
   tls: POD_PATHS.agentTls,
 } as const;
@@ -33,25 +27,13 @@ const PATHS = {
 /** Node.js, and transactions as they pass. */
 const RESOURCES: V1ResourceRequirements = {
   requests: { cpu: "50m", memory: "64Mi" },
-  limits: { cpu: "1", memory: "256Mi" },
+  limits: { cpu: "1", memory: "384Mi" },
 };
 
 /** Kubernetes' default is five minutes, for which nothing would arrive. */
-const LOST_NODE: NonNullable<PodOptions["tolerations"]> = ["not-ready", "unreachable"].map((state) => ({
-  key: `node.kubernetes.io/${state}`,
-  operator: "Exists",
-  effect: "NoExecute",
-  tolerationSeconds: 10,
-}));
+const LOST_NODE = leavesLostNode(10);
 
 const ACCOUNT = ["repl-username", "repl-password"] as const;
-
-/** The right to read the other's log, and nothing else of it. */
-export const linkSecret = (context: Context, { secrets: { system, agent } }: Other): Secret =>
-  secretObject(context, names.link(context.name), {
-    ...Object.fromEntries(ACCOUNT.map((key) => [key, valueOf(system, key)])),
-    "ca.crt": valueOf(agent, "ca.crt"),
-  });
 
 /** Its address stays, whichever pod there is. */
 export function linkService({ cluster, name, namespace }: Context): Built<V1Service> {
@@ -74,36 +56,35 @@ export function linkService({ cluster, name, namespace }: Context): Built<V1Serv
 export interface Source {
   readonly config: FromCluster | FromOutside;
   readonly volumes: readonly PodVolumes[];
+  readonly store?: FoundPlace;
 }
 
-export const sourceIn = (c: string, other: Other): Source => ({
-  config: configOf(other),
-  volumes: [readOnly(secretVolume("other", names.link(c)), PATHS.other)],
-});
-
-const LISTENING: Listening = { listen: { port: LINK_PORT }, own: { account: PATHS.account, tls: PATHS.tls } };
-
-function configOf({ cluster: { metadata, spec }, secrets: { system, tls } }: Other): FromCluster {
-  const { name, namespace } = metadata;
+/** `store`: with the other's archive. */
+export function sourceIn(cluster: Cluster, site: FoundSite, store: FoundPlace | undefined): Source {
+  const name = names.link(cluster.metadata.name);
+  const { primary: source, clusterId, agents } = site;
+  const key = cluster.spec.backup?.encryption && { key: `${BACKUP_PATHS.key}/key` };
   return {
-    // MySQL's port may show a certificate by which nobody of ours may trust it.
-    source: isOthers(tls)
-      ? { host: `${names.instancesService(name)}.${namespace}.svc`, port: ADMIN_PORT, isEveryone: true }
-      : { host: `${names.primaryService(name)}.${namespace}.svc`, port: portOf(spec.services?.primary) },
-    account: PATHS.other,
-    tls: PATHS.other,
-    agents: [valueOf(system, "username"), valueOf(system, ACCOUNT[0])],
+    config: {
+      ...(source && { live: { source, account: ACCESS_FOLDER, tls: ACCESS_FOLDER } }),
+      ...(store && { archive: { store: configOf(store.place), clusterId, ...key } }),
+      agents,
+    },
+    volumes: [
+      ...(source ? [readOnly(secretVolume("other", name), ACCESS_FOLDER)] : []),
+      ...(store ? [...storeVolumes(store, name), ...keySecret(cluster)] : []),
+    ],
+    ...(store && { store }),
   };
 }
 
-const CONFIG_ITEM = {
-  path: "config.json",
-  fieldRef: { apiVersion: "v1", fieldPath: `metadata.annotations['${ANNOTATION.job}']` },
-};
+const LISTENING: Listening = { listen: { port: LINK_PORT }, own: { account: PATHS.account, tls: PATHS.tls } };
 
 export function linkDeployment(cluster: Cluster, source: Source, settings: Settings): Built<V1Deployment> {
   const { name: c, namespace } = cluster.metadata;
   const labels = clusterLabels(c, COMPONENT);
+  const { store = { place: {} } } = source;
+  const config = { ...source.config, ...LISTENING };
   const { tolerations = [], ...options } = optionsBeside(cluster);
   return {
     apiVersion: "apps/v1",
@@ -116,14 +97,15 @@ export function linkDeployment(cluster: Cluster, source: Source, settings: Setti
       selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: COMPONENT } },
       template: buildPod({
         settings,
-        metadata: {
-          labels,
-          annotations: { [ANNOTATION.job]: JSON.stringify({ ...source.config, ...LISTENING }) },
-        },
+        metadata: podMeta({ name: names.link(c), labels, command: "link", config, store }),
         recipe: {
           cluster,
           options: { ...options, tolerations: [...tolerations, ...LOST_NODE] },
-          account: { automountServiceAccountToken: false },
+          account: {
+            serviceAccountName: store.place.serviceAccountName,
+            automountServiceAccountToken: false,
+          },
+          ...besideOthers(store),
           graceSeconds: GRACE_SECONDS,
           container: {
             name: "link",
@@ -139,7 +121,10 @@ export function linkDeployment(cluster: Cluster, source: Source, settings: Setti
             ports: [{ name: "mysql", containerPort: LINK_PORT, protocol: "TCP" }],
             probes: { readinessProbe: { tcpSocket: { port: LINK_PORT }, periodSeconds: 5 } },
             volumes: [
-              readOnly({ name: "config", downwardAPI: { items: [CONFIG_ITEM] } }, PATHS.config),
+              readOnly(
+                { name: "config", downwardAPI: { items: [annotationFile("config.json", ANNOTATION.job)] } },
+                PATHS.config,
+              ),
               ...source.volumes,
               readOnly(secretVolume("account", names.systemSecret(c), ACCOUNT), PATHS.account),
               readOnly(secretVolume("agent-tls", names.agentSecret(c)), PATHS.tls),

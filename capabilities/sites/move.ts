@@ -8,7 +8,8 @@ import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { clusterRef, leaderOf, ownLeader, type Place } from "../run/otherCluster";
-import { handOver, PAUSE_MS, type HandedOver } from "./handOver";
+import { keepFar } from "./far";
+import { handOver, whyNotOver } from "./handOver";
 import "./observed";
 import { returnWriter } from "./return";
 import { otherOf } from "./other";
@@ -20,6 +21,7 @@ export async function moveWriter(context: Context): Promise<Partial<Observed>> {
   const { clusterId } = observed.site?.followed ?? {};
   const { leader } = members;
   if (depositionOf(cluster)) return returnWriter(context);
+  if (observed.site?.followed.isFar === true) return keepFar(context);
   if (!place || !leader || clusterId === undefined || !initialised) return {};
   // It has given them away, or never had them.
   return isWriter(leader) ? give(context, leader.name, { ...place, clusterId }) : {};
@@ -43,17 +45,6 @@ async function give(
   const outcome = await handOver(own, { leader: to, clusterId });
   const untold = whyNotOver(outcome);
   return untold === undefined ? {} : { siteChange: `${where} ${untold}.` };
-}
-
-/** What the other one does meanwhile, as the rest of a sentence; undefined = it takes the writes. */
-function whyNotOver(outcome: HandedOver): string | undefined {
-  if (outcome.is === "done") return undefined;
-  if (outcome.is === "named") return `may be the writer by now: ${outcome.reason}`;
-  if (outcome.is === "putBack") return `does not take the writes yet: ${outcome.reason}`;
-  const { missing, nearer } = outcome;
-  const until = `takes the writes when the rest fits in a pause of ${PAUSE_MS / 1_000} s`;
-  const trend = nearer ? "gets nearer" : "gets no nearer: let less be written for a while";
-  return `lacks ${missing} transactions and ${until}. It ${trend}`;
 }
 
 /** As a sentence; undefined = both objects ask for it. */

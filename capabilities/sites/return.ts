@@ -3,45 +3,65 @@ import { depositionOf } from "../../api/kinds/deposed";
 import { errorText } from "../../api/kinds/errorText";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { MYSQLRESTORE_KIND, type MySQLRestore } from "../../api/kinds/mysqlrestore";
+import { API_VERSION } from "../../api/kinds/names";
+import type { KubeObject } from "../../kube/objects";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
-import { clusterRef, leaderOf, ownLeader, placeIn, type Place } from "../run/otherCluster";
-import { bringBack } from "./bringBack";
+import { clusterRef, farLeader, leaderOf, ownLeader, placeIn, type SiteLeader } from "../run/otherCluster";
+import { absentIn, bringBack, type Writing } from "./bringBack";
 import "./observed";
 
 export async function returnWriter(context: Context): Promise<Partial<Observed>> {
   const { cluster, members, kube, observed } = context;
   const { epoch = 0, by = "" } = depositionOf(cluster) ?? {};
-  const place = placeIn(by);
   const { leader } = members;
-  if (!place || !leader) return {};
+  if (!leader) return {};
   if ((leader.site?.taken?.epoch ?? -1) >= epoch) {
     await kube.patch(clusterRef(context), { metadata: { annotations: { [ANNOTATION.deposed]: null } } });
     return {};
   }
   // Without the id the other does not admit this one, or is not there.
   if (leader.site?.phase !== "returns" || observed.site?.followed.clusterId === undefined) return {};
-  return step(context, { leader: leader.name, place, epoch });
+  const siteChange = await step(context, ownLeader(context, leader.name), { by, epoch });
+  return siteChange === undefined ? {} : { siteChange };
 }
 
+/** @returns what it waits for, as sentences */
 async function step(
   context: Context,
-  { leader, place, epoch }: { readonly leader: string; readonly place: Place; readonly epoch: number },
-): Promise<Partial<Observed>> {
-  const { kube, clusterId, formerClusterIds } = context;
-  const by = `${place.namespace}/${place.name}`;
-  const { status } = (await kube.get<MySQLCluster>(clusterRef(place))) ?? {};
-  const [own, other] = [ownLeader(context, leader), await leaderOf(context, place, status?.primary)];
-  if (!own || !other) return { siteChange: `It waits for ${by} to have a primary.` };
-  const waitsFor = await bringBack(
-    { leader: own, ids: [clusterId, ...formerClusterIds], epoch },
-    { leader: other, absent: absentIn(status) },
-  ).catch((error: unknown) => `and its own primary to answer: ${errorText(error)}`);
-  return waitsFor === undefined ? {} : { siteChange: `It waits for ${by} ${waitsFor}.` };
+  own: SiteLeader | undefined,
+  { by, epoch }: { readonly by: string; readonly epoch: number },
+): Promise<string | undefined> {
+  const writer = own && (await writerOf(context, own, by));
+  if (!own || !writer) return `It waits for ${by} to have a primary.`;
+  try {
+    const ids = [context.clusterId, ...context.formerClusterIds];
+    const { waitsFor, needsCopy } = await bringBack({ leader: own, ids, epoch }, writer);
+    if (needsCopy) return await copyAnew(context, epoch);
+    return waitsFor && `It waits for ${by} ${waitsFor}.`;
+  } catch (error) {
+    return `It does not return to ${by} yet: ${errorText(error)}.`;
+  }
 }
 
-/** Of those that may have led. */
-const absentIn = (status: MySQLCluster["status"]): readonly string[] =>
-  (status?.members ?? []).flatMap(({ name, ready, role }) =>
-    ready === true || role === "witness" || role === "learner" ? [] : [name],
-  );
+async function writerOf(context: Context, own: SiteLeader, by: string): Promise<Writing | undefined> {
+  const place = placeIn(by);
+  if (!place) return { leader: farLeader(own), absent: [], notesItself: true };
+  const { status } = (await context.kube.get<MySQLCluster>(clusterRef(place))) ?? {};
+  const leader = await leaderOf(context, place, status?.primary);
+  return leader && { leader, absent: absentIn(status) };
+}
+
+/** By a restore in place, which keeps the data of before until a person has concluded. */
+async function copyAnew({ kube, name: c, namespace, members }: Context, epoch: number): Promise<string> {
+  const name = `${c}-return-${epoch}`;
+  const kind = { apiVersion: API_VERSION, kind: MYSQLRESTORE_KIND };
+  const restore = await kube.get<MySQLRestore & KubeObject>({ ...kind, namespace, name });
+  const spec = { cluster: c, followed: true, confirm: c };
+  if (!restore) await kube.create({ ...kind, metadata: { name, namespace }, spec } as KubeObject);
+  const { phase, conditions = [] } = restore?.status ?? {};
+  const told = conditions.find(({ type }) => type === "Complete")?.message ?? "";
+  const how = phase === "Failed" ? "has failed; delete it for another try" : "copies the writer's data";
+  return `MySQLRestore ${name} ${how}. ${told} Why: ${members.leader?.site?.problem ?? "it cannot return"}.`;
+}

@@ -83,7 +83,7 @@ describe("a site that was deposed is brought back", () => {
         return { status, gtids: "", missing: request.do === "note" ? missing : 0, toNote };
       },
     };
-    const waitsFor = await bringBack({ leader, ids: ["a2", "a"], epoch: 2 }, { leader, absent });
+    const { waitsFor } = await bringBack({ leader, ids: ["a2", "a"], epoch: 2 }, { leader, absent });
     return { asked, waitsFor };
   }
 

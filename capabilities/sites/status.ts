@@ -1,6 +1,6 @@
 /** What people read of the cluster that this one follows. Pure. */
 import { depositionOf } from "../../api/kinds/deposed";
-import { isOutsideName, movesIn } from "../../api/kinds/outside";
+import { isByArchive, isFar, isOutsideName, movesIn } from "../../api/kinds/outside";
 import { siteDelayMs } from "../../api/kinds/siteDelay";
 import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import type { SiteStatus } from "../../api/wire/site";
@@ -18,6 +18,7 @@ export function status(facts: Facts): Partial<Status> {
   if (cluster.spec.replicaOf === undefined && !follows && !depositionOf(cluster)) return {};
   const missing = missingIn(facts);
   const source = sourceOf(facts);
+  const { differs } = facts.observed.secrets ?? {};
   const message = messageOf(facts, missing);
   return {
     replicaOf: {
@@ -25,6 +26,7 @@ export function status(facts: Facts): Partial<Status> {
       ...(source !== undefined && { source }),
       ...lagIn(own),
       ...givenUpIn(facts),
+      ...(differs !== undefined && { secrets: differs }),
       ...(message !== undefined && { message: message.slice(0, 1_000) }),
     },
   };
@@ -36,9 +38,12 @@ const sourceOf = ({ cluster, observed }: Facts): string | undefined =>
 const lagIn = (own: SiteStatus | undefined): Pick<ReplicaOf, "lag"> =>
   own?.lagMs === undefined ? {} : { lag: `${own.lagMs}ms` };
 
-/** It stays while there is no primary to tell it. */
-function givenUpIn({ cluster, members: { leader } }: Facts): Pick<ReplicaOf, "givenUp"> {
-  const givenUp = leader ? leader.site?.givenUp : cluster.status?.replicaOf?.givenUp;
+/** It stays while there is no primary to tell it, and while the data of before a copy are kept. */
+function givenUpIn({ cluster, members: { leader }, observed }: Facts): Pick<ReplicaOf, "givenUp"> {
+  const { givenUp: before } = cluster.status?.replicaOf ?? {};
+  const { phase, problem, givenUp: told } = leader?.site ?? {};
+  const ofCopy = phase === "returns" && problem !== undefined ? problem : before;
+  const givenUp = observed.exchange?.follows ? ofCopy : leader ? told : before;
   return givenUp === undefined ? {} : { givenUp: givenUp.slice(0, 1_000) };
 }
 
@@ -56,7 +61,8 @@ function stateOf({ cluster, members }: Facts, missing: number): ReplicaOf["state
 
 /** Of what the other one had when it was last told. */
 function missingIn({ cluster, members, observed: { site } }: Facts): number {
-  const { executed } = members.leader ?? {};
+  const { executed, site: own } = members.leader ?? {};
+  if (own?.archive) return 0;
   if (site?.executed === undefined || executed === undefined || siteDelayMs(cluster.spec) > 0) return 0;
   return countGtid(subtractGtid(parseGtidSet(site.executed), parseGtidSet(executed)));
 }
@@ -66,18 +72,30 @@ function messageOf(facts: Facts, missing: number): string | undefined {
   const { cluster, members, observed } = facts;
   const { phase, problem } = members.leader?.site ?? {};
   if (observed.site?.waitsFor !== undefined) return `It waits for ${observed.site.waitsFor}.`;
-  if (observed.siteChange !== undefined) return observed.siteChange;
-  if (problem !== undefined) return problem;
+  const told = observed.restoring?.message ?? observed.siteChange ?? problem;
+  if (told !== undefined) return told;
   if (phase === "returns") return `It gives up what ${sourceOf(facts)} lacks, and follows it then.`;
   if (phase === undefined && depositionOf(cluster))
     return `${sourceOf(facts)} has taken the writes by force. This one follows it when it has a primary again.`;
-  if (phase === "writes" && movesIn(cluster.spec)) return "It has taken the writes: remove spec.replicaOf.";
-  if (phase !== "follows") return undefined;
-  return whyFollowing(facts, missing);
+  if (phase === "writes") return whyWriting(facts);
+  return phase === "follows" ? whyFollowing(facts, missing) : undefined;
+}
+
+function whyWriting(facts: Facts): string | undefined {
+  const { spec } = facts.cluster;
+  if (movesIn(spec) || isByArchive(spec)) return "It has taken the writes: remove spec.replicaOf.";
+  if (!isFar(spec)) return undefined;
+  const { problem } = facts.members.leader?.site?.far ?? {};
+  const unknown = problem === undefined ? "" : ` Nothing is known of that one: ${problem}.`;
+  return `It takes the writes until ${sourceOf(facts)} is promoted.${unknown}`;
 }
 
 function whyFollowing(facts: Facts, missing: number): string | undefined {
   const { cluster } = facts;
+  const { archive } = facts.members.leader?.site ?? {};
+  if (archive?.until !== undefined)
+    return `It follows by the archive, and has what was committed until ${archive.until}.`;
+  if (archive) return "It follows by the archive.";
   if (missing > 0) return `It lacks ${missing} transactions.`;
   if (cluster.spec.replicaOf !== undefined) return undefined;
   const other = sourceOf(facts) ?? "the other cluster";
@@ -86,6 +104,9 @@ function whyFollowing(facts: Facts, missing: number): string | undefined {
   return `It takes the writes when ${other} follows it: name this cluster in its spec.replicaOf.`;
 }
 
+/** An archive that is well may be so far behind: in a quiet hour it tells seldom how far it is. */
+const ARCHIVE_MS = 300_000;
+
 export function conditions(facts: Facts): readonly Finding[] {
   const own = facts.members.leader?.site;
   if (own?.phase !== "follows" && own?.phase !== "returns") return [];
@@ -93,7 +114,7 @@ export function conditions(facts: Facts): readonly Finding[] {
   if (own.problem !== undefined)
     return [bad("Replicating", "Broken", `Does not follow ${source}: ${own.problem}.`)];
   const { lagMs = 0 } = own;
-  return lagMs > lagMaxMs(facts.cluster) + siteDelayMs(facts.cluster.spec)
+  return lagMs > lagMaxMs(facts.cluster) + siteDelayMs(facts.cluster.spec) + (own.archive ? ARCHIVE_MS : 0)
     ? [bad("Replicating", "Lagging", `Behind ${source} by ${Math.round(lagMs / 1_000)} s.`)]
     : [];
 }

@@ -9,6 +9,7 @@ import { failover } from "./verbs/failover";
 import { fence, unfence } from "./verbs/fence";
 import { help } from "./verbs/help";
 import { logs } from "./verbs/logs";
+import { link } from "./verbs/link";
 import { promote } from "./verbs/promote";
 import { rebuild } from "./verbs/rebuild";
 import { reconfigure } from "./verbs/reconfigure";
@@ -45,6 +46,7 @@ const ACTING: readonly Verb[] = [
     failover,
     recover,
     promote,
+    link,
   ],
   ...[backup, restore, users, toolbox],
 ];

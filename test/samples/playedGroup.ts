@@ -117,6 +117,7 @@ export class Played {
   }
 
   readonly port: Partial<GroupPort> = {
+    unseal: () => Promise.resolve(),
     listen: (listener) => void (this.listener = listener),
     inspect: () => Promise.resolve(this.isUp),
     start: () => {

@@ -9,17 +9,23 @@ import { ACCOUNTS, type Cluster } from "./cluster";
 export interface LinkBetween {
   readonly from: Cluster;
   /** Leads to whoever leads `from`. */
-  readonly primary: Service;
+  readonly primary?: Service | undefined;
+  readonly archive?: FromCluster["archive"];
   readonly to: Cluster;
   readonly port: number;
 }
 
 /** It listens at 127.0.0.1. Whoever starts it ends it. */
-export function startLink({ from, primary, to, port }: LinkBetween): Job {
+export function startLink({ from, primary, to, port, archive }: LinkBetween): Job {
   return startLinkOf(to, port, {
-    source: { host: "127.0.0.1", port: primary.port },
-    account: accountOf(to, port),
-    tls: join(from.directory, "agent-tls"),
+    ...(primary && {
+      live: {
+        source: { host: "127.0.0.1", port: primary.port },
+        account: accountOf(to, port),
+        tls: join(from.directory, "agent-tls"),
+      },
+    }),
+    ...(archive && { archive }),
     agents: [ACCOUNTS.system.username, "porpoise_repl"],
   });
 }

@@ -24,6 +24,7 @@ export interface ClusterView {
     };
   };
   readonly status?: {
+    readonly replicaOf?: { readonly state?: string; readonly source?: string };
     readonly backup?: {
       readonly restorableFrom?: string;
       readonly restorableTo?: string;

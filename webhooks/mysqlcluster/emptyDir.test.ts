@@ -113,7 +113,7 @@ test.each([
   const of = (version: string) => shop(inPods({ version }));
   const said = validateEmptyDir({ next: of(after), previous: of(before), facts: {} }).map(formatProblem);
   const what = "new pods could not copy the data (storage.emptyDir) from those of another version";
-  const refusal = `spec.version: ${what}; got ${before} -> ${after}. Make a new cluster.`;
+  const refusal = `spec.version: ${what}; got ${before} -> ${after}. Make a new cluster with replicaOf, promote it.`;
   expect(said).toEqual(isAccepted ? [] : [refusal]);
 });
 

@@ -9,6 +9,7 @@ import {
   type DefaultedMySQLClusterSpec,
   type MySQLCluster,
 } from "../../api/kinds/mysqlcluster";
+import { movesIn } from "../../api/kinds/outside";
 import { isInPods } from "../../api/kinds/podData";
 import { advise, plan, refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
@@ -35,6 +36,9 @@ export function validateEmptyDir(change: Change): Problem[] {
   ];
 }
 
+const outsideOf = (spec: MySQLCluster["spec"]): unknown =>
+  movesIn(spec) ? spec.replicaOf?.endpoints : undefined;
+
 /** What nobody would act on, or what begins on a volume. Defaults are no wish. */
 function needingVolumes({ spec }: MySQLCluster): Problem[] {
   const { size, storageClass, accessModes, autoGrow, extra = [] } = withDefaults(spec).storage;
@@ -47,7 +51,8 @@ function needingVolumes({ spec }: MySQLCluster): Problem[] {
     ...(spec.overrides ?? []).map(({ storage }, i) => [["overrides", i, "storage"], storage] as const),
     ...(spec.readReplicas ?? []).map(({ storage }, i) => [["readReplicas", i, "storage"], storage] as const),
     [["bootstrap", "restore"], spec.bootstrap?.restore],
-    [["replicaOf", "endpoints"], spec.replicaOf?.endpoints],
+    [["replicaOf", "endpoints"], outsideOf(spec)],
+    [["bootstrap", "clone"], spec.bootstrap?.clone],
     [["bootstrap", "init"], beginsWithSql(spec) ? spec.bootstrap?.init : undefined],
   ];
   const remedy = "Remove one of the two.";
@@ -124,7 +129,7 @@ function otherSeries(next: MySQLCluster, previous: MySQLCluster): Problem[] {
   const isSame = was?.series === is?.series && (is?.series !== "8.0" || was?.patch === is?.patch);
   if (isSame) return [];
   const what = "new pods could not copy the data (storage.emptyDir) from those of another version";
-  const remedy = "Make a new cluster.";
+  const remedy = "Make a new cluster with replicaOf, promote it.";
   return [refuse(["spec", "version"], what, { got: `${before} -> ${after}`, remedy })];
 }
 

@@ -19,8 +19,10 @@ export function validateGroup({ next, previous }: Change): Problem[] {
         remedy: `Set "${SERIES}", or topology raft.`,
       }),
     );
-  if (next.spec.replicaOf !== undefined)
-    problems.push(refuse(["spec", "replicaOf"], "no group follows a cluster yet", { remedy: "Use raft." }));
+  if (next.spec.replicaOf !== undefined && next.spec.group?.multiPrimary === true)
+    problems.push(
+      refuse(["spec", "replicaOf"], "needs one primary", { remedy: "Remove group.multiPrimary." }),
+    );
   // MySQL refuses the write, not the table: it is found out late.
   if (previous === undefined)
     problems.push(advise(["spec", "topology"], "a group takes no writes to tables without a primary key."));

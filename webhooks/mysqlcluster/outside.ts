@@ -1,51 +1,121 @@
-/** A cluster that follows a server which Porpoise does not run (spec.replicaOf.endpoints). Pure. */
-import { beginsWithData } from "../../api/kinds/bootstrap";
-import { isOutsideName, movesIn, outsideName } from "../../api/kinds/outside";
-import { plan, refuse, type Problem } from "../../api/kinds/problem";
+/** What a cluster follows or copies: `spec.replicaOf` and `spec.bootstrap.clone`. Pure. */
+import { beginsAsCopy, beginsOutside, beginsWithData, beginsWithSql } from "../../api/kinds/bootstrap";
+import {
+  farName,
+  isFar,
+  isOutsideName,
+  movesIn,
+  outsideName,
+  type NamedSource,
+} from "../../api/kinds/outside";
+import { plan, refuse, type Path, type Problem } from "../../api/kinds/problem";
 import type { Change } from "./rule";
 
 const AT = ["spec", "replicaOf"] as const;
+const CLONE = ["spec", "bootstrap", "clone"] as const;
 const ADDRESS = /^[\d.]+$|:/;
 
+/** Those of these fields that are written. */
+const idle = (at: Path, fields: Readonly<Record<string, unknown>>, why: string): Problem[] =>
+  Object.entries(fields).flatMap(([name, value]) =>
+    value === undefined ? [] : [refuse([...at, name], why, { remedy: "Remove it." })],
+  );
+
 export function validateOutside(change: Change): Problem[] {
-  const { replicaOf, ...others } = change.next.spec;
-  if (replicaOf === undefined) return [];
-  const { endpoints, secretName, tls } = replicaOf;
-  const { previous } = change;
-  const followed = previous && (movesIn(previous.spec) || isOutsideName(previous.status?.replicaOf?.source));
-  if (endpoints === undefined) {
-    const idle = Object.entries({ secretName, tls }).flatMap(([name, value]) =>
-      value === undefined ? [] : [name],
-    );
-    return [
-      ...idle.map((name) => refuse([...AT, name], "belongs to endpoints", { remedy: "Remove it." })),
-      ...(followed
-        ? [refuse([...AT, "cluster"], "it has the data of a server outside", { remedy: "Promote it first." })]
-        : []),
-    ];
-  }
+  const { spec } = change.next;
+  if (spec.replicaOf === undefined) return [];
+  return movesIn(spec) ? ofServer(change, spec.replicaOf) : ofCluster(change, spec.replicaOf);
+}
+
+type ReplicaOf = NonNullable<Change["next"]["spec"]["replicaOf"]>;
+
+/** undefined: it is new. */
+const hasMovedIn = ({ previous }: Change): boolean | undefined =>
+  previous && (movesIn(previous.spec) || isOutsideName(previous.status?.replicaOf?.source));
+
+function ofServer(change: Change, source: ReplicaOf): Problem[] {
+  const { next, previous } = change;
   const path = [...AT, "endpoints"];
-  if (followed === false)
+  if (hasMovedIn(change) === false)
     return [
       refuse(path, "only a new cluster follows a server outside", {
         remedy: "Remove it, or create another.",
       }),
     ];
-  const isFilled = previous === undefined && beginsWithData(others);
+  const isFilled = previous === undefined && beginsWithData({ ...next.spec, replicaOf: undefined });
+  const before = previous?.spec.replicaOf;
+  const changed = (["databases", "users"] as const).filter(
+    (field) => before && previous.status?.term && String(before[field]) !== String(source[field]),
+  );
   return [
     ...(isFilled
       ? [refuse(path, "its first data come from there", { remedy: "Remove the other beginning." })]
       : []),
-    ...validateTrust(replicaOf),
+    ...changed.map((field) =>
+      refuse([...AT, field], "fixed with the first copy", { remedy: "Put it back." }),
+    ),
+    ...idle(AT, { store: source.store }, "belongs to a cluster"),
+    ...validateTrust(AT, source),
   ];
 }
 
-function validateTrust({
-  endpoints = [],
-  tls = {},
-}: NonNullable<Change["next"]["spec"]["replicaOf"]>): Problem[] {
+function ofCluster(change: Change, source: ReplicaOf): Problem[] {
+  const { next, previous } = change;
+  const { endpoints, secretName, tls, databases, users } = source;
+  const path = [...AT, isFar(next.spec) ? "clusterId" : "cluster"];
+  const isFilled =
+    previous === undefined && (beginsWithSql(next.spec) || next.spec.bootstrap?.clone !== undefined);
+  return [
+    ...(endpoints ? [] : idle(AT, { secretName, tls }, "belongs to endpoints")),
+    ...idle(AT, { databases, users }, "belongs to a server outside"),
+    ...(hasMovedIn(change)
+      ? [refuse(path, "it has the data of a server outside", { remedy: "Promote it first." })]
+      : []),
+    ...(isFilled
+      ? [refuse(path, "its first data come from there", { remedy: "Remove the other beginning." })]
+      : []),
+    ...(isFar(next.spec) ? ofFar(change, source) : []),
+  ];
+}
+
+function ofFar({ next }: Change, { clusterId, endpoints, secretName, store, tls }: ReplicaOf): Problem[] {
+  const path = [...AT, "clusterId"];
+  if (clusterId === next.status?.clusterId)
+    return [refuse(path, "is this cluster's own", { remedy: "Name that of the other." })];
+  if (endpoints === undefined)
+    return store === undefined ? [refuse(path, "needs endpoints or store", { remedy: "Name one." })] : [];
+  if (endpoints.length > 1)
+    return [
+      refuse([...AT, "endpoints"], "a cluster has one", { remedy: "Name the address of its primary." }),
+    ];
+  if (tls?.verify === "none")
+    return [
+      refuse([...AT, "tls", "verify"], "a cluster has an authority", { got: "none", remedy: "Use ca." }),
+    ];
+  return validateTrust(AT, { endpoints, tls: { caSecretName: secretName, ...tls } });
+}
+
+export function validateClone({ next, previous }: Change): Problem[] {
+  const { clone } = next.spec.bootstrap ?? {};
+  if (clone === undefined || previous !== undefined) return [];
+  const { endpoints, secretName, tls, databases, users, method = "auto" } = clone;
+  const [fits, of] = endpoints ? ["dump", "a server outside"] : ["clone", "a cluster"];
+  return [
+    ...(endpoints
+      ? validateTrust(CLONE, clone)
+      : idle(CLONE, { secretName, tls, databases, users }, "belongs to endpoints")),
+    ...(method === "auto" || method === fits
+      ? []
+      : [refuse([...CLONE, "method"], `${of} is copied by ${fits}`, { got: method, remedy: "Remove it." })]),
+    ...(next.spec.storage?.dataSource
+      ? [refuse(CLONE, "its first data come from there", { remedy: "Remove the other beginning." })]
+      : []),
+  ];
+}
+
+function validateTrust(at: Path, { endpoints = [], tls = {} }: NamedSource): Problem[] {
   const { verify = "identity", caSecretName } = tls;
-  const path = [...AT, "tls", "verify"];
+  const path = [...at, "tls", "verify"];
   // Whoever has any certificate of a public authority would get the password.
   if (verify === "ca" && caSecretName === undefined)
     return [refuse(path, "needs caSecretName", { got: verify, remedy: "Name the Secret with ca.crt." })];
@@ -55,8 +125,16 @@ function validateTrust({
     : [];
 }
 
-export function planOutside({ next, previous }: Change): Problem[] {
-  if (previous !== undefined || !movesIn(next.spec)) return [];
-  const what = `${next.metadata.name} copies the databases of ${outsideName(next.spec)} and follows it`;
-  return [plan([...AT, "endpoints"], `${what}; writers there wait for a moment, once`)];
+export function planOutside({ next: { metadata, spec }, previous }: Change): Problem[] {
+  if (previous !== undefined) return [];
+  const source = spec.replicaOf ?? spec.bootstrap?.clone ?? {};
+  const [at, follows] = spec.replicaOf ? [AT, " and follows it"] : [CLONE, ""];
+  if (beginsOutside(spec)) {
+    const what = `${metadata.name} copies the databases of ${outsideName(source)}${follows}`;
+    return [plan([...at, "endpoints"], `${what}; writers there wait for a moment, once`)];
+  }
+  if (!beginsAsCopy(spec)) return [];
+  const name = isFar(spec) ? farName(spec) : source.cluster;
+  const what = spec.replicaOf?.store === undefined ? "a copy" : "the newest backup";
+  return [plan(at, `${metadata.name} begins with ${what} of ${name}${follows}`)];
 }

@@ -1,7 +1,7 @@
 /** What a change does without a restart, and what the pods of a later start have. Pure. */
 import type { Step, StepOf } from "../../api/plan/plan";
 import { plan, type Path, type Problem } from "../../api/kinds/problem";
-import { movesIn } from "../../api/kinds/outside";
+import { isFar, movesIn } from "../../api/kinds/outside";
 import type { SpecChange } from "../../api/plan/state";
 import { fieldsOf, writtenOptions } from "./reasons";
 import { countOf, listed, shown } from "./text";
@@ -41,7 +41,10 @@ function fieldLine(step: StepOf<"set">, specs: SpecChange): Problem {
   const onAll = ON_INSTANCES.test(field) ? ` on ${countOf(all, "instance")}` : "";
   const turn = instances === 1 ? "; its pod restarts for it" : "; the primary hands over for it";
   const commits = value === "async" ? "; commits wait for no replica" : "; commits wait for replicas again";
-  const writes = value === undefined ? "takes the writes when the other follows it" : "gives the writes away";
+  const gives = isFar(specs.after)
+    ? "gives the writes away when the other is promoted"
+    : "gives the writes away";
+  const writes = value === undefined ? "takes the writes when the other follows it" : gives;
   const site =
     movesIn(specs.before) || movesIn(specs.after) ? "; only a promote changes who writes" : `; it ${writes}`;
   const others = { "group.multiPrimary": "; clients connect again", configFrom: FILES_LATER };

@@ -26,7 +26,7 @@ import {
 import { validateResources } from "./resources";
 import { validateFirstDatabase } from "./firstDatabase";
 import { planDataSource, validateDataSource } from "./dataSource";
-import { planOutside, validateOutside } from "./outside";
+import { planOutside, validateClone, validateOutside } from "./outside";
 import { planFirstData, validateFixedRestore, validateRestoreTarget } from "./restoreTarget";
 import type { Facts, Rule } from "./rule";
 import { validateServices } from "./services";
@@ -94,6 +94,7 @@ const RULES: readonly Rule[] = [
   validateDataSource,
   planDataSource,
   validateOutside,
+  validateClone,
   planOutside,
   validateFirstDatabase,
   validateSupported,

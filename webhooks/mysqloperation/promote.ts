@@ -1,5 +1,5 @@
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
-import { isOutsideName, movesIn } from "../../api/kinds/outside";
+import { isByArchive, isOutsideName, movesIn } from "../../api/kinds/outside";
 import { refuse } from "../../api/kinds/problem";
 import { siteDelayMs } from "../../api/kinds/siteDelay";
 import { SWITCHOVER_GAP_MS } from "../../api/plan/plan";
@@ -8,18 +8,25 @@ import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
 export const promote: TypeRules = {
   ofCluster(cluster, act) {
     const { metadata, spec, status } = cluster;
+    const { mode, checkOnly } = act.spec.promote ?? {};
     // The other may be lost at the moment at which the two have changed places.
     const isAboutTo =
-      act.spec.promote?.mode === "forced" &&
-      status?.replicaOf !== undefined &&
-      !isOutsideName(status.replicaOf.source);
+      mode === "forced" && status?.replicaOf !== undefined && !isOutsideName(status.replicaOf.source);
     if (siteDelayMs(spec) > 0)
       return [refuseType(act, `${metadata.name} follows with a delay`, "Set replicaOf.delay: 0s first.")];
-    if (act.spec.promote?.checkOnly === true && !movesIn(spec))
+    if (checkOnly === true && !movesIn(spec))
       return [
         refuse(["spec", "promote", "checkOnly"], "belongs to a cluster with replicaOf.endpoints", {
           remedy: "Remove it.",
         }),
+      ];
+    if (isByArchive(spec) && mode !== "forced")
+      return [
+        refuseType(
+          act,
+          `${metadata.name} follows by the archive alone`,
+          "Name endpoints, or use mode forced.",
+        ),
       ];
     return spec.replicaOf === undefined && !isAboutTo
       ? [refuseType(act, `${metadata.name} follows nobody`, "Name one with replicaOf.")]

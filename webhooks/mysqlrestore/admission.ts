@@ -18,6 +18,7 @@ import {
   validateDatabases,
   validateConclude,
   validateConfirm,
+  validateFollowed,
   validateTime,
   validateVolumes,
 } from "./restore";
@@ -34,6 +35,7 @@ export const RULES: readonly Rule<MySQLRestore, RestoreFacts>[] = [
   validateGuest(favoursOfRestore, hasBegun),
   validateConfirm,
   validateVolumes,
+  validateFollowed,
   validateTime,
   validateConclude,
   adviseCluster,

@@ -25,6 +25,10 @@ export function planExchange({ next, previous, facts }: Change<MySQLRestore, Res
 
 function planWhole(next: MySQLRestore, { backup }: RestoreFacts): Problem[] {
   const name = clusterName(next);
+  if (next.spec.followed === true)
+    return [
+      plan(["spec"], `exchange: ${name} goes on with a copy of what it follows; readers wait for seconds`),
+    ];
   const { what } = firstData({ name, restore: next.spec, backups: backup ? [backup] : [] });
   const aside = "what was written since is set aside until the conclusion";
   return [plan(["spec"], `exchange: ${name} goes on with ${what}; ${aside}; clients wait for seconds`)];

@@ -1,5 +1,6 @@
 /** What a restore in place must not do unasked, and where it cannot go. */
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
+import { isOutsideName } from "../../api/kinds/outside";
 import { isInPods } from "../../api/kinds/podData";
 import { refuse, type Problem } from "../../api/kinds/problem";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
@@ -69,6 +70,25 @@ export function validateVolumes({ next, facts }: Restore): Problem[] {
   if (databases !== undefined || !isInPods(facts.cluster?.spec ?? {})) return [];
   const what = `${cluster} has no volumes (storage.emptyDir) to exchange all data on`;
   return [refuse(["spec", "databases"], what, { remedy: "Name the databases to restore." })];
+}
+
+/** The data of a follower are the other's: none but those may take their place. */
+export function validateFollowed({ next, previous, facts: { cluster } }: Restore): Problem[] {
+  const { followed, conclude, cluster: name } = next.spec;
+  if (followed === true && conclude === "revert") {
+    const what = "the data from before cannot follow";
+    return [refuse(["spec", "conclude"], what, { got: conclude, remedy: "Use accept." })];
+  }
+  if (!cluster || previous !== undefined) return [];
+  const { state, source } = cluster.status?.replicaOf ?? {};
+  const follows = state !== undefined && state !== "Writing";
+  if (followed !== true)
+    return follows
+      ? [refuse(["spec", "cluster"], `${name} follows ${source}`, { remedy: "Restore the writer." })]
+      : [];
+  return follows && !isOutsideName(source)
+    ? []
+    : [refuse(["spec", "followed"], `${name} follows no cluster`, { remedy: "Name a backup." })];
 }
 
 /** Those of the server and of Porpoise are no data of applications. */

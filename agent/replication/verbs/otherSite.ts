@@ -21,7 +21,10 @@ import type { VerbContext } from "./context";
 const LEAVE_MS = 1_000;
 
 /** Before a planned hand-over: what is executed may no longer grow. */
-export async function leaveOtherSite({ server, check }: VerbContext): Promise<void> {
+export async function leaveOtherSite({
+  server,
+  check,
+}: Pick<VerbContext, "server" | "check">): Promise<void> {
   if (!isOneOfTwo(server)) return;
   server.handsOver = true;
   server.session(SITE_SESSION).abort(new Error("the leader hands over"));

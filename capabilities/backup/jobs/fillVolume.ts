@@ -13,6 +13,7 @@ import { limited, resources } from "../../cluster/pods/resources";
 import { recordEvents } from "../../../kube/events";
 import { ownerOf, type KubeObject, type Ref } from "../../../kube/objects";
 import type { Context } from "../../run/context";
+import { withImage } from "./cloning";
 import { DEADLINE_SECONDS, engineJob, jobName, type EngineInput, type Job, type JobInput } from "./jobs";
 import { ensureCompanions, ensureJob, grantProgress, readJob, removeJob } from "./launch";
 import { lookAtJob } from "./look";
@@ -29,6 +30,8 @@ export interface Filling {
   readonly snapshot?: FoundSnapshot;
   /** What the Job reads besides its store. */
   readonly secrets: EngineInput["secrets"];
+  /** Of MySQL, where it is not the cluster's. */
+  readonly image?: string;
   /** What it does, as the beginning of a sentence: `Restores s3://…`. */
   readonly doing: string;
   /** What the volume holds then. */
@@ -109,7 +112,7 @@ async function beginJob(context: Context, target: Target, filling: Filling): Pro
     ...{ command, config, store, deadlineSeconds: DEADLINE_SECONDS },
   };
   const job = engineJob(input, {
-    ...{ cluster, settings },
+    ...{ cluster: withImage(cluster, filling.image), settings },
     // There must be room for the instance where the volume is, too.
     resources: limited(resources(cluster)),
     ...(affinity && { affinity }),

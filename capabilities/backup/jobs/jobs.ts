@@ -82,9 +82,11 @@ export interface ProgramInput {
     | "exchange"
     | "init"
     | "move-in"
+    | "clone"
     | "delete"
     | "list"
-    | "archive";
+    | "archive"
+    | "link";
   readonly config: object;
   readonly store: FoundPlace;
 }

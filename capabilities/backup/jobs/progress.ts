@@ -50,7 +50,8 @@ export function jobWay(seen: UnderWay, doing: string): string {
   if (!seen.progress) return `${doing}.`;
   const { step = "", done = "", total, percent, left } = shownProgress(seen.progress);
   const size = total === undefined ? done : `${done} of ${total}, ${percent ?? ""}`;
-  return `${doing}: ${step}, ${size}${left === undefined ? "" : `, about ${left} left`}.`;
+  const part = seen.progress.part === undefined ? "" : ` ${seen.progress.part}`;
+  return `${doing}: ${step}${part}, ${size}${left === undefined ? "" : `, about ${left} left`}.`;
 }
 
 export const restoreWay = (seen: UnderWay, location: string): string => jobWay(seen, `Restores ${location}`);

@@ -1,5 +1,5 @@
 /** Which backup is restored: one that a MySQLBackup tells of, or a place in a store of the cluster. */
-import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import { isOfAll, MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { NamedStore } from "../../../api/kinds/storePlace";
 import type { Cluster } from "../../cluster/cluster";
@@ -38,6 +38,8 @@ export interface Source {
   readonly path: string;
   /** Its data are in this VolumeSnapshot; absent = in the store. */
   readonly snapshot?: FoundSnapshot;
+  /** A dump of some databases. */
+  readonly isPartial?: true;
 }
 
 export type Sought = Source | { readonly waitsFor: string } | { readonly failure: string };
@@ -82,7 +84,7 @@ async function sourceIn(
   const place = await findPlace(kube, storeIn(backup), home);
   if ("waitsFor" in place) return place;
   const taken = backup.status?.snapshot;
-  if (taken === undefined) return { place, path: own };
+  if (taken === undefined) return { place, path: own, ...(!isOfAll(backup) && { isPartial: true }) };
   const snapshot = await findSnapshot(kube, home, taken);
   return "waitsFor" in snapshot ? snapshot : { place, path: own, snapshot };
 }

@@ -34,9 +34,9 @@ export const exchange = (known: Restores): Concern => ({
     if (!restore) return {};
     const { instance } = restore.status ?? {};
     const closed = (isHeld(restore) ? isOrdered : isClosed)(restore, context.clusterId);
-    return {
-      exchange: { name: restore.metadata.name, closed, ...(instance !== undefined && { keptOn: instance }) },
-    };
+    const follows = restore.spec.followed === true && { follows: true as const };
+    const kept = instance !== undefined && { keptOn: instance };
+    return { exchange: { name: restore.metadata.name, closed, ...kept, ...follows } };
   },
 });
 

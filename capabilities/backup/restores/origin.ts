@@ -18,8 +18,9 @@ export async function originOf(
     clusterId,
     formerClusterIds,
   }: Pick<Context, "kube" | "name" | "clusterId" | "formerClusterIds">,
-  { metadata: { namespace }, spec: { backup, path = "" } }: MySQLRestore,
+  { metadata: { namespace }, spec: { backup, path = "", followed } }: MySQLRestore,
 ): Promise<string> {
+  if (followed === true) return " of the cluster that it follows";
   if (backup === undefined) {
     const [id = ""] = path.split("/");
     return !ID.test(id) || [clusterId, ...formerClusterIds].includes(id) ? "" : ` of cluster ${id}`;

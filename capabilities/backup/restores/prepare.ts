@@ -25,11 +25,13 @@ import { lookAtJob } from "../jobs/look";
 import { configOf } from "../jobs/places";
 import { restoreWay, type GoodResult } from "../jobs/progress";
 import { mountedSnapshot, passingVolume, SNAPSHOT_PATH } from "../jobs/snapshots";
-import { findSource, type Source } from "../jobs/source";
+import { findSource, type Sought, type Source } from "../jobs/source";
 import type { PodVolumes } from "../../cluster/pods/volumes";
 import type { OwnerReference } from "../../../kube/objects";
 import type { Context } from "../../run/context";
+import { withImage, type Cloning } from "../jobs/cloning";
 import { farApart } from "./apart";
+import { findCloning } from "./followed";
 
 /** How the preparation stands. `waitsFor`, `message` are for people. */
 export type Preparation =
@@ -50,8 +52,24 @@ export const restoreJobOf = (
 ): Pick<JobInput, "name" | "namespace"> => ({ name: jobName(restore.metadata), namespace });
 
 export interface Beginning {
-  readonly source: Source;
+  readonly source: Data;
   readonly at: Pick<JobInput, "name" | "namespace" | "labels">;
+}
+
+/** A backup, or the way to another cluster: then `path` is what people read. */
+type Data = Source & { readonly cloning?: Cloning };
+
+export async function findData(
+  context: Context,
+  restore: MySQLRestore,
+): Promise<Data | Exclude<Sought, Source>> {
+  const { kube, cluster } = context;
+  if (restore.spec.followed !== true)
+    return findSource(kube, restore.spec, { cluster, asking: restore.metadata.namespace });
+  const cloning = await findCloning(context);
+  return "config" in cloning
+    ? { place: { place: {} }, path: `the data of ${cloning.name}`, cloning }
+    : cloning;
 }
 
 /**
@@ -64,13 +82,12 @@ export async function prepare(
   begin: (context: Context, restore: MySQLRestore, beginning: Beginning) => Promise<void> = beginBeside,
 ): Promise<Preparation> {
   const { kube, cluster, namespace } = context;
-  const asking = restore.metadata.namespace;
-  const source = await findSource(kube, restore.spec, { cluster, asking });
+  const source = await findData(context, restore);
   if ("waitsFor" in source) return { is: "waiting", waitsFor: source.waitsFor };
   if ("failure" in source) return { is: "failed", why: source.failure };
   const at = { ...restoreJobOf(restore, namespace), labels: clusterLabels(cluster.metadata.name, "restore") };
   const input = { ...at, store: source.place };
-  const location = locationOf(source.place.place, source.path);
+  const location = source.cloning ? source.path : locationOf(source.place.place, source.path);
   const job = await readJob(kube, at);
   if (!job) {
     const refusal = await refusalOf(() => begin(context, restore, { source, at }));
@@ -161,17 +178,32 @@ async function beginBeside(
 ): Promise<void> {
   const { cluster, settings, kube, name } = context;
   const { instance = "" } = restore.status ?? {};
-  const config = { ...restoreConfigOf(context, restore, source), data: POD_PATHS.data, beside: true };
+  const { cloning } = source;
+  const config = {
+    ...(cloning?.config ?? restoreConfigOf(context, restore, source)),
+    data: POD_PATHS.data,
+    beside: true,
+  };
   const input: JobInput = {
     ...at,
     owner: ownerFor(restore, cluster),
-    ...{ command: "restore", config, store: source.place, deadlineSeconds: DEADLINE_SECONDS },
+    ...{
+      command: cloning ? "clone" : "restore",
+      config,
+      store: source.place,
+      deadlineSeconds: DEADLINE_SECONDS,
+    },
   };
   const job = engineJob(input, {
-    ...{ cluster, settings, resources: COPYING, affinity: besideInstance(name, instance) },
+    ...{
+      cluster: withImage(cluster, cloning?.image),
+      settings,
+      resources: COPYING,
+      affinity: besideInstance(name, instance),
+    },
     data: { name: "data", persistentVolumeClaim: { claimName: names.dataVolume(instance) } },
     dataPath: POD_PATHS.data,
-    secrets: [...keySecret(cluster), ...(await snapshotOfSource(context, source))],
+    secrets: cloning?.secrets ?? [...keySecret(cluster), ...(await snapshotOfSource(context, source))],
   });
   await ensureJob(kube, job, input);
 }

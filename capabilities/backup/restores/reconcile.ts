@@ -8,7 +8,6 @@ import type { RestoreAnswer, RestoreRequest } from "../../../api/wire/restore";
 import { errorText } from "../../../api/kinds/errorText";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { formatDenial } from "../../../api/kinds/problem";
-import { findSource } from "../jobs/source";
 import { addressOf } from "../../../agentClient/agents";
 import { isStopped } from "../../cluster/cluster";
 import { openStoreIn, readOpen, recordEvent, writeRecord } from "../../records/store";
@@ -22,7 +21,7 @@ import { close, keepWaiting, noteWay, release } from "./follow";
 import { isBegun, isHeld, type Restores, type RestoreStore } from "./kind";
 import { nodeOfStore } from "./near";
 import { originOf } from "./origin";
-import { endPreparation, prepare } from "./prepare";
+import { endPreparation, findData, prepare } from "./prepare";
 import { awaiting, begun, closed, ordered, prepared, reopened, sentence, told } from "./record";
 import { beforeSwap, duringSwap, isOrdered, LOST_MS, takes, type Situation, type SwapStep } from "./swap";
 
@@ -79,8 +78,7 @@ async function begin({ context, store, known }: Work, restore: MySQLRestore): Pr
     return close(store, restore, { phase: "Failed", why: "Refused", message: refusal });
   const busy = isOfDatabases(restore) ? undefined : busyWith(context);
   if (busy !== undefined) return keepWaiting(store, restore, busy);
-  const asking = restore.metadata.namespace;
-  const source = await findSource(context.kube, restore.spec, { cluster, asking });
+  const source = await findData(context, restore);
   if ("waitsFor" in source) return keepWaiting(store, restore, source.waitsFor);
   if ("failure" in source) return close(store, restore, { phase: "Failed", message: source.failure });
   if (isOfDatabases(restore)) return beginDatabases({ context, store }, restore);
@@ -158,7 +156,13 @@ async function takeStep(work: Work, restore: MySQLRestore, step: SwapStep): Prom
 
 async function order({ context, store }: Work, restore: MySQLRestore): Promise<void> {
   const { clusterId = "" } = restore.status?.swap ?? {};
-  const answer = await tell(context, restore, { step: "swap", take: takes(restore), clusterId });
+  const follows = restore.spec.followed === true && takes(restore) === "prepared";
+  const answer = await tell(context, restore, {
+    step: "swap",
+    take: takes(restore),
+    clusterId,
+    ...(follows && { follows }),
+  });
   // Not heard, or not known whether: asked again until it says so.
   if ("silent" in answer) return keepWaiting(store, restore, answer.silent);
   if (!("refused" in answer)) return tellOfAccounts(store, restore, answer);

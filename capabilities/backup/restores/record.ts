@@ -92,9 +92,11 @@ export function reopened(restore: MySQLRestore, why: string, now: Date): MySQLRe
 /** What a person is to do now. */
 export function awaiting(restore: MySQLRestore, origin: string, now: Date): MySQLRestoreStatus {
   const { restoredTo = "", instance = "" } = restore.status ?? {};
+  const back =
+    restore.spec.followed === true ? "" : "; revert brings them back, and what was written since is lost";
   const message =
     `The cluster serves the data${origin} as of ${restoredTo}. Look at them, then set spec.conclude: accept deletes the data from ` +
-    `before, which ${instance} keeps; revert brings them back, and what was written since is lost.`;
+    `before, which ${instance} keeps${back}.`;
   const status = told(restore, { reason: "AwaitingConclusion", message }, now);
   return { ...status, phase: "AwaitingConclusion" };
 }

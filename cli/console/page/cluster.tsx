@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { age } from "../../plugin/frame/times";
 import { toneOfPhase } from "../../plugin/status/phases";
+import { followsRows } from "../../plugin/status/follows";
 import { waitsOf } from "../../plugin/status/waits";
 import { remember } from "../model/rates";
 import type { ClusterFacts, Live } from "../model/wire";
@@ -131,6 +132,7 @@ function Details({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }
   const rows: readonly (readonly [string, string | JSX.Element | undefined])[] = [
     ["Writes", endpoints?.primary],
     ...(commits === undefined ? [] : [["Commits", commits] as const]),
+    ...followsRows(cluster.status ?? {}),
     ["Reads", endpoints?.replicas],
     ["MySQL", version],
     ["Image", image],

@@ -8,6 +8,7 @@ import { passwordAgeMs } from "../../../api/kinds/passwordAge";
 import { table, UNKNOWN, type Paint } from "../frame/output";
 import { age, clock, moment, span } from "../frame/times";
 import type { Facts, Seen } from "./facts";
+import { followsRows } from "./follows";
 import { eventLines, underWay } from "./lately";
 import { listed } from "./listed";
 import { memberTable } from "./members";
@@ -97,14 +98,6 @@ const proxyRow = ({ proxy }: MySQLClusterStatus): readonly Row[] =>
   proxy === undefined
     ? []
     : [["Proxies", `${proxy.ready ?? 0} of ${proxy.instances ?? "?"} take connections`]];
-
-function followsRows({ replicaOf }: MySQLClusterStatus): readonly Row[] {
-  if (replicaOf === undefined) return [];
-  const { source = UNKNOWN, state, lag, message, givenUp } = replicaOf;
-  const facts = [source, state, lag && `${lag} behind`].filter((word) => word !== undefined).join(", ");
-  const follows: Row = ["Follows", message === undefined ? facts : `${facts}: ${message}`];
-  return givenUp === undefined ? [follows] : [follows, ["Given up", givenUp]];
-}
 
 function primaryLine({ primary, term, endpoints }: MySQLClusterStatus): string {
   if (primary === undefined) return "none";

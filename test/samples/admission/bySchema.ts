@@ -164,7 +164,7 @@ export const BY_SCHEMA: readonly Case[] = [
   {
     there: [cluster()],
     patch: { spec: { topology: "group" } },
-    says: "spec.topology: cannot change to or from group; got raft -> group. Make a new cluster, load a dump into it.",
+    says: "spec.topology: cannot change to or from group; got raft -> group. Make a new cluster with replicaOf, promote it.",
   },
   {
     create: cluster({ group: { multiPrimary: true } }),

@@ -59,7 +59,7 @@ const fixedStorage = (fields: Fields): Case[] =>
   Object.entries(fields).map(([field, [before, after]]) => ({
     there: [cluster({ storage: { [field]: before } })],
     patch: { spec: { storage: { [field]: after } } },
-    says: `spec.storage.${field}: fixed at creation. Make a new cluster.`,
+    says: `spec.storage.${field}: fixed at creation. Make a new cluster${field === "dataSource" ? "" : " with replicaOf, promote it"}.`,
   }));
 
 export const FIXED: readonly Case[] = [
@@ -73,12 +73,12 @@ export const FIXED: readonly Case[] = [
   {
     there: [cluster({ serverIdBase: 100 })],
     patch: { spec: { serverIdBase: 200 } },
-    says: "spec.serverIdBase: fixed at creation. Make a new cluster.",
+    says: "spec.serverIdBase: fixed at creation. Make a new cluster with replicaOf, promote it.",
   },
   {
     there: [cluster({ encryption: { keyring: { secretName: "key" } } })],
     patch: { spec: { encryption: { keyring: { secretName: "other" } } } },
-    says: "spec.encryption: fixed at creation. Make a new cluster.",
+    says: "spec.encryption: fixed at creation. Make a new cluster with replicaOf, promote it.",
   },
 ];
 

@@ -29,7 +29,7 @@ export const GROUPS: readonly Case[] = [
 export const OF_GROUPS = [
   {
     what: "a change to or from [a group](topologies.md#group)",
-    says: "spec.topology: cannot change to or from group; got raft -> group. Make a new cluster, load a dump into it.",
+    says: "spec.topology: cannot change to or from group; got raft -> group. Make a new cluster with replicaOf, promote it.",
   },
   {
     what: "settings of a group without one",

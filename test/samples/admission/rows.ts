@@ -154,7 +154,7 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "a change to what is fixed at creation",
-    says: "spec.storage.accessModes: fixed at creation. Make a new cluster.",
+    says: "spec.storage.accessModes: fixed at creation. Make a new cluster with replicaOf, promote it.",
   },
   {
     what: "the deletion of a protected cluster",

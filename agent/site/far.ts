@@ -1,0 +1,119 @@
+/**
+ * The other cluster is in another Kubernetes (docs/design/protocol.md, Another Kubernetes). Each leader reads
+ * the other's primary through its link, and writes to its own alone.
+ */
+import { escape } from "mysql2";
+import { errorText } from "../../api/kinds/errorText";
+import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
+import { FAR_PRIMARY, type FarPrimary } from "../../api/wire/link";
+import type { Deposed, SiteAnswer, SiteStatus } from "../../api/wire/site";
+import type { Server } from "../mysqld/server";
+import type { Session } from "../mysqld/session";
+import { replicationAccount } from "../mysqld/sql";
+import { assertAcknowledged } from "../systemAccounts/acknowledged";
+import { askLink } from "./askLink";
+import { siteRow } from "./sql";
+import { lastBy, lastOf, type SiteRow } from "./writer";
+
+const LIMIT_MS = 10_000;
+/** Between two looks of the writer. */
+const LOOK_MS = 2_000;
+
+const ASK_TABLE =
+  "CREATE TABLE IF NOT EXISTS porpoise.ask (cluster CHAR(36) NOT NULL PRIMARY KEY, until TIMESTAMP(3) NOT NULL) ENGINE=InnoDB CHARACTER SET ascii";
+
+export interface Known {
+  /** Of this cluster, and the one that its spec names of the other. */
+  readonly ids: readonly string[];
+  readonly other: string;
+}
+
+/** What the other's leader would answer to `await`, by its data. Pure. */
+export function farAnswer(far: FarPrimary, wanted: string, { ids, other }: Known): SiteAnswer {
+  const rows = far.rows.map(siteRow);
+  const { epoch = 0, writer } = lastOf(rows, ids) ?? {};
+  const isNamed = writer === undefined || !ids.includes(writer);
+  const taken = lastBy("taken", rows, ids);
+  const toNote = toNoteOf(far, rows, ids);
+  const status: SiteStatus = {
+    ...{
+      phase: isNamed ? (far.isReadOnly ? "closed" : "writes") : toNote ? "returns" : "follows",
+      epoch,
+      writer,
+    },
+    ...(taken && { taken: { epoch: taken.epoch, former: taken.former } }),
+  };
+  const missing = countGtid(subtractGtid(parseGtidSet(wanted), parseGtidSet(far.gtids)));
+  const { gtids, purged } = far;
+  return { status, gtids, purged, base: taken?.gtids, missing, toNote, asks: far.asks.includes(other) };
+}
+
+/** Of one that has given up what this cluster lacks, and does not follow yet (return.ts). */
+function toNoteOf(far: FarPrimary, rows: readonly SiteRow[], ids: readonly string[]): string[] | undefined {
+  const undone = lastBy("undone", rows, ids);
+  if (undone === undefined || !ids.includes(undone.writer)) return undefined;
+  const ends = ({ epoch, how }: SiteRow): boolean =>
+    epoch > undone.epoch || (epoch === undone.epoch && how === "taken");
+  return rows.some(ends) ? undefined : [undone.gtids ?? "", far.gtids];
+}
+
+/** The other has taken the writes of this cluster by force, after all that this one knows. Pure. */
+export function depositionIn(
+  { epoch, writer, taken }: SiteStatus,
+  own: { readonly ids: readonly string[]; readonly epoch: number },
+): Deposed | undefined {
+  const isOfThis = taken?.epoch === epoch && own.ids.includes(taken.former);
+  return isOfThis && writer !== undefined && epoch > own.epoch ? { epoch, writer } : undefined;
+}
+
+/** Of one leadership. */
+export class FarSite {
+  /** As last seen by a writer. */
+  seen: SiteStatus["far"];
+  /** Until when this cluster asks for the writes, monotonic ms. */
+  asksUntil = 0;
+  private lookAt = 0;
+  private isReadable = false;
+
+  constructor(private readonly server: Server) {}
+
+  /** @throws Error when the link or the other's primary does not answer */
+  async await(gtids: string, forMs: number): Promise<SiteAnswer> {
+    const { clusterIds: ids, followedSite } = this.server;
+    const far = await askLink(this.server, { about: "far", gtids, forMs }, FAR_PRIMARY);
+    return farAnswer(far, gtids, { ids, other: followedSite?.clusterId ?? "" });
+  }
+
+  /** Now and then; never waited for. `epoch`: the last of which this cluster has a row. */
+  watch(epoch: number, hear: (word: Deposed | undefined) => void): void {
+    if (performance.now() < this.lookAt) return;
+    this.lookAt = Infinity;
+    void this.await("", 0)
+      .then(({ status, asks = false }) => {
+        this.seen = { phase: status.phase, asks };
+        hear(depositionIn(status, { ids: this.server.clusterIds, epoch }));
+      })
+      .catch((error: unknown) => (this.seen = { problem: errorText(error) }))
+      .finally(() => (this.lookAt = performance.now() + LOOK_MS));
+  }
+
+  /** The other's link logs in as a replica, and reads who writes. */
+  async letRead(session: Session): Promise<void> {
+    if (this.isReadable) return;
+    const user = escape(replicationAccount(await this.server.options.secrets()).username);
+    const given = `SELECT 1 FROM mysql.db WHERE user = ${user} AND db = 'porpoise' AND select_priv = 'Y'`;
+    if ((await session.query(given, LIMIT_MS)).length === 0) {
+      await assertAcknowledged(this.server, session);
+      await session.query(`GRANT SELECT ON porpoise.* TO ${user}@'%'`, LIMIT_MS);
+    }
+    this.isReadable = true;
+  }
+
+  /** For so long; 0 ends it. */
+  async ask(session: Session, forMs: number): Promise<void> {
+    const until = `NOW(3) + INTERVAL ${forMs * 1_000} MICROSECOND`;
+    const rows = this.server.clusterIds.map((id) => `(${escape(id)}, ${until})`).join(", ");
+    await session.batch([ASK_TABLE, `REPLACE INTO porpoise.ask VALUES ${rows}`], LIMIT_MS);
+    this.asksUntil = performance.now() + forMs;
+  }
+}

@@ -1,0 +1,180 @@
+/**
+ * What one receiver gets of the other site's archive: the pieces that it lacks, and each new one as it is
+ * stored. An archive has only what was committed.
+ */
+import { readFile } from "node:fs/promises";
+import { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import { EVENT, eventHeader, HEADER_BYTES, MAGIC, transactionHead } from "../../api/mysql/binlog";
+import type { OwnAccounts } from "../../api/mysql/events";
+import {
+  containsGtid,
+  countGtid,
+  hasGtid,
+  parseGtidSet,
+  subtractGtid,
+  unionGtid,
+  type GtidSet,
+} from "../../api/mysql/gtid";
+import type { ArchivedPiece } from "../../api/wire/archive";
+import type { FromCluster } from "../../api/wire/link";
+import { knownAfter } from "../binlogs/beginning";
+import { ByteReader } from "../binlogs/byteReader";
+import { Pieces } from "../binlogs/pieces";
+import { parseKey } from "../catalog/encryption";
+import { firstPlace } from "../replay/history";
+import { openArchive, type Archive } from "../replay/stored";
+import { openStore } from "../store/open";
+import { forOthers, LOOKED_AT_BYTES } from "./ownRows";
+import { HEARTBEAT_MS, type Sender } from "./sender";
+
+export interface ArchiveFeedOptions {
+  readonly archive: NonNullable<FromCluster["archive"]>;
+  /** What the receiver has. */
+  readonly known: GtidSet;
+  readonly agents: OwnAccounts;
+  readonly out: Sender;
+  readonly signal: AbortSignal;
+  /** Whether one who has these is served better elsewhere. */
+  isOver(known: GtidSet): boolean;
+  /** All that was committed by then has been passed on. */
+  reached(at: string): void;
+}
+
+/** Between two looks for the next piece; each is a request to the store. */
+const LOOK_MS = 1_000;
+/** So many of them find none before the store is asked how far the archive is. */
+const QUIET_LOOKS = 5;
+/** A larger piece is fetched twice: nothing is passed on before its digest is checked. */
+const HELD_BYTES = 32 * 2 ** 20;
+const CHUNK_BYTES = 2 ** 20;
+const HEADS: ReadonlySet<number> = new Set([EVENT.gtid, EVENT.taggedGtid]);
+
+export class ArchiveFeed {
+  private known: GtidSet;
+  /** Within a transaction its bytes are the sign of life. */
+  private isSending = false;
+
+  private constructor(private readonly options: ArchiveFeedOptions) {
+    this.known = options.known;
+  }
+
+  /** @returns what the receiver has when it is over @throws the store's error, or the signal's */
+  static async run(options: ArchiveFeedOptions): Promise<GtidSet> {
+    const feed = new ArchiveFeed(options);
+    await options.out.beginLog();
+    // A store may take longer to answer than a receiver waits.
+    const beat = (): unknown => feed.isSending || options.out.beat().catch(() => undefined);
+    const beating = setInterval(beat, HEARTBEAT_MS / 2);
+    await feed.pass().finally(() => clearInterval(beating));
+    return feed.known;
+  }
+
+  private async pass(): Promise<void> {
+    const { archive: config, signal, isOver, reached } = this.options;
+    const key = config.key === undefined ? undefined : parseKey(await readFile(config.key, "utf8"));
+    const store = await openStore(config.store);
+    const archive = await openArchive(store, config.clusterId, key);
+    const pieces = new Pieces(store, config.clusterId, key);
+    if (archive.numbers.length === 0 && archive.reached === undefined)
+      throw new Error(`the store has no archive of cluster ${config.clusterId}`);
+    let last = await this.lastKnown(archive);
+    let number = last?.number ?? (archive.numbers[0] ?? 1) - 1;
+    for (let quiet = 0; !isOver(this.known);) {
+      const piece = await pieces.read(number + 1);
+      if (piece) {
+        await this.take(archive, piece);
+        [last, number, quiet] = [piece, piece.number, 0];
+        reached(piece.lastCommit);
+        continue;
+      }
+      if (quiet++ % QUIET_LOOKS === 0) await this.lookAtMark(pieces, last, number);
+      await sleep(LOOK_MS, undefined, { signal });
+    }
+  }
+
+  /** The last piece of which the receiver has everything; undefined = none. */
+  private async lastKnown(archive: Archive): Promise<ArchivedPiece | undefined> {
+    const lacks = (piece: ArchivedPiece): boolean => !containsGtid(this.known, knownAfter(piece));
+    const place = await firstPlace(archive, [0, archive.numbers.length], lacks);
+    return place === 0 ? undefined : archive.piece(place - 1);
+  }
+
+  /** While nothing is committed it alone tells that the archive is alive. */
+  private async lookAtMark(pieces: Pieces, last: ArchivedPiece | undefined, number: number): Promise<void> {
+    const mark = await pieces.reached(last);
+    if (mark === undefined) return;
+    if (containsGtid(this.known, parseGtidSet(mark.gtids))) this.options.reached(mark.at);
+    else if (mark.number > number && (await pieces.read(number + 1)) === undefined)
+      throw new Error(`piece ${number + 1} of the archive is gone`);
+  }
+
+  private async take(archive: Archive, piece: ArchivedPiece): Promise<void> {
+    const hole = subtractGtid(parseGtidSet(`${piece.before},${piece.lost ?? ""}`), this.known);
+    if (hole.size > 0)
+      throw new Error(`the archive lacks ${countGtid(hole)} transactions before its piece ${piece.number}`);
+    const bytes = new ByteReader(await checked(archive, piece));
+    try {
+      await bytes.skipTo(MAGIC.length);
+      while (await this.next(bytes)) this.options.signal.throwIfAborted();
+    } finally {
+      await bytes.close();
+    }
+    this.known = unionGtid(this.known, knownAfter(piece));
+  }
+
+  /** One transaction, or an event between two. @returns false at the end */
+  private async next(bytes: ByteReader): Promise<boolean> {
+    const { out } = this.options;
+    const { offset } = bytes;
+    const header = await bytes.take(HEADER_BYTES);
+    if (header === undefined) return false;
+    const { type, length } = eventHeader(header);
+    const body = await needed(bytes, length - HEADER_BYTES);
+    const event = Buffer.concat([header, body]);
+    if (type === EVENT.formatDescription) {
+      await out.beginLog(event);
+      out.count(event.length, event.readUInt32LE(13));
+    }
+    if (!HEADS.has(type)) return true;
+    const { gtid, bytes: size } = transactionHead(type, body);
+    if (hasGtid(this.known, gtid)) await bytes.skipTo(offset + size);
+    else await this.send(event, bytes, size);
+    return true;
+  }
+
+  private async send(head: Buffer, bytes: ByteReader, size: number): Promise<void> {
+    const { out, agents } = this.options;
+    const end = head.readUInt32LE(13) - head.length + size;
+    if (size <= LOOKED_AT_BYTES) {
+      const whole = forOthers(Buffer.concat([head, await needed(bytes, size - head.length)]), agents);
+      out.count(whole.length, end);
+      return out.stream(whole);
+    }
+    this.isSending = true;
+    await out.stream(head);
+    for (let left = size - head.length; left > 0; left -= CHUNK_BYTES)
+      await out.stream(await needed(bytes, Math.min(left, CHUNK_BYTES)));
+    out.count(size, end);
+    this.isSending = false;
+  }
+}
+
+async function needed(bytes: ByteReader, count: number): Promise<Buffer> {
+  const taken = await bytes.take(count);
+  if (taken === undefined) throw new Error("a piece of the archive ends within a transaction");
+  return taken;
+}
+
+/** @throws Error when it is not as it was stored */
+async function checked(archive: Archive, piece: ArchivedPiece): Promise<AsyncIterable<Buffer>> {
+  const held: Buffer[] = [];
+  let bytes = 0;
+  try {
+    for await (const chunk of archive.open(piece) as AsyncIterable<Buffer>)
+      if ((bytes += chunk.length) <= HELD_BYTES) held.push(chunk);
+  } catch (error) {
+    throw await archive.explain(piece, error);
+  }
+  return bytes <= HELD_BYTES ? Readable.from(held) : archive.open(piece);
+}

@@ -1,0 +1,41 @@
+/** What the primary of a cluster in another Kubernetes tells: no controller reaches both. It is only read. */
+import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
+import type { FarPrimary, LinkQuestion } from "../../api/wire/link";
+import { connect, errnoIn, type Session, type Where } from "../binlogs/source";
+
+/** The other's controller waits. */
+const CONNECT_MS = 3_000;
+/** It has never been one of two, or does not name this site yet. */
+const HIDDEN: ReadonlySet<number | undefined> = new Set([1044, 1142, 1146]);
+
+export async function readFarPrimary(
+  where: Where,
+  { gtids: wanted, forMs }: Extract<LinkQuestion, { about: "far" }>,
+): Promise<FarPrimary> {
+  const session = await connect({ ...where, connectMs: CONNECT_MS });
+  try {
+    if (forMs > 0) await session.ask(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${wanted}', ${forMs / 1_000})`);
+    const sets = await session.ask("SELECT @@GLOBAL.gtid_executed gtids, @@GLOBAL.gtid_purged purged");
+    const rows = await rowsOf(session, "SELECT epoch, writer, former, how, gtids FROM porpoise.site");
+    const asks = await rowsOf(session, "SELECT cluster FROM porpoise.ask WHERE until > NOW(3)");
+    const { closed, refuses } = await session.ask(
+      "SELECT @@GLOBAL.super_read_only closed, @@GLOBAL.read_only refuses",
+    );
+    if (Number(closed) !== 0) throw new Error(`${where.source.host} leads to a server that is no primary`);
+    const [gtids = "", purged = ""] = [sets["gtids"], sets["purged"]].map((set) =>
+      formatGtidSet(parseGtidSet(String(set))),
+    );
+    const isReadOnly = Number(refuses) !== 0;
+    return { gtids, purged, rows, asks: asks.map(({ cluster = "" }) => cluster), isReadOnly };
+  } finally {
+    session.close();
+  }
+}
+
+async function rowsOf(session: Session, statement: string): Promise<Record<string, string>[]> {
+  const rows = await session.rows(statement).catch((error: unknown) => {
+    if (HIDDEN.has(errnoIn(error))) return [];
+    throw error;
+  });
+  return rows.map((row) => Object.fromEntries(Object.entries(row).map(([name, one]) => [name, String(one)])));
+}

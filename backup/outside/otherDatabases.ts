@@ -1,0 +1,31 @@
+/**
+ * Where only some databases come along, the receiver's filter keeps out the others by their tables
+ * (agent/site/sql.ts). Routines and events name no table, and would stop it. Pure.
+ */
+import type { Destination } from "../../api/wire/outside";
+
+const NAME = '`(?:[^`]|``)+`|"(?:[^"]|"")+"|[\\w$\\u0080-\\uffff]+';
+const PROGRAM = new RegExp(
+  `^(?:\\s|/\\*!\\d*|/\\*(?!!)(?:(?!\\*/).)*\\*/)*(?:CREATE|ALTER|DROP)\\s+(?:OR REPLACE\\s+)?(?:DEFINER=(?:${NAME})@(?:${NAME})\\s+)?(?:PROCEDURE|FUNCTION|EVENT)\\s+(?:IF (?:NOT )?EXISTS\\s+)?(?:(${NAME})\\s*\\.)?`,
+  "is",
+);
+
+export const comesAlong = (database: string, { databases }: Pick<Destination, "databases">): boolean =>
+  databases?.includes(database) ?? true;
+
+/** `usual`: the default database of the statement. */
+export function isOfOtherDatabase(
+  statement: string,
+  usual: string,
+  destination: Pick<Destination, "databases">,
+): boolean {
+  const found = destination.databases && PROGRAM.exec(statement);
+  if (!found) return false;
+  const [, named] = found;
+  return !comesAlong(named === undefined ? usual : unquoted(named), destination);
+}
+
+function unquoted(name: string): string {
+  const [quote = ""] = /^[`"]/.exec(name) ?? [];
+  return quote === "" ? name : name.slice(1, -1).replaceAll(quote + quote, quote);
+}

@@ -1,0 +1,39 @@
+/** Statements of the leader's comparison on the server outside (agent/verify), in one session. */
+import { formatGtidSet } from "../../api/mysql/gtid";
+import { OUTSIDE_GTIDS, type Outside } from "../../api/wire/outside";
+import { OutsideServer } from "./server";
+
+/** Its locks go with it, should the leader fall silent while it holds some. */
+const SESSION = "SET SESSION wait_timeout=60, time_zone='+00:00', sql_mode=''";
+/** Whatever it is asked, it changes nothing there. */
+const ONLY_READS = "SET SESSION TRANSACTION READ ONLY";
+
+type Texts = Readonly<Record<string, string>>;
+
+export class OutsideReader {
+  private readonly opening: Promise<OutsideServer>;
+
+  constructor(outside: Outside) {
+    this.opening = OutsideServer.first(outside).then(async (server) => {
+      for (const statement of [SESSION, ONLY_READS]) await server.rows(statement);
+      return server;
+    });
+  }
+
+  /** @throws the server's error */
+  async read(statements: readonly string[]): Promise<readonly (readonly Texts[])[]> {
+    const server = await this.opening;
+    const answers: (readonly Texts[])[] = [];
+    for (const statement of statements)
+      answers.push(
+        statement === OUTSIDE_GTIDS
+          ? [{ gtids: formatGtidSet(await server.committed()) }]
+          : await server.texts(statement),
+      );
+    return answers;
+  }
+
+  close(): void {
+    this.opening.then((server) => server.close()).catch(() => undefined);
+  }
+}

@@ -1,0 +1,58 @@
+/** What a Job needs that copies the data of another cluster. Pure. */
+import { instanceHost, names } from "../../../api/kinds/names";
+import { seriesBetween } from "../../../api/mysql/series";
+import { seriesOf } from "../../../api/mysql/versions";
+import { MYSQL_PORT } from "../../../api/wire/agent";
+import type { CloneConfig } from "../../../api/wire/clone";
+import { POD_PATHS } from "../../../api/wire/paths";
+import type { Cluster } from "../../cluster/cluster";
+import { readOnly, secretVolume, type PodVolumes } from "../../cluster/pods/volumes";
+import { ACCESS_FOLDER, type FoundSite } from "../../run/otherSite";
+
+export interface Cloning {
+  readonly config: CloneConfig;
+  readonly secrets: readonly PodVolumes[];
+  /** Of the other, where that is of the series before: MySQL copies within a series, and upgrades at its start. */
+  readonly image?: string;
+}
+
+const BY_DUMP = "Begin with a dump of it (docs/second-site.md#blue-and-green).";
+
+export function cloningOf(
+  cluster: Cluster,
+  site: FoundSite,
+): Cloning | { readonly waitsFor: string } | { readonly failure: string } {
+  const { name, clusterId, primary, cluster: other } = site;
+  if (primary === undefined) return { failure: `Nothing leads to ${name}: name its endpoints, or a backup.` };
+  if (other && other.status?.primary === undefined) return { waitsFor: `${name} to have a primary` };
+  const ours = seriesOf(cluster.spec.version);
+  const { version = ours, image } = other?.status ?? {};
+  if (seriesBetween(seriesOf(version), ours).length > 0)
+    return { failure: `${name} runs MySQL ${version}, and a copy of its data skips no series. ${BY_DUMP}` };
+  if (other?.spec.encryption && !cluster.spec.encryption)
+    return { failure: `The data of ${name} are encrypted, and so is every copy of them. ${BY_DUMP}` };
+  const folders = { account: ACCESS_FOLDER, tls: ACCESS_FOLDER, data: POD_PATHS.data };
+  return {
+    config: { ...donorOf(site, primary), clusterId, ...folders },
+    secrets: [readOnly(secretVolume("other", names.link(cluster.metadata.name)), ACCESS_FOLDER)],
+    ...(seriesOf(version) !== ours && image !== undefined && { image }),
+  };
+}
+
+/** A replica that serves; the primary where there is none, or only its address is known. */
+function donorOf(
+  { name, cluster }: FoundSite,
+  primary: NonNullable<FoundSite["primary"]>,
+): Pick<CloneConfig, "source" | "primary"> {
+  if (cluster === undefined) return { source: { ...primary, instance: name, serves: "primary" } };
+  const { metadata, status } = cluster;
+  const replica = status?.members?.find(({ role, ready }) => role === "replica" && ready === true);
+  const instance = replica?.name ?? status?.primary ?? "";
+  const host = instanceHost(metadata.name, instance, metadata.namespace);
+  const port = primary.isEveryone ? primary.port : MYSQL_PORT;
+  return { source: { instance, host, port, serves: replica ? "replica" : "primary" }, primary };
+}
+
+/** The cluster, as the pod of such a Job is made for it. */
+export const withImage = (cluster: Cluster, image: string | undefined): Cluster =>
+  image === undefined ? cluster : { ...cluster, spec: { ...cluster.spec, image } };

@@ -1,0 +1,33 @@
+/** A new cluster that begins as a copy of another one: `bootstrap.clone`, or the one that it follows. */
+import { names } from "../../api/kinds/names";
+import { cloningOf } from "../backup/jobs/cloning";
+import type { Context } from "../run/context";
+import { accessSecret, findFollowed, findNear, placeNamed, type SoughtSite } from "../run/otherSite";
+import { removeOwn } from "../run/ownObject";
+import { repeated, type Sought } from "./firstVolume";
+
+export function findCopied(context: Context): Promise<SoughtSite> {
+  const place = placeNamed(context.cluster, context.cluster.spec.bootstrap?.clone);
+  return place ? findNear(context, place) : findFollowed(context);
+}
+
+export async function findClone(context: Context): Promise<Sought> {
+  const site = await findCopied(context);
+  if ("waitsFor" in site) return site;
+  const cloning = cloningOf(context.cluster, site);
+  if (!("config" in cloning)) return cloning;
+  // A follower has it for its link.
+  if (context.cluster.spec.replicaOf === undefined) await context.applier.all([accessSecret(context, site)]);
+  return {
+    ...{ command: "clone", ...cloning, place: { place: {} }, mark: `cluster ${site.name}` },
+    doing: `Copies the data of ${site.name}`,
+    failed: "The first copy failed",
+    ...repeated(context),
+  };
+}
+
+/** When the copy is there, nobody here may read the other any more. */
+export async function forgetAccess(context: Context): Promise<void> {
+  if (context.cluster.spec.replicaOf === undefined)
+    await removeOwn(context, { apiVersion: "v1", kind: "Secret", name: names.link(context.name) });
+}

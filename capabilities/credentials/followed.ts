@@ -1,0 +1,71 @@
+/**
+ * A follower's `<c>-app` and `<c>-root` have the logins of the cluster that it follows: so an application
+ * needs no other password after a promotion.
+ */
+import { admits } from "../../api/kinds/allowedNamespaces";
+import { LABEL } from "../../api/kinds/labels";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { names } from "../../api/kinds/names";
+import { isFar } from "../../api/kinds/outside";
+import type { Secret } from "../../kube/objects";
+import { valueOf } from "../cluster/secrets";
+import type { Context } from "../run/context";
+import { clusterRef } from "../run/otherCluster";
+import { placeNamed } from "../run/otherSite";
+
+const KEYS = { app: ["username", "password", "database"], root: ["username", "password"] } as const;
+type Whose = keyof typeof KEYS;
+
+/** Values in clear, by their keys. */
+export type Logins = Readonly<Record<Whose, Readonly<Record<string, string>>>>;
+
+const NONE: Logins = { app: {}, root: {} };
+/** Of `status.replicaOf`: it has the other's accounts, and gets each change of them. */
+const FOLLOWS = ["Following", "CatchingUp", "Stalled", "Returning"];
+
+const loginsIn = (read: (whose: Whose, key: string) => string): Logins => {
+  const of = (whose: Whose) => KEYS[whose].map((key) => [key, read(whose, key)] as const);
+  const known = (whose: Whose) => Object.fromEntries(of(whose).filter(([, value]) => value !== ""));
+  return { app: known("app"), root: known("root") };
+};
+
+export async function readFollowedLogins({ cluster, kube, initialised }: Context): Promise<Logins> {
+  const { metadata, spec, status } = cluster;
+  const secret = (namespace: string, name = "") =>
+    kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
+  // That Secret is of one moment.
+  if (isFar(spec) && !initialised && spec.replicaOf?.secretName !== undefined) {
+    const told = await secret(metadata.namespace, spec.replicaOf.secretName);
+    return loginsIn((whose, key) => valueOf(told, `${whose}-${key}`));
+  }
+  const place = placeNamed(cluster, spec.replicaOf);
+  if (!place || (initialised && !FOLLOWS.includes(status?.replicaOf?.state ?? ""))) return NONE;
+  const other = await kube.get<MySQLCluster>(clusterRef(place));
+  if (!other || !admits(other, metadata.namespace)) return NONE;
+  const [app, root] = await Promise.all(
+    [names.appSecret, names.rootSecret].map((of) => secret(place.namespace, of(place.name))),
+  );
+  return loginsIn((whose, key) => valueOf({ app, root }[whose], key));
+}
+
+/** What has to change in it, as `changeSecret` takes it; undefined = nothing. Pure. */
+export function loginChange(secret: Secret, login: Logins[Whose]): Record<string, string> | undefined {
+  const changed = Object.entries(login).filter(([key, value]) => value !== valueOf(secret, key));
+  if (changed.length === 0) return undefined;
+  return Object.fromEntries(changed.map(([key, value]) => [key, Buffer.from(value).toString("base64")]));
+}
+
+/** Of those that a person has made, and that nobody else changes; undefined = none differs. Pure. */
+export function differing(
+  c: string,
+  secrets: Readonly<Record<Whose, Secret>>,
+  logins: Logins,
+): string | undefined {
+  const own = (["app", "root"] as const)
+    .filter((whose) => secrets[whose].metadata.labels?.[LABEL.cluster] !== c)
+    .filter((whose) => loginChange(secrets[whose], logins[whose]) !== undefined)
+    .map((whose) => secrets[whose].metadata.name);
+  return own.length === 0
+    ? undefined
+    : `The login in Secret ${own.join(" and in ")} is not that of the other cluster. After a promote it alone counts, on both.`;
+}

@@ -1,0 +1,51 @@
+/**
+ * type promote, planned, of a cluster that follows one in another Kubernetes: its leader asks for the writes,
+ * and the other's controller gives them (capabilities/sites/far.ts). No spec changes.
+ */
+import { errorText } from "../../api/kinds/errorText";
+import { WANTED_MS } from "../../api/wire/site";
+import { ownLeader } from "../run/otherCluster";
+import { beforeOf, cancelled, succeeded, type Procedure, type Situation } from "./decision";
+import type { RecordStatus, StepNow } from "./record";
+
+const step = (phase: StepNow["phase"]): readonly StepNow[] => [{ name: "ask for the writes", phase }];
+const takesWrites = ({ members }: Situation): boolean => members.leader?.site?.phase === "writes";
+
+export const isAskingFar = ({ before }: RecordStatus): boolean => before?.["far"] !== undefined;
+
+export const askFar: Procedure<object, "ask" | "stop"> = {
+  begin({ cluster, members }) {
+    const { source = "the other cluster", state = "", message = state } = cluster.status?.replicaOf ?? {};
+    const { phase, archive } = members.leader?.site ?? {};
+    return state === "Following" && phase === "follows" && archive === undefined
+      ? { steps: step("Pending"), before: { far: source } }
+      : { waitsFor: `it to follow the primary of ${source}: ${message.replace(/\.$/, "")}` };
+  },
+  next(situation) {
+    const [{ name, namespace }, source] = [situation.cluster.metadata, beforeOf(situation, "far")];
+    if (takesWrites(situation))
+      return {
+        steps: step("Succeeded"),
+        end: succeeded(`${namespace}/${name} takes writes, and ${source} follows it.`),
+      };
+    const where = "Its spec.replicaOf has to name this cluster, and its status.replicaOf says how far it is";
+    return { steps: step("Running"), effect: "ask", waitsFor: `${source} to give the writes away. ${where}` };
+  },
+  isWhole: () => true, // It stops asking by itself.
+  cancel: (situation) =>
+    takesWrites(situation)
+      ? askFar.next(situation)
+      : { steps: step("Skipped"), effect: "stop", end: cancelled("Cancelled: it asks no more.") },
+  giveUp: () => ({ effect: "stop" }),
+  async act(context, { members: { leader } }, effect) {
+    const own = leader && ownLeader(context, leader.name);
+    try {
+      await own?.order({ do: "want", forMs: effect === "ask" ? WANTED_MS : 0 });
+      return undefined;
+    } catch (error) {
+      return effect === "ask"
+        ? { steps: step("Running"), waitsFor: `its primary: ${errorText(error)}` }
+        : undefined;
+    }
+  },
+};

@@ -1,0 +1,132 @@
+/** The cluster whose data this one copies or follows, here or in another Kubernetes, and the way to it. */
+import { admits } from "../../api/kinds/allowedNamespaces";
+import { ANNOTATION } from "../../api/kinds/labels";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { names } from "../../api/kinds/names";
+import { endpointsOf, farName } from "../../api/kinds/outside";
+import { abilitiesOf, SERIES } from "../../api/mysql/series";
+import { portOf } from "../../api/plan/services";
+import { ADMIN_PORT } from "../../api/wire/agent";
+import type { ArchiveConfig } from "../../api/wire/archive";
+import type { Secret } from "../../kube/objects";
+import { isOthers } from "../cluster/authorities";
+import type { Cluster } from "../cluster/cluster";
+import { secretObject, valueOf } from "../cluster/secrets";
+import type { Context } from "./context";
+import { clusterRef, type Place } from "./otherCluster";
+
+export interface FoundSite {
+  /** As `status.replicaOf.source` has it. */
+  readonly name: string;
+  readonly clusterId: string;
+  /** Absent: it is in another Kubernetes. */
+  readonly cluster?: MySQLCluster;
+  /** Absent: only its archive is read. */
+  readonly primary?: ArchiveConfig["source"];
+  /** The right to read its log and to copy its data, and nothing else of it. */
+  readonly access: Readonly<Record<"repl-username" | "repl-password" | "ca.crt", string>>;
+  /** Names of its agents' accounts. */
+  readonly agents: readonly string[];
+}
+
+/** `waitsFor`: the end of a sentence. */
+export type SoughtSite = FoundSite | { readonly waitsFor: string };
+
+type Asking = Pick<Context, "kube" | "cluster">;
+
+/** Where the pods that read it find `access`. */
+export const ACCESS_FOLDER = "/etc/porpoise/other";
+
+export const accessSecret = (context: Context, { access }: FoundSite): Secret =>
+  secretObject(context, names.link(context.name), access);
+
+const secretIn = ({ kube }: Asking, namespace: string, name: string): Promise<Secret | undefined> =>
+  kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
+
+/** The one that a spec names, as a place; undefined = it names none here. */
+export function placeNamed(
+  { metadata }: Pick<Cluster, "metadata">,
+  { cluster: name, namespace = metadata.namespace }: { cluster?: string; namespace?: string } = {},
+): Place | undefined {
+  return name === undefined ? undefined : { name, namespace };
+}
+
+export async function findNear(asking: Asking, { name, namespace }: Place): Promise<SoughtSite> {
+  const own = asking.cluster;
+  const where = `${namespace}/${name}`;
+  const cluster = await asking.kube.get<MySQLCluster>(clusterRef({ name, namespace }));
+  if (!cluster) return { waitsFor: `cluster ${where}, which does not exist` };
+  if (!admits(cluster, own.metadata.namespace))
+    return { waitsFor: `${where} to admit ${own.metadata.namespace}: add it to its allowedNamespaces` };
+  const [theirs, ours] = [cluster.spec.version ?? own.spec.version, own.spec.version].map(abilitiesOf);
+  // A former writer may follow its successor of a later series, as far as MySQL lets it.
+  if (theirs && ours && SERIES.indexOf(theirs) > SERIES.indexOf(ours) && !own.status?.term)
+    return { waitsFor: `MySQL ${theirs.name} here, which ${where} runs: set spec.version` };
+  const clusterId = cluster.metadata.annotations?.[ANNOTATION.clusterId];
+  const [system, agent, tls] = await Promise.all(
+    [names.systemSecret, names.agentSecret, names.tlsSecret].map((of) =>
+      secretIn(asking, namespace, of(name)),
+    ),
+  );
+  if (clusterId === undefined || !system || !agent || !tls)
+    return { waitsFor: `${where}, which is being made` };
+  const [username, password] = [valueOf(system, "repl-username"), valueOf(system, "repl-password")];
+  return {
+    ...{ name: where, clusterId, cluster, primary: primaryOf(cluster, tls) },
+    access: { "repl-username": username, "repl-password": password, "ca.crt": valueOf(agent, "ca.crt") },
+    agents: [valueOf(system, "username"), username],
+  };
+}
+
+/** MySQL's port may show a certificate by which nobody of ours may trust it. */
+const primaryOf = (
+  { metadata: { name, namespace }, spec }: MySQLCluster,
+  tls: Secret,
+): ArchiveConfig["source"] =>
+  isOthers(tls)
+    ? { host: `${names.instancesService(name)}.${namespace}.svc`, port: ADMIN_PORT, isEveryone: true }
+    : { host: `${names.primaryService(name)}.${namespace}.svc`, port: portOf(spec.services?.primary) };
+
+/** As every cluster names them, unless the Secret says otherwise. */
+const AGENTS = ["porpoise", "porpoise_repl"] as const;
+
+export async function findFar(asking: Asking): Promise<SoughtSite> {
+  const { spec } = asking.cluster;
+  const { clusterId = "", secretName, tls = {} } = spec.replicaOf ?? {};
+  const [endpoint] = endpointsOf(spec.replicaOf);
+  const site = { name: farName(spec), clusterId };
+  if (endpoint === undefined || secretName === undefined)
+    return { ...site, access: { "repl-username": "", "repl-password": "", "ca.crt": "" }, agents: AGENTS };
+  const { verify = "identity", caSecretName = secretName } = tls;
+  const access = await readAccess(asking, { secretName, caSecretName });
+  if ("waitsFor" in access) return access;
+  return { ...site, ...access, primary: { ...endpoint, ...(verify === "identity" && { isNamed: true }) } };
+}
+
+async function readAccess(
+  asking: Asking,
+  { secretName, caSecretName }: Readonly<Record<"secretName" | "caSecretName", string>>,
+): Promise<Pick<FoundSite, "access" | "agents"> | { readonly waitsFor: string }> {
+  const [account, authority] = await Promise.all(
+    [secretName, caSecretName].map((name) => secretIn(asking, asking.cluster.metadata.namespace, name)),
+  );
+  const needed = [
+    [secretName, account, "username"],
+    [secretName, account, "password"],
+    [caSecretName, authority, "ca.crt"],
+  ] as const;
+  const [name, secret, key] = needed.find(([, one, wanted]) => valueOf(one, wanted) === "") ?? [];
+  if (name !== undefined)
+    return { waitsFor: secret ? `key ${key} in Secret ${name}` : `Secret ${name}, which does not exist` };
+  const [username = "", password = "", ca = ""] = needed.map(([, one, wanted]) => valueOf(one, wanted));
+  return {
+    access: { "repl-username": username, "repl-password": password, "ca.crt": ca },
+    agents: [valueOf(account, "agent-username") || AGENTS[0], username],
+  };
+}
+
+/** Of `spec.replicaOf`, which names a cluster. */
+export function findFollowed(asking: Asking): Promise<SoughtSite> {
+  const place = placeNamed(asking.cluster, asking.cluster.spec.replicaOf);
+  return place ? findNear(asking, place) : findFar(asking);
+}

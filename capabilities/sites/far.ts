@@ -1,0 +1,57 @@
+/**
+ * The other cluster is in another Kubernetes, with a controller of its own. Each acts on its own leader, by
+ * what that reads of the other's primary (agent/site/far.ts).
+ */
+import { formatDeposition } from "../../api/kinds/deposed";
+import { errorText } from "../../api/kinds/errorText";
+import { ANNOTATION } from "../../api/kinds/labels";
+import { WANTED_MS, type SiteStatus } from "../../api/wire/site";
+import type { Context } from "../run/context";
+import type { Observed } from "../run/observed";
+import { clusterRef, farLeader, ownLeader, type SiteLeader } from "../run/otherCluster";
+import { absentIn, noteGivenUp } from "./bringBack";
+import { handOver, whyNotOver } from "./handOver";
+import "./observed";
+
+/** Comes after members. */
+export async function keepFar(context: Context): Promise<Partial<Observed>> {
+  const { leader } = context.members;
+  const own = leader && ownLeader(context, leader.name);
+  if (!own || !leader.site) return {};
+  const siteChange = await step(context, own, leader.site).catch((error: unknown) => `${errorText(error)}.`);
+  return siteChange === undefined ? {} : { siteChange };
+}
+
+/** @returns what does not go on, as a sentence */
+async function step(context: Context, own: SiteLeader, site: SiteStatus): Promise<string | undefined> {
+  const { cluster, kube, observed } = context;
+  const { name: by = "" } = observed.site ?? {};
+  const { phase, epoch, writer = "", far } = site;
+  if (phase === "follows" && cluster.spec.replicaOf === undefined)
+    await own.order({ do: "want", forMs: WANTED_MS });
+  if (phase === "returns") {
+    // Its leader has found out. Whoever leads next has to know it before it opens.
+    const annotations = { [ANNOTATION.deposed]: formatDeposition({ epoch, writer, by }) };
+    await kube.patch(clusterRef(context), { metadata: { annotations } });
+  }
+  return phase === "writes" && cluster.spec.replicaOf ? asWriter(context, own, far) : undefined;
+}
+
+async function asWriter(
+  context: Context,
+  own: SiteLeader,
+  far: SiteStatus["far"],
+): Promise<string | undefined> {
+  const { name: by = "", followed } = context.observed.site ?? {};
+  if (far?.phase === "returns") return letReturn(context, own);
+  if (far?.asks !== true) return undefined;
+  const to = { leader: farLeader(own, { whileAsking: true }), clusterId: followed?.clusterId ?? "" };
+  const untold = whyNotOver(await handOver(own, to));
+  return untold === undefined ? undefined : `${by} ${untold}.`;
+}
+
+async function letReturn({ cluster, observed }: Context, own: SiteLeader): Promise<string | undefined> {
+  const { toNote = [] } = await farLeader(own).order({ do: "await", gtids: "", forMs: 0 });
+  const waitsFor = await noteGivenUp(toNote, { leader: own, absent: absentIn(cluster.status) });
+  return waitsFor && `${observed.site?.name} returns, and waits for this cluster ${waitsFor}.`;
+}

@@ -1,0 +1,13 @@
+/** What a cluster follows, as rows of the plugin's page and of the console. Pure. */
+import type { MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
+
+type Row = readonly [name: string, text: string];
+
+export function followsRows({ replicaOf }: MySQLClusterStatus): readonly Row[] {
+  if (replicaOf === undefined) return [];
+  const { source = "not known", state, lag, message, givenUp, secrets } = replicaOf;
+  const facts = [source, state, lag && `${lag} behind`].filter((word) => word !== undefined).join(", ");
+  const follows: Row = ["Follows", message === undefined ? facts : `${facts}: ${message}`];
+  const more = Object.entries({ "Given up": givenUp, Logins: secrets });
+  return [follows, ...more.flatMap(([name, text]): Row[] => (text === undefined ? [] : [[name, text]]))];
+}

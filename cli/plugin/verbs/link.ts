@@ -1,0 +1,52 @@
+import { dump } from "js-yaml";
+import { names } from "../../../api/kinds/names";
+import type { Secret } from "../../../kube/objects";
+import { clusterNamed } from "../frame/clusters";
+import { EXIT, Failure } from "../frame/failure";
+import { verb } from "../frame/verb";
+
+/** Keys of the Secret that `replicaOf.secretName` names: of which of the cluster's own, and as what. */
+const KEYS = {
+  username: ["system", "repl-username"],
+  password: ["system", "repl-password"],
+  "agent-username": ["system", "username"],
+  "ca.crt": ["app", "ca.crt"],
+  "app-username": ["app", "username"],
+  "app-password": ["app", "password"],
+  "app-database": ["app", "database"],
+  "root-username": ["root", "username"],
+  "root-password": ["root", "password"],
+} as const;
+
+const SECRETS = { system: names.systemSecret, app: names.appSecret, root: names.rootSecret };
+
+export const link = verb({
+  name: "link",
+  help: "Print the Secret by which a cluster in another Kubernetes follows this one",
+  words: [{ name: "CLUSTER", optional: true }],
+  switches: {
+    name: { type: "string", value: "NAME", help: "of the Secret; CLUSTER-site if absent" },
+  },
+  more: `
+kubectl porpoise link shop --context=east --name=east | kubectl apply --context=west -f -`,
+  async run(call) {
+    const { metadata, status } = await clusterNamed(call, call.words[0]);
+    const { name: c, namespace } = metadata;
+    const { api } = await call.connect();
+    const found = new Map<string, Secret | undefined>();
+    for (const [whose, of] of Object.entries(SECRETS))
+      found.set(whose, await api.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name: of(c) }));
+    const data = Object.entries(KEYS).map(([key, [whose, own]]) => {
+      const value = found.get(whose)?.data?.[own];
+      if (value === undefined)
+        throw new Failure(`Secret ${SECRETS[whose](c)} has no ${own} yet.`, EXIT.failed);
+      return [key, value] as const;
+    });
+    const { name = `${c}-site` } = call.switches;
+    const secret = { apiVersion: "v1", kind: "Secret", metadata: { name }, data: Object.fromEntries(data) };
+    call.output.show(secret, () => [
+      `# replicaOf: { clusterId: ${status?.clusterId ?? "…"}, secretName: ${name}, endpoints: [{ host: … }] }`,
+      ...dump(secret, { lineWidth: -1 }).trimEnd().split("\n"),
+    ]);
+  },
+});
