@@ -10,6 +10,7 @@ import (
 	"math"
 	"os"
 	"sort"
+	"strings"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -31,6 +32,8 @@ type operation struct {
 	Unknown bool  `json:"unknown"`
 	Call    int64 `json:"call"` // ns of one clock
 	Return  int64 `json:"return"`
+	// Of an append: the longest list that anybody has read (reduce.go).
+	longest string
 }
 
 type answer struct {
@@ -60,10 +63,8 @@ func step(state string, op operation) (bool, string) {
 	case "write":
 		return true, op.Value
 	case "append":
-		if state == "" {
-			return true, op.Value
-		}
-		return true, state + "," + op.Value
+		next := strings.TrimPrefix(state+","+op.Value, ",")
+		return fits(next, op.longest), next
 	case "cas":
 		found := state == op.Expected
 		if !found {

@@ -13,9 +13,11 @@ import (
 //   - Who read a value proves that it was written before that read ended: it has a return after all.
 //   - A value that nobody ever read need not have been written. Nobody's answer is explained by it, but for a swap that
 //     did not find what it expected: where there is one, everything of the register stays.
+//   - A list only grows, so the longest one that was read tells the order of its appends.
 func reduce(operations []porcupine.Operation) []porcupine.Operation {
 	seen := map[string]int64{} // Value -> the earliest end of an operation that proves it was written.
 	failedSwap := false
+	longest := ""
 	for _, one := range operations {
 		op := one.Input.(operation)
 		if op.Unknown {
@@ -26,11 +28,16 @@ func reduce(operations []porcupine.Operation) []porcupine.Operation {
 				seen[value] = one.Return
 			}
 		}
+		if op.Kind == "read" && len(op.Value) > len(longest) {
+			longest = op.Value
+		}
 		failedSwap = failedSwap || (op.Kind == "cas" && !op.Found)
 	}
 	kept := make([]porcupine.Operation, 0, len(operations))
 	for _, one := range operations {
 		op := one.Input.(operation)
+		op.longest = longest
+		one.Input = op
 		if !op.Unknown {
 			kept = append(kept, one)
 			continue
@@ -45,6 +52,11 @@ func reduce(operations []porcupine.Operation) []porcupine.Operation {
 		}
 	}
 	return kept
+}
+
+// fits says whether one list can have grown into the other.
+func fits(list, longest string) bool {
+	return longest == "" || strings.HasPrefix(longest+",", list+",") || strings.HasPrefix(list, longest+",")
 }
 
 // proves names the values that must have been written before this operation ended.

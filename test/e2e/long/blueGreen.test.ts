@@ -1,0 +1,117 @@
+/**
+ * What is fixed at creation changes by a new cluster that follows, and is promoted: series and topology, then
+ * topology and encryption. From the last a copy is made, and another cluster moves in.
+ */
+import { afterAll, beforeAll, expect } from "vitest";
+import { API_VERSION } from "../../../api/kinds/names";
+import { seriesImage } from "../../../images/ofSeries";
+import { killInPod } from "../../../sandbox/faults";
+import { loadTar } from "../../../sandbox/images";
+import { applyManifests, kubectl } from "../../../sandbox/kube";
+import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/cluster/create";
+import { awaitHealthy, readCluster } from "../../../testkit/cluster/read";
+import { primaryPod } from "../../../testkit/faults/incident";
+import { waitFor } from "../../../testkit/waits";
+import { countOf, query } from "../backups";
+import { patchSpec } from "../members";
+import { NAMESPACE, scenario, WHOLE_MS } from "../shop";
+import { awaitFollowing, changeWriter, done, replicaOf, writingToBoth } from "../sites";
+
+const ALL = ["blue", "green", "grey", "copy", "mover"].map((name) => ({ namespace: NAMESPACE, name }));
+const [BLUE, GREEN, GREY, COPY, MOVER] = ALL;
+const ENCRYPTED = { encryption: { keyring: { secretName: "grey-key" } } };
+const whole = (ref: typeof BLUE) => awaitHealthy(ref, { deadlineMs: 2 * WHOLE_MS });
+
+beforeAll(async () => {
+  await ensureNamespace(NAMESPACE);
+  await loadTar(await seriesImage("8.4"));
+  const key = { apiVersion: "v1", kind: "Secret", metadata: { name: "grey-key", namespace: NAMESPACE } };
+  await applyManifests([{ ...key, stringData: { key: "a key that nobody guesses" } }]);
+  await applyCluster(BLUE, { instances: 1, version: "8.4" });
+  await whole(BLUE);
+  await query(BLUE, "CREATE TABLE notes (id INT PRIMARY KEY)");
+  await query(BLUE, "INSERT INTO notes VALUES (1), (2)");
+}, 900_000);
+afterAll(() => Promise.all(ALL.map((ref) => deleteCluster(ref))), 300_000);
+
+scenario(
+  "a group of 9.7 follows one instance of 8.4 through changes of its own primary, and takes the writes",
+  async () => {
+    await applyCluster(GREEN, { topology: "group", replicaOf: replicaOf(BLUE) });
+    await awaitFollowing(GREEN, 2 * WHOLE_MS);
+    await whole(GREEN);
+    await writingToBoth(
+      [
+        [BLUE, 1],
+        [GREEN, 3],
+      ],
+      async (writers) => {
+        await done(GREEN, "switchover");
+        await killInPod(await primaryPod(GREEN), "mysqld");
+        await whole(GREEN);
+        await expect(query(GREEN, "INSERT INTO notes VALUES (3)")).rejects.toThrow(/read-only/);
+        await changeWriter("from 8.4 to a group of 9.7", { from: BLUE, to: GREEN, writers });
+      },
+    );
+    await deleteCluster(BLUE);
+  },
+  GREEN,
+);
+
+scenario(
+  "an encrypted cluster follows the group, and takes the writes; the group follows it",
+  async () => {
+    await applyCluster(GREY, { instances: 1, ...ENCRYPTED, replicaOf: replicaOf(GREEN) });
+    await awaitFollowing(GREY);
+    await writingToBoth(
+      [
+        [GREEN, 3],
+        [GREY, 1],
+      ],
+      (writers) => changeWriter("from a group to encrypted raft", { from: GREEN, to: GREY, writers }),
+    );
+    const [table] = await query(GREY, "SHOW CREATE TABLE notes");
+    expect(table?.["Create Table"]).toContain("ENCRYPTION='Y'");
+    await deleteCluster(GREEN);
+  },
+  GREY,
+);
+
+scenario(
+  "a copy is a cluster of its own; another moves in with an account, is compared, and takes the writes",
+  async () => {
+    const grants = [
+      {
+        scope: "*.*",
+        privileges: ["REPLICATION SLAVE", "SELECT", "LOCK TABLES", "SHOW VIEW", "TRIGGER", "EVENT"],
+      },
+    ];
+    const user = {
+      apiVersion: API_VERSION,
+      kind: "MySQLUser",
+      metadata: { name: "mover", namespace: NAMESPACE },
+    };
+    await applyManifests([{ ...user, spec: { cluster: GREY.name, grants } }]);
+    await kubectl(["-n", NAMESPACE, "wait", "mysqluser/mover", "--for=condition=Ready", "--timeout=60s"]);
+    const old = {
+      ...{ endpoints: [{ host: `grey-primary.${NAMESPACE}.svc` }], secretName: "mover-mysql" },
+      ...{ tls: { caSecretName: "mover-mysql" }, databases: ["app"], users: ["mover"] },
+    };
+    await applyCluster(COPY, { instances: 1, ...ENCRYPTED, bootstrap: { clone: replicaOf(GREY) } });
+    await applyCluster(MOVER, { instances: 1, ...ENCRYPTED, replicaOf: old });
+    await whole(COPY);
+    await query(COPY, "INSERT INTO notes VALUES (7), (8)");
+    await awaitFollowing(MOVER);
+    await query(GREY, "INSERT INTO notes VALUES (3)");
+    expect(await done(MOVER, "verify")).toContain("Equal on mover-0, the old server");
+    await done(MOVER, "promote", "--check");
+    await patchSpec(GREY, { readOnly: true });
+    await done(MOVER, "promote");
+    await query(MOVER, "INSERT INTO notes VALUES (4), (5)");
+    expect([await countOf(COPY, "notes"), await countOf(MOVER, "notes")]).toEqual([4, 5]);
+    await waitFor("its replicaOf to go", { deadlineMs: 30_000 }, async () =>
+      (await readCluster(MOVER))?.status?.replicaOf ? "it is there" : { value: undefined },
+    );
+  },
+  MOVER,
+);

@@ -1,0 +1,106 @@
+/**
+ * Clusters that know of each other only what two Kubernetes would: an id, an address and a Secret; or an id and
+ * a store.
+ */
+import { load } from "js-yaml";
+import { afterAll, beforeAll, expect } from "vitest";
+import { applyManifests } from "../../../sandbox/kube";
+import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/cluster/create";
+import { awaitHealthy, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
+import { waitFor } from "../../../testkit/waits";
+import { backUp, countOf, deleteBackup, makeClaim, query } from "../backups";
+import { patchSpec } from "../members";
+import { NAMESPACE, scenario, WHOLE_MS } from "../shop";
+import { awaitFollowing, changeWriter, done, lose, siteOf, typed, writingToBoth } from "../sites";
+
+const [HERE, THERE, VAULT] = ["here", "there", "vault"].map((name) => ({ namespace: NAMESPACE, name }));
+const STORES = [{ name: "shared", pvc: { claimName: "far-store" } }];
+
+const idOf = async (ref: ClusterRef) => (await readCluster(ref))?.status?.clusterId;
+
+/** The Secret of this one, as the page says. @returns what another's spec says of it */
+async function linkTo(ref: ClusterRef) {
+  const secret = load(await done(ref, "link")) as { metadata: { name: string } };
+  await applyManifests([{ ...secret, metadata: { ...secret.metadata, namespace: NAMESPACE } }]);
+  const endpoints = [{ host: `${ref.name}-primary.${NAMESPACE}.svc` }];
+  return { clusterId: await idOf(ref), endpoints, secretName: secret.metadata.name };
+}
+
+const hasNotes = (ref: ClusterRef, count: number): Promise<void> =>
+  waitFor(`${ref.name} to have ${count} notes`, { deadlineMs: 60_000 }, async () => {
+    const has = await countOf(ref, "notes");
+    return has === count ? { value: undefined } : `it has ${has}`;
+  });
+
+beforeAll(async () => {
+  await ensureNamespace(NAMESPACE);
+  await makeClaim("far-store");
+  await applyCluster(HERE, { instances: 1, backup: { stores: STORES, archive: { interval: "5s" } } });
+  await awaitHealthy(HERE, { deadlineMs: WHOLE_MS });
+  await query(HERE, "CREATE TABLE notes (id INT PRIMARY KEY)");
+  await applyCluster(THERE, { instances: 1, replicaOf: await linkTo(HERE) });
+  await awaitFollowing(THERE);
+  await patchSpec(HERE, { replicaOf: await linkTo(THERE) });
+}, 600_000);
+afterAll(async () => {
+  await deleteBackup("far-first").catch(() => undefined);
+  await Promise.all([HERE, THERE, VAULT].map((ref) => deleteCluster(ref)));
+}, 300_000);
+
+scenario(
+  "the writes go there and back, by one act on one side each",
+  async () => {
+    expect((await typed(THERE, "promote", "--forced")).said).toContain("nothing need be lost");
+    await writingToBoth(
+      [
+        [HERE, 1],
+        [THERE, 1],
+      ],
+      async (writers) => {
+        await changeWriter("to another Kubernetes", { from: HERE, to: THERE, writers });
+        await changeWriter("back from another Kubernetes", { from: THERE, to: HERE, writers });
+      },
+    );
+    expect(await siteOf(HERE)).toMatchObject({ state: "Writing" });
+  },
+  THERE,
+);
+
+scenario(
+  "a third follows by the store alone, and says how far it is",
+  async () => {
+    await backUp("far-first", { cluster: HERE.name });
+    await query(HERE, "INSERT INTO notes VALUES (1)");
+    const replicaOf = { clusterId: await idOf(HERE), store: "shared" };
+    await applyCluster(VAULT, {
+      instances: 1,
+      backup: { stores: STORES, archive: { enabled: false } },
+      replicaOf,
+    });
+    await awaitFollowing(VAULT);
+    await query(HERE, "INSERT INTO notes VALUES (2)");
+    await hasNotes(VAULT, 2);
+    expect(await done(VAULT, "status")).toMatch(
+      /Following, \d+ms behind: It follows by the archive, and has/,
+    );
+  },
+  VAULT,
+);
+
+scenario(
+  "a lost site finds out by itself, undoes what only it has, and follows",
+  async () => {
+    await lose(HERE, THERE, () => query(HERE, "INSERT INTO notes VALUES (3)"));
+    await done(VAULT, "promote", "--forced", "--accept-data-loss");
+    await query(VAULT, "INSERT INTO notes VALUES (9)");
+    await query(THERE, "INSERT INTO notes VALUES (4), (5)");
+    await done(HERE, "start");
+    await awaitFollowing(HERE);
+    await hasNotes(HERE, 4);
+    expect((await siteOf(HERE))?.givenUp).toMatch(/^1 transactions/);
+    await done(HERE, "promote");
+    await query(HERE, "INSERT INTO notes VALUES (3)");
+    await hasNotes(THERE, 5);
+  },
+  HERE,
+);

@@ -1,0 +1,110 @@
+/** Clusters that follow each other, for the stories about them. */
+import { expect } from "vitest";
+import { names } from "../../api/kinds/names";
+import { cutPod, healPod } from "../../sandbox/faults";
+import { admin, kubectl } from "../../sandbox/kube";
+import { appAccess } from "../../testkit/clients/access";
+import { isGood, verdict, verdictText } from "../../testkit/clients/verdict";
+import { Writers } from "../../testkit/clients/writers";
+import { readCluster, serviceIp, type ClusterRef } from "../../testkit/cluster/read";
+import { pluginOf, type Type } from "../../testkit/plugin/program";
+import { waitFor } from "../../testkit/waits";
+import { WHOLE_MS } from "./shop";
+import { noteGap } from "./silence";
+
+export const replicaOf = ({ namespace, name }: ClusterRef) => ({ cluster: name, namespace });
+export const siteOf = async (ref: ClusterRef) => (await readCluster(ref))?.status?.replicaOf;
+
+/** Until it has what the other one commits, as soon as that does. */
+export const awaitFollowing = (ref: ClusterRef, deadlineMs = WHOLE_MS): Promise<void> =>
+  waitFor(`${ref.name} to follow`, { deadlineMs, everyMs: 500 }, async () => {
+    const now = await siteOf(ref);
+    return now?.state === "Following" ? { value: undefined } : JSON.stringify(now ?? "nothing is said");
+  });
+
+let plugin: Promise<Type> | undefined;
+
+/** `kubectl porpoise VERB CLUSTER …`. @returns all that it has printed, and whether it was done */
+export async function typed({ namespace, name }: ClusterRef, verb: string, ...more: readonly string[]) {
+  const type = await (plugin ??= pluginOf(admin(), WHOLE_MS));
+  const { out, err, code } = await type(verb, name, "-n", namespace, ...more);
+  if (verb !== "link") console.log(`${verb} ${name} ${more.join(" ")}\n${err}${out}`);
+  return { out, said: `${err}${out}`, isDone: code === 0 };
+}
+
+export async function done(ref: ClusterRef, verb: string, ...more: readonly string[]): Promise<string> {
+  const { said, out, isDone } = await typed(ref, verb, ...more);
+  if (!isDone) throw new Error(`${verb} ${ref.name}: ${said}`);
+  return out;
+}
+
+/**
+ * Eight writers who know both addresses, while `run` runs; then each has every acknowledged row on so many
+ * instances.
+ */
+export async function writingToBoth(
+  both: readonly (readonly [ClusterRef, instances: number])[],
+  run: (writers: Writers) => Promise<void>,
+): Promise<void> {
+  const refs = both.map(([ref]) => ref);
+  const hosts = await Promise.all(
+    refs.map(({ namespace, name }) => serviceIp(namespace, names.primaryService(name))),
+  );
+  const ca = (await Promise.all(refs.map(async (ref) => (await appAccess(ref)).ca))).join("\n");
+  // Together some forty rows a second.
+  const writers = await Writers.start(refs[0], { pauseMs: 200, hosts, ca });
+  await run(writers).finally(() => writers.stop());
+  const written = [{ run: writers.run, entries: writers.entries() }];
+  for (const [ref, instances] of both) {
+    let told = "";
+    await waitFor(`${ref.name} to have every row`, { deadlineMs: 30_000, everyMs: 1_000 }, async () => {
+      const judged = await verdict(ref, written, { instances });
+      told = verdictText(judged);
+      return isGood(judged) ? { value: undefined } : told;
+    });
+    console.log(`${ref.name}: ${told}`);
+  }
+  writers.forget();
+}
+
+/** `act` makes `to` the writer; the gap is recorded under `row`. */
+export async function changeWriter(
+  row: string,
+  { from, to, writers }: { readonly from: ClusterRef; readonly to: ClusterRef; readonly writers: Writers },
+  act: () => Promise<unknown> = () => done(to, "promote"),
+): Promise<void> {
+  await awaitFollowing(to);
+  const at = Date.now();
+  await act();
+  await awaitFollowing(from);
+  await writers.awaitOk(Date.now(), 30_000);
+  console.log(`${row}: ${noteGap(row, writers, at)} ms`);
+}
+
+/** The writer commits what never arrives, is lost, and the follower takes the writes by force. */
+export async function lose(
+  writer: ClusterRef,
+  follower: ClusterRef,
+  unseen: () => Promise<unknown>,
+): Promise<void> {
+  const labels = `porpoise.dev/cluster=${follower.name},app.kubernetes.io/component=link`;
+  const pod = await kubectl([
+    "-n",
+    follower.namespace,
+    "get",
+    "pod",
+    "-l",
+    labels,
+    "-o",
+    "jsonpath={.items[0].metadata.name}",
+  ]);
+  const link = `${follower.namespace}/${pod}`;
+  await cutPod(link, { direction: "both" });
+  await unseen();
+  await done(writer, "stop");
+  // Its connections would bring the rest.
+  await kubectl(["-n", follower.namespace, "delete", "pod", pod, "--grace-period=0", "--force"]);
+  await healPod(link).catch(() => undefined);
+  expect((await typed(follower, "promote", "--forced")).said).toContain("What may be lost");
+  await done(follower, "promote", "--forced", "--accept-data-loss");
+}
