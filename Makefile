@@ -2,7 +2,7 @@
 .DEFAULT_GOAL := help
 .PHONY: help help-all quickstart test long sandbox sandbox-down shell fault mysql status build release deploy doctor uninstall generate check \
         unit process series console-test sim test-mutants faults backup-faults proxy-faults e2e installation changes failover bench-failover bench-cost bench-topologies \
-        bench-controller bench-backup bench-logs bench-exporter bench-day dashboards upgrade quiet soak ready-time many-users clean statements sweep applications fuzz arm64
+        bench-controller bench-backup bench-logs bench-exporter bench-day dashboards upgrade quiet soak ready-time many-users clean statements sweep applications applications-move fuzz arm64
 SHELL := /bin/bash
 TSX := node --import tsx
 
@@ -159,6 +159,9 @@ soak: $(DEPS) ## MINUTES=120 of writes on a machine at CPU=90 percent: false fai
 
 applications: $(DEPS) ## what people at MediaWiki and Graphite read while their primary fails over (APPLICATION=, SETTINGS=, FAULT=); SANDBOX=1: by the real Service
 	@$(TSX) bench/applications/main.ts
+
+applications-move: $(DEPS) ## MediaWiki is moved in from a MySQL 8.0 while people edit pages; no sandbox
+	@$(TSX) bench/applications/moveIn.ts
 
 ready-time: $(DEPS) ## N=3 times from kubectl apply to Ready
 	@N=$(N) $(TSX) bench/ready.ts

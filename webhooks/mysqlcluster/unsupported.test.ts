@@ -23,6 +23,18 @@ const said = (spec: unknown): string[] =>
  */
 const INSTANCE = "capabilities/instances/pod.ts";
 const POD = "capabilities/cluster/pods/pod.ts";
+const sourceAt = (at: string): Record<string, readonly [string, string]> => ({
+  [`${at}.cluster`]: ["capabilities/run/otherSite.ts", "cluster: name"],
+  [`${at}.namespace`]: ["capabilities/run/otherSite.ts", "namespace = metadata.namespace"],
+  [`${at}.endpoints[].host`]: ["api/kinds/outside.ts", "{ host, port = 3306 }"],
+  [`${at}.endpoints[].port`]: ["api/kinds/outside.ts", "{ host, port = 3306 }"],
+  [`${at}.endpoints[].weight`]: ["api/kinds/outside.ts", "b.weight"],
+  [`${at}.secretName`]: ["capabilities/run/outside.ts", "name: secretName"],
+  [`${at}.tls.verify`]: ["backup/outside/server.ts", 'verify === "identity"'],
+  [`${at}.tls.caSecretName`]: ["capabilities/run/outside.ts", "name: caSecretName"],
+  [`${at}.databases`]: ["backup/outside/otherDatabases.ts", "databases?.includes"],
+  [`${at}.users`]: ["backup/outside/accounts.ts", "destination.users"],
+});
 const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   instances: ["api/kinds/members.ts", "instances"],
   skipOrdinals: ["api/kinds/mysqlcluster.ts", "skipOrdinals"],
@@ -43,15 +55,12 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "group.multiPrimary": ["capabilities/cluster/intent.ts", "multiPrimary"],
   "group.writers": ["capabilities/cluster/intent.ts", "writers"],
   "group.consistency": ["capabilities/cluster/intent.ts", "consistency"],
-  "replicaOf.cluster": ["capabilities/sites/other.ts", "cluster: name"],
-  "replicaOf.namespace": ["capabilities/sites/other.ts", "namespace = metadata.namespace"],
-  "replicaOf.endpoints[].host": ["api/kinds/outside.ts", "{ host, port = 3306 }"],
-  "replicaOf.endpoints[].port": ["api/kinds/outside.ts", "{ host, port = 3306 }"],
-  "replicaOf.endpoints[].weight": ["api/kinds/outside.ts", "b.weight"],
+  ...sourceAt("replicaOf"),
+  ...sourceAt("bootstrap.clone"),
+  "bootstrap.clone.method": ["webhooks/mysqlcluster/outside.ts", "method === fits"],
+  "replicaOf.clusterId": ["capabilities/run/otherSite.ts", "clusterId"],
+  "replicaOf.store": ["capabilities/sites/keepLink.ts", "store: wanted"],
   "replicaOf.delay": ["api/kinds/siteDelay.ts", "replicaOf?.delay"],
-  "replicaOf.secretName": ["capabilities/run/outside.ts", "name: secretName"],
-  "replicaOf.tls.verify": ["backup/outside/server.ts", 'verify === "identity"'],
-  "replicaOf.tls.caSecretName": ["capabilities/run/outside.ts", "name: caSecretName"],
   version: ["api/mysql/images.ts", "seriesOf(version)"],
   image: ["api/mysql/images.ts", "image ??"],
   imagePullPolicy: [POD, "imagePullPolicy"],

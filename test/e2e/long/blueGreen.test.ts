@@ -20,7 +20,8 @@ import { awaitFollowing, changeWriter, done, replicaOf, writingToBoth } from "..
 const ALL = ["blue", "green", "grey", "copy", "mover"].map((name) => ({ namespace: NAMESPACE, name }));
 const [BLUE, GREEN, GREY, COPY, MOVER] = ALL;
 const ENCRYPTED = { encryption: { keyring: { secretName: "grey-key" } } };
-const whole = (ref: typeof BLUE) => awaitHealthy(ref, { deadlineMs: 2 * WHOLE_MS });
+const whole = (ref: typeof BLUE) =>
+  awaitHealthy(ref, { deadlineMs: 2 * WHOLE_MS, instances: ref === GREEN ? 3 : 1 });
 
 beforeAll(async () => {
   await ensureNamespace(NAMESPACE);

@@ -30,7 +30,7 @@ beforeAll(async () => {
   await ensureNamespace("apps");
   await applyCluster(EAST, { instances: 1, allowedNamespaces: ["west"] });
   await applyCluster(WEST, { instances: 1, allowedNamespaces: ["east"], replicaOf: replicaOf(EAST) });
-  await awaitHealthy(EAST, { deadlineMs: WHOLE_MS });
+  await awaitHealthy(EAST, { deadlineMs: WHOLE_MS, instances: 1 });
   await query(EAST, "CREATE TABLE notes (id INT PRIMARY KEY)");
   await query(EAST, "INSERT INTO notes VALUES (1)");
   await awaitFollowing(WEST);

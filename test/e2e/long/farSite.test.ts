@@ -36,7 +36,7 @@ beforeAll(async () => {
   await ensureNamespace(NAMESPACE);
   await makeClaim("far-store");
   await applyCluster(HERE, { instances: 1, backup: { stores: STORES, archive: { interval: "5s" } } });
-  await awaitHealthy(HERE, { deadlineMs: WHOLE_MS });
+  await awaitHealthy(HERE, { deadlineMs: WHOLE_MS, instances: 1 });
   await query(HERE, "CREATE TABLE notes (id INT PRIMARY KEY)");
   await applyCluster(THERE, { instances: 1, replicaOf: await linkTo(HERE) });
   await awaitFollowing(THERE);

@@ -20,7 +20,6 @@ beforeAll(async () => {
   const follower = { allowedNamespaces: [EAST.namespace], replicaOf: replicaOf(EAST) };
   await applyCluster(WEST, { instances: 2, witness: {}, ...follower });
   await awaitFollowing(WEST, 2 * WHOLE_MS);
-  await awaitHealthy(WEST, { deadlineMs: WHOLE_MS });
 }, 900_000);
 afterAll(async () => {
   await deleteCluster(WEST);

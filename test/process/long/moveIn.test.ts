@@ -2,7 +2,7 @@
  * A MySQL of somebody else's is moved in under writers, as docs/move-in.md tells it: by the real Job, link
  * and agent. `FROM=8.4,9.7` takes other series.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Connection, RowDataPacket } from "mysql2/promise";
@@ -11,11 +11,13 @@ import { readSiteAnswer } from "../../../agentClient/agentAnswers";
 import type { FromOutside } from "../../../api/wire/link";
 import { OUTSIDE_ID, type MoveInConfig, type Outside } from "../../../api/wire/outside";
 import type { SiteRequest } from "../../../api/wire/site";
+import type { VerifyReport } from "../../../api/wire/verification";
 import { bundle } from "../../../images/bundle";
 import { leftIn, mysqldScript, startJob, type Job } from "../../../testkit/process/backupJob";
-import { ACCOUNTS, Cluster, connectApp } from "../../../testkit/process/cluster";
+import { ACCOUNTS, Cluster, connectApp, PORTS as MEMBER } from "../../../testkit/process/cluster";
 import { mysqlPackage, TESTED_SERIES } from "../../../testkit/process/mysqlPackage";
 import { PATIENT } from "../../../testkit/process/options";
+import { query } from "../../../testkit/process/query";
 import { startLinkOf } from "../../../testkit/process/siteLink";
 import { sleep, waitUntil } from "../../../testkit/waits";
 import { clientPrograms } from "../../dumps/clients";
@@ -28,6 +30,8 @@ const PORTS = { outside: 29_571, link: 29_572 };
 const LIMIT_MS = 120_000;
 /** Between two rows: what the source committed one by one is applied so, and on full cores that is slow. */
 const PAUSE_MS = 300;
+
+const DATABASES = ["app", "shop"];
 
 /** The copy compares the types within, too. */
 const TYPED_JSON = [
@@ -61,6 +65,7 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
   const directory = mkdtempSync(join(tmpdir(), "move-in-"));
   const data = join(directory, "volume");
   const close = `SET GLOBAL ${series === "mariadb" ? "" : "super_"}read_only=ON`;
+  const isOld = series === "5.7" || series === "mariadb";
   let outside: OutsideMysql;
   let source: FromOutside;
   let cluster: Cluster | undefined;
@@ -127,18 +132,32 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
     const endpoints = [{ host: "localhost", port: PORTS.outside }];
     source = {
       outside: { endpoints, account, verify: "identity", ca: outside.ca },
-      destination: { series: TESTED_SERIES, lowerCaseTableNames: "0", owner: ACCOUNTS.app.username },
+      destination: {
+        series: TESTED_SERIES,
+        lowerCaseTableNames: "0",
+        owner: ACCOUNTS.app.username,
+        databases: DATABASES,
+        users: ["api@%"],
+      },
     };
     await outside.run([
       ...SHOP,
       ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...TABLES],
-      ...(series === "5.7" || series === "mariadb" ? [] : TYPED_JSON),
+      ...(isOld ? [] : TYPED_JSON),
       // Without a key, a row that came twice would be there twice.
       "CREATE TABLE ids (id VARCHAR(60))",
       "CREATE USER clerk@localhost",
       "GRANT INSERT ON app.* TO clerk@localhost",
       "CREATE USER mover IDENTIFIED BY 'Mover-1'",
       "GRANT SELECT ON *.* TO mover",
+      ...["CREATE DATABASE stays", "CREATE TABLE stays.t (id INT) ENGINE=MyISAM"],
+      ...["CREATE PROCEDURE app.hello() DO 0", "CREATE USER api IDENTIFIED BY 'Api-old-1'"],
+      ...[
+        "GRANT SUPER, PROCESS ON *.* TO api",
+        "GRANT SELECT ON app.* TO api",
+        "GRANT SELECT ON stays.t TO api",
+      ],
+      ...["GRANT SELECT (name) ON shop.customers TO api", "GRANT EXECUTE ON PROCEDURE app.hello TO api"],
     ]);
   }, 600_000);
 
@@ -161,6 +180,8 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
     expect(leftIn(data)).toEqual([]);
     const statements = error.match(/(SET GLOBAL|GRANT|ALTER TABLE) [^;]+(?=;)/g) ?? [];
     await outside.run(statements);
+    expect(error.includes("into the Secret as password-api")).toBe(isOld);
+    if (isOld) writeFileSync(join(source.outside.account, "password-api"), "Api-old-1");
   });
 
   test("it is copied under writers, and followed through changes of all kinds and the end of a mysqld here", async () => {
@@ -169,7 +190,13 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
     writing = Promise.all(["a", "b"].map(write));
     await waitUntil("the first writes", () => acks.length > 10);
     expect(await copy()).toBeUndefined();
-    const site = { clusterId: OUTSIDE_ID, host: "127.0.0.1", port: PORTS.link, begins: true };
+    const site = {
+      clusterId: OUTSIDE_ID,
+      host: "127.0.0.1",
+      port: PORTS.link,
+      begins: true,
+      databases: DATABASES,
+    };
     cluster = await Cluster.start({ members: 1, restored: data, net: 66, site, ...PATIENT });
     link = startLinkOf(cluster, PORTS.link, source);
     await caughtUp();
@@ -188,6 +215,14 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
       "CREATE DEFINER=`legacy`@`10.%` PROCEDURE nothing() DO 0",
       "CREATE DEFINER=`legacy`@`10.%` TRIGGER marked BEFORE INSERT ON later FOR EACH ROW SET NEW.more = NEW.more + 1",
       "INSERT INTO later (id) VALUES (2)",
+      ...[
+        "CREATE PROCEDURE stays.p() DO 0",
+        "CREATE TABLE stays.u (id INT)",
+        "INSERT INTO stays.u VALUES (1)",
+      ],
+      ...["CREATE VIEW stays.v AS SELECT 1", "CREATE EVENT stays.e ON SCHEDULE EVERY 1 DAY DO DO 0"],
+      ...["USE stays", "CREATE TRIGGER g BEFORE INSERT ON u FOR EACH ROW DO 0", "DROP TRIGGER g"],
+      ...["DROP PROCEDURE p", "CREATE DATABASE also", "USE shop"],
       // With GTIDs MySQL 5.7 refuses it.
       ...(series === "5.7" ? [] : ["CREATE TABLE selected AS SELECT id, name FROM later"]),
     ]);
@@ -198,6 +233,49 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
     );
     expect(await (await leader()).sql(definers.join(" UNION "))).toEqual([{ d: "app@%" }]);
     expect(acks.filter(({ isHere }) => isHere)).toEqual([]);
+  }, 600_000);
+
+  test("the databases and the account that were named came along, without rights that pass the fence", async () => {
+    const primary = await leader();
+    expect(await primary.sql("SHOW DATABASES WHERE `Database` IN ('stays', 'also')")).toEqual([]);
+    const login = { host: primary.host, port: MEMBER.mysql, user: "api", password: "Api-old-1" };
+    const grants = await query({ ...login, ssl: { rejectUnauthorized: false } }, "SHOW GRANTS");
+    expect(grants.map((row) => String(Object.values(row)[0]).replace(/ TO .+/, ""))).toEqual([
+      "GRANT PROCESS ON *.*",
+      "GRANT SELECT ON `app`.*",
+      "GRANT SELECT (`name`) ON `shop`.`customers`",
+      "GRANT EXECUTE ON PROCEDURE `app`.`hello`",
+    ]);
+  });
+
+  async function compared(id: string): Promise<VerifyReport> {
+    const wanted = { id, outside: true, databases: DATABASES };
+    for (; ; await sleep(300)) {
+      const report = JSON.parse(
+        (await (await leader()).ask("POST", "/v1/verify", wanted)).body,
+      ) as VerifyReport;
+      if (report.done || report.failure !== undefined) return report;
+    }
+  }
+
+  test("all rows are compared while clients write; a FLOAT that differs in its last bit is found", async () => {
+    const unlogged = (value: number) => [
+      "SET sql_log_bin=0",
+      `UPDATE app.floats SET f = ${value} WHERE id = 1500`,
+    ];
+    const rows = Array.from({ length: 2_500 }, (_, id) => `(${id}, 16777215)`).join(", ");
+    await outside.run([
+      "CREATE TABLE app.floats (id INT PRIMARY KEY, f FLOAT)",
+      `INSERT INTO app.floats VALUES ${rows}`,
+    ]);
+    await outside.run(unlogged(16_777_214));
+    const report = await compared("first");
+    console.log(
+      `from ${series}: ${report.tables} tables, ${report.rows} rows compared; ${JSON.stringify(report.skipped)}`,
+    );
+    expect(report).toMatchObject({ done: true, instances: ["shop-0", "the old server"] });
+    expect(report.different).toMatchObject([{ table: "app.floats", what: "shop-0 has other values" }]);
+    await outside.run(unlogged(16_777_215));
   }, 600_000);
 
   test("it takes the writes when the other is closed, and not before: every row is there once, to the bit", async () => {
@@ -224,4 +302,28 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
     ]);
     expect(await everything(app)).toEqual(await everything(await outside.connect()));
   }, 600_000);
+
+  test.runIf(!isOld)("the old server follows the cluster, by the statements of the page", async () => {
+    const primary = await leader();
+    for (const statement of [
+      "CREATE USER back IDENTIFIED BY 'Back-1'",
+      "GRANT REPLICATION SLAVE ON *.* TO back",
+    ])
+      await primary.sql(statement);
+    const [{ gtids } = {}] = await primary.sql("SELECT gtids FROM porpoise.site WHERE how = 'taken'");
+    const page = readFileSync(join(__dirname, "../../../docs/move-in.md"), "utf8");
+    const [, text = ""] = /## The way back\n[^]*?```sql\n([^]*?)```/.exec(page) ?? [];
+    const ours = text.replace("<set>", String(gtids)).replace("<password>", "Back-1");
+    const where = `'${primary.host}', SOURCE_PORT=${MEMBER.mysql}`;
+    await outside.run(ours.replace("'shop.example.com'", where).split(";\n").filter(Boolean));
+    await primary.sql("INSERT INTO app.ids VALUES ('after')");
+    const old = await outside.connect();
+    const hasIt = async (): Promise<boolean> => {
+      const [[status]] = await old.query<RowDataPacket[]>("SHOW REPLICA STATUS");
+      const [rows] = await old.query<RowDataPacket[]>("SELECT 1 FROM app.ids WHERE id = 'after'");
+      if (rows.length === 0) throw new Error(`${status?.["Last_IO_Error"]} ${status?.["Last_SQL_Error"]}`);
+      return true;
+    };
+    await waitUntil("the old server has it", hasIt).finally(() => old.destroy());
+  });
 });
