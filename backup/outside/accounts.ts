@@ -125,10 +125,12 @@ function made(account: FoundAccount): string {
   return `CREATE USER ${sqlName(name)} IDENTIFIED WITH ${PLUGIN} ${hash}${tls}${limit}${isLocked(account) ? " ACCOUNT LOCK" : ""}`;
 }
 
-const isGiven = ({ what = "", db }: Texts): boolean =>
-  GIVEN.has(what) && (db === undefined || !isReservedDatabase(db));
-
 /** Of a right to a whole database, `db` is a pattern. */
+const isGiven = ({ what = "", db }: Texts): boolean =>
+  GIVEN.has(what) && (db === undefined || !(isReservedDatabase(db) || OWN.some((own) => fits(db, own))));
+
+const OWN = ["mysql", "sys", "porpoise"];
+
 function isOfCopied({ db, name }: Texts, destination: Destination): boolean {
   if (db === undefined) return true;
   return name === undefined

@@ -54,6 +54,8 @@ async function main(): Promise<void> {
   ends.push(() => name.close());
   const target = targetAt(name.port);
   await step("MediaWiki installed", () => mediawiki.install(target));
+  // As the check asks: its installer makes that one table by MyISAM.
+  await old.run(["ALTER TABLE wiki.searchindex ENGINE=InnoDB ROW_FORMAT=DYNAMIC"]);
   const site = await mediawiki.start(target, "as installed");
   ends.push(() => site.stop());
   const users = new Users(USERS, site);

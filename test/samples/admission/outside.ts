@@ -3,6 +3,8 @@ import { cluster, of, type Case } from "./things";
 
 const OLD = { endpoints: [{ host: "db" }], secretName: "db" };
 
+const FAR = { ...OLD, clusterId: "3e11fa47-71ca-41e1-9e33-c80aa9429562" };
+
 const ALL: readonly (Case & { readonly what: string })[] = [
   {
     what: "an existing cluster that is to follow a server outside",
@@ -35,6 +37,38 @@ const ALL: readonly (Case & { readonly what: string })[] = [
     there: [cluster({ replicaOf: OLD })],
     patch: { spec: { replicaOf: { cluster: "west", endpoints: null, secretName: null } } },
     says: "spec.replicaOf.cluster: it has the data of a server outside. Promote it first.",
+  },
+  {
+    what: "some databases of a cluster",
+    create: cluster({ replicaOf: { cluster: "west", databases: ["shop"] } }),
+    says: "spec.replicaOf.databases: belongs to a server outside. Remove it.",
+  },
+  {
+    what: "a cluster in another Kubernetes, and no way to it",
+    create: cluster({ replicaOf: { clusterId: FAR.clusterId } }),
+    says: "spec.replicaOf.clusterId: needs endpoints or store. Name one.",
+  },
+  {
+    what: "the same without trust in its authority",
+    create: cluster({ replicaOf: { ...FAR, tls: { verify: "none" } } }),
+    says: "spec.replicaOf.tls.verify: a cluster has an authority; got none. Use ca.",
+  },
+  {
+    what: "the data files of a server outside",
+    create: cluster({ bootstrap: { clone: { ...OLD, method: "clone" } } }),
+    says: "spec.bootstrap.clone.method: a server outside is copied by dump; got clone. Remove it.",
+  },
+  {
+    what: "a planned promotion without a way to the writer",
+    there: [cluster({ replicaOf: { clusterId: FAR.clusterId, store: "shared" } })],
+    create: of("MySQLOperation", { type: "promote" }),
+    says: "spec.type: shop follows by the archive alone; got promote. Name endpoints, or use mode forced.",
+  },
+  {
+    what: "a copy of the writer for a cluster that follows none",
+    there: [cluster()],
+    create: of("MySQLRestore", { followed: true, confirm: "shop" }),
+    says: "spec.followed: shop follows no cluster. Name a backup.",
   },
   {
     what: "a promotion of a delayed follower",

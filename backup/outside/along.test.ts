@@ -1,0 +1,70 @@
+/** What comes along from a server outside, and what its provider is told. */
+import { expect, test } from "vitest";
+import { accountsFrom, type FoundAccount } from "./accounts";
+import { judge } from "./check";
+import { isOfOtherDatabase } from "./otherDatabases";
+
+const HERE = { series: "9.7", lowerCaseTableNames: "0", owner: "app", users: ["api@%", "reader@%"] };
+const API: FoundAccount = {
+  name: "api@%",
+  row: { plugin: "caching_sha2_password", hash: "2441" },
+  rights: [],
+  roles: [],
+};
+
+test.each<[Partial<FoundAccount>, string]>([
+  [{ name: "root@%" }, "The name of root@% is taken here"],
+  [{ name: "app@10.%" }, "The name of app@10.% is taken here"],
+  [{ row: undefined }, "It has no account api@%"],
+  [{ row: { plugin: "mysql_native_password", hash: "2A" } }, "into the Secret as password-api"],
+  [{ row: { ...API.row, User_attributes: '{"Restrictions": []}' } }, "partial revokes"],
+])("an account with %j", (more, says) => {
+  expect(accountsFrom([{ ...API, ...more }], HERE).obstacles.join()).toContain(says);
+});
+
+test("no right that passes the fence, or writes in MySQL's own tables, comes along", () => {
+  const rights: FoundAccount["rights"] = [
+    ...["USAGE", "SUPER", "CONNECTION_ADMIN", "PROCESS"].map((what) => ({ what })),
+    ...["mysql", "my%", "porpoise", "sh`op"].map((db) => ({ what: "UPDATE", db })),
+  ];
+  const { granted, notes } = accountsFrom([{ ...API, rights, roles: ["reader@%", "dba@%"] }], HERE);
+  expect(granted).toEqual([
+    "GRANT PROCESS ON *.* TO 'api'@'%'",
+    "GRANT UPDATE ON `sh``op`.* TO 'api'@'%'",
+    "GRANT 'reader'@'%' TO 'api'@'%'",
+    "SET DEFAULT ROLE ALL TO 'api'@'%'",
+  ]);
+  expect(notes.join()).toMatch(/without SUPER, CONNECTION_ADMIN, its rights in mysql, .+, role dba@%\.$/);
+});
+
+test.each([
+  ["CREATE DEFINER=`a`@`%` PROCEDURE `stays`.`p`() DO 0", "shop", true],
+  ["CREATE DEFINER=`a`@`%` FUNCTION `f`() RETURNS INT RETURN stays.x", "shop", false],
+  ["/* tool */ drop event if exists e", "stays", true],
+  ["/*!50003 DROP PROCEDURE IF EXISTS shop . p */", "stays", false],
+  ["CREATE TABLE stays.t (event INT)", "stays", false],
+])("%s in %s", (statement, usual, isOther) => {
+  expect(isOfOtherDatabase(statement, usual, { databases: ["shop"] })).toBe(isOther);
+  expect(isOfOtherDatabase(statement, usual, {})).toBe(false);
+});
+
+const UNFIT = { version: "8.0.33", log_bin: "OFF", binlog_format: "MIXED" };
+const facts = (variables: object) => ({
+  ...{ variables: { ...UNFIT, ...variables }, tables: [] },
+  grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`"],
+});
+
+test.each([
+  [{ basedir: "/rdsdbbin/mysql-8.0/" }, "in its parameter group"],
+  [{ aurora_version: "3.05" }, "in its cluster's parameter group"],
+  [{ version: "8.0.33-google" }, "among its database flags"],
+  [{ aad_auth_only: "OFF" }, "among its server parameters"],
+])("a managed server with %j is told no SET GLOBAL", (variables, where) => {
+  const told = judge(facts(variables), HERE).obstacles.join(" ");
+  expect(told).toContain(`Set binlog_format=ROW ${where}`);
+  expect(told).not.toContain("SET GLOBAL");
+});
+
+test("one that is copied once needs no binary log", () => {
+  expect(judge({ ...facts({}), isOnce: true }, HERE).obstacles).toEqual([]);
+});

@@ -1,0 +1,51 @@
+/** A follower's logins, by whole runs of its controller. */
+import { beforeEach, expect, test } from "vitest";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import type { Secret } from "../../kube/objects";
+import { sample } from "../../testkit/controller/fakes";
+import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { valueOf } from "../cluster/secrets";
+
+let w: PlayedOperations;
+
+const app = (): Secret => w.kube.find<Secret>("Secret retail/shop-app")!;
+
+async function as(phase: string, allowedNamespaces = ["retail"]): Promise<void> {
+  const { spec, metadata } = sample({ allowedNamespaces }, { namespace: "east", uid: "east" });
+  w.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata, spec } as MySQLCluster);
+  const site = { phase, epoch: 0, writer: "a", isCurrent: true };
+  w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site });
+  w.change({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  for (let runs = 0; runs < 2; runs++) await w.run();
+}
+
+beforeEach(async () => {
+  w = new PlayedOperations();
+  await w.ready();
+  const data = { password: Buffer.from("theirs").toString("base64") };
+  w.kube.put({
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "shop-app", namespace: "east" },
+    data,
+  } as Secret);
+});
+
+test("are the writer's, in the addresses too", async () => {
+  await as("follows");
+  expect(valueOf(app(), "password")).toBe("theirs");
+  expect(valueOf(app(), "uri")).toMatch(/^mysql:\/\/app:theirs@/);
+});
+
+test("stay its own while it takes the writes, and where the other does not admit it", async () => {
+  await as("writes");
+  await as("follows", []);
+  expect(valueOf(app(), "password")).not.toBe("theirs");
+});
+
+test("a person's own Secret stays, and the status says what that means", async () => {
+  w.kube.put({ ...app(), metadata: { ...app().metadata, labels: {} } });
+  await as("follows");
+  expect(valueOf(app(), "password")).not.toBe("theirs");
+  expect(w.cluster().status?.replicaOf?.secrets).toContain("Secret shop-app is not that of the other");
+});
