@@ -11,8 +11,10 @@ export interface Channel {
   /** A thread has ended, and does not try again by itself. */
   readonly isEnded: boolean;
   readonly problem?: string;
-  /** What had come by this look, and since when some of that waits to be executed, monotonic ms. */
+  /** What had come by this look. */
   readonly came: GtidSet;
+  /** What had come by an earlier one, at that time (monotonic ms), and is not all executed yet. */
+  readonly awaited?: GtidSet;
   readonly behindSince?: number;
   /** Of that, so many are not executed yet, and will be. */
   readonly backlog: number;
@@ -75,11 +77,13 @@ function behindAfter(
   { came, executed }: Readonly<Record<"came" | "executed", GtidSet>>,
   before: Channel | undefined,
   now: number,
-): Pick<Channel, "behindSince"> {
+): Pick<Channel, "awaited" | "behindSince"> {
   if (containsGtid(executed, came)) return {};
-  // All that had come by the last look is done: only what came since waits.
-  const goesOn = before === undefined || containsGtid(executed, before.came);
-  return { behindSince: goesOn ? now : (before.behindSince ?? now) };
+  const { awaited, behindSince } = before ?? {};
+  // Once that is done, only what came since waits.
+  return awaited === undefined || containsGtid(executed, awaited)
+    ? { awaited: came, behindSince: now }
+    : { awaited, behindSince };
 }
 
 function lagOf(row: Row, behindSince: number | undefined, now: number): number {

@@ -31,11 +31,12 @@ export interface Findings {
   readonly notes: readonly string[];
 }
 
+const DEPENDENCIES = "binlog_transaction_dependency_tracking";
 const VARIABLES = [
   ...["version", "log_bin", "gtid_mode", "binlog_format", "binlog_row_image", "binlog_checksum"],
   ...["log_slave_updates", "log_replica_updates", "lower_case_table_names", "log_bin_compress"],
   ...["binlog_expire_logs_seconds", "expire_logs_days", "log_bin_trust_function_creators"],
-  ...PROVIDER_VARIABLES,
+  ...[DEPENDENCIES, ...PROVIDER_VARIABLES],
 ];
 const TABLES =
   "SELECT table_schema db, table_name name, engine engine FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY 1, 2";
@@ -190,6 +191,10 @@ function notesOf({ variables, tables }: Facts, { owner, users }: Destination): s
     DAY_S * Number(variables["expire_logs_days"] ?? 0);
   const notes: readonly (readonly [holds: boolean, note: string])[] = [
     [users === undefined, `No account comes along: views and programs belong to ${owner} here.`],
+    [
+      variables[DEPENDENCIES] === "COMMIT_ORDER" && variables["version"]?.startsWith("8.") === true,
+      `It is followed faster with ${DEPENDENCIES}=WRITESET there.`,
+    ],
     [provider !== undefined, provider?.keep ?? ""],
     [keyless.length > 0, `Changes of tables without a key are followed slowly: ${firstOf(keyless, ", ")}.`],
     [keptS > 0 && keptS < DAY_S, `Its binary logs last ${keptS} s, and the copy must be done by then.`],

@@ -24,10 +24,11 @@ import { sleep, waitUntil } from "../../testkit/waits";
 import { mediawiki } from "./mediawiki";
 import { compare, experience, Users } from "./users";
 
-const [OLD_PORT, LINK_PORT, USERS] = [29_591, 29_592, 4];
+const [OLD_PORT, LINK_PORT, USERS] = [29_591, 29_592, 2];
 const LOGIN = { username: "wiki", password: "Wiki-old-1", database: "wiki" };
 
 const PREPARED = [
+  "SET GLOBAL binlog_transaction_dependency_tracking=WRITESET",
   "SET GLOBAL enforce_gtid_consistency=ON",
   ...["OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"].map((mode) => `SET GLOBAL gtid_mode=${mode}`),
   ...[
@@ -103,7 +104,7 @@ async function follow(old: OutsideMysql): Promise<Instance> {
   const programs = { mysqld: [mysqldScript(directory, mysqlPackage())], clients: await clientPrograms() };
   const { result } = await startJob(directory, "move-in", { ...source, ...programs, data, options: {} })
     .ended;
-  if (result.error !== undefined) throw new Error(result.error);
+  if ("error" in result) throw new Error(result.error);
   const site = { clusterId: OUTSIDE_ID, host: "127.0.0.1", port: LINK_PORT, begins: true };
   const cluster = await Cluster.start({ members: 1, restored: data, net: 73, site, ...PATIENT });
   const link = startLinkOf(cluster, LINK_PORT, source);

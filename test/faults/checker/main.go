@@ -120,7 +120,10 @@ func main() {
 	}
 	sort.Strings(names)
 	for _, name := range names {
-		result, info := porcupine.CheckOperationsVerbose(model, reduce(objects[name]), limit)
+		result, info := porcupine.CheckOperationsVerbose(model, reduce(objects[name], false), limit)
+		if result != porcupine.Ok {
+			result, info = porcupine.CheckOperationsVerbose(model, reduce(objects[name], true), limit)
+		}
 		switch result {
 		case porcupine.Illegal:
 			found.Illegal = append(found.Illegal, name)

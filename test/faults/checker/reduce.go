@@ -12,9 +12,10 @@ import (
 //
 //   - Who read a value proves that it was written before that read ended: it has a return after all.
 //   - A value that nobody ever read need not have been written. Nobody's answer is explained by it, but for a swap that
-//     did not find what it expected: where there is one, everything of the register stays.
+//     did not find what it expected: with explainsSwaps everything of such a register stays. A history that
+//     needs none of them is decided without.
 //   - A list only grows, so the longest one that was read tells the order of its appends.
-func reduce(operations []porcupine.Operation) []porcupine.Operation {
+func reduce(operations []porcupine.Operation, explainsSwaps bool) []porcupine.Operation {
 	seen := map[string]int64{} // Value -> the earliest end of an operation that proves it was written.
 	failedSwap := false
 	longest := ""
@@ -46,7 +47,7 @@ func reduce(operations []porcupine.Operation) []porcupine.Operation {
 			// A value is written once: what proves it was read after this call, or the history is a lie anyhow.
 			one.Return = max(end, one.Call)
 			kept = append(kept, one)
-		} else if failedSwap {
+		} else if failedSwap && explainsSwaps {
 			one.Return = math.MaxInt64
 			kept = append(kept, one)
 		}
