@@ -1,10 +1,10 @@
 /**
  * The programs of the Jobs: `backup.js
- * backup|snapshot|dump|restore|databases|exchange|init|move-in|clone|adopt|list|delete CONFIG`, and of the archive
- * and the link to another site, which run until they are ended: `backup.js archive|link CONFIG`. CONFIG is
- * the JSON file that the controller has made (api/wire/backups.ts, snapshots.ts, archive.ts, link.ts), `-`
- * for standard input. The answer, or the error in one sentence, is the termination message; the exit code is
- * 0 or 1.
+ * backup|snapshot|dump|restore|databases|exchange|init|move-in|clone|adopt|list|delete CONFIG`, and of the
+ * archive and the link to another site, which run until they are ended: `backup.js archive|link CONFIG`.
+ * CONFIG is the JSON file that the controller has made (api/wire/backups.ts, snapshots.ts, archive.ts,
+ * link.ts), `-` for standard input. The answer, or the error in one sentence, is the termination message; the
+ * exit code is 0 or 1.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { ARCHIVE_ANNOTATION, type ArchiveState } from "../api/wire/archiveState";

@@ -79,7 +79,7 @@ spec:
                   fieldPath: .conclude
                   messageExpression: >-
                     'spec.conclude: is done and cannot be undone; got ' + oldSelf.conclude + ' -> ' + (has(self.conclude) ? self.conclude : 'nothing') + '. Put it back.'
-                - rule: has(self.followed) == has(oldSelf.followed)
+                - rule: has(self.followed) == has(oldSelf.followed) && (!has(self.followed) || self.followed == oldSelf.followed)
                   fieldPath: .followed
                   message: "spec.followed: fixed at creation. Make a new MySQLRestore."
                 - rule: "!has(self.followed) || self.followed && !has(self.backup) && !has(self.store) && !has(self.to) && !has(self.databases) && !has(self.skipGtids)"

@@ -2,9 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
-import type { GenericSchema } from "valibot";
 import { ASK, type LinkQuestion } from "../../api/wire/link";
-import { messageInText, type MessageOf } from "../../api/wire/schema";
+import { messageInText, type GenericSchema, type MessageOf } from "../../api/wire/schema";
 import { connect } from "../mysqld/connect";
 import type { Server } from "../mysqld/server";
 import { errorNumber } from "../mysqld/session";

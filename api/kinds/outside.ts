@@ -1,6 +1,6 @@
 /**
- * Sources that are no object here: a server that Porpoise does not run (`endpoints`), and a cluster in another
- * Kubernetes (`clusterId`). Pure.
+ * Sources that are no object here: a server that Porpoise does not run (`endpoints`), and a cluster in
+ * another Kubernetes (`clusterId`). Pure.
  */
 import type { MySQLClusterSpec } from "./mysqlcluster";
 

@@ -26,7 +26,7 @@ import {
 import { isGtids, type GtidText } from "../mysql/gtid";
 import { isMap } from "../kinds/isMap";
 
-export { literal, optional as maybe, variant } from "valibot";
+export { literal, optional as maybe, variant, type GenericSchema } from "valibot";
 
 /** What a schema lets through. */
 export type MessageOf<Schema extends GenericSchema> = Frozen<InferOutput<Schema>>;

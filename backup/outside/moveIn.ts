@@ -1,6 +1,7 @@
 /**
  * The first data of a cluster from a server outside: its databases as of one moment, and for one that follows
- * it the GTIDs of that moment. Each table is read back and compared. What fails leaves nothing, and is begun anew.
+ * it the GTIDs of that moment. Each table is read back and compared. What fails leaves nothing, and is
+ * begun anew.
  */
 import { randomUUID } from "node:crypto";
 import { escape } from "mysql2";

@@ -115,8 +115,11 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
         .map(({ fieldPath = "", message }) => [`${path}${fieldPath}`.slice(1), message]),
     );
     const instead = kind === "MySQLCluster" ? "cluster" : kind;
+    // Where the first data came from means nothing to a follower.
+    const way = (field = "") =>
+      kind === "MySQLCluster" && !/dataSource|bootstrap/.test(field) ? " with replicaOf, promote it" : "";
     expect(messages).toEqual(
-      messages.map(([field]) => [field, `${field}: fixed at creation. Make a new ${instead}.`]),
+      messages.map(([field]) => [field, `${field}: fixed at creation. Make a new ${instead}${way(field)}.`]),
     );
   });
 

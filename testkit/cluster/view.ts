@@ -97,7 +97,8 @@ function statusTrouble(view: View): string | undefined {
   const primary = primaryOf(view);
   if (status.observedGeneration !== cluster?.metadata.generation)
     return "the status is of an older generation";
-  if (status.phase !== "Ready") return `the phase is ${status.phase}`;
+  const wanted = status.replicaOf?.state === "Following" ? "ReadOnly" : "Ready";
+  if (status.phase !== wanted) return `the phase is ${status.phase}`;
   if (status.primary !== primary?.name)
     return `the status names ${status.primary} as primary, not ${primary?.name}`;
   if (status.term !== primary?.term) return `the status names term ${status.term}, not ${primary?.term}`;

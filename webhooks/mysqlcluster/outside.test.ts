@@ -1,10 +1,11 @@
 import { expect, test } from "vitest";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatProblem } from "../../api/kinds/problem";
-import { validateOutside } from "./outside";
+import { validateClone, validateOutside } from "./outside";
 import { shop } from "./sample";
 
 const OLD = { endpoints: [{ host: "db" }], secretName: "db" };
+const clusterId = "3e11fa47-71ca-41e1-9e33-c80aa9429562";
 const BY_ADDRESS = { ...OLD, endpoints: [{ host: "10.0.0.7" }] };
 
 test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
@@ -52,7 +53,32 @@ test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
     shop({ replicaOf: OLD }),
     ["spec.replicaOf.cluster: it has the data of a server outside. Promote it first."],
   ],
+  [
+    "some databases of a cluster",
+    { replicaOf: { cluster: "west", databases: ["shop"] } },
+    undefined,
+    ["spec.replicaOf.databases: belongs to a server outside. Remove it."],
+  ],
+  [
+    "another Kubernetes, and no way to it",
+    { replicaOf: { clusterId } },
+    undefined,
+    ["spec.replicaOf.clusterId: needs endpoints or store. Name one."],
+  ],
+  [
+    "another Kubernetes, whoever answers",
+    { replicaOf: { ...OLD, clusterId, tls: { verify: "none" } } },
+    undefined,
+    ["spec.replicaOf.tls.verify: a cluster has an authority; got none. Use ca."],
+  ],
+  ["another Kubernetes, for one with data", { replicaOf: { ...OLD, clusterId } }, shop({}), []],
+  [
+    "the files of a server outside",
+    { bootstrap: { clone: { ...OLD, method: "clone" } } },
+    undefined,
+    ["spec.bootstrap.clone.method: a server outside is copied by dump; got clone. Remove it."],
+  ],
 ])("%s", (_, spec, previous, says) => {
   const change = { next: shop(spec), facts: {}, ...(previous && { previous }) };
-  expect(validateOutside(change).map(formatProblem)).toEqual(says);
+  expect([...validateOutside(change), ...validateClone(change)].map(formatProblem)).toEqual(says);
 });

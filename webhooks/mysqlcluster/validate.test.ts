@@ -90,8 +90,8 @@ const rows: Row[] = [
     name: "a group that follows another cluster",
     next: shop({ topology: "group", replicaOf: { cluster: "west" } }),
     says: [
-      "spec.replicaOf: no group follows a cluster yet. Use raft.",
       "advice: a group takes no writes to tables without a primary key.",
+      "plan: shop begins with a copy of west and follows it",
     ],
   },
   {

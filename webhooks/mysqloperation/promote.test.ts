@@ -33,3 +33,10 @@ test("what a delay holds back is executed by a person's word", async () => {
     ["spec.type: shop follows with a delay; got promote. Set replicaOf.delay: 0s first."],
   );
 });
+
+test("an archive cannot be asked to close", async () => {
+  const spec = { replicaOf: { clusterId: "3e11fa47-71ca-41e1-9e33-c80aa9429562", store: "shared" } };
+  expect(await asked({ type: "promote" }, { spec })).toEqual([
+    "spec.type: shop follows by the archive alone; got promote. Name endpoints, or use mode forced.",
+  ]);
+});

@@ -59,7 +59,8 @@ export function validateRestore(next: MySQLRestore, cluster: RestoreFacts["clust
 }
 
 function adviseSource({ next, facts }: Restored): Problem[] {
-  const { backup, store } = next.spec;
+  const { backup, store, followed } = next.spec;
+  if (followed === true) return [];
   if (backup !== undefined)
     return facts.backup === null ? [waitsFor(["spec", "backup"], `MySQLBackup ${backup}`)] : [];
   return adviseStore(next, { path: ["spec", "store"], name: store }, facts.cluster);

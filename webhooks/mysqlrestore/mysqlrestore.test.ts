@@ -38,6 +38,24 @@ describe("confirm", () => {
   });
 });
 
+describe("the data of a follower", () => {
+  const follower = shopCluster({}, { replicaOf: { source: "retail/west", state: "Following" } });
+  const answer = (spec: Omit<MySQLRestoreSpec, "cluster">, cluster = follower) =>
+    said(admission, restore(spec), { reader: world(cluster, nightly()) });
+  const copy = { backup: undefined, followed: true };
+
+  test("are the writer's, and no backup's", async () => {
+    expect(await answer({})).toEqual(["spec.cluster: shop follows retail/west. Restore the writer."]);
+    expect(await answer(copy)).toEqual([expect.stringMatching(/^plan: /)]);
+  });
+
+  test("a writer has nobody to copy", async () => {
+    expect(await answer(copy, shopCluster())).toEqual([
+      "spec.followed: shop follows no cluster. Name a backup.",
+    ]);
+  });
+});
+
 describe("to.time", () => {
   const answer = (time: string, backup = nightly()) =>
     said(admission, restore({ to: { time } }), { reader: world(archived, backup) });

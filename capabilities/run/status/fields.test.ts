@@ -52,6 +52,7 @@ test("every field that is described is filled, and no other", () => {
       instance("shop-1", { ...own, discarded }),
       instance("shop-2"),
     ],
+    secrets: { differs: "shop-root is not the writer's" },
     options: { max_connections: "200" },
     proxies: { wanted: 2, ready: 1, areUsed: true },
     site: { name: "dc1/shop", followed: { clusterId: "d" } },

@@ -1,6 +1,6 @@
 /**
- * Clusters that know of each other only what two Kubernetes would: an id, an address and a Secret; or an id and
- * a store.
+ * Clusters that know of each other only what two Kubernetes would: an id, an address and a Secret; or an id
+ * and a store.
  */
 import { load } from "js-yaml";
 import { afterAll, beforeAll, expect } from "vitest";

@@ -321,6 +321,19 @@ export const BESIDE: readonly Case[] = [
   ...OTHERS,
   ...FIXED,
   ...MISPLACED,
+  refused(
+    restore({ followed: true }),
+    "spec.followed: is true, and takes all data as they are now. Remove backup, store, to, databases and skipGtids.",
+  ),
+  {
+    there: [restore({ backup: undefined, followed: true })],
+    patch: { spec: { followed: false } },
+    says: "spec.followed: fixed at creation. Make a new MySQLRestore.",
+  },
+  refused(
+    cluster({ replicaOf: { clusterId: "west", store: "shared" } }),
+    "spec.replicaOf.clusterId: must be a UUID; got west. Copy status.clusterId of the other cluster.",
+  ),
   {
     there: [operation({ cancel: true })],
     patch: { spec: { cancel: false } },

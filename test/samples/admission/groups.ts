@@ -19,10 +19,6 @@ export const GROUPS: readonly Case[] = [
     }),
     says: "spec.config.auto_increment_offset: each of several writers has its own; got 2. Remove it.",
   },
-  {
-    create: cluster({ topology: "group", replicaOf: { cluster: "west" } }),
-    says: "spec.replicaOf: no group follows a cluster yet. Use raft.",
-  },
 ];
 
 /** Of docs/admission.md. */
@@ -62,9 +58,5 @@ export const OF_GROUPS = [
   {
     what: "a group that does not elect by itself",
     says: "spec.failover.auto: a group elects by itself; got false. Remove it.",
-  },
-  {
-    what: "a group that follows another cluster",
-    says: "spec.replicaOf: no group follows a cluster yet. Use raft.",
   },
 ];
