@@ -43,6 +43,7 @@ import { moveIn } from "./outside/moveIn";
 import { init } from "./dump/init";
 import { findDump, restoreDump } from "./dump/restore";
 import { openStore } from "./store/open";
+import { LIMITS } from "./store/requests";
 
 /** Kubernetes takes 4,096 bytes. */
 const MESSAGE_MAX = 3_000;
@@ -54,6 +55,7 @@ interface StoreJob {
   readonly store: StoreConfig;
   /** `delete`: the backup; `list`: only what is below it. */
   readonly path?: string;
+  readonly parallel?: number;
 }
 
 const COMMANDS = {
@@ -145,7 +147,10 @@ async function main([command = "", file]: readonly string[]): Promise<object> {
     (WITHOUT_STORE as Commands<Around>)[command] ??
     (withStore &&
       (async (config: StoreJob, around: Around) =>
-        withStore(config as never, { ...around, store: await openStore(config.store) })));
+        withStore(config as never, {
+          ...around,
+          store: await openStore(config.store, { ...LIMITS, atOnce: config.parallel ?? 1 }),
+        })));
   if (run === undefined || file === undefined)
     throw new Error(
       `usage: backup.js ${Object.keys({ ...COMMANDS, ...WITHOUT_STORE }).join("|")} CONFIG.json`,

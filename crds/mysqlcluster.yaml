@@ -2189,7 +2189,7 @@ spec:
                         minimum: 1,
                         maximum: 64,
                         default: 1,
-                        description: Streams a backup sends at once. More than one is not supported yet.,
+                        description: "Parts of 8 MiB that a backup sends to S3 or Azure at once, each on a connection of its own.",
                       }
                     scratch:
                       type: object

@@ -15,15 +15,15 @@ beforeEach(() => {
   world.ports = { ...world.ports, rules: (cluster, previous) => validateCluster(cluster, previous) };
 });
 
-const unsupported = { backup: { parallel: 2 } } as unknown as MySQLClusterSpec;
+const unsupported = { logs: { resources: { limits: { cpu: "1" } } } } as unknown as MySQLClusterSpec;
 
 test("created with a field that does nothing yet: Stalled in the webhooks' words, nothing is made", async () => {
   world.kube.put(sample(unsupported));
   await world.run();
   const stalled = world.condition("Stalled");
   expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
-  expect(stalled.message).toContain("spec.backup.parallel");
-  expect(stalled.message).toContain("not supported yet");
+  expect(stalled.message).toContain("spec.logs.resources");
+  expect(stalled.message).toContain("not needed");
   expect(world.cluster().status?.phase).toBe("Failed");
   expect(world.events("Refused")).toEqual([stalled.message]);
   expect([...world.kube.objects.keys()].filter((key) => !/^(MySQLCluster|Event) /.test(key))).toEqual([]);

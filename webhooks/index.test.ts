@@ -73,10 +73,11 @@ test("creation: allowed, with advice", async () => {
 });
 
 test("creation: denied with the exact text", async () => {
-  expect(await create({ backup: { parallel: 2 } })).toMatchObject({
+  expect(await create({ logs: { resources: { limits: { cpu: "1" } } } })).toMatchObject({
     allowed: false,
     statusCode: 422,
-    statusMessage: "spec.backup.parallel: not supported yet; got 2. Remove it.",
+    statusMessage:
+      'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',
   });
 });
 

@@ -1527,7 +1527,7 @@ export interface MySQLClusterSpecBackup {
   readonly encryption?: MySQLClusterSpecBackupEncryption;
   /** Bytes a second that a backup may read and send, such as 100Mi. When absent, only copying is limited: to 64Mi from a replica, 32Mi from the primary. */
   readonly rateLimit?: string;
-  /** Streams a backup sends at once. More than one is not supported yet. Default: 1. */
+  /** Parts of 8 MiB that a backup sends to S3 or Azure at once, each on a connection of its own. Default: 1. */
   readonly parallel?: number;
   /** Volume that exists for as long as a backup runs. */
   readonly scratch?: MySQLClusterSpecBackupScratch;

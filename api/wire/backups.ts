@@ -167,6 +167,8 @@ export interface JobConfig {
   readonly key?: string;
   /** The most it reads or sends; absent = no limit but that of the clone. */
   readonly bytesPerSecond?: number;
+  /** Parts that are sent at once; default 1. */
+  readonly parallel?: number;
   /** Program and leading arguments of mysqld; default `["mysqld"]`. */
   readonly mysqld?: readonly string[];
   /** Of an encrypted cluster. */

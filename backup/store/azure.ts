@@ -14,7 +14,7 @@ import type { Backend, Opened, Opening } from "./backend";
 import { workloadIdentity } from "./azureIdentity";
 import { lacking, type Credentials } from "./credentials";
 import { NoIdentity } from "./identity";
-import { firstOf, partsOf, sendParts, startingWith } from "./parts";
+import { firstOf, PART_BYTES, partsOf, sendParts, startingWith, type Part } from "./parts";
 import { codesOf, problemOf, type Problem } from "./problems";
 import { Requests } from "./requests";
 import { StoreError, type StoredObject } from "./store";
@@ -43,6 +43,7 @@ export class Azure implements Backend {
   readonly secrets: readonly string[];
   private readonly container: ContainerClient;
   private readonly requests: Requests;
+  private readonly atOnce: number;
 
   private constructor(container: ContainerClient, { credentials, limits }: Opening) {
     this.container = container;
@@ -51,6 +52,7 @@ export class Azure implements Backend {
     this.place = `container ${container.containerName} at ${origin}${pathname.replace(/\/[^/]*$/, "")}`;
     this.secrets = credentials?.values ?? [];
     this.requests = new Requests(limits, this.problemOf);
+    this.atOnce = limits.atOnce ?? 1;
   }
 
   static open(config: AzureConfig, opening: Opening): Azure {
@@ -66,7 +68,7 @@ export class Azure implements Backend {
 
   async put(key: string, body: Readable): Promise<void> {
     const blob = this.container.getBlockBlobClient(key);
-    const parts = partsOf(body);
+    const parts = partsOf(body, PART_BYTES, this.atOnce);
     const first = await firstOf(parts);
     if (first.last) {
       const { bytes } = first;
@@ -78,12 +80,16 @@ export class Azure implements Backend {
     const upload = randomUUID();
     const blocks: string[] = [];
     let size = 0;
-    await sendParts(startingWith(first, parts), async ({ bytes }, number) => {
+    const send = async ({ bytes }: Part, number: number): Promise<void> => {
       const block = Buffer.from(`${upload}-${String(number).padStart(5, "0")}`).toString("base64");
-      await this.requests.ask((until) => blob.stageBlock(block, bytes, bytes.length, until), bytes.length);
-      blocks.push(block);
+      await this.requests.ask(
+        (until) => blob.stageBlock(block, bytes, bytes.length, until),
+        bytes.length * this.atOnce,
+      );
+      blocks[number - 1] = block;
       size += bytes.length;
-    });
+    };
+    await sendParts(startingWith(first, parts), send, this.atOnce);
     await this.writeOnce(blob, size, () =>
       this.requests.once((until) => blob.commitBlockList(blocks, until)),
     );

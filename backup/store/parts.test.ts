@@ -45,6 +45,35 @@ describe("sending", () => {
     expect(sent).toEqual(["1abcd", "2efgh", "3ij"]);
   });
 
+  test.each([2, 3, 8])(
+    "%i at once, which end in any order: none is overwritten meanwhile",
+    async (atOnce) => {
+      const texts = Array.from({ length: 20 }, (_, number) => String(1000 + number));
+      const sent: string[] = [];
+      let [sending, most] = [0, 0];
+      const send = async ({ bytes }, number) => {
+        most = Math.max(most, ++sending);
+        await new Promise((done) => setTimeout(done, number % 3 === 1 ? 15 : 5));
+        sent[number - 1] = String(bytes);
+        sending--;
+      };
+      await sendParts(partsOf(Readable.from(texts), 4, atOnce), send, atOnce);
+      expect({ sent, most }).toEqual({ sent: texts, most: atOnce });
+    },
+  );
+
+  test.each([1, 3])("the failure of part %i is told when the others have ended", async (failing) => {
+    let sending = 0;
+    const send = async (_, number) => {
+      if (number === failing) throw new Error("refused");
+      sending++;
+      await new Promise((done) => setTimeout(done, 20));
+      sending--;
+    };
+    await expect(sendParts(parts(), send, 2)).rejects.toThrow("refused");
+    expect(sending).toBe(0);
+  });
+
   test("a part that fails ends it", async () => {
     const sent: number[] = [];
     const sending = sendParts(parts(), async (_, number) => {

@@ -1,14 +1,14 @@
 import type { Readable } from "node:stream";
 
 export interface Part {
-  /** Valid until the part after the next is asked for. */
+  /** Valid while it is being sent by `sendParts`, with the same `atOnce`. */
   readonly bytes: Buffer;
   readonly last: boolean;
 }
 
 /**
- * Two parts are in memory: one is sent while the next is read. At most stores an object has 10,000 parts (78
- * GiB), at some 1,000 (7.8 GiB): enough, since backups are cut into objects of 1 GiB.
+ * In memory are the parts that are being sent, and the one that is read. At most stores an object has 10,000
+ * parts (78 GiB), at some 1,000 (7.8 GiB): enough, since backups are cut into objects of 1 GiB.
  */
 export const PART_BYTES = 8 * 1024 * 1024;
 
@@ -19,16 +19,21 @@ const SMALL_BYTES = 64 * 1024;
  * Cuts a stream into parts of `size` bytes; the last may be shorter or empty. @throws when the stream does
  * not end well
  */
-export async function* partsOf(body: Readable, size = PART_BYTES): AsyncGenerator<Part, void, void> {
+export async function* partsOf(
+  body: Readable,
+  size = PART_BYTES,
+  atOnce = 1,
+): AsyncGenerator<Part, void, void> {
   let buffer: Buffer = Buffer.allocUnsafe(Math.min(size, SMALL_BYTES));
-  let previous: Buffer | undefined;
+  const given: Buffer[] = [];
   let used = 0;
   for await (const chunk of body) {
     const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(chunk);
     for (let from = 0; from < bytes.length;) {
       if (used === size) {
         yield { bytes: buffer, last: false };
-        [buffer, previous] = [previous ?? Buffer.allocUnsafe(size), buffer];
+        given.push(buffer);
+        buffer = (given.length > atOnce ? given.shift() : undefined) ?? Buffer.allocUnsafe(size);
         used = 0;
       }
       if (used === buffer.length) buffer = Buffer.concat([buffer], Math.min(size, used * 4));
@@ -56,23 +61,27 @@ export async function* startingWith(
 }
 
 /**
- * Sends part after part, and reads the next one meanwhile. Nothing is being sent any longer when it returns
- * or throws.
+ * Sends `atOnce` parts at a time, and reads the next one meanwhile. Nothing is being sent any longer when it
+ * returns or throws.
  */
 export async function sendParts(
   parts: AsyncIterable<Part>,
   send: (part: Part, number: number) => Promise<void>,
+  atOnce = 1,
 ): Promise<void> {
-  let sending: Promise<void> = Promise.resolve();
+  const underWay: Promise<void>[] = [];
   let number = 0;
   try {
     for await (const part of parts) {
-      await sending;
-      sending = send(part, ++number);
+      // The oldest, not the first to end: its buffer is the next to be filled.
+      if (underWay.length >= atOnce) await underWay.shift();
+      const sending = send(part, ++number);
       // Awaited above or below; without this a failure ends the process while the next part is read.
       sending.catch(() => undefined);
+      underWay.push(sending);
     }
   } finally {
-    await sending;
+    await Promise.allSettled(underWay);
   }
+  await Promise.all(underWay);
 }

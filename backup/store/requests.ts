@@ -7,6 +7,8 @@ export interface Limits {
   readonly requestMs: number;
   /** A store that is out of order for longer has failed. */
   readonly patienceMs: number;
+  /** Parts of an object that are sent at once, where the store takes them in any order; default 1. */
+  readonly atOnce?: number;
 }
 
 /** So a store that does not answer has failed after two minutes, or three while a part is being sent. */

@@ -21,7 +21,7 @@ import { S3_KEYS } from "../../api/wire/storeKeys";
 import type { Backend, Opened, Opening } from "./backend";
 import { lacking, type Credentials } from "./credentials";
 import { NoIdentity, soughtOfAmazon } from "./identity";
-import { firstOf, partsOf, sendParts, startingWith, type Part } from "./parts";
+import { firstOf, PART_BYTES, partsOf, sendParts, startingWith, type Part } from "./parts";
 import { codesOf, problemOf, type Problem } from "./problems";
 import { Requests } from "./requests";
 import type { StoredObject } from "./store";
@@ -89,6 +89,7 @@ export class S3 implements Backend {
   private readonly isAmazons: boolean;
   private readonly client: S3Client;
   private readonly requests: Requests;
+  private readonly atOnce: number;
 
   private constructor({ bucket, endpoint }: S3Config, client: S3Client, more: Opening) {
     this.bucket = bucket;
@@ -97,6 +98,7 @@ export class S3 implements Backend {
     this.client = client;
     this.secrets = more.credentials?.values ?? [];
     this.requests = new Requests(more.limits, this.problemOf);
+    this.atOnce = more.limits.atOnce ?? 1;
   }
 
   static async open(config: S3Config, opening: Opening): Promise<S3> {
@@ -146,7 +148,7 @@ export class S3 implements Backend {
   }
 
   async put(key: string, body: Readable): Promise<void> {
-    const parts = partsOf(body);
+    const parts = partsOf(body, PART_BYTES, this.atOnce);
     const first = await firstOf(parts);
     if (!first.last) return this.putParts(key, startingWith(first, parts));
     const command = new PutObjectCommand({ ...this.at(key), ...this.holding(first.bytes) });
@@ -225,13 +227,13 @@ export class S3 implements Backend {
       const part = new UploadPartCommand({ ...upload, ...checked, PartNumber, ...this.holding(bytes) });
       const { ETag, ChecksumCRC32 } = await this.requests.ask(
         (until) => this.client.send(part, until),
-        bytes.length,
+        bytes.length * this.atOnce, // They share the line.
       );
-      Parts.push({ PartNumber, ETag, ...(this.isAmazons && { ChecksumCRC32 }) });
+      Parts[PartNumber - 1] = { PartNumber, ETag, ...(this.isAmazons && { ChecksumCRC32 }) };
       size += bytes.length;
     };
     try {
-      await sendParts(parts, send);
+      await sendParts(parts, send, this.atOnce);
       const end = new CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts } });
       await this.requests.repeat((attempt) =>
         this.requests

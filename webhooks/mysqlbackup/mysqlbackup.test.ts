@@ -27,6 +27,12 @@ test("advice: a store of cluster shop does not exist; this waits for it.", async
   ]);
 });
 
+test("a path of one's own is refused", async () => {
+  expect(await said(admission, backup({ path: "shop/monday" }))).toContain(
+    "spec.path: not supported yet; got shop/monday. Remove it.",
+  );
+});
+
 describe("the volume of the copy", () => {
   const storageClass = (name: string, reclaimPolicy: string, type = "gp3") =>
     ({

@@ -144,6 +144,7 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "encryption.keyring.key": ["capabilities/cluster/keyring.ts", "key"],
   "encryption.binlog": ["capabilities/instances/encryption.ts", "binlog"],
   "backup.encryption": ["capabilities/backup/jobs/jobs.ts", "encryption"],
+  "backup.parallel": ["capabilities/backup/copies/begin.ts", "parallel"],
   "backup.rateLimit": ["capabilities/backup/copies/begin.ts", "rateLimit"],
   "backup.scratch.size": ["capabilities/backup/jobs/scratch.ts", "scratch?.size"],
   "backup.scratch.storageClass": ["capabilities/backup/jobs/scratch.ts", "scratch?.storageClass"],
@@ -374,9 +375,11 @@ describe("what is refused, and how it is said", () => {
     [
       "every one of them",
       {
-        backup: { parallel: 2 },
+        logs: { resources: { limits: { cpu: "1" } } },
       },
-      ["spec.backup.parallel: not supported yet; got 2. Remove it."],
+      [
+        'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',
+      ],
     ],
   ])("%s", (_, spec, says) => expect(said(spec)).toEqual(says));
 });

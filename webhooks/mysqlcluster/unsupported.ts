@@ -28,7 +28,6 @@ interface Unsupported {
 
 /** In the order of the schema. */
 export const UNSUPPORTED: readonly Unsupported[] = [
-  { path: "backup.parallel", fine: 1 },
   {
     path: "logs.resources",
     fine: { requests: {}, limits: {} },

@@ -7,6 +7,11 @@ test("refused where there is nothing to compare with", async () => {
   ]);
 });
 
+test("one instance that moves in is compared with the old server", async () => {
+  const spec = { instances: 1, replicaOf: { endpoints: [{ host: "db" }], secretName: "db" } };
+  expect(await asked({ type: "verify" }, { spec })).toEqual([expect.stringMatching(/^plan: verify: /)]);
+});
+
 test("accepted, with what it costs", async () => {
   expect(await asked({ type: "verify", verify: { databases: ["app", "stock"] } })).toEqual([
     "plan: verify: app, stock on every instance, at half speed",

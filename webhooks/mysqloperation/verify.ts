@@ -1,10 +1,11 @@
 import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
 import { membersOf } from "../../api/kinds/members";
+import { movesIn } from "../../api/kinds/outside";
 
 export const verify: TypeRules = {
   ofCluster(cluster, act) {
     const withData = membersOf(cluster).filter(({ kind }) => kind !== "witness");
-    return withData.length < 2
+    return withData.length < 2 && !movesIn(cluster.spec)
       ? [
           refuseType(
             act,

@@ -267,13 +267,14 @@ interface BackupInputs {
 
 function inputOf(context: Context, backup: MySQLBackup, { place, source, path }: BackupInputs): JobInput {
   const { cluster, name: c, namespace, clusterId } = context;
-  const { rateLimit, encryption, compression } = cluster.spec.backup ?? {};
+  const { rateLimit, encryption, compression, parallel = 1 } = cluster.spec.backup ?? {};
   const { name: instance, serves, port } = source;
   const { databases } = backup.spec;
   const config: DumpConfig = {
     store: configOf(place.place),
     ...(encryption && { key: `${BACKUP_PATHS.key}/key` }),
     ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
+    ...(parallel > 1 && { parallel }),
     ...{ cluster: c, namespace, clusterId, backup: backup.metadata.name, path },
     source: { instance, host: instanceHost(c, instance, namespace), port, serves },
     account: BACKUP_PATHS.account,

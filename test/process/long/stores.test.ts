@@ -12,6 +12,7 @@ import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import type { StoreConfig } from "../../../api/wire/backups";
 import { openStore } from "../../../backup/store/open";
+import { LIMITS } from "../../../backup/store/requests";
 import type { Store } from "../../../backup/store/store";
 import { bundleOne } from "../../../images/bundle";
 import { NODE } from "../../../images/node";
@@ -106,6 +107,14 @@ describe.each(KINDS)("$kind", ({ kind, start, checksKeys }) => {
       expect(await store.putIfAbsent("broken/once", Buffer.from("mine"))).toBe(true);
       expect(wire.broken).toBe(1);
       expect(await textOf(store, "broken/once")).toBe("mine");
+    });
+
+    test("under one of four parts that are sent at once: the object is whole", async () => {
+      const hasty = await openStore(server.config(wire.port), { ...LIMITS, atOnce: 4 });
+      wire.breaks({ of: "request", after: 5 * MIB, times: 1 });
+      await hasty.put("broken/four", Readable.from(bytes(LARGE)));
+      expect(wire.broken).toBe(1);
+      expect(await sha256(await store.get("broken/four"))).toBe(await sha256(bytes(LARGE)));
     });
 
     test("for good: an error within the limit, and no object", async () => {

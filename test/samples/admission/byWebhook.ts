@@ -307,8 +307,8 @@ export const BY_WEBHOOK: readonly Case[] = [
   },
   // What this version does not carry out.
   {
-    create: cluster({ backup: { parallel: 2 } }),
-    says: "spec.backup.parallel: not supported yet; got 2. Remove it.",
+    create: cluster({ logs: { resources: { limits: { cpu: "1" } } } }),
+    says: 'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',
   },
   {
     create: cluster({ monitoring: { exporter: { collectors: ["info_schema.table"] } } }),

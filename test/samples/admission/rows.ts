@@ -161,8 +161,8 @@ export const OF_CLUSTERS: readonly Row[] = [
     says: "shop is protected: not deleted. Set spec.deletion.protect: false first.",
   },
   {
-    what: "a field that is not supported yet",
-    says: "spec.backup.parallel: not supported yet; got 2. Remove it.",
+    what: "a field that would do nothing",
+    says: 'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',
   },
 ];
 
