@@ -9,7 +9,9 @@ test("refused where there is nothing to compare with", async () => {
 
 test("one instance that moves in is compared with the old server", async () => {
   const spec = { instances: 1, replicaOf: { endpoints: [{ host: "db" }], secretName: "db" } };
-  expect(await asked({ type: "verify" }, { spec })).toEqual([expect.stringMatching(/^plan: verify: /)]);
+  expect(await asked({ type: "verify" }, { spec })).toContain(
+    "plan: verify: all databases here and on the old server, at half speed",
+  );
 });
 
 test("accepted, with what it costs", async () => {

@@ -15,8 +15,8 @@ export const verify: TypeRules = {
         ]
       : refuseStopped(cluster, act);
   },
-  plan: ({ spec }) => [
-    `verify: ${spec.verify?.databases?.join(", ") ?? "all databases"} on every instance, at half speed`,
+  plan: ({ spec }, { cluster }) => [
+    `verify: ${spec.verify?.databases?.join(", ") ?? "all databases"} ${movesIn(cluster.spec) ? "here and on the old server" : "on every instance"}, at half speed`,
     "rows that clients keep changing are locked while they are compared, for a second or so",
   ],
 };
