@@ -151,7 +151,7 @@ test("a site that was cut off and went on writing keeps that, undoes it, and fol
   );
   expect(await kept("a")).toBe(lost.length);
   await waitUntil("it waits for a member of b", async () =>
-    /shop-2 must serve/.test((await step("a", 1, ["shop-2"])()) ?? ""),
+    /shop-2 must serve/.test((await step("a", 1, ["shop-2"])()).waitsFor ?? ""),
   );
   expect(await sums(await sites.leader("a"))).toBe(before);
 
