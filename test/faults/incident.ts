@@ -104,7 +104,8 @@ export async function runIncident(
     const backMs = Math.round(performance.now() - injected.at);
     const written = clients.acknowledged;
     const writesOn = (): boolean => clients.acknowledged > written + 4;
-    await stage("after the faults", waitUntil(errors, writesOn));
+    // A group's primary whose disk was full looks for room once a minute.
+    await stage("after the faults", waitUntil(errors, writesOn, options.wholeMs));
     await clients.stop();
     await watch.stop();
     const wrong = [...watch.wrong, ...cluster.unexpectedEnds.splice(0)];
