@@ -105,7 +105,7 @@ export async function runIncident(
     const written = clients.acknowledged;
     const writesOn = (): boolean => clients.acknowledged > written + 4;
     // A group's primary whose disk was full looks for room once a minute.
-    await stage("after the faults", waitUntil(errors, writesOn, options.wholeMs));
+    await stage("after the faults", waitUntil(errors, writesOn, { limitMs: options.wholeMs }));
     await clients.stop();
     await watch.stop();
     const wrong = [...watch.wrong, ...cluster.unexpectedEnds.splice(0)];
