@@ -227,6 +227,7 @@ export const FIELDS: readonly Field[] = [
         from: n === 1 ? "primary" : "shop-2",
         compression: n === 1 ? "none" : "zstd",
         rateLimit: `${n}0Mi`,
+        parallel: n,
       },
       encryption: { secretName: `key${n}`, key: `k${n}` },
       scratch: { size: `${n}0Gi`, storageClass: `class${n}` },
