@@ -141,16 +141,18 @@ const SILENT: readonly string[] = ["exchange", "archive", "link"];
 
 type Commands<Has> = Readonly<Record<string, (config: never, around: Has) => Promise<object>>>;
 
+/** Those of COMMANDS get their store opened. */
+function commandOf(name: string): Commands<Around>[string] | undefined {
+  const run = (COMMANDS as Commands<Surroundings>)[name];
+  if (run === undefined) return (WITHOUT_STORE as Commands<Around>)[name];
+  return async (config: StoreJob, around: Around) => {
+    const store = await openStore(config.store, { ...LIMITS, atOnce: config.parallel ?? 1 });
+    return run(config as never, { ...around, store });
+  };
+}
+
 async function main([command = "", file]: readonly string[]): Promise<object> {
-  const withStore = (COMMANDS as Commands<Surroundings>)[command];
-  const run =
-    (WITHOUT_STORE as Commands<Around>)[command] ??
-    (withStore &&
-      (async (config: StoreJob, around: Around) =>
-        withStore(config as never, {
-          ...around,
-          store: await openStore(config.store, { ...LIMITS, atOnce: config.parallel ?? 1 }),
-        })));
+  const run = commandOf(command);
   if (run === undefined || file === undefined)
     throw new Error(
       `usage: backup.js ${Object.keys({ ...COMMANDS, ...WITHOUT_STORE }).join("|")} CONFIG.json`,

@@ -1,8 +1,7 @@
 /** What mysqld is told of its group, word for word. */
 import { expect, test } from "vitest";
-import { setGlobals } from "../mysqld/sql";
+import { refuseWrites, setGlobals } from "../mysqld/sql";
 import { lookOf } from "./look";
-import { refuseWrites } from "../mysqld/sql";
 import {
   beginGroup,
   nameLeader,

@@ -3,7 +3,7 @@
  * executed what the leader had. Equal is equal. Where clients write into that very part it may differ for
  * that reason alone; then it is read once more under a lock that keeps it as it is until all have answered.
  */
-import { OUTSIDE_GTIDS } from "../../api/wire/outside";
+import { READ_EXECUTED } from "../../api/wire/outside";
 import type { ChecksumAnswer, ChecksumRequest } from "../../api/wire/verification";
 import { sumOf, type Part } from "./parts";
 import type { Row } from "../mysqld/session";
@@ -60,13 +60,12 @@ interface Asked {
   readonly part: Part;
 }
 
-/** What the others must have executed: read after the part itself, in the same round trip. */
-const EXECUTED = OUTSIDE_GTIDS;
+/** Of READ_EXECUTED: what the others must have, read after the part itself in the same round trip. */
 const gtidsIn = (rows: readonly Row[] | undefined): string =>
   String(rows?.[0]?.["gtids"] ?? "").replaceAll("\n", "");
 
 async function compareFree(reader: TableReader, others: Others, asked: Asked): Promise<Verdict> {
-  const [sums, executed] = await reader.ask([sumOf(asked.shape, asked.part), EXECUTED], PART_LIMIT_MS);
+  const [sums, executed] = await reader.ask([sumOf(asked.shape, asked.part), READ_EXECUTED], PART_LIMIT_MS);
   return judge(others, {
     ...asked,
     own: sumIn(sums?.[0]),
@@ -81,7 +80,7 @@ async function compareLocked(reader: TableReader, others: Others, asked: Asked):
     const answers = await reader.ask([...begin, sumOf(asked.shape, asked.part, true)], PART_LIMIT_MS);
     const own = sumIn(answers.at(-1)?.[0]);
     const judgeNow = async (): Promise<Verdict> => {
-      const [executed] = await reader.ask([EXECUTED], LOOK_LIMIT_MS);
+      const [executed] = await reader.ask([READ_EXECUTED], LOOK_LIMIT_MS);
       return judge(others, { ...asked, own, gtids: gtidsIn(executed), waitMs: LOCKED_WAIT_MS });
     };
     const first = await judgeNow();

@@ -22,6 +22,9 @@ export const EVENT = {
   taggedGtid: 42,
 } as const;
 
+/** The types of event with which a transaction that has a GTID begins. */
+export const HEADS: ReadonlySet<number> = new Set([EVENT.gtid, EVENT.taggedGtid]);
+
 export interface EventHeader {
   readonly type: number;
   /** Header, body and checksum. */

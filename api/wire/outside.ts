@@ -39,8 +39,8 @@ export interface MoveInConfig extends Pick<
   readonly isOnce?: boolean;
 }
 
-/** What it has committed. The link answers that for MariaDB as well. */
-export const OUTSIDE_GTIDS = "SELECT @@global.gtid_executed gtids";
+/** What a server has committed. The link answers that for MariaDB as well. */
+export const READ_EXECUTED = "SELECT @@global.gtid_executed gtids";
 
 export const OUTSIDE_STATE = fields({
   /** All that the endpoints which answer have committed; read after whether they are closed. */

@@ -3,14 +3,13 @@
  * leads, for as long as the cluster exists. Whatever fails, it says so, waits, and begins anew with what the
  * store has.
  */
-import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ArchiveConfig } from "../../api/wire/archive";
 import type { ArchiveState } from "../../api/wire/archiveState";
 import { errorText } from "../../api/kinds/errorText";
 import { countGtid, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { windowOf, type Base, type Window } from "../../api/plan/retention";
-import { parseKey } from "../catalog/encryption";
+import { readKey } from "../catalog/encryption";
 import { openStore } from "../store/open";
 import type { Store } from "../store/store";
 import { beginningOf, knownAfter, type Beginning } from "./beginning";
@@ -72,7 +71,7 @@ class Archiver {
     let rounds = 0;
     let [session, spool, pieces]: [Session?, Spool?, Pieces?] = [];
     try {
-      const key = config.key === undefined ? undefined : parseKey(await readFile(config.key, "utf8"));
+      const key = await readKey(config.key);
       const store = await openStore(config.store);
       pieces = new Pieces(store, config.clusterId, key);
       // Without a primary there is no reason to list a store with thousands of objects.

@@ -4,6 +4,7 @@
  * a part or manifest that was changed, left out or replaced is detected.
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
+import { readFile } from "node:fs/promises";
 import { sortedJson } from "../../api/kinds/sortedJson";
 import type { Manifest } from "../../api/wire/backups";
 import { foreignAt, type Placed } from "./place";
@@ -27,6 +28,10 @@ export function parseKey(text: string): Buffer {
     );
   return Buffer.from(digits, "hex");
 }
+
+/** From the file that a Job is told of; without one nothing is encrypted. @throws BadKey */
+export const readKey = async (file: string | undefined): Promise<Buffer | undefined> =>
+  file === undefined ? undefined : parseKey(await readFile(file, "utf8"));
 
 const code = (key: Buffer, text: string): Buffer => createHmac("sha256", key).update(text).digest();
 

@@ -2,12 +2,12 @@
  * A base backup: the data of one instance by remote CLONE, opened once to prove them, then stored in parts
  * with the manifest last. The instance's own mysqld does no more than send.
  */
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { BackupConfig, BackupPart, DumpManifest, Manifest } from "../../api/wire/backups";
-import { parseKey, sealed } from "../catalog/encryption";
+import { readKey, sealed } from "../catalog/encryption";
 import { keyOf, MANIFEST, missingOf } from "../catalog/layout";
 import { formatManifest } from "../catalog/manifest";
 import { Kept, type Store } from "../store/store";
@@ -55,7 +55,7 @@ export async function madeOnce<Of extends BackupConfig, Made>(
   const { path, scratch } = config;
   const done = await read(store, path);
   if (done !== undefined) return done;
-  const key = config.key === undefined ? undefined : parseKey(await readFile(config.key, "utf8"));
+  const key = await readKey(config.key);
   const account = await readAccount(config.account);
   await assertWritable(store, path);
   const data = join(scratch, "data");

@@ -3,12 +3,12 @@
  * moment. What is said to be restored has been opened by a mysqld and holds exactly the transactions that the
  * manifest or the plan names.
  */
-import { mkdir, readFile, rm, statfs } from "node:fs/promises";
+import { mkdir, rm, statfs } from "node:fs/promises";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { RestoreConfig, RestoredData } from "../../api/wire/backups";
 import { formatGtidSet, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
-import { assertKey, parseKey } from "../catalog/encryption";
+import { assertKey, readKey } from "../catalog/encryption";
 import { clusterFolder, keyOf, missingOf } from "../catalog/layout";
 import { unsuitable } from "../catalog/restorable";
 import { BATCH_BYTES, relayOf, replay } from "../replay/replay";
@@ -46,7 +46,7 @@ interface Goal extends Restored {
  * volume is empty then
  */
 export async function restore(config: RestoreConfig, around: Surroundings): Promise<Restored> {
-  const key = config.key === undefined ? undefined : parseKey(await readFile(config.key, "utf8"));
+  const key = await readKey(config.key);
   const target = targetOf(config);
   if (config.beside === true) await emptyBeside(target);
   const note = await noteOn(target);

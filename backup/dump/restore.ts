@@ -1,5 +1,4 @@
 /** A dump as the data directory of a new cluster's first instance. */
-import { readFile } from "node:fs/promises";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { escape } from "mysql2";
@@ -7,7 +6,7 @@ import type { DumpFile, DumpManifest, RestoreConfig } from "../../api/wire/backu
 import type { GtidText } from "../../api/mysql/gtid";
 import { EVENT_TABLE } from "../../api/mysql/ownData";
 import { dumpFileTitle, isDump, parseDump, partsOf } from "../catalog/dump";
-import { assertKey, parseKey } from "../catalog/encryption";
+import { assertKey, readKey } from "../catalog/encryption";
 import { keyOf, missingOf } from "../catalog/layout";
 import type { Surroundings } from "../copy/backup";
 import { manifestText, objectsIn } from "../copy/storedBackups";
@@ -54,7 +53,7 @@ export async function restoreDump(
   around: Surroundings,
 ): Promise<RestoredDump> {
   assertFits(path, config);
-  const key = config.key === undefined ? undefined : parseKey(await readFile(config.key, "utf8"));
+  const key = await readKey(config.key);
   assertKey(path, manifest, key);
   const target = targetOf(config);
   const done = await noteOn(target);

@@ -2,10 +2,9 @@
  * What one receiver gets of the other site's archive: the pieces that it lacks, and each new one as it is
  * stored. An archive has only what was committed.
  */
-import { readFile } from "node:fs/promises";
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
-import { EVENT, eventHeader, HEADER_BYTES, MAGIC, transactionHead } from "../../api/mysql/binlog";
+import { EVENT, eventHeader, HEADER_BYTES, HEADS, MAGIC, transactionHead } from "../../api/mysql/binlog";
 import type { OwnAccounts } from "../../api/mysql/events";
 import {
   containsGtid,
@@ -21,7 +20,7 @@ import type { FromCluster } from "../../api/wire/link";
 import { knownAfter } from "../binlogs/beginning";
 import { ByteReader } from "../binlogs/byteReader";
 import { Pieces } from "../binlogs/pieces";
-import { parseKey } from "../catalog/encryption";
+import { readKey } from "../catalog/encryption";
 import { firstPlace } from "../replay/history";
 import { openArchive, type Archive } from "../replay/stored";
 import { openStore } from "../store/open";
@@ -48,7 +47,6 @@ const QUIET_LOOKS = 5;
 /** A larger piece is fetched twice: nothing is passed on before its digest is checked. */
 const HELD_BYTES = 32 * 2 ** 20;
 const CHUNK_BYTES = 2 ** 20;
-const HEADS: ReadonlySet<number> = new Set([EVENT.gtid, EVENT.taggedGtid]);
 
 export class ArchiveFeed {
   private known: GtidSet;
@@ -72,7 +70,7 @@ export class ArchiveFeed {
 
   private async pass(): Promise<void> {
     const { archive: config, signal, isOver, reached } = this.options;
-    const key = config.key === undefined ? undefined : parseKey(await readFile(config.key, "utf8"));
+    const key = await readKey(config.key);
     const store = await openStore(config.store);
     const archive = await openArchive(store, config.clusterId, key);
     const pieces = new Pieces(store, config.clusterId, key);

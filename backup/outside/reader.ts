@@ -1,6 +1,6 @@
 /** Statements of the leader's comparison on the server outside (agent/verify), in one session. */
 import { formatGtidSet } from "../../api/mysql/gtid";
-import { OUTSIDE_GTIDS, type Outside } from "../../api/wire/outside";
+import { READ_EXECUTED, type Outside } from "../../api/wire/outside";
 import { OutsideServer } from "./server";
 
 /** Its locks go with it, should the leader fall silent while it holds some. */
@@ -26,7 +26,7 @@ export class OutsideReader {
     const answers: (readonly Texts[])[] = [];
     for (const statement of statements)
       answers.push(
-        statement === OUTSIDE_GTIDS
+        statement === READ_EXECUTED
           ? [{ gtids: formatGtidSet(await server.committed()) }]
           : await server.texts(statement),
       );

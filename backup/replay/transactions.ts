@@ -1,10 +1,8 @@
 /** Reads the transactions of a piece as it comes from the store: only their heads, whatever their length. */
-import { EVENT, eventHeader, HEADER_BYTES, MAGIC, transactionHead } from "../../api/mysql/binlog";
+import { eventHeader, HEADER_BYTES, HEADS, MAGIC, transactionHead } from "../../api/mysql/binlog";
 import { EMPTY, parseGtidSet, unionGtid, type GtidSet } from "../../api/mysql/gtid";
 import { ByteReader } from "../binlogs/byteReader";
 import type { Committed, Scanned } from "./history";
-
-const HEADS: ReadonlySet<number> = new Set([EVENT.gtid, EVENT.taggedGtid]);
 
 export interface Placed extends Committed {
   /** Where it begins, and the first byte behind it. */

@@ -54,6 +54,12 @@ export async function readSecrets(
   return new Map([...listed, ...others].map((secret) => [secret.metadata.name, secret]));
 }
 
+export const readSecret = (
+  kube: Pick<Kube, "get">,
+  namespace: string,
+  name: string,
+): Promise<Secret | undefined> => kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
+
 /** A value of the Secret as text; "" when it is not there. */
 export function valueOf(secret: Secret | undefined, key: string): string {
   return Buffer.from(secret?.data?.[key] ?? "", "base64").toString();
@@ -97,7 +103,7 @@ export async function ensureSecret(
   const own = context.secrets.get(name);
   if (own) return own;
   const { kube, namespace, initialised } = context;
-  const read = () => kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
+  const read = () => readSecret(kube, namespace, name);
   // A cluster that ran has all of them: what is not known as its own is the user's, and is not tried to be
   // made each time.
   const known = initialised ? await read() : undefined;

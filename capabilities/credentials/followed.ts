@@ -8,7 +8,7 @@ import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
 import { isFar } from "../../api/kinds/outside";
 import type { Secret } from "../../kube/objects";
-import { valueOf } from "../cluster/secrets";
+import { readSecret, valueOf } from "../cluster/secrets";
 import type { Context } from "../run/context";
 import { clusterRef } from "../run/otherCluster";
 import { placeNamed } from "../run/otherSite";
@@ -31,11 +31,9 @@ const loginsIn = (read: (whose: Whose, key: string) => string): Logins => {
 
 export async function readFollowedLogins({ cluster, kube, initialised }: Context): Promise<Logins> {
   const { metadata, spec, status } = cluster;
-  const secret = (namespace: string, name = "") =>
-    kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
   // That Secret is of one moment.
   if (isFar(spec) && !initialised && spec.replicaOf?.secretName !== undefined) {
-    const told = await secret(metadata.namespace, spec.replicaOf.secretName);
+    const told = await readSecret(kube, metadata.namespace, spec.replicaOf.secretName);
     return loginsIn((whose, key) => valueOf(told, `${whose}-${key}`));
   }
   const place = placeNamed(cluster, spec.replicaOf);
@@ -43,7 +41,7 @@ export async function readFollowedLogins({ cluster, kube, initialised }: Context
   const other = await kube.get<MySQLCluster>(clusterRef(place));
   if (!other || !admits(other, metadata.namespace)) return NONE;
   const [app, root] = await Promise.all(
-    [names.appSecret, names.rootSecret].map((of) => secret(place.namespace, of(place.name))),
+    [names.appSecret, names.rootSecret].map((of) => readSecret(kube, place.namespace, of(place.name))),
   );
   return loginsIn((whose, key) => valueOf({ app, root }[whose], key));
 }

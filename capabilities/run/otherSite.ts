@@ -11,7 +11,7 @@ import type { ArchiveConfig } from "../../api/wire/archive";
 import type { Secret } from "../../kube/objects";
 import { isOthers } from "../cluster/authorities";
 import type { Cluster } from "../cluster/cluster";
-import { secretObject, valueOf } from "../cluster/secrets";
+import { readSecret, secretObject, valueOf } from "../cluster/secrets";
 import type { Context } from "./context";
 import { clusterRef, type Place } from "./otherCluster";
 
@@ -40,9 +40,6 @@ export const ACCESS_FOLDER = "/etc/porpoise/other";
 export const accessSecret = (context: Context, { access }: FoundSite): Secret =>
   secretObject(context, names.link(context.name), access);
 
-const secretIn = ({ kube }: Asking, namespace: string, name: string): Promise<Secret | undefined> =>
-  kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
-
 /** The one that a spec names, as a place; undefined = it names none here. */
 export function placeNamed(
   { metadata }: Pick<Cluster, "metadata">,
@@ -65,7 +62,7 @@ export async function findNear(asking: Asking, { name, namespace }: Place): Prom
   const clusterId = cluster.metadata.annotations?.[ANNOTATION.clusterId];
   const [system, agent, tls] = await Promise.all(
     [names.systemSecret, names.agentSecret, names.tlsSecret].map((of) =>
-      secretIn(asking, namespace, of(name)),
+      readSecret(asking.kube, namespace, of(name)),
     ),
   );
   if (clusterId === undefined || !system || !agent || !tls)
@@ -108,7 +105,9 @@ async function readAccess(
   { secretName, caSecretName }: Readonly<Record<"secretName" | "caSecretName", string>>,
 ): Promise<Pick<FoundSite, "access" | "agents"> | { readonly waitsFor: string }> {
   const [account, authority] = await Promise.all(
-    [secretName, caSecretName].map((name) => secretIn(asking, asking.cluster.metadata.namespace, name)),
+    [secretName, caSecretName].map((name) =>
+      readSecret(asking.kube, asking.cluster.metadata.namespace, name),
+    ),
   );
   const needed = [
     [secretName, account, "username"],

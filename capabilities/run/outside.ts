@@ -3,9 +3,8 @@ import { names } from "../../api/kinds/names";
 import { accountsOf, endpointsOf, type NamedSource } from "../../api/kinds/outside";
 import { seriesOf } from "../../api/mysql/versions";
 import type { FromOutside } from "../../api/wire/link";
-import type { Secret } from "../../kube/objects";
 import { readOnly, secretVolume, type PodVolumes } from "../cluster/pods/volumes";
-import { valueOf } from "../cluster/secrets";
+import { readSecret, valueOf } from "../cluster/secrets";
 import type { Context } from "./context";
 
 const ACCOUNT = { folder: "/etc/porpoise/outside", keys: ["username", "password"] };
@@ -26,7 +25,7 @@ export async function findOutside(
   const { cluster, kube, namespace, observed } = context;
   const { secretName = "", tls: { verify = "identity", caSecretName } = {}, databases } = source;
   const users = accountsOf(source);
-  const read = (name: string) => kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
+  const read = (name: string) => readSecret(kube, namespace, name);
   const needed = [
     { name: secretName, ...ACCOUNT },
     ...(caSecretName === undefined ? [] : [{ name: caSecretName, ...AUTHORITY }]),

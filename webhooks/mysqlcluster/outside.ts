@@ -21,6 +21,9 @@ const idle = (at: Path, fields: Readonly<Record<string, unknown>>, why: string):
     value === undefined ? [] : [refuse([...at, name], why, { remedy: "Remove it." })],
   );
 
+const twoBeginnings = (at: Path): Problem =>
+  refuse(at, "its first data come from there", { remedy: "Remove the other beginning." });
+
 export function validateOutside(change: Change): Problem[] {
   const { spec } = change.next;
   if (spec.replicaOf === undefined) return [];
@@ -48,9 +51,7 @@ function ofServer(change: Change, source: ReplicaOf): Problem[] {
     (field) => before && previous.status?.term && String(before[field]) !== String(source[field]),
   );
   return [
-    ...(isFilled
-      ? [refuse(path, "its first data come from there", { remedy: "Remove the other beginning." })]
-      : []),
+    ...(isFilled ? [twoBeginnings(path)] : []),
     ...changed.map((field) =>
       refuse([...AT, field], "fixed with the first copy", { remedy: "Put it back." }),
     ),
@@ -71,9 +72,7 @@ function ofCluster(change: Change, source: ReplicaOf): Problem[] {
     ...(hasMovedIn(change)
       ? [refuse(path, "it has the data of a server outside", { remedy: "Promote it first." })]
       : []),
-    ...(isFilled
-      ? [refuse(path, "its first data come from there", { remedy: "Remove the other beginning." })]
-      : []),
+    ...(isFilled ? [twoBeginnings(path)] : []),
     ...(isFar(next.spec) ? ofFar(change, source) : []),
   ];
 }
@@ -107,9 +106,7 @@ export function validateClone({ next, previous }: Change): Problem[] {
     ...(method === "auto" || method === fits
       ? []
       : [refuse([...CLONE, "method"], `${of} is copied by ${fits}`, { got: method, remedy: "Remove it." })]),
-    ...(next.spec.storage?.dataSource
-      ? [refuse(CLONE, "its first data come from there", { remedy: "Remove the other beginning." })]
-      : []),
+    ...(next.spec.storage?.dataSource ? [twoBeginnings(CLONE)] : []),
   ];
 }
 
