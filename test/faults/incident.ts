@@ -61,6 +61,10 @@ export class Unfinished extends Error {}
 /** After the faults clients write at full pace for so long. A group's member is back only with all rows. */
 const FULL_PACE_MS = { raft: 20_000, group: 2_000 };
 
+/** A group keeps a primary whose disk is full, and that looks for room once a minute. */
+const writesOnLimit = ({ first, second }: IncidentPlan, { isGroup }: Cluster): { limitMs?: number } =>
+  isGroup && [first.fault, second?.fault].includes("disk-full") ? { limitMs: 120_000 } : {};
+
 /** A clone begins late: the member is away first, or comes back with an empty volume. A group notices late. */
 const momentMs = (moment: Moment, { isGroup }: Cluster): number =>
   (moment === "clone" ? 15_000 : 3_000) + (isGroup ? 9_000 : 0);
@@ -104,8 +108,7 @@ export async function runIncident(
     const backMs = Math.round(performance.now() - injected.at);
     const written = clients.acknowledged;
     const writesOn = (): boolean => clients.acknowledged > written + 4;
-    // A group's primary whose disk was full looks for room once a minute.
-    await stage("after the faults", waitUntil(errors, writesOn, { limitMs: options.wholeMs }));
+    await stage("after the faults", waitUntil(errors, writesOn, writesOnLimit(plan, cluster)));
     await clients.stop();
     await watch.stop();
     const wrong = [...watch.wrong, ...cluster.unexpectedEnds.splice(0)];
