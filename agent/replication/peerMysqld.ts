@@ -13,6 +13,8 @@ const ANSWER_MS = 5_000;
 
 interface Answer {
   readonly executed: GtidText;
+  /** What it is executing; a commit that waits for an acknowledgement is here alone. */
+  readonly owned: GtidText;
   /** The replicas' password that it accepts: a changed Secret reaches the members one after the other. */
   readonly password: string;
 }
@@ -39,9 +41,11 @@ async function ask(options: MysqlOptions, member: MemberId, account: Account): P
       : { ca: await file("ca.crt"), cert: await file("tls.crt"), key: await file("tls.key") };
   const connection = await connect({ ...options.locate(member), user, password, ssl });
   try {
-    const asked = connection.query("SELECT @@GLOBAL.gtid_executed executed");
+    const asked = connection.query("SELECT @@GLOBAL.gtid_owned owned, @@GLOBAL.gtid_executed executed");
     const [rows] = await withTimeout(asked, ANSWER_MS, () => new Error(`no answer within ${ANSWER_MS} ms`));
-    return { executed: String((rows as { executed: string }[])[0]?.executed ?? ""), password };
+    const [{ executed = "", owned = "" } = {}] = rows as { executed?: string; owned?: string }[];
+    // Each is followed by the number of its session.
+    return { executed, owned: owned.replace(/#\d+/g, ""), password };
   } finally {
     connection.destroy();
   }

@@ -15,6 +15,7 @@ export const HEADER_BYTES = 19;
 export const GTID_BYTES = 128;
 
 export const EVENT = {
+  rotate: 4,
   formatDescription: 15,
   gtid: 33,
   anonymous: 34,

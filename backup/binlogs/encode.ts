@@ -34,6 +34,17 @@ export function encodeGtidSet(set: GtidSet): Buffer {
   return Buffer.concat([head, ...sources]);
 }
 
+const BINLOG_DUMP = 0x12;
+
+/** The command for all from a place on, and without end. */
+export function dumpCommandAt(file: string, position: number, serverId: number): Buffer {
+  const head = Buffer.alloc(11);
+  head.writeUInt8(BINLOG_DUMP, 0);
+  head.writeUInt32LE(position, 1);
+  head.writeUInt32LE(serverId, 7);
+  return Buffer.concat([head, Buffer.from(file)]);
+}
+
 const BINLOG_DUMP_GTID = 0x1e;
 /** The set counts, not a position. */
 const THROUGH_GTID = 4;

@@ -21,7 +21,7 @@ export class ReplicationRefused extends Error {
 }
 
 /** About files and connections: they belong to no transaction. Rotation, end of a server, heartbeats. */
-const PASSED_OVER: ReadonlySet<number> = new Set([3, 4, 27, 41, EVENT.previousGtids]);
+export const ABOUT_FILES: ReadonlySet<number> = new Set([3, EVENT.rotate, 27, 41, EVENT.previousGtids]);
 const KEPT_WHOLE: ReadonlySet<number> = new Set([
   EVENT.formatDescription,
   EVENT.anonymous,
@@ -29,7 +29,7 @@ const KEPT_WHOLE: ReadonlySet<number> = new Set([
   EVENT.taggedGtid,
 ]);
 
-const isPassedOn = (type: number): boolean => !PASSED_OVER.has(type) && !KEPT_WHOLE.has(type);
+const isPassedOn = (type: number): boolean => !ABOUT_FILES.has(type) && !KEPT_WHOLE.has(type);
 
 /** One that is longer continues in the next. */
 const PACKET_MAX = 0xffffff;
@@ -64,6 +64,9 @@ export class EventReader {
   /** Undefined = the first byte of a payload comes next. */
   private status: number | undefined;
   private event: { readonly header: Buffer; readonly type: number; left: number } | undefined;
+
+  /** `aboutFiles`: those come too, each as a whole. */
+  constructor(private readonly wanted: { readonly aboutFiles?: boolean } = {}) {}
 
   /** @throws Refused; Error when the bytes make no sense */
   read(chunk: Buffer): Sent[] {
@@ -115,7 +118,7 @@ export class EventReader {
 
   private readBody(event: NonNullable<typeof this.event>, bytes: Buffer, sent: Sent[]): Buffer {
     const { header, type } = event;
-    if (KEPT_WHOLE.has(type)) {
+    if (KEPT_WHOLE.has(type) || (this.wanted.aboutFiles === true && ABOUT_FILES.has(type))) {
       const { all, rest } = this.held.take(bytes, event.left);
       if (all === undefined) return rest;
       sent.push({ type, event: Buffer.concat([header, all]) });

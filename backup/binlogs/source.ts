@@ -187,13 +187,13 @@ export const socketOf = (connection: Connection): Duplex =>
  */
 export class Dump {
   private readonly chunks: AsyncIterator<Buffer>;
-  private readonly reader = new EventReader();
   private next: { readonly chunk: Promise<IteratorResult<Buffer>>; readonly since: number } | undefined;
 
   private constructor(
     private readonly socket: Duplex,
     /** The server's. */
     readonly uuid: string,
+    private readonly reader: EventReader,
   ) {
     this.chunks = socket[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   }
@@ -207,7 +207,7 @@ export class Dump {
   static async over(
     { ask, socket }: Pick<Session, "ask" | "socket">,
     command: Buffer,
-    identity = "@@server_uuid",
+    { identity = "@@server_uuid", aboutFiles = false } = {},
   ): Promise<Dump> {
     try {
       const { uuid } = await ask(`SELECT ${identity} uuid`);
@@ -219,7 +219,7 @@ export class Dump {
       const head = Buffer.alloc(4);
       head.writeUIntLE(command.length, 0, 3);
       socket.write(Buffer.concat([head, command]));
-      return new Dump(socket, String(uuid));
+      return new Dump(socket, String(uuid), new EventReader({ aboutFiles }));
     } catch (error) {
       socket.destroy();
       throw error;

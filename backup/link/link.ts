@@ -9,6 +9,7 @@ import { errorText } from "../../api/kinds/errorText";
 import type { LinkConfig } from "../../api/wire/link";
 import { ReplicationRefused } from "../binlogs/events";
 import { OutsideFeed } from "./outsideFeed";
+import { OutsideLog } from "./outsideLog";
 import { GONE, packets, refusal } from "./packets";
 import { Questions } from "./questions";
 import { receive } from "./receiver";
@@ -29,11 +30,13 @@ interface Link {
   readonly uuid: string;
   /** Of another cluster. */
   readonly feed: SiteFeed | undefined;
+  readonly log: OutsideLog;
 }
 
 /** Resolves with the signal. */
 export async function runLink(config: LinkConfig, { signal, log }: Around): Promise<void> {
-  const link = { uuid: randomUUID(), feed: "outside" in config ? undefined : new SiteFeed(config) };
+  const feed = "outside" in config ? undefined : new SiteFeed(config);
+  const link = { uuid: randomUUID(), feed, log: new OutsideLog() };
   const sockets = new Set<Socket>();
   const listener = createServer((socket) => {
     sockets.add(socket);
@@ -55,10 +58,10 @@ export async function runLink(config: LinkConfig, { signal, log }: Around): Prom
   for (const socket of sockets) socket.destroy();
 }
 
-async function serve(socket: Socket, config: LinkConfig, { uuid, feed }: Link): Promise<void> {
+async function serve(socket: Socket, config: LinkConfig, { uuid, feed, log }: Link): Promise<void> {
   const gone = new AbortController();
   socket.on("close", () => gone.abort(new Error("the receiver has left")));
-  const questions = new Questions(config, feed);
+  const questions = new Questions(config, feed, log.committed);
   const server = { uuid, id: SERVER_ID, seconds: 0, ask: (text: string) => questions.answer(text) };
   const asked = await receive(socket, config.own, server).finally(() => questions.close());
   if (asked === undefined) return;
@@ -67,7 +70,7 @@ async function serve(socket: Socket, config: LinkConfig, { uuid, feed }: Link): 
   to.resume(); // It says nothing more, and its end must be seen.
   const options = { known, serverId: SERVER_ID, to, signal: gone.signal };
   try {
-    if ("outside" in config) await OutsideFeed.run({ ...options, ...config, out: new Sender(options) });
+    if ("outside" in config) await OutsideFeed.run({ ...options, ...config, log, out: new Sender(options) });
     else await feed?.run(options);
   } catch (error) {
     // In the midst of an event the receiver takes this for a part of it, and begins anew.

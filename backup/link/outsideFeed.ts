@@ -1,26 +1,29 @@
 /**
  * What one receiver gets of a server that Porpoise does not run: its events one by one, since MySQL 5.7 does
  * not say how long a transaction is. As in feed.ts, only what is committed;
- * MariaDB does not tell that from what is in its log. Its accounts are kept out by the
+ * MariaDB, and MySQL without GTIDs, do not tell that from what is in the log. Its accounts are kept out by the
  * receiver's own filter (agent/site/sql.ts).
  */
-import { EVENT, eventHeader, gtidOf, hasChecksum, HEADER_BYTES } from "../../api/mysql/binlog";
+import { EVENT, eventHeader, gtidOf, hasChecksum, HEADER_BYTES, MAGIC } from "../../api/mysql/binlog";
 import { CHECKSUM_BYTES, databaseOf, textAt, TYPE } from "../../api/mysql/events";
 import { EMPTY, type GtidSet } from "../../api/mysql/gtid";
 import type { FromOutside } from "../../api/wire/link";
-import type { Sent } from "../binlogs/events";
-import { dumpCommand } from "../binlogs/encode";
+import { ABOUT_FILES, type Sent } from "../binlogs/events";
+import { dumpCommand, dumpCommandAt } from "../binlogs/encode";
 import { Dump, SERVER_ID, socketOf } from "../binlogs/source";
 import { withDefiner } from "../outside/definer";
 import { gtidText, positionOf } from "../outside/mariadb";
 import { isOfOtherDatabase } from "../outside/otherDatabases";
+import { lastAnchor, type Place } from "../outside/positions";
 import { OutsideServer } from "../outside/server";
 import { headOf, statement, withEnd } from "./events";
 import type { FeedOptions } from "./feed";
 import { FromMariadb } from "./mariadb";
+import { Numbering } from "./numbering";
+import type { OutsideLog } from "./outsideLog";
 import { HEARTBEAT_MS, untilCommitted, type Sender } from "./sender";
 
-type Options = Pick<FeedOptions, "known" | "out" | "signal"> & FromOutside;
+type Options = Pick<FeedOptions, "known" | "out" | "signal"> & FromOutside & { readonly log: OutsideLog };
 
 const ANSWER_MS = 15_000;
 /** Of an event that is looked at: a statement, or any of MariaDB's. It is in memory several times. */
@@ -34,12 +37,15 @@ const OLD_NAMES = "SET @master_binlog_checksum = 'CRC32', @master_heartbeat_peri
 interface Coming {
   left: number;
   readonly gathered?: Buffer[];
+  /** The receiver has it. */
+  readonly isDropped?: boolean;
 }
 
 export class OutsideFeed {
   known: GtidSet = EMPTY;
   private readonly out: Sender;
   private readonly mariadb: FromMariadb | undefined;
+  private numbering: Numbering | undefined;
   private coming: Coming | undefined;
 
   private constructor(
@@ -72,7 +78,8 @@ export class OutsideFeed {
     const { settings, command } = await this.request();
     const server = await OutsideServer.at(options.outside, asked.endpoint, ANSWER_MS);
     const ask = (sql: string) => server.row(settings).then(() => server.row(sql));
-    const dump = await Dump.over({ ask, socket: socketOf(server.connection) }, command, asked.identity);
+    const wanted = { identity: asked.identity, aboutFiles: true };
+    const dump = await Dump.over({ ask, socket: socketOf(server.connection) }, command, wanted);
     if (dump.uuid === this.identity) return dump;
     dump.close();
     throw new Error("its address leads to several servers: name one of them");
@@ -81,46 +88,66 @@ export class OutsideFeed {
   /** For all that the receiver lacks. */
   private async request(): Promise<{ readonly settings: string; readonly command: Buffer }> {
     const { known } = this.options;
+    const anchor = lastAnchor(known);
+    if (anchor) return { settings: OLD_NAMES, command: await this.numberFrom(anchor) };
     await this.ask();
     if (this.mariadb) {
       const position = positionOf(known).map(gtidText).join(",");
       const settings = `${OLD_NAMES}, @mariadb_slave_capability = 4, @slave_connect_state = '${position}'`;
       // The old command, from the beginning of no file: the position is in the session.
-      const command = Buffer.of(0x12, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0);
-      command.writeUInt32LE(SERVER_ID, 7);
-      return { settings, command };
+      return { settings, command: dumpCommandAt("", MAGIC.length, SERVER_ID) };
     }
     // A server that has no tags does not understand a set with them.
     const plain = new Map([...known].filter(([source]) => !source.includes(":") || this.known.has(source)));
     return { settings: OLD_NAMES, command: dumpCommand(plain, SERVER_ID) };
   }
 
+  /** @returns the command for the log from there on */
+  private async numberFrom(anchor: Place): Promise<Buffer> {
+    const { base, server } = await this.asked.logEnd();
+    if (server !== anchor.server)
+      throw new Error("it is not the server that was copied, and without GTIDs no other can be followed");
+    this.options.log.numbering = this.numbering = new Numbering(anchor, this.options.known);
+    return dumpCommandAt(`${base}.${String(anchor.file).padStart(6, "0")}`, anchor.position, SERVER_ID);
+  }
+
   private async pass(dump: Dump): Promise<never> {
     for (;;) {
       this.options.signal.throwIfAborted();
       for (const sent of await dump.read(HEARTBEAT_MS / 2)) await this.take(sent);
-      if (this.coming === undefined) await this.out.beat();
+      if (this.coming === undefined || this.coming.isDropped === true) await this.out.beat();
     }
   }
 
   private async take(sent: Sent): Promise<void> {
     if (sent.type === undefined) return this.goOn(sent.bytes);
-    const body = sent.event.subarray(HEADER_BYTES);
-    if (sent.type === EVENT.anonymous)
-      throw new Error("the source has committed without a GTID: gtid_mode must stay ON");
-    if (sent.type === EVENT.formatDescription) {
-      if (!hasChecksum(body))
-        throw new Error("the source's log has no checksums: binlog_checksum must stay CRC32");
-      const description = this.mariadb?.description(sent.event) ?? sent.event;
-      await this.out.beginLog(description);
-      this.count(description);
-    } else {
-      await untilCommitted(this, gtidOf(sent.type, body), {
-        signal: this.options.signal,
-        beat: () => this.out.beat(),
-      });
-      await this.send(sent.event);
+    const { numbering } = this;
+    const { type, event } = sent;
+    if (type === EVENT.rotate) return numbering?.rotate(event);
+    if (type === EVENT.formatDescription) await this.beginLog(event);
+    else if (!ABOUT_FILES.has(type)) await this.beginTransaction(type, event);
+    numbering?.passed(event);
+  }
+
+  private async beginLog(own: Buffer): Promise<void> {
+    if (!hasChecksum(own.subarray(HEADER_BYTES)))
+      throw new Error("the source's log has no checksums: binlog_checksum must stay CRC32");
+    const description = this.mariadb?.description(own) ?? own;
+    await this.out.beginLog(description);
+    this.count(description);
+    for (const event of this.numbering?.begin(own) ?? []) await this.send(event);
+  }
+
+  private async beginTransaction(type: number, own: Buffer): Promise<void> {
+    if (this.numbering) {
+      for (const event of this.numbering.next(own)) await this.send(event);
+      return;
     }
+    if (type === EVENT.anonymous)
+      throw new Error("the source has committed without a GTID: gtid_mode must stay ON");
+    const waiting = { signal: this.options.signal, beat: () => this.out.beat() };
+    await untilCommitted(this, gtidOf(type, own.subarray(HEADER_BYTES)), waiting);
+    await this.send(own);
   }
 
   private count(header: Buffer): void {
@@ -129,6 +156,8 @@ export class OutsideFeed {
 
   private begin(header: Buffer): Coming {
     const { type, length } = eventHeader(header);
+    this.numbering?.passed(header);
+    if (this.numbering?.isKnown === true) return { left: length, isDropped: true };
     const isRead = (type === TYPE.query || this.mariadb !== undefined) && length <= READ_MAX;
     if (isRead) return { left: length, gathered: [] };
     if (this.mariadb) throw new Error("MariaDB sends a row of more than 32 MiB, which cannot be followed");
@@ -141,7 +170,7 @@ export class OutsideFeed {
     const coming = (this.coming ??= this.begin(bytes));
     coming.left -= bytes.length;
     if (coming.gathered) coming.gathered.push(bytes);
-    else await this.out.stream(bytes);
+    else if (coming.isDropped !== true) await this.out.stream(bytes);
     if (coming.left > 0) return;
     this.coming = undefined;
     if (coming.gathered === undefined) return;

@@ -2,6 +2,7 @@
 import { ASK, LINK_QUESTION, type LinkConfig, type LinkQuestion } from "../../api/wire/link";
 import { messageInText } from "../../api/wire/schema";
 import { OutsideReader } from "../outside/reader";
+import type { ReadCommitted } from "../outside/server";
 import { stateOf } from "../outside/state";
 import { readFarPrimary } from "./farPrimary";
 import type { SiteFeed } from "./siteFeed";
@@ -12,6 +13,7 @@ export class Questions {
   constructor(
     private readonly config: LinkConfig,
     private readonly feed: SiteFeed | undefined,
+    private readonly committed: ReadCommitted,
   ) {}
 
   /** As JSON; undefined = that is no question. */
@@ -27,15 +29,15 @@ export class Questions {
   }
 
   private async about(question: LinkQuestion): Promise<object> {
-    const { config } = this;
+    const { config, committed } = this;
     if (question.about === "feed") return this.feed?.state ?? {};
     if (question.about === "far") {
       if ("outside" in config || !config.live) throw new Error("the link reaches no cluster's primary");
       return readFarPrimary(config.live, question);
     }
     if (!("outside" in config)) throw new Error("the link reads no server outside");
-    if (question.about === "outside") return stateOf(config, question.check);
-    this.reader ??= new OutsideReader(config.outside);
+    if (question.about === "outside") return stateOf(config, { checked: question.check, committed });
+    this.reader ??= new OutsideReader(config.outside, committed);
     return { answers: await this.reader.read(question.statements) };
   }
 }

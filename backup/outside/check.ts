@@ -2,7 +2,7 @@
 import { escapeId } from "mysql2";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { compareSeries } from "../../api/mysql/versions";
-import type { Destination } from "../../api/wire/outside";
+import type { Destination, MoveInConfig } from "../../api/wire/outside";
 import { comesAlong } from "./otherDatabases";
 import { PROVIDER_VARIABLES, providerOf } from "./providers";
 import { isMariadb, type OutsideServer } from "./server";
@@ -16,6 +16,8 @@ export interface Facts {
   readonly strange?: readonly string[];
   /** It is copied, and not followed. */
   readonly isOnce?: boolean;
+  /** It is one of several endpoints. */
+  readonly hasOthers?: boolean;
 }
 
 export interface TableFacts {
@@ -53,8 +55,7 @@ const STRANGE = [
 
 export async function check(
   server: OutsideServer,
-  destination: Destination,
-  { isOnce }: Pick<Facts, "isOnce"> = {},
+  { outside, destination, isOnce }: Pick<MoveInConfig, "outside" | "destination" | "isOnce">,
 ): Promise<Findings> {
   const keyOf = ({ db, name }: Readonly<Record<string, unknown>>): string => JSON.stringify([db, name]);
   const keyed = new Set((await server.rows(KEYED)).map(keyOf));
@@ -67,10 +68,8 @@ export async function check(
   for (const sql of server.isMariadb ? STRANGE : [])
     for (const { db, what } of await server.rows(sql))
       if (comesAlong(String(db), destination)) strange.push(String(what));
-  return judge(
-    { variables: await server.variables(VARIABLES), grants, tables, strange, isOnce },
-    destination,
-  );
+  const [variables, hasOthers] = [await server.variables(VARIABLES), outside.endpoints.length > 1];
+  return judge({ variables, grants, tables, strange, isOnce, hasOthers }, destination);
 }
 
 export const seriesIn = (version = ""): string => /^\d+\.\d+/.exec(version)?.[0] ?? version;
@@ -107,8 +106,13 @@ const GTID_STEPS = ["OFF", "OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"];
 /** What the applier, and the link, need. */
 const NEEDED = { binlog_format: "ROW", binlog_row_image: "FULL", binlog_checksum: "CRC32" };
 
-function ofLog({ variables }: Facts): string[] {
-  const { log_bin: log, gtid_mode: gtids = "OFF", version = "" } = variables;
+/** It is followed by the places in its binary log (positions.ts). */
+const isByPositions = ({ variables: { gtid_mode: mode, version = "" }, isOnce }: Facts): boolean =>
+  mode !== "ON" && !isMariadb(version) && isOnce !== true;
+
+function ofLog(facts: Facts): string[] {
+  const { variables, hasOthers } = facts;
+  const { log_bin: log, gtid_mode: gtids = "OFF" } = variables;
   const provider = providerOf(variables);
   const mend = (run: string, settings: readonly string[]): string =>
     provider
@@ -123,8 +127,8 @@ function ofLog({ variables }: Facts): string[] {
       `Its log is compressed. ${mend("Run", ["log_bin_compress=OFF"])}`,
     ],
     [
-      gtids !== "ON" && !isMariadb(version),
-      `It has no GTIDs. ${mend("Run, and keep in its my.cnf", ["enforce_gtid_consistency=ON", ...steps])}`,
+      isByPositions(facts) && hasOthers === true,
+      `It has no GTIDs, so only one endpoint can be followed: name the primary alone, or switch them on. ${mend("Run, and keep in its my.cnf", ["enforce_gtid_consistency=ON", ...steps])}`,
     ],
     ...Object.entries(NEEDED).map(([name, value]) => {
       const remedy = mend("Run, and let its clients connect anew", [`${name}=${value}`]);
@@ -145,14 +149,16 @@ function ofNames({ variables }: Facts, { lowerCaseTableNames }: Destination): st
 /** Without the last three, views, triggers and events would be missing without a word. */
 const RIGHTS = ["REPLICATION SLAVE", "SELECT", "LOCK TABLES", "SHOW VIEW", "TRIGGER", "EVENT"];
 
-function ofRights({ grants, isOnce }: Facts): string[] {
+function ofRights(facts: Facts): string[] {
+  const { grants, isOnce } = facts;
+  const needed = isByPositions(facts) ? [...RIGHTS, "REPLICATION CLIENT"] : RIGHTS;
   const everywhere = grants.flatMap((line) => {
     const [, rights, who] = /^GRANT (.+?) ON \*\.\* TO (\S+)/.exec(line) ?? [];
     return rights === undefined || who === undefined ? [] : [{ rights: rights.split(/, ?/), who }];
   });
   const has = new Set(everywhere.flatMap(({ rights }) => rights));
   if (isOnce === true) has.add("REPLICATION SLAVE");
-  const lacks = has.has("ALL PRIVILEGES") ? [] : RIGHTS.filter((right) => !has.has(right));
+  const lacks = has.has("ALL PRIVILEGES") ? [] : needed.filter((right) => !has.has(right));
   const revoked = grants.flatMap((line) => {
     const [, rights, db = "", who] = /^REVOKE (.+?) ON `(.+)`\.\* FROM (\S+)/.exec(line) ?? [];
     const hides =
@@ -183,7 +189,8 @@ const ofStrange = ({ strange = [] }: Facts): string[] =>
 
 const DAY_S = 86_400;
 
-function notesOf({ variables, tables }: Facts, { owner, users }: Destination): string[] {
+function notesOf(facts: Facts, { owner, users }: Destination): string[] {
+  const { variables, tables } = facts;
   const provider = providerOf(variables);
   const keyless = tables.filter(({ hasKey }) => !hasKey).map(sqlName);
   const keptS =
@@ -194,6 +201,10 @@ function notesOf({ variables, tables }: Facts, { owner, users }: Destination): s
     [
       variables[DEPENDENCIES] === "COMMIT_ORDER" && variables["version"]?.startsWith("8.") === true,
       `It is followed faster with ${DEPENDENCIES}=WRITESET there.`,
+    ],
+    [
+      isByPositions(facts),
+      "It has no GTIDs, and is followed by the places in its binary log: after a failover there the cluster has to be made anew.",
     ],
     [provider !== undefined, provider?.keep ?? ""],
     [keyless.length > 0, `Changes of tables without a key are followed slowly: ${firstOf(keyless, ", ")}.`],

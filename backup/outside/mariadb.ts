@@ -1,5 +1,6 @@
 /** MariaDB's words in MySQL's: its GTIDs, and the definitions of its tables. Pure. */
 import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
+import { uuidText } from "./uuidText";
 
 export interface MariaGtid {
   readonly domain: number;
@@ -25,8 +26,7 @@ export function uuidOf({ domain, server }: MariaGtid, part = 0): Buffer {
 export function setOf(position: string): GtidSet {
   const names = (position.match(/\d+-\d+-\d+/g) ?? []).map((one) => {
     const [domain = 0, server = 0, number = 0] = one.split("-").map(Number);
-    const hex = uuidOf({ domain, server, number }).toString("hex");
-    return `${hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")}:${number}`;
+    return `${uuidText(uuidOf({ domain, server, number }))}:${number}`;
   });
   return parseGtidSet(names.join(","));
 }

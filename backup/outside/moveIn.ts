@@ -45,7 +45,7 @@ export async function moveIn(config: MoveInConfig, around: Around): Promise<void
   const source = await OutsideServer.first(outside);
   try {
     const accounts = await readAccounts(source, config);
-    const found = await check(source, destination, config);
+    const found = await check(source, config);
     const [obstacles, notes] = [
       [...found.obstacles, ...accounts.obstacles],
       [...found.notes, ...accounts.notes],
@@ -88,7 +88,8 @@ async function copy(copying: Copying, grants: readonly string[]): Promise<string
   const structureNow = () => beside((server) => readStructure(server, config.destination));
   const structure = await structureNow();
   const { databases, tables, programs } = structure;
-  const gtids = await beside((locking) => beginSnapshot(source, locking, { tables, signal: around.signal }));
+  const wanted = { tables, signal: around.signal, isOnce: config.isOnce };
+  const gtids = await beside((locking) => beginSnapshot(source, locking, wanted));
   around.progress.phase(
     "copying",
     sizes.reduce((sum, { bytes }) => sum + bytes, 0),

@@ -32,7 +32,15 @@ describe("the check", () => {
       { variables: { version: "10.11.6-MariaDB" }, strange: ["a.b has the type uuid"] },
       /a.b has the type uuid/,
     ],
-    [{ variables: { gtid_mode: "ON_PERMISSIVE" } }, /consistency=ON; SET GLOBAL gtid_mode=ON;$/],
+    [{ variables: { gtid_mode: "OFF" } }, /^$/],
+    [
+      { variables: { gtid_mode: "ON_PERMISSIVE" }, hasOthers: true },
+      /consistency=ON; SET GLOBAL gtid_mode=ON;$/,
+    ],
+    [
+      { variables: { gtid_mode: "OFF" }, grants: ["GRANT SELECT ON *.* TO `m`@`%`"] },
+      /EVENT, REPLICATION CLIENT ON/,
+    ],
     [{ variables: { binlog_format: "MIXED" } }, /SET GLOBAL binlog_format=ROW;$/],
     [{ variables: { lower_case_table_names: "2" } }, /with 1 in spec.config/],
     [

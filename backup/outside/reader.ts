@@ -1,7 +1,7 @@
 /** Statements of the leader's comparison on the server outside (agent/verify), in one session. */
 import { formatGtidSet } from "../../api/mysql/gtid";
 import { READ_EXECUTED, type Outside } from "../../api/wire/outside";
-import { OutsideServer } from "./server";
+import { OutsideServer, type ReadCommitted } from "./server";
 
 /** Its locks go with it, should the leader fall silent while it holds some. */
 const SESSION = "SET SESSION wait_timeout=60, time_zone='+00:00', sql_mode=''";
@@ -13,7 +13,10 @@ type Texts = Readonly<Record<string, string>>;
 export class OutsideReader {
   private readonly opening: Promise<OutsideServer>;
 
-  constructor(outside: Outside) {
+  constructor(
+    outside: Outside,
+    private readonly committed: ReadCommitted,
+  ) {
     this.opening = OutsideServer.first(outside).then(async (server) => {
       for (const statement of [SESSION, ONLY_READS]) await server.rows(statement);
       return server;
@@ -27,7 +30,7 @@ export class OutsideReader {
     for (const statement of statements)
       answers.push(
         statement === READ_EXECUTED
-          ? [{ gtids: formatGtidSet(await server.committed()) }]
+          ? [{ gtids: formatGtidSet(await this.committed(server)) }]
           : await server.texts(statement),
       );
     return answers;

@@ -8,6 +8,7 @@ import type { Outside } from "../../api/wire/outside";
 import { socketOf } from "../binlogs/source";
 import type { Row } from "../copy/mysqld";
 import { setOf } from "./mariadb";
+import { logNameParts, serverMark, type Place } from "./positions";
 
 const CONNECT_MS = 3_000;
 const GOODBYE_MS = 1_000;
@@ -21,6 +22,9 @@ export const isMariadb = (version: string): boolean => /mariadb/i.test(version);
 
 export const errnoOf = (error: unknown): number | undefined =>
   error instanceof Error && "errno" in error && Number(error.errno) > 0 ? Number(error.errno) : undefined;
+
+/** In the GTIDs that the following cluster has for it. */
+export type ReadCommitted = (server: OutsideServer) => Promise<GtidSet>;
 
 export class OutsideServer {
   private constructor(
@@ -116,6 +120,18 @@ export class OutsideServer {
       return setOf(String((await this.row("SELECT @@GLOBAL.gtid_binlog_pos last"))["last"]));
     const { gtids } = await this.row("SELECT @@GLOBAL.gtid_executed gtids");
     return parseGtidSet(String(gtids));
+  }
+
+  /** For every transaction. */
+  async hasGtids(): Promise<boolean> {
+    return this.isMariadb || (await this.row("SELECT @@GLOBAL.gtid_mode mode"))["mode"] === "ON";
+  }
+
+  /** Where the next transaction will be logged; `base`: the files' name without their number. */
+  async logEnd(): Promise<Place & { readonly base: string }> {
+    const isOld = /^(5\.|8\.[01]\.)/.test(this.version);
+    const { File: name, Position: at } = await this.row(`SHOW ${isOld ? "MASTER" : "BINARY LOG"} STATUS`);
+    return { ...logNameParts(String(name)), position: Number(at), server: serverMark(await this.identify()) };
   }
 
   /** Global ones, by their names; one that it does not have is absent. */

@@ -1,6 +1,7 @@
 /** A session that sees a server's rows as of one moment, and the transactions that made them. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { GtidSet } from "../../api/mysql/gtid";
+import { EMPTY, type GtidSet } from "../../api/mysql/gtid";
+import { numberedFrom } from "./positions";
 import { errnoOf, type OutsideServer } from "./server";
 import { sqlName, type Table } from "./structure";
 
@@ -14,14 +15,21 @@ const DENIED: ReadonlySet<number | undefined> = new Set([1045, 1227]);
 /** Too long, or a deadlock. */
 const BUSY: ReadonlySet<number | undefined> = new Set([1205, 1213]);
 
+interface Wanted {
+  readonly tables: readonly Table[];
+  readonly signal: AbortSignal;
+  /** Nobody follows it: no transactions are named. */
+  readonly isOnce?: boolean | undefined;
+}
+
 /**
- * Nothing is committed while `locking` holds its lock, which is for two round trips. Both are sessions on one
+ * Nothing is committed while `locking` holds its lock, which is for a few round trips. Both are sessions on one
  * server. @throws the server's error; Error when it never gets the lock
  */
 export async function beginSnapshot(
   reading: OutsideServer,
   locking: OutsideServer,
-  { tables, signal }: { readonly tables: readonly Table[]; readonly signal: AbortSignal },
+  { tables, signal, isOnce }: Wanted,
 ): Promise<GtidSet> {
   if ((await reading.identify()) !== (await locking.identify()))
     throw new Error("its address leads to several servers: name one of them");
@@ -34,7 +42,8 @@ export async function beginSnapshot(
   }
   try {
     await reading.rows("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY");
-    return await locking.committed();
+    if (isOnce === true) return EMPTY;
+    return (await locking.hasGtids()) ? await locking.committed() : numberedFrom(await locking.logEnd());
   } finally {
     await locking.rows("UNLOCK TABLES");
   }

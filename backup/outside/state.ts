@@ -5,7 +5,7 @@ import type { FromOutside } from "../../api/wire/link";
 import type { Outside, OutsideState } from "../../api/wire/outside";
 import { check } from "./check";
 import { PROVIDER_VARIABLES, providerOf } from "./providers";
-import { nameOf, OutsideServer } from "./server";
+import { nameOf, OutsideServer, type ReadCommitted } from "./server";
 
 /** Writers wait. */
 const ANSWER_MS = 3_000;
@@ -29,26 +29,31 @@ export type Seen = { readonly name: string } & (
 
 export async function stateOf(
   { outside, destination }: FromOutside,
-  checked: boolean,
+  { checked, committed }: { readonly checked: boolean; readonly committed: ReadCommitted },
 ): Promise<OutsideState> {
-  const state = stateFrom(await Promise.all(outside.endpoints.map((endpoint) => look(outside, endpoint))));
+  const looks = outside.endpoints.map((endpoint) => look(outside, endpoint, committed));
+  const state = stateFrom(await Promise.all(looks));
   if (!checked) return state;
   try {
     const server = await OutsideServer.first(outside);
-    return { ...state, ...(await check(server, destination).finally(() => server.close())) };
+    return { ...state, ...(await check(server, { outside, destination }).finally(() => server.close())) };
   } catch (error) {
     return { ...state, obstacles: [`${errorText(error)}.`] };
   }
 }
 
-async function look(outside: Outside, endpoint: Outside["endpoints"][number]): Promise<Seen> {
+async function look(
+  outside: Outside,
+  endpoint: Outside["endpoints"][number],
+  committed: ReadCommitted,
+): Promise<Seen> {
   const name = nameOf(endpoint);
   let server: OutsideServer | undefined;
   try {
     server = await OutsideServer.at(outside, endpoint, ANSWER_MS);
     const role = await (server.isMariadb ? ofMariadb : ofMysql)(server);
     // Last: what a closed one has then is all.
-    return { name, ...role, gtids: formatGtidSet(await server.committed()) };
+    return { name, ...role, gtids: formatGtidSet(await committed(server)) };
   } catch (error) {
     return { name, silent: errorText(error) };
   } finally {

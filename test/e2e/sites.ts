@@ -5,11 +5,13 @@ import { cutPod, healPod } from "../../sandbox/faults";
 import { admin, kubectl } from "../../sandbox/kube";
 import { appAccess } from "../../testkit/clients/access";
 import { isGood, verdict, verdictText } from "../../testkit/clients/verdict";
-import { Writers } from "../../testkit/clients/writers";
-import { readCluster, serviceIp, type ClusterRef } from "../../testkit/cluster/read";
+import { Writers, type WritersOptions } from "../../testkit/clients/writers";
+import { applyCluster, deleteCluster, deleteNamespace } from "../../testkit/cluster/create";
+import { awaitHealthy, readCluster, serviceIp, type ClusterRef } from "../../testkit/cluster/read";
 import { pluginOf, type Type } from "../../testkit/plugin/program";
 import { waitFor } from "../../testkit/waits";
-import { WHOLE_MS } from "./shop";
+import { patchSpec } from "./members";
+import { NAMESPACE, WHOLE_MS } from "./shop";
 import { noteGap } from "./silence";
 
 export const replicaOf = ({ namespace, name }: ClusterRef) => ({ cluster: name, namespace });
@@ -21,6 +23,35 @@ export const awaitFollowing = (ref: ClusterRef, deadlineMs = WHOLE_MS): Promise<
     const now = await siteOf(ref);
     return now?.state === "Following" ? { value: undefined } : JSON.stringify(now ?? "nothing is said");
   });
+
+/** Two sites in two namespaces: three instances, and two with a witness. */
+export const EAST: ClusterRef = { namespace: NAMESPACE, name: "east" };
+export const WEST: ClusterRef = { namespace: `${NAMESPACE}-west`, name: "west" };
+export const BOTH_SITES = [
+  [EAST, 3],
+  [WEST, 2],
+] as const;
+
+/** West follows east. */
+export async function makeBothSites(): Promise<void> {
+  await applyCluster(EAST, { instances: 3, allowedNamespaces: [WEST.namespace] });
+  await awaitHealthy(EAST, { deadlineMs: 2 * WHOLE_MS });
+  const follower = { allowedNamespaces: [EAST.namespace], replicaOf: replicaOf(EAST) };
+  await applyCluster(WEST, { instances: 2, witness: {}, ...follower });
+  await awaitFollowing(WEST, 2 * WHOLE_MS);
+}
+
+export async function removeBothSites(): Promise<void> {
+  await deleteCluster(WEST);
+  await deleteCluster(EAST);
+  await deleteNamespace(WEST.namespace);
+}
+
+/** As with manifests in git: it happens when both say so. */
+export async function moveManifests(to: ClusterRef, from: ClusterRef): Promise<void> {
+  await patchSpec(to, { replicaOf: null });
+  await patchSpec(from, { replicaOf: replicaOf(to) });
+}
 
 let plugin: Promise<Type> | undefined;
 
@@ -45,6 +76,7 @@ export async function done(ref: ClusterRef, verb: string, ...more: readonly stri
 export async function writingToBoth(
   both: readonly (readonly [ClusterRef, instances: number])[],
   run: (writers: Writers) => Promise<void>,
+  { maxMs }: Pick<WritersOptions, "maxMs"> = {},
 ): Promise<void> {
   const refs = both.map(([ref]) => ref);
   const hosts = await Promise.all(
@@ -52,7 +84,7 @@ export async function writingToBoth(
   );
   const ca = (await Promise.all(refs.map(async (ref) => (await appAccess(ref)).ca))).join("\n");
   // Together some forty rows a second.
-  const writers = await Writers.start(refs[0], { pauseMs: 200, hosts, ca });
+  const writers = await Writers.start(refs[0], { pauseMs: 200, hosts, ca, maxMs });
   await run(writers).finally(() => writers.stop());
   const written = [{ run: writers.run, entries: writers.entries() }];
   for (const [ref, instances] of both) {
@@ -81,23 +113,18 @@ export async function changeWriter(
   console.log(`${row}: ${noteGap(row, writers, at)} ms`);
 }
 
+export function linkPodOf({ namespace, name }: ClusterRef): Promise<string> {
+  const labels = `porpoise.dev/cluster=${name},app.kubernetes.io/component=link`;
+  return kubectl(["-n", namespace, "get", "pod", "-l", labels, "-o", "jsonpath={.items[0].metadata.name}"]);
+}
+
 /** The writer commits what never arrives, is lost, and the follower takes the writes by force. */
 export async function lose(
   writer: ClusterRef,
   follower: ClusterRef,
   unseen: () => Promise<unknown>,
 ): Promise<void> {
-  const labels = `porpoise.dev/cluster=${follower.name},app.kubernetes.io/component=link`;
-  const pod = await kubectl([
-    "-n",
-    follower.namespace,
-    "get",
-    "pod",
-    "-l",
-    labels,
-    "-o",
-    "jsonpath={.items[0].metadata.name}",
-  ]);
+  const pod = await linkPodOf(follower);
   const link = `${follower.namespace}/${pod}`;
   await cutPod(link, { direction: "both" });
   await unseen();

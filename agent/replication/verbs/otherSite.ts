@@ -49,7 +49,8 @@ export async function leaveSiteIn(context: VerbContext, status: readonly Row[] =
 
 /**
  * A former leader may have executed more of the other site than its successor had when it was elected. The
- * successor gets the same from there: until then this member waits. @throws Error then
+ * successor gets the same from there: until then this member waits. Not for a commit that is under way: that
+ * may wait for this member's acknowledgement. @throws Error while it waits
  */
 export async function withoutOtherSites(
   { server, check }: VerbContext,
@@ -57,9 +58,9 @@ export async function withoutOtherSites(
   leader: MemberId,
 ): Promise<GtidText> {
   if (errant === "" || server.followedSite === undefined) return errant;
-  const { executed } = await askPeerMysqld(server.options, leader);
+  const { executed, owned } = await askPeerMysqld(server.options, leader);
   check();
-  const left = subtractGtid(parseGtidSet(errant), parseGtidSet(executed));
+  const left = subtractGtid(parseGtidSet(errant), parseGtidSet(`${executed},${owned}`));
   if (containsGtid(parseGtidSet(""), left)) return "";
   server.foreignSince ??= performance.now();
   if (performance.now() - server.foreignSince > server.limits.otherSiteMs) return formatGtidSet(left);

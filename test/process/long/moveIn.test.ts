@@ -1,6 +1,6 @@
 /**
  * A MySQL of somebody else's is moved in under writers, as docs/move-in.md tells it: by the real Job, link
- * and agent. `FROM=8.4,9.7` takes other series.
+ * and agent. `FROM=8.4,9.7-plain` takes other series; `-plain` is without GTIDs.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -61,7 +61,22 @@ async function everything(connection: Connection): Promise<Record<string, unknow
   }
 }
 
-describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", (series) => {
+const WITH_GTIDS = [
+  "SET GLOBAL enforce_gtid_consistency=ON",
+  ...["OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"].map((mode) => `SET GLOBAL gtid_mode=${mode}`),
+];
+
+/** What GTIDs forbid, on MySQL 5.7 at least; and a file of the log without a transaction. */
+const ONLY_WITHOUT = [
+  ...["BEGIN", "CREATE TEMPORARY TABLE scratch (id INT)", "INSERT INTO later (id) VALUES (3)"],
+  ...["DROP TEMPORARY TABLE scratch", "COMMIT", "FLUSH BINARY LOGS", "FLUSH BINARY LOGS"],
+];
+
+const ORIGINS = (process.env["FROM"] ?? "5.7,5.7-plain,8.0,8.0-plain,mariadb").split(",");
+
+describe.each(ORIGINS)("from %s", (origin) => {
+  const series = origin.replace("-plain", "");
+  const isPlain = origin !== series;
   const directory = mkdtempSync(join(tmpdir(), "move-in-"));
   const data = join(directory, "volume");
   const close = `SET GLOBAL ${series === "mariadb" ? "" : "super_"}read_only=ON`;
@@ -141,6 +156,7 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
       },
     };
     await outside.run([
+      ...(isPlain || series === "mariadb" ? [] : WITH_GTIDS),
       ...SHOP,
       ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...TABLES],
       ...(isOld ? [] : TYPED_JSON),
@@ -176,7 +192,8 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
 
   test("what stands in the way is told at once, with statements that mend it", async () => {
     const error = (await copy()) ?? "";
-    expect(error).toMatch(/(It has no GTIDs|binlog_format is MIXED).+The account lacks rights.+Only InnoDB/);
+    expect(error).toMatch(/The account lacks rights.+Only InnoDB/);
+    expect(error.includes("binlog_format is MIXED")).toBe(series === "mariadb");
     expect(leftIn(data)).toEqual([]);
     const statements = error.match(/(SET GLOBAL|GRANT|ALTER TABLE) [^;]+(?=;)/g) ?? [];
     await outside.run(statements);
@@ -224,8 +241,14 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
       ...["USE stays", "CREATE TRIGGER g BEFORE INSERT ON u FOR EACH ROW DO 0", "DROP TRIGGER g"],
       ...["DROP PROCEDURE p", "CREATE DATABASE also", "USE shop"],
       // With GTIDs MySQL 5.7 refuses it.
-      ...(series === "5.7" ? [] : ["CREATE TABLE selected AS SELECT id, name FROM later"]),
+      ...(origin === "5.7" ? [] : ["CREATE TABLE selected AS SELECT id, name FROM later"]),
+      ...(isPlain ? ONLY_WITHOUT : []),
     ]);
+    await caughtUp();
+    // The link keeps nothing: it goes on in the midst of a file.
+    link.child.kill("SIGKILL");
+    await link.ended.catch(() => undefined);
+    link = startLinkOf(cluster, PORTS.link, source);
     await caughtUp();
     const definers = ["views", "routines", "triggers", "events"].map(
       (kind) =>
@@ -271,7 +294,7 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
     await outside.run(unlogged(16_777_214));
     const report = await compared("first");
     console.log(
-      `from ${series}: ${report.tables} tables, ${report.rows} rows compared; ${JSON.stringify(report.skipped)}`,
+      `from ${origin}: ${report.tables} tables, ${report.rows} rows compared; ${JSON.stringify(report.skipped)}`,
     );
     expect(report).toMatchObject({ done: true, instances: ["shop-0", "the old server"] });
     expect(report.different).toMatchObject([{ table: "app.floats", what: "shop-0 has other values" }]);
@@ -292,7 +315,7 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
     await writing;
     const gapMs =
       (acks.find(({ isHere }) => isHere)?.at ?? 0) - (acks.filter(({ isHere }) => !isHere).at(-1)?.at ?? 0);
-    console.log(`from ${series}: ${acks.length} rows of writers, ${Math.round(gapMs)} ms without`);
+    console.log(`from ${origin}: ${acks.length} rows of writers, ${Math.round(gapMs)} ms without`);
 
     const app = await (await leader()).connect();
     const [rows] = await app.query<RowDataPacket[]>("SELECT id FROM app.ids");
@@ -315,6 +338,7 @@ describe.each((process.env["FROM"] ?? "5.7,8.0,mariadb").split(","))("from %s", 
     const [, text = ""] = /## The way back\n[^]*?```sql\n([^]*?)```/.exec(page) ?? [];
     const ours = text.replace("<set>", String(gtids)).replace("<password>", "Back-1");
     const where = `'${primary.host}', SOURCE_PORT=${MEMBER.mysql}`;
+    if (isPlain) await outside.run(WITH_GTIDS);
     await outside.run(ours.replace("'shop.example.com'", where).split(";\n").filter(Boolean));
     await primary.sql("INSERT INTO app.ids VALUES ('after')");
     const old = await outside.connect();

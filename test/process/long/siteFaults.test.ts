@@ -1,13 +1,13 @@
 /**
  * Random faults in the midst of changes of the writer, by real agents, mysqlds and links. Clients of both
- * sites count one row up at all times: if both took writes, or one opened without all of the other's, a
- * number would be given twice. `N=100 SEED=7`; `MEMBERS=3` lets the sites fail over.
+ * sites count one row up at all times. `N=100 SEED=7`; `MEMBERS=3` lets the sites fail over.
  */
 import { existsSync } from "node:fs";
-import type { Connection, ResultSetHeader } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { SiteLeader } from "../../../capabilities/run/otherCluster";
 import { handOver } from "../../../capabilities/sites/handOver";
+import { Counter, MAKE_COUNTER, READ_COUNTER } from "../../../testkit/clients/counter";
 import { connectApp } from "../../../testkit/process/cluster";
 import { random } from "../../../testkit/random";
 import { sleep, waitUntil } from "../../../testkit/waits";
@@ -22,26 +22,12 @@ const ORDERS = 6;
 const AWAY_MS = [500, 3_000, 12_000];
 
 const sites = new TwoSites(67);
-const given: { readonly n: number; readonly site: Site }[] = [];
-let isCounting = true;
-let counting: Promise<unknown> | undefined;
+let counter: Counter<Site>;
 
-async function count(site: Site): Promise<void> {
-  let connection: Connection | undefined;
-  for (; isCounting; await sleep(200)) {
-    try {
-      const endpoint = await sites.clusters[site].endpoint();
-      if (endpoint === undefined) continue;
-      connection ??= await connectApp(endpoint.ip);
-      const sql = "UPDATE app.counter SET n = LAST_INSERT_ID(n + 1)";
-      const [{ insertId }] = await connection.query<ResultSetHeader>({ sql, timeout: 20_000 });
-      given.push({ n: insertId, site });
-    } catch {
-      connection?.destroy();
-      connection = undefined;
-    }
-  }
-  connection?.destroy();
+async function connectAt(site: Site): Promise<Connection> {
+  const endpoint = await sites.clusters[site].endpoint();
+  if (endpoint === undefined) throw new Error(`${site} has no primary`);
+  return connectApp(endpoint.ip);
 }
 
 interface Aim {
@@ -73,13 +59,12 @@ beforeAll(async () => {
   await sites.start({ a: MEMBERS, b: MEMBERS });
   await sites.clusters.a.putIntent({ site: sites.followedBy("a") });
   const leader = await sites.leader("a");
-  await leader.sql("CREATE TABLE app.counter (id INT PRIMARY KEY, n BIGINT NOT NULL)");
-  await leader.sql("INSERT INTO app.counter VALUES (1, 0)");
-  counting = Promise.all((["a", "a", "a", "a", "b", "b", "b", "b"] as const).map(count));
+  for (const statement of MAKE_COUNTER) await leader.sql(statement);
+  const places = ["a", "a", "a", "a", "b", "b", "b", "b"] as const;
+  counter = new Counter(places.map((place) => ({ place, connect: () => connectAt(place) })));
 }, 400_000);
 afterAll(async () => {
-  isCounting = false;
-  await counting;
+  await counter?.stop();
   await sites.close();
 });
 
@@ -87,9 +72,10 @@ afterAll(async () => {
 async function settled(): Promise<Site> {
   for (const cluster of Object.values(sites.clusters)) await cluster.settled({ limitMs: LIMIT_MS });
   let writer: Site | undefined;
+  const { given } = counter;
   const before = given.length;
   const goesOn = async (): Promise<boolean> => {
-    writer = given.length > before + 4 ? given.at(-1)?.site : undefined;
+    writer = given.length > before + 4 ? given.at(-1)?.place : undefined;
     return (
       writer !== undefined && (await (await sites.leader(otherOf(writer))).status()).site?.isCurrent === true
     );
@@ -134,14 +120,13 @@ test.each(incidents)(
     await Promise.all(struck);
     const writer = await settled();
     console.log(
-      `${outcome.is}: ${writer === to ? "the other" : "the same"} writes; ${given.length} commits so far`,
+      `${outcome.is}: ${writer === to ? "the other" : "the same"} writes; ${counter.given.length} commits so far`,
     );
-    const numbers = given.map(({ n }) => n);
-    expect(numbers.length - new Set(numbers).size, "numbers that were given twice").toBe(0);
+    const { highest } = counter;
+    expect(counter.givenTwice, "numbers that were given twice").toBe(0);
     for (const { instances } of Object.values(sites.clusters))
       for (const instance of instances) {
-        const hasAll = async () =>
-          Number((await instance.sql("SELECT n FROM app.counter"))[0]?.["n"]) >= Math.max(...numbers);
+        const hasAll = async () => Number((await instance.sql(READ_COUNTER))[0]?.["n"]) >= highest;
         await waitUntil(`${instance.host} has every commit`, hasAll);
       }
   },

@@ -1,0 +1,45 @@
+/** The GTIDs that a log without any gets. */
+import { expect, test } from "vitest";
+import { EVENT, gtidOf, HEADER_BYTES } from "../../api/mysql/binlog";
+import { EMPTY, formatGtidSet, unionGtid, type GtidSet } from "../../api/mysql/gtid";
+import { lastAnchor, numberedFrom, serverMark } from "../outside/positions";
+import { event, rotation } from "./events";
+import { Numbering } from "./numbering";
+
+const server = serverMark("83ac2f92-00d1-11f2-9f2c-aabc3a432a75");
+const COPIED = { server, file: 7, position: 900 };
+const NEXT = { server, file: 8, position: 4 };
+
+const made = (type: number, position = 0) => event({ type, serverId: 1, position }, Buffer.alloc(42));
+const gtidsIn = (events: readonly Buffer[]) =>
+  events.flatMap((one) => (one[4] === EVENT.gtid ? [gtidOf(EVENT.gtid, one.subarray(HEADER_BYTES))] : []));
+const named = (set: GtidSet, number: number) => formatGtidSet(set).replace(/:.+/, `:${number}`);
+
+test("one that comes again in the midst of a file gets what it lacks, under the same numbers", () => {
+  const known = unionGtid(numberedFrom({ ...COPIED, file: 6 }, 5), numberedFrom(COPIED, 2));
+  expect([lastAnchor(known), lastAnchor(EMPTY)]).toEqual([COPIED, undefined]);
+  const numbering = new Numbering(COPIED, known);
+  numbering.rotate(rotation(1, "old.000007"));
+  expect(numbering.begin(made(EVENT.formatDescription))).toEqual([]);
+  expect(gtidsIn(numbering.next(made(EVENT.anonymous)))).toEqual([]);
+  // GTIDs were switched on there meanwhile.
+  expect(gtidsIn(numbering.next(made(EVENT.gtid)))).toEqual([named(numberedFrom(COPIED), 3)]);
+  numbering.rotate(rotation(1, "old.000008"));
+  expect(gtidsIn(numbering.begin(made(EVENT.formatDescription)))).toEqual([named(numberedFrom(NEXT), 1)]);
+});
+
+test("nothing stands for a place before it is read, or for one of another server", () => {
+  const numbering = new Numbering(COPIED, numberedFrom(COPIED));
+  const end = { ...COPIED, position: 1_200 };
+  numbering.next(made(EVENT.anonymous));
+  expect(numbering.upTo(end)).toBeUndefined();
+  numbering.passed(made(EVENT.anonymous, 1_200));
+  expect(numbering.upTo(end)).toEqual(numberedFrom(COPIED, 2));
+  expect(numbering.upTo({ ...end, server: serverMark("another") })).toBeUndefined();
+});
+
+test.each(["old.000008", "old.000001"])("a file that ends too early, before %s, is not the one", (next) => {
+  const numbering = new Numbering(COPIED, numberedFrom(COPIED, 3));
+  numbering.next(made(EVENT.anonymous));
+  expect(() => numbering.rotate(rotation(1, next))).toThrow("not the one that was followed");
+});

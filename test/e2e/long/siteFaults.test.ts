@@ -1,0 +1,157 @@
+/**
+ * Random faults in the midst of changes of the writing site, by the real controller. Eight writers use both
+ * Services, and a client at each mysqld counts one row up. `N=100 SEED=7`; `FROM=41` leaves out the first 40.
+ */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { names } from "../../../api/kinds/names";
+import type { SiteStatus } from "../../../api/wire/site";
+import { appAccess } from "../../../testkit/clients/access";
+import { Counter, MAKE_COUNTER, READ_COUNTER } from "../../../testkit/clients/counter";
+import { connectTo } from "../../../testkit/clients/member";
+import type { Writers } from "../../../testkit/clients/writers";
+import { readCluster, readMember, readPods, type ClusterRef } from "../../../testkit/cluster/read";
+import { setting } from "../../../testkit/command/setting";
+import { prepareFault, type Inject, type PodFault } from "../../../testkit/faults/inject";
+import { random } from "../../../testkit/random";
+import { sleep, waitFor } from "../../../testkit/waits";
+import { query } from "../backups";
+import { dump } from "../evidence";
+import { leaderOf } from "../members";
+import { WHOLE_MS } from "../shop";
+import { BOTH_SITES, EAST, linkPodOf, makeBothSites, moveManifests, removeBothSites } from "../sites";
+import { typed, WEST, writingToBoth } from "../sites";
+
+const [N, SEED, FROM] = [setting("N", 6), setting("SEED", 1), setting("FROM", 1)];
+const MOST_MS = 300_000 + N * 90_000;
+
+/** What the writer's leader says when the fault comes; `before`: what it said when nothing was asked. */
+const STEPS: Readonly<Record<string, (now: SiteStatus, before: SiteStatus) => boolean>> = {
+  "it is asked": () => true,
+  "the writer is closed": ({ phase }, before) => phase !== before.phase,
+  "the other is named": ({ epoch }, before) => epoch > before.epoch,
+  "the former writer follows": ({ phase }) => phase === "follows",
+};
+
+/** A writer says nothing of sites before the first change. */
+const NEVER_CHANGED: SiteStatus = { phase: "writes", epoch: 0 };
+
+const next = random(SEED);
+const pick = <T>(all: readonly T[]): T => all[Math.floor(next() * all.length)];
+const INCIDENTS = Array.from({ length: N }, (_, at) => ({
+  number: at + 1,
+  fault: pick<PodFault>(["mysqld-sigkill", "pod-frozen", "cable-pulled"]),
+  side: pick(["writer", "follower"]),
+  part: pick(["primary", "primary", "every member", "link"]),
+  step: pick(Object.keys(STEPS)),
+  by: pick(["promote", "manifests"]),
+  // Longer than the writer stays closed by itself, for some.
+  awayMs: pick([0, 2_000, 11_000]),
+})).slice(FROM - 1);
+type Incident = (typeof INCIDENTS)[number];
+
+const otherOf = (site: ClusterRef): ClusterRef => (site === EAST ? WEST : EAST);
+
+async function dataPodsOf(site: ClusterRef) {
+  return (await readPods(site)).filter(({ instance }) => instance !== names.witness(site.name));
+}
+
+async function connectAt(site: ClusterRef, instance: string) {
+  const pod = (await dataPodsOf(site)).find((one) => one.instance === instance);
+  return connectTo(await appAccess(site), pod?.ip ?? "", 2_000);
+}
+
+/** Without any further order. @returns who takes writes then */
+function settled(writers: Writers): Promise<ClusterRef> {
+  return waitFor("one takes writes, the other follows", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+    const [east, west] = await Promise.all([readCluster(EAST), readCluster(WEST)]);
+    const writer = east?.spec.replicaOf === undefined ? EAST : WEST;
+    const [writes, follows] = await Promise.all([leaderOf(writer), leaderOf(otherOf(writer))]);
+    const state = (writer === EAST ? west : east)?.status?.replicaOf?.state;
+    const pods = [...(await readPods(EAST)), ...(await readPods(WEST))];
+    const said = [
+      (writes.site ?? NEVER_CHANGED).phase,
+      follows.site?.isCurrent,
+      state,
+      pods.every(({ ready }) => ready),
+    ].join();
+    if (said !== "writes,true,Following,true") return `${writer.name} is to write: ${said}`;
+    await writers.awaitOk(Date.now(), 30_000);
+    return { value: writer };
+  });
+}
+
+/** Only the follower has a link, and that has no mysqld: it is cut off. */
+async function prepare({ fault, side, part }: Incident, from: ClusterRef): Promise<readonly Inject[]> {
+  const site = side === "writer" && part !== "link" ? from : otherOf(from);
+  const target = { namespace: site.namespace, node: "", processes: ["mysqld", "agent"] as const };
+  if (part === "link") return [await prepareFault("cable-pulled", { ...target, pod: await linkPodOf(site) })];
+  const { name } = await leaderOf(site);
+  const pods = (await dataPodsOf(site)).filter(({ instance }) => part !== "primary" || instance === name);
+  return Promise.all(pods.map((pod) => prepareFault(fault, { ...target, pod: pod.name })));
+}
+
+async function changeUnder(incident: Incident, from: ClusterRef): Promise<void> {
+  const faults = await prepare(incident, from);
+  const { name, site: before = NEVER_CHANGED } = await leaderOf(from);
+  const ip = (await readPods(from)).find(({ instance }) => instance === name)?.ip ?? "";
+  const to = otherOf(from);
+  const asking = incident.by === "promote" ? typed(to, "promote") : moveManifests(to, from);
+  await waitFor("both specs to say it", { deadlineMs: WHOLE_MS, everyMs: 50 }, async () =>
+    (await readCluster(from))?.spec.replicaOf ? { value: undefined } : "the writer follows nobody",
+  );
+  await waitFor(incident.step, { deadlineMs: WHOLE_MS, everyMs: 10 }, async () => {
+    const now = (await readMember(ip))?.site;
+    return now && STEPS[incident.step](now, before) ? { value: undefined } : JSON.stringify(now);
+  });
+  const struck = await Promise.all(faults.map((inject) => inject()));
+  if (struck.some(({ undo }) => undo)) await sleep(incident.awayMs);
+  // A link's pod goes when its site takes the writes.
+  const undone = Promise.all(struck.map(async ({ undo }) => undo?.()));
+  await (incident.part === "link" ? undone.catch(() => undefined) : undone);
+  await asking;
+}
+
+async function countedBy(site: ClusterRef, highest: number): Promise<void> {
+  for (const { instance } of await dataPodsOf(site))
+    await waitFor(`${instance} to have every commit`, { deadlineMs: 60_000 }, async () => {
+      const connection = await connectAt(site, instance);
+      const [rows] = await connection.query(READ_COUNTER).finally(() => connection.destroy());
+      const has = Number((rows as { n: number }[])[0]?.n);
+      return has >= highest ? { value: undefined } : `${has} of ${highest}`;
+    });
+}
+
+async function goThrough(writers: Writers, counter: Counter<string>): Promise<void> {
+  let writer = await settled(writers);
+  for (const incident of INCIDENTS) {
+    const from = writer;
+    console.log(`seed ${SEED}, ${from.name} writes: ${JSON.stringify(incident)}`);
+    await changeUnder(incident, from);
+    writer = await settled(writers);
+    expect(counter.givenTwice, "numbers that were given twice").toBe(0);
+    for (const site of [EAST, WEST]) await countedBy(site, counter.highest);
+    console.log(`${writer === from ? "the same" : "the other"} writes; counted to ${counter.highest}`);
+  }
+}
+
+beforeAll(makeBothSites, 900_000);
+afterAll(removeBothSites, 300_000);
+
+test(
+  `${INCIDENTS.length} faults of seed ${SEED}: never two that take writes, and every acknowledged row is on both`,
+  async () => {
+    for (const statement of MAKE_COUNTER) await query(EAST, statement);
+    const places = BOTH_SITES.flatMap(([site, instances]) =>
+      Array.from({ length: instances }, (_, ordinal) => ({ site, place: `${site.name}-${ordinal}` })),
+    );
+    const counter = new Counter(
+      places.map(({ site, place }) => ({ place, connect: () => connectAt(site, place) })),
+    );
+    const run = (writers: Writers) => goThrough(writers, counter).finally(() => counter.stop());
+    await writingToBoth(BOTH_SITES, run, { maxMs: MOST_MS }).catch(async (cause: unknown) => {
+      for (const site of [EAST, WEST]) console.error(`evidence: ${await dump(site.name, site, cause)}`);
+      throw cause;
+    });
+  },
+  MOST_MS,
+);

@@ -1,0 +1,61 @@
+/**
+ * Clients that count one row up, each where it is led. If two servers took writes, or one opened without all
+ * of the other's commits, a number would be given twice.
+ */
+import type { Connection, ResultSetHeader } from "mysql2/promise";
+import { sleep } from "../waits";
+
+export const MAKE_COUNTER = [
+  "CREATE TABLE app.counter (id INT PRIMARY KEY, n BIGINT NOT NULL)",
+  "INSERT INTO app.counter VALUES (1, 0)",
+] as const;
+export const READ_COUNTER = "SELECT n FROM app.counter";
+
+const COUNT = { sql: "UPDATE app.counter SET n = LAST_INSERT_ID(n + 1)", timeout: 20_000 };
+const PAUSE_MS = 200;
+/** Its client stays, and is the first to write where nobody may. */
+const READ_ONLY = 1290;
+
+export interface CounterClient<Place> {
+  readonly place: Place;
+  connect(): Promise<Connection>;
+}
+
+export class Counter<Place> {
+  readonly given: { readonly n: number; readonly place: Place }[] = [];
+  private isCounting = true;
+  private readonly counting: Promise<unknown>;
+
+  constructor(clients: readonly CounterClient<Place>[]) {
+    this.counting = Promise.all(clients.map((client) => this.count(client)));
+  }
+
+  get highest(): number {
+    return this.given.reduce((most, { n }) => Math.max(most, n), 0);
+  }
+
+  get givenTwice(): number {
+    return this.given.length - new Set(this.given.map(({ n }) => n)).size;
+  }
+
+  async stop(): Promise<void> {
+    this.isCounting = false;
+    await this.counting;
+  }
+
+  private async count({ place, connect }: CounterClient<Place>): Promise<void> {
+    let connection: Connection | undefined;
+    for (; this.isCounting; await sleep(PAUSE_MS)) {
+      try {
+        connection ??= await connect();
+        const [{ insertId }] = await connection.query<ResultSetHeader>(COUNT);
+        this.given.push({ n: insertId, place });
+      } catch (error) {
+        if ((error as { errno?: number }).errno === READ_ONLY) continue;
+        connection?.destroy();
+        connection = undefined;
+      }
+    }
+    connection?.destroy();
+  }
+}
