@@ -57,6 +57,19 @@ test("one whose replicaOf is gone waits for the writes, and is looked at again s
   expect(w.cluster().status?.replicaOf ?? null).toBeNull();
 });
 
+test("one that fails over before the writes have come still knows from where", async () => {
+  site(FOLLOWS);
+  await w.run();
+  const { replicaOf: _, ...spec } = w.cluster().spec;
+  w.change(spec);
+  const leader = w.agents.members.get("shop-0")!;
+  w.agents.members.delete("shop-0");
+  await w.run();
+  w.agents.members.set("shop-0", leader);
+  await w.run();
+  expect(w.cluster().status?.replicaOf).toMatchObject({ state: "Waiting", source: "east/shop" });
+});
+
 test("both specs change places; it says what the other's controller says, and ends when it takes writes", async () => {
   site(FOLLOWS);
   await w.run();

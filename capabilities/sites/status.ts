@@ -14,7 +14,7 @@ type ReplicaOf = NonNullable<Status["replicaOf"]>;
 export function status(facts: Facts): Partial<Status> {
   const { cluster, members } = facts;
   const own = members.leader?.site;
-  const follows = own !== undefined && own.phase !== "writes";
+  const follows = own === undefined ? mayStillFollow(facts) : own.phase !== "writes";
   if (cluster.spec.replicaOf === undefined && !follows && !depositionOf(cluster)) return {};
   const missing = missingIn(facts);
   const source = sourceOf(facts);
@@ -31,6 +31,13 @@ export function status(facts: Facts): Partial<Status> {
     },
   };
 }
+
+/**
+ * No primary says it at the moment. The link is kept by this status (other.ts): without it the row that names
+ * this cluster would never come, and nobody would take writes.
+ */
+const mayStillFollow = ({ cluster, members, observed }: Facts): boolean =>
+  cluster.status?.replicaOf !== undefined && (members.leader === undefined || observed.site !== undefined);
 
 const sourceOf = ({ cluster, observed }: Facts): string | undefined =>
   observed.site?.name ?? cluster.status?.replicaOf?.source;

@@ -6,7 +6,7 @@ import { isIP } from "node:net";
 import { escape } from "mysql2";
 import { errorText } from "../../../api/kinds/errorText";
 import type { GtidText } from "../../../api/mysql/gtid";
-import { containsText, lastTermOf, subtractText } from "../../raft/logComparison";
+import { containsText, lastTermOf, subtractText, unionText } from "../../raft/logComparison";
 import type { MemberId, Term, Verb, VerbEvent } from "../../raft/types";
 import { boot, bootForClone, removeDoublewriteFiles, forgetUuid } from "../../mysqld/boot";
 import { cloneLimits } from "../cloneLimits";
@@ -15,6 +15,7 @@ import { askPeerMysqld } from "../peerMysqld";
 import type { Server } from "../../mysqld/server";
 import { errorNumber, type Row, type Session } from "../../mysqld/session";
 import { errantOf, receivedOf } from "../gtidSets";
+import { heldBy } from "./otherSite";
 import { replicationAccount } from "../../mysqld/sql";
 import type { Handler, VerbContext } from "./context";
 import { saveBeforeClone, heldOnDisk } from "./saveBeforeClone";
@@ -30,7 +31,7 @@ const POLL_MS = 500;
 export const clone: Handler<"clone"> = async (context, verb) => {
   const { server, term } = context;
   const end = await server.withoutExitReports(async (): Promise<VerbEvent> => {
-    const { whole, held, refusal } = await prepare(context, verb);
+    const { whole, held, refusal } = await prepare(context, await withOtherSites(server, verb));
     if (refusal !== undefined) return { type: "cloneAborted", term, reason: refusal };
     try {
       await copy(server, verb, lastTermOf(held, verb.clusterId));
@@ -52,6 +53,12 @@ export const clone: Handler<"clone"> = async (context, verb) => {
 };
 
 type CloneVerb = Extract<Verb, { verb: "clone" }>;
+
+/** What its leader has got from another site since it was elected is not lost with this member's data. */
+async function withOtherSites(server: Server, verb: CloneVerb): Promise<CloneVerb> {
+  const held = await heldBy(server, verb.leader).catch(() => "");
+  return { ...verb, electedSet: unionText(verb.electedSet, held) };
+}
 
 interface Prepared {
   /** mysqld still has all that the member had. */

@@ -2,16 +2,12 @@
  * What a change of the leader has to do with another site that the leader follows (agent/site): its channel
  * ends with the leadership, and what it has brought is foreign to nobody.
  */
-import {
-  containsGtid,
-  formatGtidSet,
-  parseGtidSet,
-  subtractGtid,
-  type GtidText,
-} from "../../../api/mysql/gtid";
+import type { GtidText } from "../../../api/mysql/gtid";
+import type { Server } from "../../mysqld/server";
+import { subtractText, unionText } from "../../raft/logComparison";
 import { siteIn } from "../../site/channel";
 import { isOneOfTwo } from "../../site/rows";
-import { LEAVE_SITE, SITE_SESSION } from "../../site/sql";
+import { IS_SITE, LEAVE_SITE, SITE_SESSION } from "../../site/sql";
 import type { MemberId } from "../../topology/member";
 import type { Row } from "../../mysqld/session";
 import { askPeerMysqld } from "../peerMysqld";
@@ -48,21 +44,29 @@ export async function leaveSiteIn(context: VerbContext, status: readonly Row[] =
 }
 
 /**
- * A former leader may have executed more of the other site than its successor had when it was elected. The
- * successor gets the same from there: until then this member waits. Not for a commit that is under way: that
- * may wait for this member's acknowledgement. @throws Error while it waits
+ * Of what its leader was not elected with: a leader that follows another site, or did, has got more since.
+ * A former leader may have executed more of that than its successor has. The successor gets the same from
+ * there: until then this member waits. @throws Error while it waits
  */
 export async function withoutOtherSites(
-  { server, check }: VerbContext,
+  context: VerbContext,
   errant: GtidText,
   leader: MemberId,
 ): Promise<GtidText> {
-  if (errant === "" || server.followedSite === undefined) return errant;
-  const { executed, owned } = await askPeerMysqld(server.options, leader);
-  check();
-  const left = subtractGtid(parseGtidSet(errant), parseGtidSet(`${executed},${owned}`));
-  if (containsGtid(parseGtidSet(""), left)) return "";
+  const { server } = context;
+  if (errant === "") return errant;
+  const follows = server.followedSite !== undefined;
+  if (!follows && (await context.query(IS_SITE)).length === 0) return errant;
+  const left = subtractText(errant, await heldBy(server, leader));
+  context.check();
+  if (left === "" || !follows) return left;
   server.foreignSince ??= performance.now();
-  if (performance.now() - server.foreignSince > server.limits.otherSiteMs) return formatGtidSet(left);
+  if (performance.now() - server.foreignSince > server.limits.otherSiteMs) return left;
   throw new Error("the leader does not have yet what this member has of the other site");
+}
+
+/** With the commits that are under way: they may wait for this member's acknowledgement. */
+export async function heldBy({ options }: Server, leader: MemberId): Promise<GtidText> {
+  const { executed, owned } = await askPeerMysqld(options, leader);
+  return unionText(executed, owned);
 }
