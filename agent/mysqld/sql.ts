@@ -345,3 +345,6 @@ export function alterEvent(event: Scheduled, to: "ENABLE" | "DISABLE"): string[]
     `ALTER DEFINER=${who} EVENT ${identifier(schema)}.${identifier(name)} ${to}`,
   ];
 }
+
+export const untilExecuted = (gtids: string, seconds: number): string =>
+  `DO WAIT_FOR_EXECUTED_GTID_SET(${escape(gtids)}, ${seconds})`;

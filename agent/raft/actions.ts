@@ -168,7 +168,8 @@ export type Verb =
    * attached to as it is. Ends as `mysqldReady`.
    */
   | { readonly verb: "startMysqld" }
-  | { readonly verb: "stopReceiver" }
+  /** `awaits`: what is on its way is given a moment to arrive. */
+  | { readonly verb: "stopReceiver"; readonly awaits?: GtidText }
   | { readonly verb: "readReceived" }
   /**
    * offline_mode, KILL the rest, within its time or SIGKILL; then super_read_only. Semi-sync goes off with
@@ -190,13 +191,16 @@ export type Verb =
   /**
    * `replay`: a member without data replays all history, however long; otherwise it may end as `purged`.
    * `unhurried`: others can acknowledge meanwhile, so clients that still reach the previous primary's gate go
-   * first.
+   * first. `via`: the receiver turns to this member instead, once that has executed all that is here.
+   * `isConnected`: a receiver that runs towards the leader is left as it is.
    */
   | (Elected & {
       readonly verb: "follow";
       readonly acknowledge: boolean;
       readonly replay?: true;
       readonly unhurried?: true;
+      readonly via?: MemberId;
+      readonly isConnected?: true;
     })
   /** mysqld is down and was a leader: cut what `electedSet` lacks, start, verify. */
   | { readonly verb: "rewind"; readonly electedSet: GtidText }

@@ -1,7 +1,7 @@
 /** The candidate's side: silence, pre-vote, candidacy, victory (protocol.md, Election). */
 import { electionQuorum } from "../../api/plan/quorum";
 import { learnConfig } from "./bootstrap";
-import { candidacy, logSummaryOf } from "./logComparison";
+import { candidacy, containsText, logSummaryOf } from "./logComparison";
 import {
   verbsFirst,
   chain,
@@ -108,14 +108,14 @@ function countPreVotes(state: State, input: Input): Step {
 /** Enters the next term with the own vote, the own receiver stopped. */
 export function becomeCandidate(
   state: State,
-  { transfer, cause }: Pick<Candidate, "transfer" | "cause">,
+  { transfer, cause, given }: Pick<Candidate, "transfer" | "cause" | "given">,
   input: Input,
 ): Step {
   const term = state.durable.term + 1;
   return verbsFirst(persist(state, { term, vote: state.durable.memberId }), (now) => {
-    const role: Candidate = { role: "candidate", term, votes: [], transfer, cause, since: input.now };
+    const role: Candidate = { role: "candidate", term, votes: [], transfer, cause, given, since: input.now };
     const next = rearmElection({ ...now, role, ballot: undefined, preVotes: [] }, input);
-    return [next, [verb(next, { verb: "stopReceiver" })]];
+    return [next, [verb(next, { verb: "stopReceiver", ...(given && { awaits: given.holds }) })]];
   });
 }
 
@@ -124,10 +124,12 @@ export function askVotes(state: State, input: Input): Step {
   const { role, durable } = state;
   if (role.role !== "candidate" || role.standing !== undefined) return unchanged(state);
   const standing = logSummaryOf(durable, state.received);
-  const next: State = { ...state, role: { ...role, standing, votes: [durable.memberId] } };
-  const asks = otherVoters(next).map((to) =>
-    send(next, to, { type: "vote", ...candidacy(next, role, standing) }),
-  );
+  const given = role.given && containsText(standing.received, role.given.holds) ? role.given : undefined; // I11
+  const voted: Candidate = { ...role, standing, votes: [durable.memberId, ...(given ? [given.by] : [])] };
+  const next: State = { ...state, role: voted };
+  const spared = given ? [given.by, ...given.turned] : [];
+  const asked = isMajority(next, voted) ? [] : otherVoters(next).filter((id) => !spared.includes(id));
+  const asks = asked.map((to) => send(next, to, { type: "vote", ...candidacy(next, role, standing) }));
   return chain([next, asks], (now) => countVotes(now, input));
 }
 
@@ -148,11 +150,13 @@ function countVotes(state: State, input: Input): Step {
 /**
  * TimeoutNow: the leader of this term has given it up and wants this member next (protocol.md, Handing over).
  */
-export function onTimeoutNow(state: State, { term, cause }: TimeoutNow, input: Input): Step {
+export function onTimeoutNow(state: State, { term, cause, from, votedIf }: TimeoutNow, input: Input): Step {
   if (term !== state.durable.term || !canStand(state) || state.role.role !== "follower")
     return unchanged(state);
   if (isBackingOff(state, input)) return unchanged(state);
-  return becomeCandidate(state, { transfer: term, cause }, input);
+  const turned = state.role.heard?.turn?.members ?? [];
+  const given = votedIf === undefined ? undefined : { by: from, holds: votedIf, turned };
+  return becomeCandidate(state, { transfer: term, cause, given }, input);
 }
 
 /** The hand-over of a lossy leader was given up (transfer.ts): nobody else has all that was committed. */

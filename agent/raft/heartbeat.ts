@@ -4,7 +4,8 @@ import { configNewer, containsText } from "./logComparison";
 import { promiseMs, heartbeatHistoryOf, storePromise } from "./votePromise";
 import { tendMysqld } from "./recovery";
 import { chain, follower, isDataVoter, isVoter, sortedUnion, persist, send, unchanged, verb } from "./state";
-import { electionAt, enterTerm } from "./term";
+import { electionAt } from "./term";
+import { enterTermOf } from "./turnAhead";
 import type { Action, Durable, Follower, Heartbeat, Input, State, Step } from "./types";
 import { canVote } from "./vote";
 
@@ -12,7 +13,7 @@ export function onHeartbeat(state: State, heartbeat: Heartbeat, input: Input): S
   if (!sameCluster(state, heartbeat)) return unchanged(state);
   if (heartbeat.term < state.durable.term) return [state, [reply(state, heartbeat)]];
   return chain(
-    enterTerm(state, heartbeat.term, input),
+    enterTermOf(state, heartbeat, input),
     (now) => persist(now, learned(now, heartbeat)),
     (now) => heard(now, heartbeat, input),
     // Before the answer, so that one write brings both to the disk.
@@ -91,12 +92,13 @@ export const reportNotAcknowledging = (state: State): Step =>
 
 function reply(state: State, { from, round }: Heartbeat) {
   const { durable, role, received, health, acknowledging } = state;
-  const receiving = role.role === "follower" && role.follow === "done" ? durable.term : 0;
+  const follows = role.role === "follower" && role.follow === "done";
   return send(state, from, {
     type: "heartbeatReply",
     term: durable.term,
     round,
-    receiving,
+    receiving: follows ? durable.term : 0,
+    via: follows ? role.via : undefined,
     received,
     health,
     abstain: durable.abstain || state.ended,

@@ -8,7 +8,7 @@ import { isLossy } from "./lossy";
 import { learnUuids } from "./serverUuids";
 import { chain, deadline, observe, persist, unchanged, verb, votersOf } from "./state";
 import { enterTerm } from "./term";
-import { handOver, retire } from "./transfer";
+import { handOver, quiesceWhenTurned, retire } from "./transfer";
 import type {
   Action,
   Candidate,
@@ -98,6 +98,7 @@ export function onHeartbeatReply(state: State, reply: HeartbeatReply, input: Inp
     (now) => renewLease(now, input),
     (now) => changeMembership(now, input),
     (now) => advance(now, input),
+    (now) => quiesceWhenTurned(now, input),
     (now) => handOver(now, input),
   );
 }
@@ -113,6 +114,7 @@ function peerOf({ rounds, peers }: Leader, reply: HeartbeatReply, tuning: Tuning
     answeredAt: Math.max(sentAt, answeredAt),
     leaseUntil: Math.max(sentAt + reply.patienceMs - (tuning.electionMinMs - tuning.leaseMs), leaseUntil),
     receiving,
+    via: reply.via,
     received: reply.received,
     abstain: reply.abstain,
     canVote: reply.canVote,

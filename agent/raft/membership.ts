@@ -38,6 +38,7 @@ export function changeMembership(state: State, input: Input): Step {
   const { role, durable } = state;
   if (role.role !== "leader" || durable.config === undefined || !STEERED.has(role.phase))
     return unchanged(state);
+  if (role.turn !== undefined) return unchanged(state); // The successor's business.
   return chain(stopAcknowledging(state, input), (now) => proceed(now, input));
 }
 

@@ -5,7 +5,7 @@
  * nothing is due.
  */
 import { clone, elected, resumeClone } from "./cloning";
-import { containsOfServer, containsText, explained, unionText } from "./logComparison";
+import { containsOfServer, containsText, explained, lastTermOf, unionText } from "./logComparison";
 import {
   giveMysqldTo,
   chain,
@@ -25,6 +25,7 @@ import { standDown } from "./term";
 import { retryDelayMs } from "./timing";
 import { askSuccessor, exitWhenDone } from "./transfer";
 import { NO_TAIL, recoverAt, startWithTail } from "./startWithTail";
+import { viaOf } from "./turnAhead";
 import { acknowledges } from "./zones";
 import type { Event, Follower, Heartbeat, Input, MarkerReply, State, Step, Term, Verb } from "./types";
 
@@ -92,31 +93,45 @@ function tendRunning(state: State, role: Follower, input: Input): Step {
       ? clone({ ...state, rebuiltAt: input.now }, { onlyIfKept: true })
       : unchanged(state);
   const acknowledge = acknowledges(state, heard);
-  const asWanted = role.follow === "done" && role.acknowledge === acknowledge;
+  const via = viaOf(state, heard);
+  const asWanted = role.follow === "done" && role.acknowledge === acknowledge && role.via === via;
   if (asWanted) return state.durable.abstain ? askForMarker(state, role, input) : unchanged(state);
   if (role.follow === "asked" || state.ballot !== undefined) return unchanged(state);
   // An abstainer's vote depends on the leaders it received from, so not from one that may never open.
   if (!heard.receivable && state.durable.abstain) return unchanged(state);
+  return follow(state, { ...role, acknowledge, via }, heard);
+}
+
+function follow(state: State, role: Follower, heard: Heartbeat): Step {
+  const { acknowledge = false, via } = role;
+  const { receivedTerm } = state.durable;
   // A member that left reports that it no longer acknowledges, without waiting to be let in again.
   const silence = state.acknowledging && !acknowledge ? [verb(state, { verb: "stopReceiver" })] : [];
   return chain(
-    // Before a byte of this term is received: an abstainer will vote by it.
-    persist(state, { receivedTerm: heard.term }),
+    // Before a byte of this term is received: an abstainer will vote by it. From a successor the next term
+    // may come before its first heartbeat does.
+    persist(state, { receivedTerm: Math.max(receivedTerm, via === undefined ? heard.term : heard.term + 1) }),
     (now) => [
       {
         ...now,
-        role: { ...role, follow: "asked", acknowledge, receivedBefore: state.durable.receivedTerm },
+        role: { ...role, follow: "asked", isConnected: undefined, receivedBefore: receivedTerm },
         acknowledging: acknowledge || now.acknowledging,
       },
-      [...silence, verb(now, toFollow(state, heard, acknowledge))],
+      [...silence, verb(now, toFollow(state, role, heard))],
     ],
   );
 }
 
-const toFollow = ({ durable, replays }: State, heard: Heartbeat, acknowledge: boolean): Verb => ({
+const toFollow = (
+  { durable, replays }: State,
+  { acknowledge = false, via, isConnected }: Follower,
+  heard: Heartbeat,
+): Verb => ({
   ...{ verb: "follow", ...elected(heard), acknowledge },
   ...(replays === true ? { replay: true } : {}),
   ...(durable.tail && dataVoters(heard.config).length - 2 >= heard.config.k ? { unhurried: true } : {}),
+  ...(via === undefined ? {} : { via }),
+  ...(isConnected === true && acknowledge && via === undefined ? { isConnected } : {}),
 });
 
 /**
@@ -220,6 +235,8 @@ export function onDiverged(state: State, errant: string, input: Input): Step {
   if (state.mysqld !== "running") return unchanged(state); // Overtaken, as above.
   if (state.copied === true && state.failures < LEADER_LATE) return onRecoveryFailed(state, "follow", input);
   const { role, durable } = state;
+  // It has turned to the successor, which leads by now: it is the heartbeat that is out of date.
+  if (lastTermOf(errant, durable.clusterId) > durable.term) return onRecoveryFailed(state, "follow", input);
   const next: State = {
     ...state,
     role: role.role === "follower" ? { ...role, follow: "no" } : role,

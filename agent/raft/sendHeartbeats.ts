@@ -76,6 +76,7 @@ function heartbeat(state: State, round: number, now: number): Omit<Heartbeat, "c
     needed: isNeeded(state, role, now),
     silent: role.silence?.members.length ? role.silence.members : undefined,
     held: now - (state.observedAt ?? -Infinity) < FRESH_MS ? state.received : undefined,
+    turn: role.turn,
   };
 }
 

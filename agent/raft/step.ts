@@ -49,6 +49,7 @@ import {
   onStalled,
   onTransfer,
   onTransferLimit,
+  onTurnLimit,
 } from "./transfer";
 import { onRecoverTimeout, onRecoveryPlanned } from "./startWithTail";
 import { answerPreVotes, continueBallot, decide, onPreVote, onVote } from "./vote";
@@ -270,6 +271,7 @@ function onTimer(state: State, input: Input): Step {
   return chain(
     due(state.deadlines.lease, input) ? onLeaseEnd(state, input) : unchanged(state),
     (now) => (due(now.deadlines.transfer, input) ? onTransferLimit(now, input) : unchanged(now)),
+    (now) => (due(now.deadlines.turn, input) ? onTurnLimit(now, input) : unchanged(now)),
     (now) => (due(now.deadlines.heartbeat, input) ? onHeartbeatTimer(now, input) : unchanged(now)),
     (now) => (due(now.deadlines.election, input) ? onElectionTimeout(now, input) : unchanged(now)),
     (now) => (due(now.deadlines.hello, input) ? onHelloTimer(now, input) : unchanged(now)),

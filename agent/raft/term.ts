@@ -36,7 +36,7 @@ export function resign(state: State, reason: string, input: Input): Step {
 }
 
 function withoutLeadership({ deadlines }: State): State["deadlines"] {
-  return { ...deadlines, heartbeat: undefined, lease: undefined, transfer: undefined };
+  return { ...deadlines, heartbeat: undefined, lease: undefined, transfer: undefined, turn: undefined };
 }
 
 /** Fences a mysqld that may be writable, once; `fenced` will come. */

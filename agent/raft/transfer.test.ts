@@ -12,7 +12,7 @@ import {
   heartbeat,
   heartbeatReply,
   input,
-  leader,
+  leader as ordinaryLeader,
   leading,
   member,
   peer,
@@ -26,6 +26,9 @@ import type { Event, HeartbeatReply, Leader } from "./index";
 import { CATCH_UP_MS, LAG_MAX_MS } from "./transfer";
 
 const transfer = (to?: string): Event => ({ type: "transfer", to, reason: "asked for" });
+
+/** One for which nobody turns to the successor in advance: test/sim/scenarios.handOver.ts has those. */
+const leader: typeof ordinaryLeader = (role, change) => ordinaryLeader({ acks: undefined, ...role }, change);
 
 describe("a planned hand-over", () => {
   test("closes the gate, waits for waiters, gives the term up, then asks the target to stand", () => {

@@ -13,6 +13,7 @@ import {
   follower,
   isClosedToClients,
   otherVoters,
+  persist,
   send,
   unchanged,
   verb,
@@ -21,6 +22,7 @@ import {
 import { sendHeartbeats } from "./sendHeartbeats";
 import { awaitsOwnData, isLossy } from "./lossy";
 import { rearmElection, resign } from "./term";
+import { beginTurn, haveTurned, TURN_MS, turnTo, withoutTurn } from "./turnAhead";
 import { waitsForZone } from "./zones";
 import type { HandOverCause, Input, Leader, MemberId, Peer, State, Step } from "./types";
 
@@ -42,6 +44,7 @@ export function transferRefusal(state: State, to: string | undefined, now: numbe
   if (role.role !== "leader") return `${instanceOfMember(durable.memberId)} is not the leader`;
   if (role.phase !== "open")
     return `${instanceOfMember(durable.memberId)} is ${role.phase}; try again when it is open`;
+  if (role.turn !== undefined) return `${instanceOfMember(durable.memberId)} is handing over already`;
   if (to === instanceOfMember(durable.memberId)) return `${to} is the primary already`;
   const fit = successors(state, role, now);
   if (fit.length > 0 && !mayElect(state, role, now))
@@ -79,15 +82,42 @@ function successors(state: State, role: Leader, now: number): Peer[] {
     .sort((a, b) => sizeOf(b) - sizeOf(a) || lagOf(a) - lagOf(b));
 }
 
+export const isHandingOver = ({ phase, turn }: Leader): boolean =>
+  phase === "quiescing" || turn !== undefined;
+
 const sizeOf = ({ received }: Peer): number => countGtid(parseGtidSet(received));
 const lagOf = ({ health }: Peer): number => health?.lagMs ?? 0;
 const isNearlyCaughtUp = (peer: Peer): boolean => lagOf(peer) <= LAG_MAX_MS;
 
-/** Planned: the gate closes, waiters go, then TimeoutNow. */
+/** Planned: others turn to the successor, the gate closes, waiters go, then TimeoutNow. */
 export function onTransfer(state: State, to: string | undefined, reason: string, input: Input): Step {
   if (state.role.role !== "leader" || transferRefusal(state, to, input.now) !== undefined)
     return unchanged(state);
-  return quiesce(state, to, reason, input);
+  return prepare(state, { ...state.role, transferTo: to, reason }, input);
+}
+
+function prepare(state: State, role: Leader, input: Input): Step {
+  const [successor] = awaitedSuccessors(state, role, input.now);
+  const turn = successor && turnTo(state, role, successor, input.now);
+  return turn
+    ? beginTurn(state, { ...role, turn }, input)
+    : quiesce(state, role.transferTo, role.reason, input);
+}
+
+/** Called after every answer. */
+export function quiesceWhenTurned(state: State, input: Input): Step {
+  const { role } = state;
+  if (role.role !== "leader" || role.phase !== "open" || !haveTurned(role)) return unchanged(state);
+  return quiesce(deadline(state, { turn: input.now + TURN_MS }), role.transferTo, role.reason, input);
+}
+
+/** They have not turned, or the last commits wait for the successor in vain: it goes on without. */
+export function onTurnLimit(state: State, input: Input): Step {
+  const { role } = state;
+  if (role.role !== "leader") return unchanged(deadline(state, { turn: undefined }));
+  return chain(sendHeartbeats(withoutTurn(state), input), (now) =>
+    role.phase === "open" ? quiesce(now, role.transferTo, role.reason, input) : unchanged(now),
+  );
 }
 
 /** This leader is no longer wanted: it hands over to the best voter that is. */
@@ -120,11 +150,26 @@ export function onQuiesced(state: State, executed: string, input: Input): Step {
   // A lossy leader that goes away would take with it what no replica has.
   const limitMs = isLossy(state) && isLeaving(state) ? Infinity : CATCH_UP_MS;
   const soon = deadline(state, { transfer: Math.min(transfer, input.now + limitMs) });
+  const role: Leader = { ...state.role, executed };
   return chain(
     // The watchdog has nothing left to kill, and the lease may run out before the fence has ended.
-    [{ ...soon, role: { ...state.role, executed } }, [{ do: "watchdog", armed: false }]],
-    (now) => handOver(now, input),
+    [{ ...soon, role }, [{ do: "watchdog", armed: false }]],
+    (now) => (role.turn ? voteFor(now, role.turn.to, role, input) : handOver(now, input)),
     (now) => (now.role.role === "leader" ? sendHeartbeats(now, input) : unchanged(now)),
+  );
+}
+
+/**
+ * The last commits were acknowledged by the successor, so it is asked at once, and gets this member's vote
+ * with that: mysqld is closed, and its set final. The successor compares (I11).
+ */
+function voteFor(state: State, id: MemberId, { executed, reason }: Leader, input: Input): Step {
+  const { term } = state.durable;
+  return chain(
+    resign(state, reason, input),
+    (now) => persist(now, { term: term + 1, vote: id }), // I4
+    (now) => [now, [send(now, id, { type: "timeoutNow", term, cause: "transfer", votedIf: executed })]],
+    exitWhenDone,
   );
 }
 
@@ -227,7 +272,7 @@ export function retire(state: State, { cause, reason }: Retirement, input: Input
   const chosen = nextToStand(state, role, cause);
   // A planned hand-over stays one even if its end was forced, by a lease that ran out or a mysqld that died
   // meanwhile.
-  const why = role.phase === "quiescing" ? "transfer" : cause;
+  const why = isHandingOver(role) ? "transfer" : cause;
   const isClosed = role.executed !== undefined || !state.writable || isClosedToClients(role);
   return chain(
     resign(state, reason, input),
@@ -271,17 +316,17 @@ export function askSuccessor(state: State): Step {
 export function onStop(state: State, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader" || role.phase !== "open") return unchanged(state);
-  return quiesce(state, undefined, "the cluster is stopped", input);
+  return quiesce(withoutTurn(state), undefined, "the cluster is stopped", input);
 }
 
 /** The pod will end: a leader hands over first. */
 export function onShutdown(state: State, input: Input): Step {
   const ending: State = { ...state, shuttingDown: true };
   const { role } = state;
+  // It is handing over already, and the time limit stays.
+  if (role.role === "leader" && isHandingOver(role)) return unchanged(ending);
   if (role.role === "leader" && role.phase === "open")
-    return quiesce(ending, undefined, "the pod is shut down", input);
-  // It is handing over already: its writers wait, and the time limit stays.
-  if (role.role === "leader" && role.phase === "quiescing") return unchanged(ending);
+    return prepare(ending, { ...role, transferTo: undefined, reason: "the pod is shut down" }, input);
   const next = deadline(ending, { transfer: input.now + TRANSFER_LIMIT_MS });
   return role.role === "leader"
     ? retire(next, { cause: "transfer", reason: "the pod is shut down" }, input)

@@ -32,6 +32,7 @@ import type {
   MemberId,
   PreVote,
   Term,
+  Turn,
   Vote,
 } from "../../api/wire/raft";
 
@@ -58,6 +59,10 @@ export interface Follower {
   readonly follow: "no" | "asked" | "done";
   /** What that verb was given. */
   readonly acknowledge?: boolean;
+  /** The successor, if that verb turned the receiver to it (turnAhead.ts). */
+  readonly via?: MemberId;
+  /** The receiver had turned to this leader before it was elected, and was not stopped since. */
+  readonly isConnected?: boolean;
   /** `receivedTerm` before that verb: restored when the verb ends before a byte was received. */
   readonly receivedBefore?: Term;
   /** The marker asked for, while abstaining. */
@@ -73,6 +78,8 @@ export interface Candidate {
   readonly transfer: Term;
   readonly cause: ElectionCause;
   readonly since: number;
+  /** The vote that came with TimeoutNow. `turned`: voters that would have to stop their receivers for theirs. */
+  readonly given?: { readonly by: MemberId; readonly holds: GtidText; readonly turned: readonly MemberId[] };
 }
 export type LeaderPhase =
   | "draining"
@@ -91,6 +98,7 @@ export interface Peer {
   /** Until when it votes for no other member, less the time a fence takes. */
   readonly leaseUntil: number;
   readonly receiving: Term;
+  readonly via?: MemberId;
   readonly received: GtidText;
   readonly abstain: boolean;
   readonly canVote: boolean;
@@ -149,6 +157,8 @@ export interface Leader {
   readonly peers: Readonly<Record<MemberId, Peer>>;
   readonly silence?: Silence;
   readonly transferTo?: string;
+  /** While it is open, a hand-over has begun and waits for this. */
+  readonly turn?: Turn;
   /** All that mysqld has executed, once that can no longer grow: the successor must hold it. */
   readonly executed?: GtidText;
   readonly reason: string;
@@ -328,6 +338,8 @@ export interface Deadlines {
   readonly retry?: number;
   /** The latest end of a transfer or shutdown. */
   readonly transfer?: number;
+  /** Those who turn to the successor are called back. */
+  readonly turn?: number;
 }
 
 export type Step = readonly [state: State, actions: readonly Action[]];

@@ -85,8 +85,8 @@ function openBallot(state: State, request: Vote, stopping: boolean, input: Input
   if (vote !== undefined || state.role.role !== "follower" || state.role.leader !== undefined) {
     // I4: a repeated request of the candidate that has the vote gets the same answer. Once the term has its
     // leader, votes no longer count, and stopping the receiver for one would leave it stopped: no heartbeat
-    // starts it again.
-    return [state, [voteReply(state, request, vote === request.from)]];
+    // starts it again. The vote of the last leader may have been given on a condition (transfer.ts).
+    return [state, [voteReply(state, request, vote === request.from && !mayHaveGiven(state))]];
   }
   if (state.ballot !== undefined) return unchanged(state);
   if (votesWithoutSet(state)) return decide({ ...state, ballot: { request, stage: "stopping" } }, input);
@@ -100,6 +100,8 @@ function openBallot(state: State, request: Vote, stopping: boolean, input: Input
     ? [{ ...state, ballot: { request, stage: "waiting" } }, []]
     : unchanged(onMissedCandidate(state, request.from, input));
 }
+
+const mayHaveGiven = ({ durable: { ledTerm, term } }: State): boolean => ledTerm > 0 && ledTerm === term - 1;
 
 /** The fence holds, or mysqld runs. After a restart of the agent alone the receiver may still be running. */
 export function continueBallot(state: State): Step {

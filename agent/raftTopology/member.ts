@@ -19,6 +19,7 @@ export function memberOf(state: State): Member {
     answeredAt: role.role === "follower" && Number.isFinite(role.answeredAt) ? role.answeredAt : undefined,
     cause: role.role === "leader" ? role.cause : undefined,
     mayWrite: role.role === "leader" || state.writable,
+    handsOver: role.role === "leader" && role.turn !== undefined,
     isEnding: state.shuttingDown,
     configuration: configurationOf(state),
     servesReads: servesReplica(state),

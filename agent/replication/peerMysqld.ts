@@ -10,6 +10,7 @@ import { replicationAccount } from "../mysqld/sql";
 import { withTimeout } from "../timeout";
 
 const ANSWER_MS = 5_000;
+const READ_HELD = "SELECT @@GLOBAL.gtid_owned owned, @@GLOBAL.gtid_executed executed";
 
 interface Answer {
   readonly executed: GtidText;
@@ -20,18 +21,26 @@ interface Answer {
 }
 
 /**
- * What it has executed, asked by the account that replicates. @throws what kept it from answering; Error when
+ * What it has executed, asked by the account that replicates; `first` runs before. @throws what kept it from answering; Error when
  * that took too long
  */
-export async function askPeerMysqld(options: MysqlOptions, member: MemberId): Promise<Answer> {
+export async function askPeerMysqld(
+  options: MysqlOptions,
+  member: MemberId,
+  first?: string,
+): Promise<Answer> {
   const { previousPassword, ...account } = replicationAccount(await options.secrets());
-  return ask(options, member, account).catch((error: unknown) => {
+  return ask(options, { member, first }, account).catch((error: unknown) => {
     if (previousPassword === undefined || errorNumber(error) !== ACCESS_DENIED) throw error;
-    return ask(options, member, { ...account, password: previousPassword });
+    return ask(options, { member, first }, { ...account, password: previousPassword });
   });
 }
 
-async function ask(options: MysqlOptions, member: MemberId, account: Account): Promise<Answer> {
+async function ask(
+  options: MysqlOptions,
+  { member, first }: { readonly member: MemberId; readonly first: string | undefined },
+  account: Account,
+): Promise<Answer> {
   const { username: user, password } = account;
   const { agentTls } = options.paths;
   const file = (name: string): Promise<Buffer> => readFile(join(agentTls ?? "", name));
@@ -41,7 +50,7 @@ async function ask(options: MysqlOptions, member: MemberId, account: Account): P
       : { ca: await file("ca.crt"), cert: await file("tls.crt"), key: await file("tls.key") };
   const connection = await connect({ ...options.locate(member), user, password, ssl });
   try {
-    const asked = connection.query("SELECT @@GLOBAL.gtid_owned owned, @@GLOBAL.gtid_executed executed");
+    const asked = Promise.resolve(first && connection.query(first)).then(() => connection.query(READ_HELD));
     const [rows] = await withTimeout(asked, ANSWER_MS, () => new Error(`no answer within ${ANSWER_MS} ms`));
     const [{ executed = "", owned = "" } = {}] = rows as { executed?: string; owned?: string }[];
     // Each is followed by the number of its session.

@@ -38,6 +38,8 @@ export interface Member {
   readonly cause?: FailoverRecord["reason"];
   /** It leads, or its mysqld is not closed yet. */
   readonly mayWrite: boolean;
+  /** It is open, and has begun a planned hand-over. */
+  readonly handsOver?: boolean;
   /** The agent stays until mysqld has stopped, and ends with it. */
   readonly isEnding: boolean;
   /** Absent until the member belongs to a cluster. */

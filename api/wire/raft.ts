@@ -72,6 +72,10 @@ const HEALTH = fields({
 });
 export type Health = MessageOf<typeof HEALTH>;
 
+/** Before a hand-over: these voters are to receive from the successor (agent/raft/turnAhead.ts). */
+const TURN = fields({ to: memberId, members });
+export type Turn = MessageOf<typeof TURN>;
+
 const ENVELOPE = { clusterId: text, from: memberId };
 
 /** Shared by pre-vote and vote requests. */
@@ -161,6 +165,7 @@ export const RAFT_MESSAGES = {
     silent: maybe(members),
     /** What the leader held a moment ago: a member that has executed it has caught up. */
     held: maybe(text),
+    turn: maybe(TURN),
   }),
 
   heartbeatReply: fields({
@@ -171,6 +176,8 @@ export const RAFT_MESSAGES = {
     round: count,
     /** The term whose leader the follower's receiver is connected to; 0 = none. */
     receiving: count,
+    /** It receives that term's log from this member instead, as the heartbeat's `turn` has asked. */
+    via: maybe(memberId),
     abstain: flag,
     /** Last received set the follower saw (a hint for transfers, never for safety). */
     received: gtids,
@@ -198,6 +205,8 @@ export const RAFT_MESSAGES = {
     ...ENVELOPE,
     term: count,
     cause: wordOf<HandOverCause>(),
+    /** The sender has voted for the receiver in the next term, if that holds these. Absent = it has not. */
+    votedIf: maybe(gtids),
   }),
 
   /** A follower that abstains asks the leader for a marker. */

@@ -124,12 +124,13 @@ export class Judge {
     if ("term" in message && message.type !== "preVote" && message.term > disk.term)
       this.fail("I3", `${member} sends ${message.type} of term ${message.term}, its disk has ${disk.term}`);
     if (message.type === "vote") this.shown.set(disk.memberId, message.term);
-    if (message.type !== "voteReply" || !message.granted || to === undefined) return;
-    this.shown.set(disk.memberId, message.term);
-    if (disk.vote !== to)
-      this.fail("I4", `${member} grants ${to} term ${message.term}, its disk has vote ${disk.vote}`);
-    this.countVote(disk, message.term, to);
-    this.noteGrant(member, message.term, to);
+    const term = grantedIn(message);
+    if (term === undefined || to === undefined) return;
+    this.shown.set(disk.memberId, term);
+    if (disk.vote !== to || disk.term !== term)
+      this.fail("I4", `${member} grants ${to} term ${term}, its disk has vote ${disk.vote}`);
+    this.countVote(disk, term, to);
+    this.noteGrant(member, term, to);
   }
 
   private countVote({ memberId: voter, clusterId }: Durable, term: number, candidate: string): void {
@@ -381,6 +382,11 @@ export class Judge {
         this.fail("I10", `at rest ${member} lacks ${reference.size - received.size} transactions`);
     }
   }
+}
+
+function grantedIn(message: Message): number | undefined {
+  if (message.type === "timeoutNow" && message.votedIf !== undefined) return message.term + 1;
+  return message.type === "voteReply" && message.granted ? message.term : undefined;
 }
 
 const isOlder = (a: Configuration, b: Configuration): boolean =>

@@ -8,7 +8,8 @@ import type { Judge } from "./invariants";
 import { Mysqld, Volume } from "./mysqld";
 import type { Fate } from "./port";
 import type { Environment } from "./replication";
-import { DataLost, type Bug } from "./verbs";
+import { DataLost } from "./failures";
+import type { Bug } from "./verbs";
 
 export type Intent = Extract<Event, { type: "intent" }>;
 

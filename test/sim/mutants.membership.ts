@@ -12,7 +12,7 @@ export const before = (change: (state: State, event: Event) => readonly [State, 
 });
 
 /** The real core, its new state changed after each step; what it persists goes along. */
-const after = (change: (old: State, next: State, event: Event) => State): Core => ({
+export const after = (change: (old: State, next: State, event: Event) => State): Core => ({
   ...raft,
   step: (old, event, input) => {
     const [next, actions] = raft.step(old, event, input);

@@ -6,6 +6,7 @@
 import type { Event, PreVote, State, Vote } from "../../agent/raft";
 import { countGtid, parseGtidSet, unionGtid, formatGtidSet } from "../../api/mysql/gtid";
 import type { SimulationOptions } from "./simulation";
+import { ofHandOvers } from "./mutants.handOver";
 import * as membership from "./mutants.membership";
 import * as joins from "./scenarios.membership";
 import * as scenarios from "./scenarios";
@@ -91,6 +92,7 @@ export const mutants: readonly Mutant[] = [
     "I11: the set was read while the receiver still ran",
     scenarios.commitWhileTheVoterStops,
   ),
+  ...ofHandOvers,
   bug("skipsBarrier", "I5"),
   bug("skipsFence", "I7: the old primary goes on serving"),
   bug("armsWithoutSemisync", "I5"),

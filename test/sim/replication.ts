@@ -37,7 +37,7 @@ export class Receiver implements ReceiverThread {
 
   constructor(
     readonly replica: Mysqld,
-    readonly target: { readonly name: string; readonly term: number; readonly acknowledge: boolean },
+    public target: { readonly name: string; readonly term: number; readonly acknowledge: boolean },
     readonly env: Environment,
   ) {
     this.identity = env.identityOf(replica.name);

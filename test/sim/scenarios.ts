@@ -91,7 +91,8 @@ export const turnsWithABacklog: Scenario = (options) => {
 
 /**
  * A hand-over to a member whose connection hiccups: the last commit was acknowledged by the other alone, and
- * arrives here a moment after the gate was closed. Who was asked for leads, by one election.
+ * arrives here a moment after the gate was closed. Who was asked for leads, by one election. It says that it
+ * is too far behind for others to turn to it.
  */
 export const handOverToOneThatLacksTheLast: Scenario = (options) => {
   const { sim, leader, f1: target } = healthyCluster(options);
@@ -102,6 +103,10 @@ export const handOverToOneThatLacksTheLast: Scenario = (options) => {
   sim.clients.write(leader, () => undefined);
   sim.runUntil("the other acknowledges", 200, () => sim.clients.ok > ok);
   sim.network.heal();
+  const health =
+    leader.agent?.state.role.role === "leader" &&
+    leader.agent.state.role.peers[target.durable.memberId]?.health;
+  if (health) Object.assign(health, { lagMs: 1_000 });
   leader.post({ type: "transfer", to: target.name, reason: "asked for" });
   sim.runUntil("another opens", 5_000, newLeader(sim, leader));
   const { member, term: won } = sim.judge.newest;

@@ -9,7 +9,9 @@ import { containsText, lastTermOf, subtractText } from "../../agent/raft/logComp
 import { newTx, type Tx } from "./gtids";
 import type { Mysqld } from "./mysqld";
 import type { Random } from "./random";
-import { Receiver, type Environment } from "./replication";
+import { VerbFailure } from "./failures";
+import { disarm, follow } from "./follow";
+import type { Environment } from "./replication";
 
 /** Ways to break what the port or the runner promises; mutants.ts proves that each is noticed. */
 export type Bug =
@@ -19,6 +21,7 @@ export type Bug =
   | "armsWithoutSemisync"
   | "followsWithoutComparing"
   | "repointsAtRest"
+  | "turnsWithMore"
   | "cutsNothing"
   | "keepsServerUuid"
   | "votesNotPersisted"
@@ -53,12 +56,6 @@ type Ended = VerbEvent | Extract<Event, { type: "receiverLost" }>;
 export type Wait = number | (() => boolean);
 export type Program = Generator<Wait, readonly Ended[], void>;
 
-export class VerbFailure extends Error {}
-export class DataLost extends VerbFailure {}
-
-/** Transactions. */
-const LONG_HISTORY = 50;
-
 /** Those bound to no term and able to run without mysqld. */
 export const UNBOUND: ReadonlySet<VerbName> = new Set(["startMysqld", "rewind", "clone", "fence"]);
 
@@ -68,7 +65,7 @@ export function programOf(host: VerbHost, term: Term, verb: Verb): Program {
     case "startMysqld":
       return startMysqld(host);
     case "stopReceiver":
-      return stopReceiver(host, term);
+      return stopReceiver(host, term, verb.awaits);
     case "readReceived":
       return readReceived(host, term);
     case "fence":
@@ -122,7 +119,9 @@ function* startMysqld({ mysqld, random, now, assertData }: VerbHost): Program {
   return [ready(mysqld)];
 }
 
-function* stopReceiver({ mysqld, random, bugs }: VerbHost, term: Term): Program {
+function* stopReceiver({ mysqld, random, bugs, now }: VerbHost, term: Term, awaits = ""): Program {
+  const limit = now() + 100;
+  while (!containsText(mysqld.received.text(), awaits) && now() < limit) yield 5;
   const early = mysqld.received.text();
   yield random.between(0.5, 12);
   mysqld.receiver?.stop();
@@ -225,60 +224,13 @@ function* quiesce({ mysqld, random }: VerbHost, term: Term): Program {
   mysqld.offline = true;
   mysqld.cutClients();
   yield () => mysqld.waiting === 0;
+  mysqld.superReadOnly = mysqld.readOnly = true;
   return [{ type: "quiesced", term, executed: mysqld.received.text() }];
 }
 
 /** Waits for the engine's commit: AFTER_SYNC, in order. */
 function* committed(mysqld: Mysqld, tx: Tx): Generator<Wait, void, void> {
   yield () => mysqld.received.holds(tx);
-}
-
-type FollowVerb = Extract<Verb, { verb: "follow" }>;
-
-function* follow(host: VerbHost, term: Term, verb: FollowVerb): Program {
-  const { mysqld, random, env, bugs } = host;
-  yield random.between(0.5, 8);
-  mysqld.receiver?.stop();
-  mysqld.receiver = undefined;
-  yield random.between(0.3, 4);
-  disarm(host);
-  const errant = errantOf(mysqld.received.text(), { ...verb, term });
-  if (errant !== "" && !bugs.has("followsWithoutComparing")) {
-    mysqld.offline = true;
-    mysqld.cutClients();
-    return [{ type: "diverged", term, errant }];
-  }
-  if (mysqld.received.text() === "" && !verb.acknowledge && verb.replay !== true && isLong(host, verb.leader))
-    return [{ type: "receiverLost", term, purged: true }];
-  if (!bugs.has("repointsAtRest")) mysqld.applier = true;
-  mysqld.changeSource();
-  mysqld.applier = true;
-  mysqld.volume.relaxed = true;
-  const target = {
-    name: host.instanceOf(verb.leader),
-    term,
-    acknowledge: verb.acknowledge || bugs.has("learnersAcknowledge"),
-  };
-  mysqld.receiver = new Receiver(mysqld, target, env);
-  mysqld.offline = false;
-  env.wake(mysqld.name);
-  host.onFollowed(target);
-  return [{ type: "followed", term }];
-}
-
-/** Who waits would be told OK. */
-function disarm({ mysqld, kill }: VerbHost): void {
-  if (mysqld.semisync && mysqld.waiting > 0) {
-    kill();
-    throw new VerbFailure("a commit waited");
-  }
-  mysqld.disarm();
-}
-
-/** Whether the leader has purged what a member without data needs, or has too much of it. */
-function isLong({ env, instanceOf }: VerbHost, leader: string): boolean {
-  const source = env.mysqldOf(instanceOf(leader));
-  return source?.up === true && source.volume.binlog.length > LONG_HISTORY;
 }
 
 function* rewind({ mysqld, random, bugs, assertData }: VerbHost, term: Term, electedSet: string): Program {
@@ -363,6 +315,9 @@ function* mark(
 ): Program {
   yield random.between(0.3, 3);
   yield () => !mysqld.full;
+  const hasBarrier = (): boolean =>
+    mysqld.volume.binlog.some(({ kind, n }) => kind === "barrier" && n === term);
+  if (mysqld.superReadOnly && hasBarrier()) throw new VerbFailure("it is closed");
   const [source = "", n] = marker.split(":");
   const tx = newTx(source, Number(n), "marker");
   mysqld.append(tx);

@@ -40,10 +40,10 @@ async function admitAll(context: VerbContext): Promise<void> {
     await context.query("SET GLOBAL super_read_only=OFF");
     await unlogged(context, statements);
   };
-  const [rows = [], site = []] = await context.batch([lockedAddresses(username), IS_SITE]);
+  const looks = [lockedAddresses(username), IS_SITE, readRivals(username)];
+  const [rows = [], site = [], rivals = []] = await context.batch(looks);
   server.hasSiteTable = site.length > 0;
   if (rows.length > 0) await run(rows.map(({ host }) => readmitAddress(username, String(host))));
-  const rivals = await context.query(readRivals(username));
   await dropRivals(server, { username, rivals }, run);
   await admitNewPassword(server, session, (statement) => run([statement]));
 }

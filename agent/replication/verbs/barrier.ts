@@ -8,13 +8,16 @@ export const barrier: Handler<"barrier"> = async (context, { clusterId }) => {
   const { server, term } = context;
   if (server.armedWith < 0) throw new Error("not armed");
   const gtid = `${clusterId}:${term}`;
-  const [row] = await context.query("SELECT @@global.gtid_executed executed");
+  // read_only and offline_mode stay: only the agent may write.
+  const [[row] = []] = await context.batch([
+    "SELECT @@global.gtid_executed executed",
+    "SET GLOBAL super_read_only=OFF",
+  ]);
   // MySQL skips a known GTID and says OK: tried twice, it would prove nothing.
   if (containsGtid(parseGtidSet(clean(row?.["executed"])), parseGtidSet(gtid)))
     throw new Error(`the barrier ${gtid} was tried before; a term has one`);
-  // read_only and offline_mode stay: only the agent may write.
-  await context.batch(["SET GLOBAL super_read_only=OFF", `SET SESSION gtid_next='${gtid}'`]);
   server.barrierBegun = true;
-  await context.batch([barrierRow(term, server.options.memberId), "SET SESSION gtid_next='AUTOMATIC'"]);
+  const statement = barrierRow(term, server.options.memberId);
+  await context.batch([`SET SESSION gtid_next='${gtid}'`, statement, "SET SESSION gtid_next='AUTOMATIC'"]);
   return { type: "barrierAcked", term };
 };

@@ -7,6 +7,7 @@
 import { isIP } from "node:net";
 import { countGtid, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import { sleep } from "../../sleep";
+import { containsText } from "../../raft/logComparison";
 import type { Verb } from "../../raft/types";
 import { UNLIMITED } from "../commitLimit";
 import { setDelay } from "../delay";
@@ -31,6 +32,7 @@ import {
   START_APPLIER,
   startReceiver,
   STOP_APPLIER,
+  untilExecuted,
 } from "../../mysqld/sql";
 import type { Handler, VerbContext } from "./context";
 import { disarm } from "./disarm";
@@ -38,7 +40,11 @@ import { closeGate } from "../../mysqld/gate";
 import { leaveSiteIn, withoutOtherSites } from "./otherSite";
 import { stopReplica } from "./stopReplica";
 
+type FollowVerb = Extract<Verb, { verb: "follow" }>;
+
 const POLL_MS = 5;
+/** Of the time in which the leader waits for members to turn (agent/raft/turnAhead.ts). */
+const [SUCCESSOR_S, CATCH_UP_S] = [0.3, 0.15];
 /**
  * A new leader closes its gate, which cuts connections that are just logging in. mysqld would try again after
  * a second (SOURCE_CONNECT_RETRY), while writers wait for this member's acknowledgement. The next attempt
@@ -63,6 +69,11 @@ const STOP = [
 export const OPEN_FOR_READERS = "SET GLOBAL offline_mode=OFF";
 
 export const follow: Handler<"follow"> = async (context, verb) => {
+  const stays = verb.isConnected === true && (await staysConnected(context, verb));
+  return stays ? { type: "followed", term: context.term } : followAnew(context, verb);
+};
+
+const followAnew: Handler<"follow"> = async (context, verb) => {
   const { server, session, term } = context;
   const [, status = [], executed = [], [fence] = []] = await context.batch(STOP);
   await leaveSiteIn(context, status);
@@ -82,27 +93,60 @@ export const follow: Handler<"follow"> = async (context, verb) => {
   if (Number(fence?.["ro"]) !== 1) throw new Error("mysqld is writable: fence it first");
   if (await isBetterCloned(server, verb, received)) return { type: "receiverLost", term, purged: true };
   context.check();
+  const channel = { status: ofMembers(status), leftOver: leftToApply(sets) };
+  const ahead = verb.via === undefined ? undefined : await executedBy(context, verb.via, received);
+  if (!(await connect(context, verb, channel))) return { type: "receiverLost", term, purged: true };
+  // Its source reads its log up to there first: that, too, is done before writers wait for it.
+  if (ahead !== undefined) await context.query(untilExecuted(ahead, CATCH_UP_S));
+  await letReadersIn(context);
+  return { type: "followed", term };
+};
+
+/** @returns false when the source has purged what this member needs */
+async function connect(context: VerbContext, verb: FollowVerb, channel: Channel): Promise<boolean> {
+  const { server, session } = context;
+  const source = verb.via ?? verb.leader;
   const relaxed = server.options.durability === "process";
   if (relaxed) await noteRelaxed(context);
   const start = starter(server, replicationAccount(await server.options.secrets()));
   await context.batch([
     SET_APPLIER_OPTIONS,
-    ...point(server, verb.leader, { status: ofMembers(status), leftOver: leftToApply(sets) }),
+    ...point(server, source, channel),
     `SET GLOBAL rpl_semi_sync_replica_enabled=${verb.acknowledge ? "ON" : "OFF"}`,
     ...(relaxed ? RELAXED : []),
     UNLIMITED,
     start(),
     START_APPLIER,
   ]);
-  server.source = verb.leader;
+  server.source = source;
   server.foreignSince = undefined;
   const running = await connected(context, start);
-  if (running === undefined) return { type: "receiverLost", term, purged: true };
+  if (running === undefined) return false;
   await setDelay(session, server.delayMs, running);
   context.check();
-  await letReadersIn(context);
-  return { type: "followed", term };
-};
+  return true;
+}
+
+/**
+ * A member that turns to the successor acknowledges for it before it could be compared with it as a leader.
+ * So it must never have more (I9). @throws Error when the successor does not get there in time
+ */
+async function executedBy(context: VerbContext, successor: string, received: GtidText): Promise<GtidText> {
+  const waiting = untilExecuted(received, SUCCESSOR_S);
+  const { executed } = await askPeerMysqld(context.server.options, successor, waiting);
+  context.check();
+  if (!containsText(executed, received)) throw new Error("the successor lacks what this member has");
+  return executed;
+}
+
+async function staysConnected(context: VerbContext, verb: FollowVerb): Promise<boolean> {
+  const answers = await context.batch(READ_SETS);
+  const isRunning = context.server.source === verb.leader && runs(ofMembers(answers[0] ?? []));
+  return isRunning && errantOf(receivedOf(setsOf(answers)), { ...verb, term: context.term }) === "";
+}
+
+const runs = (status: Row | undefined): boolean =>
+  status?.["Replica_IO_Running"] === "Yes" && status["Replica_SQL_Running"] === "Yes";
 
 /** A former primary is opened for them later: see Limits.lateMs. */
 async function letReadersIn(context: VerbContext): Promise<void> {
@@ -118,7 +162,7 @@ async function letReadersIn(context: VerbContext): Promise<void> {
  */
 async function isBetterCloned(
   { options, limits, delayMs }: Server,
-  { leader, replay, acknowledge }: Extract<Verb, { verb: "follow" }>,
+  { leader, replay, acknowledge }: FollowVerb,
   received: GtidText,
 ): Promise<boolean> {
   if (received !== "" || replay === true || acknowledge || delayMs > 0) return false;
@@ -181,7 +225,7 @@ async function connected(context: VerbContext, start: () => string): Promise<Row
     const status = await replicaStatus(context.session);
     context.check();
     const now = performance.now();
-    if (status?.["Replica_IO_Running"] === "Yes" && status["Replica_SQL_Running"] === "Yes") return status;
+    if (runs(status)) return status;
     if (isPurged(status)) return undefined;
     if (now > until) {
       await context.query("STOP REPLICA IO_THREAD");

@@ -6,6 +6,8 @@ import type { Handler } from "./context";
 const MARK_SLOT = 100;
 
 export const mark: Handler<"mark"> = async (context, { to, marker }) => {
+  // A voter may have to be removed before the barrier can be acknowledged. offline_mode and read_only stay.
+  if (!context.server.barrierBegun) await context.query("SET GLOBAL super_read_only=OFF");
   await context.batch([
     `SET SESSION gtid_next='${marker}'`,
     nudge(MARK_SLOT),

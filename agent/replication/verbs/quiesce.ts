@@ -4,6 +4,7 @@
  */
 import { sleep } from "../../sleep";
 import { clean, type Server } from "../../mysqld/server";
+import { KEPT_SESSIONS } from "../../mysqld/ownConnections";
 import { processlistRow, countWaitingForAcks } from "../../mysqld/processlist";
 import { errorNumber, LOCK_WAIT_TIMEOUT, TimedOut } from "../../mysqld/session";
 import type { Handler, VerbContext } from "./context";
@@ -22,6 +23,8 @@ const END_MS = 300;
 
 export const quiesce: Handler<"quiesce"> = async (context) => {
   const { server, term } = context;
+  // Now, and not while writers wait. Who needs one that is not there opens it.
+  await server.openSessions(KEPT_SESSIONS.replica).catch(() => undefined);
   await letStatementsEnd(context);
   await leaveOtherSite(context);
   const begunAt = performance.now();

@@ -1,13 +1,19 @@
 /** Stopping the receiver and reading the received set. */
 import { READ_SETS, setsOf } from "../../mysqld/server";
+import { untilExecuted } from "../../mysqld/sql";
 import { receivedOf } from "../gtidSets";
 import type { Handler } from "./context";
+
+/** What is not executed after so long has been received all the same, or is not on its way. */
+const ARRIVAL_S = 0.1;
 
 /**
  * The set is read after the receiver has returned: what it acknowledged is in it, and it can no longer grow.
  */
-export const stopReceiver: Handler<"stopReceiver"> = async (context) => {
-  const [, ...sets] = await context.batch(["STOP REPLICA IO_THREAD", ...READ_SETS]);
+export const stopReceiver: Handler<"stopReceiver"> = async (context, { awaits }) => {
+  const before = awaits === undefined ? [] : [untilExecuted(awaits, ARRIVAL_S)];
+  const answers = await context.batch([...before, "STOP REPLICA IO_THREAD", ...READ_SETS]);
+  const sets = answers.slice(-READ_SETS.length);
   return { type: "receiverStopped", term: context.term, received: receivedOf(setsOf(sets)) };
 };
 

@@ -1,0 +1,113 @@
+/** Scenarios, as in scenarios.ts, of a hand-over for which members turn to the successor in advance. */
+import type { Heartbeat, Message } from "../../agent/raft";
+import { healthyCluster, newLeader } from "./healthyCluster";
+import type { Member } from "./member";
+import { Receiver } from "./replication";
+import { healAndSettle, type Scenario } from "./scenarios";
+import type { Simulation } from "./simulation";
+
+const LOST = Infinity;
+
+const sourceOf = ({ mysqld: { receiver } }: Member): string | undefined =>
+  receiver instanceof Receiver ? receiver.target.name : undefined;
+
+const ask = (leader: Member, to: Member): void =>
+  leader.post({ type: "transfer", to: to.name, reason: "asked for" });
+
+/** The agents' messages come in order, and pass where the network is blocked for mysqlds. */
+function carryApart(
+  sim: Simulation,
+  passes: (message: Message, from: Member, to: Member) => boolean = () => true,
+): void {
+  sim.carry = (message, from, to) => {
+    if (passes(message, from, to)) sim.clock.after(1, () => to.receive(message));
+    return LOST;
+  };
+}
+
+/** The other alone acknowledges some commits: the successor's mysqld is cut off, its agent is not. */
+function leaveBehind(sim: Simulation, leader: Member, successor: Member): void {
+  carryApart(sim);
+  sim.network.block(leader.name, successor.name);
+  const { ok } = sim.clients;
+  sim.runUntil("commits that it lacks", 1_000, () => sim.clients.ok >= ok + 3);
+}
+
+/** It costs one election, in which the other's receiver runs on. */
+export const turnsAndStays: Scenario = (options) => {
+  const { sim, leader, f1: successor, f2: other } = healthyCluster(options);
+  const { term } = leader.durable;
+  carryApart(sim);
+  sim.run(300);
+  ask(leader, successor);
+  sim.runUntil("the other turns", 500, () => sourceOf(other) === successor.name);
+  const { receiver } = other.mysqld;
+  sim.runUntil("another opens", 1_000, newLeader(sim, leader));
+  sim.run(300);
+  if (successor.durable.ledTerm !== term + 1 || other.mysqld.receiver !== receiver)
+    throw new Error(`transfer: ${sim.describe()}`);
+  healAndSettle(sim);
+};
+
+/** Nobody may turn to one that lacks commits, and it cannot win. */
+export const successorIsBehind: Scenario = (options) => {
+  const { sim, leader, f1: successor, f2: other } = healthyCluster(options);
+  leaveBehind(sim, leader, successor);
+  ask(leader, successor);
+  if (sim.reaches(600, () => sourceOf(other) === successor.name))
+    throw new Error("I9: the other would acknowledge for a successor that lacks what it has");
+  sim.runUntil("another opens", 5_000, newLeader(sim, leader));
+  healAndSettle(sim);
+};
+
+/** Every commit waits for it at that moment. */
+export const successorDiesWhenTheOtherHasTurned: Scenario = (options) => {
+  const { sim, leader, f1: successor, f2: other } = healthyCluster(options);
+  sim.began = (_member, verb) => {
+    if (verb !== "quiesce") return;
+    successor.killPod(9_000);
+    sim.clients.write(leader, () => undefined);
+  };
+  ask(leader, successor);
+  if (!sim.reaches(2_500, () => sim.openLeader() === other))
+    throw new Error(`transfer: writers wait on; ${sim.describe()}`);
+  healAndSettle(sim);
+};
+
+/** The other acknowledges commits of a term of which its agent has not heard. @returns all three */
+function acknowledgesUnaware(options: Parameters<Scenario>[0]) {
+  const { sim, leader, f1: successor, f2: other } = healthyCluster(options);
+  let earlier: Heartbeat | undefined;
+  carryApart(sim, (message, from, to) => {
+    if (message.type === "heartbeat" && to === other && from === leader && !message.turn) earlier = message;
+    return from !== successor || to !== other;
+  });
+  sim.run(300);
+  // Its mysqld gets nothing of the next term; its agent answers.
+  sim.began = (_member, verb) => verb === "drain" && sim.network.block(successor.name, leader.name);
+  ask(leader, successor);
+  sim.runUntil("another opens", 2_000, newLeader(sim, leader));
+  const { ok } = sim.clients;
+  sim.runUntil("commits", 400, () => sim.clients.ok >= ok + 3);
+  return { sim, leader, successor, other, earlier };
+}
+
+/** It loses what it has acknowledged, and the successor is away: the former leader must not get its vote. */
+export const turnedAndLosesPower: Scenario = (options) => {
+  const { sim, successor, other } = acknowledgesUnaware(options);
+  successor.killPod(9_000);
+  other.killPod(100);
+  other.losePower(50);
+  sim.run(7_000);
+  healAndSettle(sim);
+};
+
+/** A heartbeat of before the hand-over comes late: what the successor has written is not errant. */
+export const turnedAndCalledBackLate: Scenario = (options) => {
+  const { sim, other, earlier } = acknowledgesUnaware(options);
+  const { uuid } = other.mysqld.volume;
+  if (earlier) other.receive(earlier);
+  sim.run(100);
+  healAndSettle(sim);
+  if (other.mysqld.volume.uuid !== uuid) throw new Error("transfer: data that were right were replaced");
+};
