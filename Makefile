@@ -121,13 +121,15 @@ changes: $(DEPS) ## end to end by the documentation: operations, drains, lost ma
 failover: $(DEPS) ## N=20 times SIGKILL to the primary's mysqld (FAULT=pod-deleted, node-lost, node-drained) under 8 writers
 	@N=$(N) SEED=$(SEED) FAULT=$(FAULT) $(TSX) bench/failover.ts
 
-bench-failover: $(DEPS) ## docs/figures: N=100 of each fault, beside Group Replication (PEER_N, ROWS, PEERS, MINUTES, RESUME=1, KEEP=1)
+bench-failover: $(DEPS) ## docs/figures: N=100 of each fault, beside Group Replication (PEER_N, ROWS, PEERS, MINUTES, RESUME=1, KEEP=1); then each topology and proxy (FORMS=none)
 	@$(TSX) bench/trials/main.ts
+	@test "$(FORMS)" = none -o "$(KEEP)" = 1 || $(TSX) bench/topologies.ts failover
 
-bench-cost: $(DEPS) ## docs/figures: throughput and commit latency beside a mysqld alone and Group Replication; idle load
+bench-cost: $(DEPS) ## docs/figures: throughput and commit latency beside plain mysqlds and Group Replication; idle load; then each topology and proxy (FORMS=none)
 	@$(TSX) bench/cost/main.ts
+	@test "$(FORMS)" = none || $(TSX) bench/topologies.ts cost
 
-bench-topologies: $(DEPS) ## docs/figures: write gaps, lost rows and throughput of each topology and proxy (N=5, ROUNDS=5, MS=4000, ROWS)
+bench-topologies: $(DEPS) ## docs/figures: the rows of each topology and proxy alone, of both (FORM_N=5, FORM_ROWS, ROUNDS=5, MS=4000)
 	@$(TSX) bench/topologies.ts
 
 bench-controller: $(DEPS) ## docs/figures: one controller with SIZES=10,100,1000 clusters, pods faked (MINUTES=1 of rest each); no sandbox

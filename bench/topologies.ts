@@ -1,11 +1,12 @@
 /**
- * `make bench-topologies`: each topology and proxy (forms.ts), taking turns in one run. Of each the write gap
- * at ROWS (N=5 of each), rows that were acknowledged and lost, and commits a second of 8 writers (ROUNDS=5 of
- * MS=4000). out/topologies.json, docs/figures/topologies.json.
+ * Each topology and proxy (forms.ts), taking turns in one run. With the argument `failover`, the second half of
+ * `make bench-failover`: the write gap at FORM_ROWS (FORM_N=5 of each), and rows that were acknowledged and
+ * lost. With `cost`, that of `make bench-cost`: commits a second of 8 writers (ROUNDS=5 of MS=4000). With
+ * neither, both. out/topologies-failover.json and -cost.json, and the same in docs/figures.
  */
 import { MYSQL_PORT } from "../api/wire/agent";
 import { install } from "../testkit/cluster/install";
-import { commit, publishResult, row, writeResult, type Row } from "../testkit/command/result";
+import { commit, publishResult, row, writeResult, type Measured } from "../testkit/command/result";
 import { setting } from "../testkit/command/setting";
 import { done, fail, LOOK, note, step } from "../testkit/command/terminal";
 import { errorLine } from "../testkit/errors";
@@ -22,30 +23,29 @@ const USUAL = "mysqld-sigkill-8-writers,node-lost,partition,switchover";
 interface Figures {
   readonly gaps: Map<string, number[]>;
   readonly lost: Map<string, number[]>;
-  readonly perSecond: Map<Form, number[]>;
   readonly wrong: { divergent: number; falseFailovers: number };
 }
 
 async function main(): Promise<void> {
-  const rows = chosenRows(process.env["ROWS"] ?? USUAL);
-  const [n, rounds, ms] = [setting("N", 5), setting("ROUNDS", 5), setting("MS", 4_000)];
+  const [, , half] = process.argv;
+  const rows = chosenRows(process.env["FORM_ROWS"] ?? USUAL);
+  const [n, rounds, ms] = [setting("FORM_N", 5), setting("ROUNDS", 5), setting("MS", 4_000)];
   const draw = random(setting("SEED", Date.now() % 100_000));
   await install(step);
   const forms = await Forms.start();
   const found: Figures = {
     gaps: new Map(),
     lost: new Map(),
-    perSecond: new Map(),
     wrong: { divergent: 0, falseFailovers: 0 },
   };
   try {
-    await measureLoad(forms, found.perSecond, { rounds, ms });
-    for (const [at, [round, form]] of turns(n).entries()) {
+    if (half !== "failover") publishCost(await measureLoad(forms, { rounds, ms }));
+    for (const [at, [round, form]] of turns(half === "cost" ? 0 : n).entries()) {
       note(`turn ${round + 1}: ${form}`);
       const door = await forms.become(form);
       for (const name of rows) await strike(form, name, { door, draw, found });
       // A run that is stopped keeps its whole rounds.
-      if ((at + 1) % FORMS.length === 0) publish(found, rows);
+      if ((at + 1) % FORMS.length === 0) publishGaps(found, rows);
     }
   } finally {
     await step("the clusters removed", () => forms.remove());
@@ -60,9 +60,9 @@ const turns = (rounds: number): readonly (readonly [number, Form])[] =>
 
 async function measureLoad(
   forms: Forms,
-  perSecond: Figures["perSecond"],
   { rounds, ms }: { readonly rounds: number; readonly ms: number },
-): Promise<void> {
+): Promise<Map<Form, number[]>> {
+  const perSecond = new Map<Form, number[]>();
   const loader = new Loader();
   try {
     for (const [round, form] of turns(rounds)) {
@@ -75,6 +75,7 @@ async function measureLoad(
   } finally {
     loader.end();
   }
+  return perSecond;
 }
 
 function add<K>(to: Map<K, number[]>, key: K, value: number): void {
@@ -100,38 +101,40 @@ async function strike(
   }
 }
 
-function publish({ gaps, lost, perSecond, wrong }: Figures, names: readonly TrialName[]): void {
+function publishCost(perSecond: ReadonlyMap<Form, readonly number[]>): void {
   const usual = perSecond.get("raft") ?? [];
-  const rows: Row[] = FORMS.flatMap((form) => [
-    ...row(`${form}: commits`, "1/s", perSecond.get(form) ?? []),
-    ...row(
-      `${form}: commits / raft`,
-      "ratio",
-      (perSecond.get(form) ?? []).map((rate, round) => rate / (usual[round] ?? NaN)),
-    ),
-    ...names.flatMap((name) => [
-      ...row(`${form}, ${name}`, "ms", gaps.get(`${form}, ${name}`) ?? []),
-      ...row(`${form}, ${name}: acknowledged and lost`, "rows", lost.get(`${form}, ${name}`) ?? []),
-    ]),
-  ]);
-  const all = (which: (form: Form) => boolean): number =>
-    FORMS.filter(which).reduce(
-      (sum, form) =>
-        sum + names.flatMap((name) => lost.get(`${form}, ${name}`) ?? []).reduce((a, b) => a + b, 0),
-      0,
-    );
-  const safe = all((form) => form !== "async");
-  const faults = [...lost.values()].reduce((sum, { length }) => sum + length, 0);
-  const path = writeResult({
-    ...{ name: "topologies", seed: null, rows, faults },
-    ...{ lost: safe, ...wrong },
+  const rows = FORMS.flatMap((form) => {
+    const rates = perSecond.get(form) ?? [];
+    const ratios = rates.map((rate, round) => rate / (usual[round] ?? NaN));
+    return [...row(`${form}: commits`, "1/s", rates), ...row(`${form}: commits / raft`, "ratio", ratios)];
   });
-  publishResult("topologies");
-  rows.forEach(({ row: name, p50, max, n, unit }) =>
-    note(`${name}: ${p50} ${unit} (at most ${max}, n=${n})`),
-  );
-  done(`figures: ${path}`);
+  publish({ name: "topologies-cost", rows, faults: 0, lost: 0, divergent: 0, falseFailovers: 0 });
+}
+
+function publishGaps({ gaps, lost, wrong }: Figures, names: readonly TrialName[]): void {
+  const keysOf = (form: Form): string[] => names.map((name) => `${form}, ${name}`);
+  const rows = FORMS.flatMap(keysOf).flatMap((key) => [
+    ...row(key, "ms", gaps.get(key) ?? []),
+    ...row(`${key}: acknowledged and lost`, "rows", lost.get(key) ?? []),
+  ]);
+  const promised = FORMS.filter((form) => form !== "async").flatMap(keysOf);
+  const safe = promised.flatMap((key) => lost.get(key) ?? []).reduce((a, b) => a + b, 0);
+  publish({
+    name: "topologies-failover",
+    rows,
+    faults: [...lost.values()].flat().length,
+    lost: safe,
+    ...wrong,
+  });
   if (safe > 0) throw new Error("rows were lost although commits wait for other members");
+}
+
+function publish(result: Omit<Measured, "seed">): void {
+  const path = writeResult({ ...result, seed: null });
+  publishResult(result.name);
+  for (const { row: name, p50, max, n, unit } of result.rows)
+    note(`${name}: ${p50} ${unit} (at most ${max}, n=${n})`);
+  done(`figures: ${path}`);
 }
 
 main()

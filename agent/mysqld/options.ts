@@ -129,7 +129,7 @@ export interface Limits {
   /** How often declared accounts and databases are compared with mysqld. */
   readonly declaredMs: number;
   /**
-   * How long the nodes' proxies may lead clients to a former primary. So long it answers that it is offline,
+   * How long the nodes' proxies may lead clients to a former primary, at most. It answers that it is offline,
    * upon which clients connect again; as a replica it would let them in, and refuse what they write.
    */
   readonly lateMs: number;

@@ -15,6 +15,7 @@ import type { Epoch } from "../topology/member";
 import type { DelayControl, MemberMysqld } from "./control";
 import { setDelay } from "./delay";
 import { KeptMysqld } from "./keptMysqld";
+import { untilNobodyComes } from "./lateWriters";
 import { Monitor } from "./monitor";
 import { Observer } from "./observer";
 import type { MysqlPort } from "./port";
@@ -183,12 +184,11 @@ class RealMysql extends KeptMysqld implements Mysql {
 
   /** `follow` has done it where nobody comes for the former primary any more. */
   private openForReaders(term: Term): void {
-    const { lateMs } = this.server;
-    if (lateMs === 0) return;
+    if (this.server.lateMs === 0) return;
     const open = async (session: Session): Promise<void> => {
       if (this.observer.following === term) await session.query(OPEN_FOR_READERS);
     };
-    setTimeout(() => this.runner.aside("not opened for readers", open), lateMs).unref();
+    void untilNobodyComes(this.server).then(() => this.runner.aside("not opened for readers", open));
   }
 
   private emit(event: Event): void {

@@ -7,7 +7,7 @@
 import { publishResult, writeResult, type Row } from "../../testkit/command/result";
 import { setting } from "../../testkit/command/setting";
 import { fail, note, step } from "../../testkit/command/terminal";
-import { admission, change, create, restart, steady, type Size } from "./phases";
+import { admission, change, create, restart, steady, together, type Size } from "./phases";
 import { growth } from "./growth";
 import { TestInstallation } from "../../testkit/apiserver/installation";
 
@@ -51,6 +51,7 @@ async function measure(order: Size, seed: number): Promise<Row[]> {
     await phase("made", () => create(installation, order));
     await phase("at rest", () => steady(installation, order));
     await phase("changes", () => change(installation, order, seed));
+    await phase("changes at once", () => together(installation, order));
     await phase("admission, 1 client", () => admission(installation, order, 1, ADMISSION_MS));
     await phase("admission, 8 clients", () => admission(installation, order, 8, ADMISSION_MS));
     await phase("restart", () => restart(installation, order));

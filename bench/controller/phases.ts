@@ -10,8 +10,8 @@ import { sleep, waitFor } from "../../testkit/waits";
 import {
   clusterOf,
   isOurs,
+  isReady,
   keyOf,
-  nameOf,
   type TestInstallation,
 } from "../../testkit/apiserver/installation";
 
@@ -23,6 +23,11 @@ export interface Size {
 }
 
 const MIB = 1024 ** 2;
+
+function refOf(index: number) {
+  const { name, namespace } = clusterOf(index).metadata;
+  return { apiVersion: API_VERSION, kind: "MySQLCluster", name, namespace };
+}
 
 /** Runs `work` for every index below `count`, so many at a time. */
 async function each(count: number, parallel: number, work: (index: number) => Promise<void>): Promise<void> {
@@ -113,13 +118,7 @@ export async function change(
   const chosen = new Set<number>();
   while (chosen.size < wanted) chosen.add(Math.floor(choose() * size));
   for (const index of chosen) {
-    const { metadata } = clusterOf(index);
-    const ref = {
-      apiVersion: API_VERSION,
-      kind: "MySQLCluster",
-      name: metadata.name,
-      namespace: metadata.namespace,
-    };
+    const ref = refOf(index);
     const stored = await installation.kube.get<MySQLCluster>(ref);
     const generation = (stored?.metadata.generation ?? 0) + 1;
     waiting.set(keyOf(index), { at: Date.now(), generation });
@@ -132,6 +131,33 @@ export async function change(
   );
   stop();
   return row(`from a change to its first effect/${size}`, "ms", took);
+}
+
+/** An option is changed in one cluster, then in a tenth of all at once: until the last of them is Ready. */
+export async function together(installation: TestInstallation, { size }: Size): Promise<Row[]> {
+  const alone: number[] = [];
+  for (let round = 0; round < 5; round++) alone.push(await changeAll(installation, 1, 200 + round));
+  const many: number[] = [];
+  for (let round = 0; round < 3; round++)
+    many.push(await changeAll(installation, Math.ceil(size / 10), 300 + round));
+  return [
+    ...row(`a change of one is done/${size}`, "s", alone),
+    ...row(`changes of a tenth at once are done/${size}`, "s", many),
+  ];
+}
+
+/** @returns the seconds that it took */
+async function changeAll({ kube }: TestInstallation, count: number, connections: number): Promise<number> {
+  const from = Date.now();
+  const patch = { spec: { config: { max_connections: connections } } };
+  await each(count, 8, async (index) => void (await kube.patch(refOf(index), patch)));
+  // One after the other: a list of all would cost the API server more than the changes do.
+  for (let index = 0; index < count; index++)
+    await waitFor(`${keyOf(index)} has its change`, { deadlineMs: 180_000, everyMs: 25 }, async () => {
+      const cluster = await kube.get<MySQLCluster>(refOf(index));
+      return cluster && isReady(cluster) ? { value: undefined } : `it is ${cluster?.status?.phase}`;
+    });
+  return (Date.now() - from) / 1000;
 }
 
 /** Dry-run creations through mutation and validation, by so many clients at a time. */
@@ -190,16 +216,7 @@ export async function restart(installation: TestInstallation, { size }: Size): P
   await installation.module.controller?.stop("SIGKILL");
   const changed = Math.max(1, Math.floor(size / 10));
   const patch = { spec: { failover: { electionTimeout: "4s" } } };
-  await each(changed, 8, async (index) => {
-    const { metadata } = clusterOf(index);
-    const ref = {
-      apiVersion: API_VERSION,
-      kind: "MySQLCluster",
-      name: nameOf(index),
-      namespace: metadata.namespace,
-    };
-    await installation.kube.patch(ref, patch);
-  });
+  await each(changed, 8, async (index) => void (await installation.kube.patch(refOf(index), patch)));
   const from = Date.now();
   await installation.module.restartController();
   const upMs = Date.now() - from;

@@ -1,7 +1,8 @@
 /**
  * `make bench-cost`: commits per second and their latency with 1, 8 and 32 writers, on Porpoise, on the same
- * mysqld alone (asynchronous), and on Group Replication, taking turns in one run (ROUNDS=5 of MS=5000 each);
- * then what an idle cluster of Porpoise costs (IDLE_S=60). out/cost.json, docs/figures/cost.json.
+ * mysqld alone, on three with semi-sync and no agents, and on Group Replication, taking turns in one run
+ * (ROUNDS=5 of MS=5000 each); then what an idle cluster of Porpoise costs (IDLE_S=60). out/cost.json,
+ * docs/figures/cost.json.
  */
 import { MYSQL_PORT } from "../../api/wire/agent";
 import { APP_USER, DATABASE } from "../group/config";
@@ -13,13 +14,13 @@ import { done, fail, LOOK, note, step, table } from "../../testkit/command/termi
 import { Porpoise } from "../trials/porpoise";
 import type { Target } from "../trials/subject";
 import { sleep } from "../../testkit/waits";
-import { makeAlone } from "./alone";
 import { apiCalls, idleRows } from "./idle";
 import { Loader } from "./loader";
+import { makePlain } from "./plain";
 import { order, ratios, type Sample } from "./rounds";
 
 const WRITERS = [1, 8, 32] as const;
-const NAMES = ["porpoise", "alone", "group-replication"] as const;
+const NAMES = ["porpoise", "alone", "semi-sync", "group-replication"] as const;
 type Name = (typeof NAMES)[number];
 const WARM_MS = 1_000;
 /** Between two loads: replicas apply what is left. */
@@ -56,15 +57,21 @@ async function main(): Promise<void> {
 
 async function begin(): Promise<Contest> {
   const porpoise = await step("Porpoise: cluster shop in quorum", () => Porpoise.start());
-  const alone = await step("a mysqld alone", makeAlone);
+  const alone = await step("a mysqld alone", () => makePlain("alone", 1));
+  const three = await step("three mysqlds with semi-sync", () => makePlain("semi-sync", 3));
   const group = await step("Group Replication: three members ONLINE", () => Group.make());
   await group.become("tuned"); // Flow control off: nothing holds its writers back.
   const { host, password, ca } = group.access;
   const theirs = { host, password, ca, user: APP_USER, database: DATABASE };
   return {
-    targets: { porpoise: porpoise.target, alone: alone.target, "group-replication": theirs },
+    targets: {
+      porpoise: porpoise.target,
+      alone: alone.target,
+      "semi-sync": three.target,
+      "group-replication": theirs,
+    },
     porpoise,
-    removeRest: async () => void (await Promise.all([alone.remove(), group.remove()])),
+    removeRest: async () => void (await Promise.all([alone.remove(), three.remove(), group.remove()])),
   };
 }
 
@@ -121,7 +128,7 @@ function figures(samples: readonly Sample[]): Row[] {
         ),
       ];
     });
-    const compared = (["alone", "group-replication"] as const).flatMap((to) =>
+    const compared = NAMES.slice(1).flatMap((to) =>
       row(`porpoise / ${to}, ${words}`, "ratio", ratios(samples, "porpoise", to, writers)),
     );
     return [...own, ...compared];

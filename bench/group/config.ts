@@ -5,6 +5,8 @@ export interface GroupRef {
   readonly namespace: string;
   readonly name: string;
   readonly members: number;
+  /** The request of each; default: that of Porpoise's pods. */
+  readonly cpu?: string;
 }
 
 export const PORT = 3306;
@@ -47,8 +49,20 @@ const COMMON: Settings = {
   ssl_key: "/secret/tls.key",
 };
 
-/** my.cnf of a mysqld that nobody replicates from. */
-export const aloneConfig = (): string => myCnf(COMMON);
+/** my.cnf of mysqlds that are no group. */
+export const plainConfig = ({ members }: GroupRef): string =>
+  myCnf({ ...COMMON, ...(members > 1 && { plugin_load_add: "semisync_source.so;semisync_replica.so" }) });
+
+/** A semi-synchronous replica as the agent has its own: over TLS, and without flushing each commit. */
+export const replicaSql = (source: string): string[] => [
+  "SET GLOBAL sync_binlog=0, innodb_flush_log_at_trx_commit=2, rpl_semi_sync_replica_enabled=ON",
+  `CHANGE REPLICATION SOURCE TO SOURCE_HOST='${source}', SOURCE_USER='${REPL_USER}', SOURCE_AUTO_POSITION=1, SOURCE_SSL=1`,
+  "START REPLICA",
+];
+
+/** It never goes on without an acknowledgement. */
+export const SOURCE_SQL =
+  "SET GLOBAL rpl_semi_sync_source_timeout=4000000000, rpl_semi_sync_source_enabled=ON";
 
 /** my.cnf of a member; a member that starts takes no writes before the group says so. */
 export function groupConfig(ref: GroupRef, groupName: string): string {

@@ -80,7 +80,7 @@ function podSpec(ref: GroupRef): object {
         imagePullPolicy: "IfNotPresent",
         command: ["/bin/bash", "/config/start.sh"],
         ports: [{ name: "mysql", containerPort: PORT }],
-        resources: { requests: { cpu: "500m", memory: "1Gi" } },
+        resources: { requests: { cpu: ref.cpu ?? "500m", memory: "1Gi" } },
         volumeMounts: [
           { name: "data", mountPath: "/data" },
           { name: "config", mountPath: "/config", readOnly: true },

@@ -32,7 +32,7 @@ async function comeIn({ host }: Instance): Promise<string> {
   }
 }
 
-test("after a switchover it lets nobody in for five seconds, then readers", async () => {
+test("after a switchover it lets nobody in for five seconds while clients come, then readers", async () => {
   const former = await cluster.settled();
   await waitUntil("the application writes", async () => (await comeIn(former)) === "writes");
   const { status, body } = await former.ask("POST", "/v1/transfer", { reason: "a test" });
@@ -50,4 +50,16 @@ test("after a switchover it lets nobody in for five seconds, then readers", asyn
   expect((last?.at ?? 0) - wrote).toBeGreaterThan(4_500);
   expect(seen.filter(({ what }) => what === "ER_SERVER_OFFLINE_MODE").length).toBeGreaterThan(0);
   await cluster.settled(); // Ready again: it serves reads.
+});
+
+test("where nobody comes, it opens for readers by itself", async () => {
+  const former = await cluster.settled();
+  const isOffline = async () =>
+    Number((await former.sql("SELECT @@offline_mode offline"))[0]?.["offline"]) === 1;
+  expect((await former.ask("POST", "/v1/transfer", { reason: "a test" })).status).toBe(200);
+  await waitUntil("it closes", isOffline);
+  const from = performance.now();
+  await waitUntil("it opens", async () => !(await isOffline()));
+  console.log(`closed to readers for ${Math.round(performance.now() - from)} ms`);
+  expect(await comeIn(former)).toBe("reads only");
 });
