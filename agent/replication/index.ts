@@ -42,6 +42,7 @@ class RealMysql extends KeptMysqld implements Mysql {
   private readonly observer: Observer;
   private readonly runner: VerbRunner;
   private listener: ((event: Event) => void) | undefined;
+  private lateWriters = Promise.resolve();
   private early: Event[] | undefined = [];
 
   constructor(options: MysqlOptions) {
@@ -64,6 +65,7 @@ class RealMysql extends KeptMysqld implements Mysql {
 
   start(term: Term, verb: Verb): void {
     if (verb.verb !== "readReceived") this.observer.following = undefined;
+    if (verb.verb === "follow") this.lateWriters = untilNobodyComes(this.server);
     this.runner.start(term, verb);
   }
   supersede(term: Term): void {
@@ -188,7 +190,7 @@ class RealMysql extends KeptMysqld implements Mysql {
     const open = async (session: Session): Promise<void> => {
       if (this.observer.following === term) await session.query(OPEN_FOR_READERS);
     };
-    void untilNobodyComes(this.server).then(() => this.runner.aside("not opened for readers", open));
+    void this.lateWriters.then(() => this.runner.aside("not opened for readers", open));
   }
 
   private emit(event: Event): void {

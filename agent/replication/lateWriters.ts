@@ -8,7 +8,7 @@ const LOOK_MS = 250;
 const REFUSED = "SHOW GLOBAL STATUS LIKE 'Aborted_connects'";
 
 /**
- * From when it follows its successor: until nobody has been refused for a while, and for `lateMs` at most.
+ * From when it knows its successor: until nobody has been refused for a while, and for `lateMs` at most.
  * Never rejects.
  */
 export async function untilNobodyComes(server: Pick<Server, "lateMs" | "session">): Promise<void> {
@@ -16,7 +16,7 @@ export async function untilNobodyComes(server: Pick<Server, "lateMs" | "session"
   while (server.lateMs > 0) {
     const row = await server
       .session("lateWriters")
-      .row(REFUSED, LOOK_MS)
+      .row(REFUSED, QUIET_MS)
       .catch(() => undefined);
     const [refused, now] = [Number(row?.["Value"]), performance.now()];
     if (refused !== last.refused) last = { refused, since: now };
