@@ -243,7 +243,8 @@ test("bounds are numbers, words are words, for every option", () => {
 });
 
 test("lower_case_table_names is for ever", () => {
-  const fixed = "spec.config.lower_case_table_names: fixed at creation. Make a new cluster.";
+  const fixed =
+    "spec.config.lower_case_table_names: fixed at creation. Make a new cluster from a dump with replicaOf, promote it.";
   expect(said({ config: { lower_case_table_names: 1 } })).toEqual([]);
   expect(said({ config: { lower_case_table_names: 1 } }, {})).toEqual([fixed]);
   expect(said({}, { config: { lower_case_table_names: 1 } })).toEqual([fixed]);

@@ -147,7 +147,8 @@ function validateFixed({ next, previous }: Change): Problem[] {
     const [before, after] = [fixedOption(previous, name), fixedOption(next, name)];
     if ((before?.value ?? standard) === (after?.value ?? standard)) return [];
     const key = after?.key ?? before?.key ?? name;
-    return [{ severity: "error", path: at(key), message: "fixed at creation. Make a new cluster." }];
+    const message = "fixed at creation. Make a new cluster from a dump with replicaOf, promote it.";
+    return [{ severity: "error", path: at(key), message }];
   });
 }
 

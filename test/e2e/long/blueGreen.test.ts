@@ -1,6 +1,7 @@
 /**
  * What is fixed at creation changes by a new cluster that follows, and is promoted: series and topology, then
- * topology and encryption. From the last a copy is made, and another cluster moves in.
+ * topology and encryption. From the last a copy is made, and another cluster moves in. Names and pages
+ * change by a dump.
  */
 import { afterAll, beforeAll, expect } from "vitest";
 import { API_VERSION } from "../../../api/kinds/names";
@@ -12,13 +13,16 @@ import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/c
 import { awaitHealthy, readCluster } from "../../../testkit/cluster/read";
 import { primaryPod } from "../../../testkit/faults/incident";
 import { waitFor } from "../../../testkit/waits";
-import { countOf, query } from "../backups";
+import { backUp, countOf, deleteBackup, makeClaim, query } from "../backups";
 import { patchSpec } from "../members";
 import { NAMESPACE, scenario, WHOLE_MS } from "../shop";
 import { awaitFollowing, changeWriter, done, replicaOf, writingToBoth } from "../sites";
 
-const ALL = ["blue", "green", "grey", "copy", "mover"].map((name) => ({ namespace: NAMESPACE, name }));
-const [BLUE, GREEN, GREY, COPY, MOVER] = ALL;
+const ALL = ["blue", "green", "grey", "copy", "mover", "mixed", "lower"].map((name) => ({
+  namespace: NAMESPACE,
+  name,
+}));
+const [BLUE, GREEN, GREY, COPY, MOVER, MIXED, LOWER] = ALL;
 const ENCRYPTED = { encryption: { keyring: { secretName: "grey-key" } } };
 const whole = (ref: typeof BLUE) =>
   awaitHealthy(ref, { deadlineMs: 2 * WHOLE_MS, instances: ref === GREEN ? 3 : 1 });
@@ -33,7 +37,10 @@ beforeAll(async () => {
   await query(BLUE, "CREATE TABLE notes (id INT PRIMARY KEY)");
   await query(BLUE, "INSERT INTO notes VALUES (1), (2)");
 }, 900_000);
-afterAll(() => Promise.all(ALL.map((ref) => deleteCluster(ref))), 300_000);
+afterAll(async () => {
+  await deleteBackup("mixed").catch(() => undefined);
+  await Promise.all(ALL.map((ref) => deleteCluster(ref)));
+}, 300_000);
 
 scenario(
   "a group of 9.7 follows one instance of 8.4 through changes of its own primary, and takes the writes",
@@ -115,4 +122,32 @@ scenario(
     );
   },
   MOVER,
+);
+
+scenario(
+  "one with names in lower case and smaller pages begins with a dump, follows, and takes the writes",
+  async () => {
+    await Promise.all([GREY, COPY, MOVER].map((ref) => deleteCluster(ref)));
+    await makeClaim("mixed-dumps");
+    const backup = {
+      stores: [{ name: "disk", pvc: { claimName: "mixed-dumps" } }],
+      archive: { enabled: false },
+    };
+    await applyCluster(MIXED, { instances: 1, backup });
+    await whole(MIXED);
+    await query(MIXED, "CREATE TABLE Orders (id INT PRIMARY KEY)");
+    await query(MIXED, "INSERT INTO Orders VALUES (1)");
+    await backUp("mixed", { cluster: MIXED.name, method: "dump" });
+    const config = { lower_case_table_names: 1, innodb_page_size: 8192 };
+    const bootstrap = { restore: { backup: "mixed" } };
+    await applyCluster(LOWER, { instances: 1, config, bootstrap, replicaOf: replicaOf(MIXED) });
+    await awaitFollowing(LOWER);
+    await query(MIXED, "ALTER TABLE Orders ADD Note TEXT");
+    await query(MIXED, "INSERT INTO Orders VALUES (2, 'later')");
+    await done(LOWER, "promote");
+    await query(LOWER, "INSERT INTO ORDERS VALUES (3, 'here')");
+    expect(await countOf(LOWER, "orders")).toBe(3);
+    expect(await query(LOWER, "SELECT @@innodb_page_size size")).toEqual([{ size: 8192 }]);
+  },
+  LOWER,
 );

@@ -303,7 +303,7 @@ export const BY_WEBHOOK: readonly Case[] = [
   {
     there: [cluster({ config: { lower_case_table_names: 1 } })],
     patch: { spec: { config: { lower_case_table_names: 0 } } },
-    says: "spec.config.lower_case_table_names: fixed at creation. Make a new cluster.",
+    says: "spec.config.lower_case_table_names: fixed at creation. Make a new cluster from a dump with replicaOf, promote it.",
   },
   // What this version does not carry out.
   {

@@ -249,7 +249,7 @@ export const OF_OPTIONS: readonly Row[] = [
   },
   {
     what: "a change to `lower_case_table_names`",
-    says: "spec.config.lower_case_table_names: fixed at creation. Make a new cluster.",
+    says: "spec.config.lower_case_table_names: fixed at creation. Make a new cluster from a dump with replicaOf, promote it.",
   },
 ];
 
