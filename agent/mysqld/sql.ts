@@ -155,8 +155,8 @@ export interface Source {
  * checked, not the name.
  */
 export function changeSource({ host, port, tls, bind, autoPosition, delayMs = 0 }: Source): string {
-  return [
-    `CHANGE REPLICATION SOURCE TO SOURCE_HOST=${escape(host)}, SOURCE_PORT=${port}`,
+  return changeOwnChannel([
+    `SOURCE_HOST=${escape(host)}, SOURCE_PORT=${port}`,
     `SOURCE_BIND=${escape(bind ?? "")}`,
     "SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=4294967295, SOURCE_HEARTBEAT_PERIOD=1",
     tls === undefined
@@ -164,8 +164,15 @@ export function changeSource({ host, port, tls, bind, autoPosition, delayMs = 0 
       : `SOURCE_SSL=1, SOURCE_SSL_CA='${tls}/ca.crt', SOURCE_SSL_CERT='${tls}/tls.crt', SOURCE_SSL_KEY='${tls}/tls.key', SOURCE_SSL_VERIFY_SERVER_CERT=${Number(isIP(host) === 0)}`,
     ...(autoPosition && delayMs > 0 ? [`SOURCE_DELAY=${delaySeconds(delayMs)}`] : []),
     ...(autoPosition ? ["SOURCE_AUTO_POSITION=1"] : []),
-  ].join(", ");
+  ]);
 }
+
+/**
+ * By its name: a mysqld that died while the channel of another site was made has half of that. No status
+ * shows it, and without a name this statement fails.
+ */
+export const changeOwnChannel = (options: readonly string[]): string =>
+  `CHANGE REPLICATION SOURCE TO ${options.join(", ")} FOR CHANNEL ''`;
 
 /** What MySQL takes as a delay. */
 export const delaySeconds = (ms: number): number => Math.ceil(ms / 1_000);

@@ -6,7 +6,7 @@
  */
 import { replicaStatus } from "../mysqld/server";
 import type { Row, Session } from "../mysqld/session";
-import { delaySeconds, START_APPLIER, STOP_APPLIER } from "../mysqld/sql";
+import { changeOwnChannel, delaySeconds, START_APPLIER, STOP_APPLIER } from "../mysqld/sql";
 
 /**
  * Brings a running channel to `delayMs`, whole seconds. Does nothing where no receiver runs: `follow` sets it
@@ -19,7 +19,7 @@ export async function setDelay(session: Session, delayMs: number, seen?: Row): P
   if (status["Replica_IO_Running"] === "No") return;
   await session.query(STOP_APPLIER);
   try {
-    await session.query(`CHANGE REPLICATION SOURCE TO SOURCE_DELAY=${seconds}`);
+    await session.query(changeOwnChannel([`SOURCE_DELAY=${seconds}`]));
   } finally {
     await session.query(START_APPLIER);
   }

@@ -78,13 +78,13 @@ test("a clone leaves its donor half of a common disk, the primary more; the user
 test("CHANGE REPLICATION SOURCE: verified TLS, never a give-up, auto-position only where it may be", () => {
   const source = { host: "h'1", port: 3306, tls: "/t", autoPosition: false };
   expect(sql.changeSource(source)).toBe(
-    "CHANGE REPLICATION SOURCE TO SOURCE_HOST='h\\'1', SOURCE_PORT=3306, SOURCE_BIND='', SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=4294967295, SOURCE_HEARTBEAT_PERIOD=1, SOURCE_SSL=1, SOURCE_SSL_CA='/t/ca.crt', SOURCE_SSL_CERT='/t/tls.crt', SOURCE_SSL_KEY='/t/tls.key', SOURCE_SSL_VERIFY_SERVER_CERT=1",
+    "CHANGE REPLICATION SOURCE TO SOURCE_HOST='h\\'1', SOURCE_PORT=3306, SOURCE_BIND='', SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=4294967295, SOURCE_HEARTBEAT_PERIOD=1, SOURCE_SSL=1, SOURCE_SSL_CA='/t/ca.crt', SOURCE_SSL_CERT='/t/tls.crt', SOURCE_SSL_KEY='/t/tls.key', SOURCE_SSL_VERIFY_SERVER_CERT=1 FOR CHANNEL ''",
   );
-  expect(sql.changeSource({ ...source, host: "10.0.0.1" })).toMatch(/ SOURCE_SSL_VERIFY_SERVER_CERT=0$/);
-  expect(sql.changeSource({ ...source, autoPosition: true })).toMatch(/, SOURCE_AUTO_POSITION=1$/);
+  expect(sql.changeSource({ ...source, host: "10.0.0.1" })).toMatch(/ SOURCE_SSL_VERIFY_SERVER_CERT=0 FOR/);
+  expect(sql.changeSource({ ...source, autoPosition: true })).toMatch(/, SOURCE_AUTO_POSITION=1 FOR/);
   const late = { ...source, bind: "10.0.0.7", autoPosition: true, delayMs: 1_500 };
   expect(sql.changeSource(late)).toMatch(
-    / SOURCE_BIND='10.0.0.7', .*, SOURCE_DELAY=2, SOURCE_AUTO_POSITION=1$/,
+    / SOURCE_BIND='10.0.0.7', .*, SOURCE_DELAY=2, SOURCE_AUTO_POSITION=1 FOR/,
   );
 });
 
