@@ -6,6 +6,7 @@ import type { IntentStore } from "./http/intent";
 import type { Log } from "./log";
 import type { Peers } from "./peers";
 import type { PublishTarget } from "./publish";
+import { sleep } from "./sleep";
 import type { Topology } from "./topology/topology";
 
 /** A successor opens within a fraction of it; a cluster that is deleted has none. */
@@ -40,4 +41,17 @@ export async function forwardLateClients(parts: LateClients): Promise<void> {
     successorMs: SUCCESSOR_MS,
     log,
   });
+}
+
+/** A mysqld that stops takes CPU and disk, which on a small machine its successor needs to open. */
+const OPENING_MS = 400;
+
+/** Returns at once where this member has not just led. */
+export async function letSuccessorOpen({
+  topology,
+  now,
+}: Pick<LateClients, "topology" | "now">): Promise<void> {
+  const { ledUntil = -Infinity } = topology.history();
+  const leftMs = ledUntil + OPENING_MS - now();
+  if (leftMs > 0) await sleep(leftMs);
 }

@@ -21,7 +21,7 @@ import { createTransferCheck, type TransferCheck } from "./http/transferCheck";
 import { CHECK_ANSWER, CHECK_ARGUMENT, createRenewal, runningSha } from "./http/renewal";
 import { createRestoring } from "./http/restore";
 import { agentChecker, listenPlain, listenSecure } from "./http/servers";
-import { forwardLateClients } from "./lateClients";
+import { forwardLateClients, letSuccessorOpen } from "./lateClients";
 import { createLog, type Log } from "./log";
 import { LogWatch } from "./logs/watch";
 import { createMember, type MemberOfTopology } from "./memberTopology";
@@ -253,6 +253,7 @@ function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
     fatal,
     async exit(clean) {
       log.info({ clean }, "stops mysqld and ends");
+      if (clean) await letSuccessorOpen({ topology, now });
       const stopped = mysql.stop({ clean });
       await Promise.all([stopped, forwardLateClients({ ...parts, topology, now })]);
       await publisher.withdraw();

@@ -174,6 +174,8 @@ class Loop implements Runner {
       case "publish":
         gate.open(action.term);
         return void publisher.publishPrimary(action.term);
+      case "publishAhead":
+        return void publisher.publishAhead(action.term);
       case "closeGate":
         return void gate.close();
       case "announce":

@@ -5,7 +5,6 @@
  * The primary's slice is on the critical path of a failover: it is read while this member asks for votes, so
  * that the publication itself, during the promotion, is one conditional PUT on a warm connection.
  */
-import { randomBytes } from "node:crypto";
 import { errorText } from "../../api/kinds/errorText";
 import type { Intent } from "../../api/wire/intent";
 import type { MemberRole } from "../../api/wire/memberStatus";
@@ -24,6 +23,7 @@ import {
   type PublishOutcome,
   type Service,
 } from "./conditionalWrite";
+import { recordEvent } from "./events";
 import { poolsEndpoints, primaryEndpoints, replicasEndpoints } from "./replicas";
 import { secondOf, SecondAddresses, sliceOf } from "./secondFamily";
 import { writeWithPeers } from "./writeWithPeers";
@@ -67,6 +67,8 @@ const PRIMARY_RETRY_MS = { first: 100, max: 5_000 };
  * to come back.
  */
 const REPLICAS_SETTLE_MS = 1_000;
+/** A slice that leads here already gets its term when the clients have logged in. */
+const TERM_SETTLE_MS = 200;
 const REPLICAS_EVERY_MS = 1_000;
 /** The controller deletes a pool's slice before the agents learn that the pool is gone. */
 const POOL_GONE_MS = 5_000;
@@ -76,7 +78,6 @@ const POOL_GONE_MS = 5_000;
  * logins.
  */
 const ROLE_SETTLE_MS = 1_000;
-const NOTE_TRIES_MAX = 8;
 /**
  * After that the controller removes the endpoint: the pod's end does not wait for an unreachable API server.
  */
@@ -101,6 +102,7 @@ class TargetPublisher implements Publisher {
   private writers: readonly string[] = [];
   /** Why the last attempt at it failed. */
   private fault: { readonly term: Epoch; readonly reason: string } | undefined;
+  private writtenAhead: Epoch | undefined;
   private publications = 0;
   /** The last term that was open; since when. */
   private opened: { readonly term: Epoch; readonly at: number } | undefined;
@@ -131,7 +133,8 @@ class TargetPublisher implements Publisher {
     // It is asked for twice before the leader opens; once open the slice is checked again, whatever was
     // written.
     const { leadership } = this.options.topology.member();
-    if (this.publishing === term || (this.written === term && leadership !== "open")) return;
+    const isWritten = this.written === term || this.writtenAhead === term - 1;
+    if (this.publishing === term || (isWritten && leadership !== "open")) return;
     this.publishing = term;
     this.publications += 1;
     const since = this.options.now();
@@ -141,15 +144,28 @@ class TargetPublisher implements Publisher {
     });
   }
 
+  publishAhead(term: Epoch): void {
+    const { self, topology, log, now } = this.options;
+    const [member, since] = [topology.member(), now()];
+    this.publications += 1;
+    void this.writer
+      .write({ service: "primary", ...signed(member), term, endpoints: [self] })
+      .then(({ result }) => {
+        // The other family's slice is written when it is elected.
+        if (result === "written" && !this.options.intent()?.bothFamilies) this.writtenAhead = term;
+        log.info({ term, result, ms: Math.round(now() - since) }, "published as the next primary");
+      });
+  }
+
   announce(event: EventText): void {
-    void this.recordEvent(event);
+    void recordEvent(event, this.options, () => !this.closed);
   }
 
   follow(): void {
     const member = this.options.topology.member();
     const { role, leadership, epoch } = member;
     this.role.want(role);
-    if (leadership === "stands" && this.stoodFor !== epoch) {
+    if (leadership === "stands" && this.stoodFor !== epoch && this.writtenAhead !== epoch - 1) {
       this.stoodFor = epoch;
       // What the publication will be conditional on. What fails here is read again there.
       const services = this.options.intent()?.bothFamilies ? ["primary", secondOf("primary")] : ["primary"];
@@ -272,6 +288,7 @@ class TargetPublisher implements Publisher {
 
   private async keepPublishing(term: Epoch, since: number): Promise<void> {
     const { log, topology, now } = this.options;
+    if (this.writtenAhead === term - 1 && this.written !== term) await sleep(TERM_SETTLE_MS);
     const endpoints = this.primaryEndpoints();
     this.writers = endpoints.map(({ ip }) => ip);
     const request: PublishRequest = { service: "primary", ...signed(topology.member()), term, endpoints };
@@ -343,7 +360,7 @@ class TargetPublisher implements Publisher {
       const isOld = this.publishing !== undefined || this.publications !== before;
       const isIntact = primary?.term === term && sameIps(primary.ips, this.primaryEndpoints());
       if (isIntact) this.fault = undefined;
-      else if (!isOld) this.publishPrimary(term);
+      else if (!isOld && this.options.topology.member().handsOver !== true) this.publishPrimary(term);
       for (const reconciler of this.slices.values())
         await reconciler.check((request) => this.isStored(request));
     } catch (error) {
@@ -360,19 +377,7 @@ class TargetPublisher implements Publisher {
   private tellForeign(message: string): void {
     if (this.foreign.has(message)) return;
     this.foreign.add(message);
-    void this.recordEvent({ type: "Warning", reason: "Refused", message });
-  }
-
-  private async recordEvent(event: EventText): Promise<void> {
-    const id = randomBytes(8).toString("hex");
-    for (let tries = 1; tries <= NOTE_TRIES_MAX && !this.closed; tries += 1) {
-      try {
-        return await this.options.target.recordEvent(event, id);
-      } catch (error) {
-        this.options.log.debug({ tries, reason: errorText(error) }, `event ${event.reason} not told`);
-        await sleep(250 * 2 ** tries);
-      }
-    }
+    this.announce({ type: "Warning", reason: "Refused", message });
   }
 }
 

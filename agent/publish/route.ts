@@ -110,6 +110,7 @@ export class RouteTeller {
 /** The same publications; proxies are told first, before the slices. */
 export const tellingProxies = (publications: Publications, proxies: RouteTeller): Publications => ({
   publishPrimary: (epoch) => publications.publishPrimary(epoch),
+  publishAhead: (epoch) => publications.publishAhead(epoch),
   announce: (event) => publications.announce(event),
   busyMs: () => publications.busyMs(),
   follow() {

@@ -23,6 +23,7 @@ export type VerbEvent =
   | { readonly type: "receivedRead"; readonly term: Term; readonly received: GtidText }
   /** The fence holds. `killed`: mysqld was killed (`mysqldExited` comes too, before or after). */
   | { readonly type: "fenced"; readonly term: Term; readonly killed: boolean }
+  | { readonly type: "closedAhead"; readonly term: Term }
   | { readonly type: "drained"; readonly term: Term }
   | { readonly type: "armed"; readonly term: Term }
   | { readonly type: "barrierAcked"; readonly term: Term }
@@ -176,6 +177,8 @@ export type Verb =
    * `follow`.
    */
   | { readonly verb: "fence" }
+  /** Of a follower: offline_mode=ON, until the next `follow` or `open`. Its receiver runs on. */
+  | { readonly verb: "closeAhead" }
   /** offline_mode=ON, drain the relay log, stop the applier. */
   | { readonly verb: "drain" }
   /**
@@ -237,6 +240,8 @@ export type Verb =
 export type VerbName = Verb["verb"];
 
 export type Action =
+  /** Lead the primary's Service to this follower, which is closed, and is about to succeed the leader of `term`. */
+  | { readonly do: "publishAhead"; readonly term: Term }
   | { readonly do: "persist"; readonly durable: Durable }
   | { readonly do: "send"; readonly to: MemberId; readonly message: Message }
   /** To everyone the intent names, by instance name: for a member that knows no ids yet. */

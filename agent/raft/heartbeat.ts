@@ -5,7 +5,7 @@ import { promiseMs, heartbeatHistoryOf, storePromise } from "./votePromise";
 import { tendMysqld } from "./recovery";
 import { chain, follower, isDataVoter, isVoter, sortedUnion, persist, send, unchanged, verb } from "./state";
 import { electionAt } from "./term";
-import { enterTermOf } from "./turnAhead";
+import { closeWhenDue, enterTermOf } from "./turnAhead";
 import type { Action, Durable, Follower, Heartbeat, Input, State, Step } from "./types";
 import { canVote } from "./vote";
 
@@ -18,6 +18,7 @@ export function onHeartbeat(state: State, heartbeat: Heartbeat, input: Input): S
     (now) => heard(now, heartbeat, input),
     // Before the answer, so that one write brings both to the disk.
     (now) => tendMysqld(now, input),
+    (now) => closeWhenDue(now, heartbeat),
     (now) => [now, [reply(now, heartbeat), ...readForMarker(now, heartbeat)]],
     (now) => storePromise(now, input),
   );
@@ -98,7 +99,7 @@ function reply(state: State, { from, round }: Heartbeat) {
     term: durable.term,
     round,
     receiving: follows ? durable.term : 0,
-    via: follows ? role.via : undefined,
+    via: follows ? (role.ahead === "ready" ? durable.memberId : role.via) : undefined,
     received,
     health,
     abstain: durable.abstain || state.ended,

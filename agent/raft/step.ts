@@ -52,6 +52,7 @@ import {
   onTurnLimit,
 } from "./transfer";
 import { onRecoverTimeout, onRecoveryPlanned } from "./startWithTail";
+import { afterPublishing, onClosedAhead } from "./turnAhead";
 import { answerPreVotes, continueBallot, decide, onPreVote, onVote } from "./vote";
 import type { Action, Event, Input, MarkerRequest, Message, State, Step, VerbName } from "./types";
 
@@ -152,6 +153,7 @@ const handlers: Handlers = {
   fenced: thenTendMysqld((state, { killed }, input) =>
     chain(onFenced(state, killed, input), continueBallot, (now) => standAgain(now, input)),
   ),
+  closedAhead: current((state, _event, input) => onClosedAhead(state, input)),
   drained: current((state, _event, input) => onPromoted(state, "drained", input)),
   armed: current((state, _event, input) => onPromoted(state, "armed", input)),
   barrierAcked: current((state, _event, input) => onPromoted(state, "barrierAcked", input)),
@@ -261,6 +263,11 @@ const onHeartbeatTimer = (state: State, input: Input): Step =>
     (now) => handOver(now, input),
   );
 
+const onTurnTimer = (state: State, input: Input): Step =>
+  state.role.role === "leader"
+    ? onTurnLimit(state, state.role, input)
+    : reportReceiving(afterPublishing(state));
+
 /** `startMysqld` attaches to one that runs. */
 const attach = (state: State): Step => [
   { ...state, mysqld: "starting" },
@@ -271,7 +278,7 @@ function onTimer(state: State, input: Input): Step {
   return chain(
     due(state.deadlines.lease, input) ? onLeaseEnd(state, input) : unchanged(state),
     (now) => (due(now.deadlines.transfer, input) ? onTransferLimit(now, input) : unchanged(now)),
-    (now) => (due(now.deadlines.turn, input) ? onTurnLimit(now, input) : unchanged(now)),
+    (now) => (due(now.deadlines.turn, input) ? onTurnTimer(now, input) : unchanged(now)),
     (now) => (due(now.deadlines.heartbeat, input) ? onHeartbeatTimer(now, input) : unchanged(now)),
     (now) => (due(now.deadlines.election, input) ? onElectionTimeout(now, input) : unchanged(now)),
     (now) => (due(now.deadlines.hello, input) ? onHelloTimer(now, input) : unchanged(now)),
@@ -325,6 +332,8 @@ function onTermVerbFailed(
     case "barrier":
     case "open":
       return onPromotionFailed(onPromotionFailure(state, reason, input), `${name} failed: ${reason}`, input);
+    case "closeAhead": // The leader goes on without.
+      return unchanged(state);
     case "quiesce":
       return onPromotionFailed(state, `${name} failed`, input);
     case "mark":

@@ -22,7 +22,7 @@ import {
 import { sendHeartbeats } from "./sendHeartbeats";
 import { awaitsOwnData, isLossy } from "./lossy";
 import { rearmElection, resign } from "./term";
-import { beginTurn, haveTurned, TURN_MS, turnTo, withoutTurn } from "./turnAhead";
+import { beginTurn, callSuccessor, haveTurned, TURN_MS, turnTo, withoutTurn } from "./turnAhead";
 import { waitsForZone } from "./zones";
 import type { HandOverCause, Input, Leader, MemberId, Peer, State, Step } from "./types";
 
@@ -107,14 +107,13 @@ function prepare(state: State, role: Leader, input: Input): Step {
 /** Called after every answer. */
 export function quiesceWhenTurned(state: State, input: Input): Step {
   const { role } = state;
-  if (role.role !== "leader" || role.phase !== "open" || !haveTurned(role)) return unchanged(state);
+  if (role.role !== "leader" || role.phase !== "open") return unchanged(state);
+  if (!haveTurned(role)) return callSuccessor(state, input);
   return quiesce(deadline(state, { turn: input.now + TURN_MS }), role.transferTo, role.reason, input);
 }
 
 /** They have not turned, or the last commits wait for the successor in vain: it goes on without. */
-export function onTurnLimit(state: State, input: Input): Step {
-  const { role } = state;
-  if (role.role !== "leader") return unchanged(deadline(state, { turn: undefined }));
+export function onTurnLimit(state: State, role: Leader, input: Input): Step {
   return chain(sendHeartbeats(withoutTurn(state), input), (now) =>
     role.phase === "open" ? quiesce(now, role.transferTo, role.reason, input) : unchanged(now),
   );

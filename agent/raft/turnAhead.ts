@@ -1,15 +1,23 @@
 /**
  * Before a planned hand-over, while clients still write: the voters that commits can do without turn their
- * receivers to the successor (protocol.md, Handing over). Its first commit then waits for no new connection.
+ * receivers to the successor, and then the primary's Service does (protocol.md, Turning in advance). Its first
+ * commit then waits for no new connection, and its clients for no proxy.
  */
 import { isAlive } from "./eligibleMembers";
-import { chain, dataVoters, deadline, follower, otherVoters, persist, unchanged } from "./state";
+import { chain, dataVoters, deadline, follower, otherVoters, persist, unchanged, verb } from "./state";
 import { sendHeartbeats } from "./sendHeartbeats";
 import { enterTerm } from "./term";
 import type { Heartbeat, Input, Leader, MemberId, Peer, State, Step, Turn } from "./types";
+import { canStand } from "./vote";
 
-/** For the others to turn, and again for the gate to close. Meanwhile every commit needs the successor. */
+/** For each of: the others turn, the Service does, the gate closes. Meanwhile every commit needs the successor. */
 export const TURN_MS = 700;
+
+/**
+ * What the API server and the nodes' proxies take. Were it more, clients that connect anew would be refused
+ * long before the others are cut.
+ */
+const SERVICE_MS = 60;
 
 /** They get everything by way of its applier. */
 const LAG_MS = 250;
@@ -41,8 +49,40 @@ export function beginTurn(state: State, role: Leader, input: Input): Step {
   return sendHeartbeats(deadline({ ...state, role }, { turn: input.now + TURN_MS }), input);
 }
 
+/** When the others have turned, the successor is told. */
+export function callSuccessor(state: State, input: Input): Step {
+  const { role } = state;
+  if (role.role !== "leader" || role.turn === undefined || role.turn.isDue === true) return unchanged(state);
+  const { turn, peers } = role;
+  return turn.members.every((id) => peers[id]?.via === turn.to)
+    ? beginTurn(state, { ...role, turn: { ...turn, isDue: true } }, input)
+    : unchanged(state);
+}
+
 export const haveTurned = ({ turn, peers }: Leader): boolean =>
-  turn?.members.every((id) => peers[id]?.via === turn.to) ?? false;
+  turn?.isDue === true && peers[turn.to]?.via === turn.to;
+
+/** A heartbeat has come. Writers must not be let in to read only: mysqld closes before the Service leads here. */
+export function closeWhenDue(state: State, { turn }: Heartbeat): Step {
+  const { role, durable } = state;
+  if (turn?.isDue !== true || turn.to !== durable.memberId || !canStand(state)) return unchanged(state);
+  if (role.role !== "follower" || role.follow !== "done" || role.ahead !== undefined) return unchanged(state);
+  return [{ ...state, role: { ...role, ahead: "closing" } }, [verb(state, { verb: "closeAhead" })]];
+}
+
+export function onClosedAhead(state: State, { now }: Input): Step {
+  const { role, durable } = state;
+  if (role.role !== "follower" || role.follow !== "done" || role.ahead !== "closing") return unchanged(state);
+  const next = deadline({ ...state, role: { ...role, ahead: "published" } }, { turn: now + SERVICE_MS });
+  return [next, [{ do: "publishAhead", term: durable.term }]];
+}
+
+/** The time for that has passed. */
+export function afterPublishing(state: State): State {
+  const { role } = state;
+  const isOurs = role.role === "follower" && role.ahead === "published";
+  return deadline(isOurs ? { ...state, role: { ...role, ahead: "ready" } } : state, { turn: undefined });
+}
 
 /** The next heartbeat calls them back. */
 export function withoutTurn(state: State): State {

@@ -61,6 +61,8 @@ export interface Follower {
   readonly acknowledge?: boolean;
   /** The successor, if that verb turned the receiver to it (turnAhead.ts). */
   readonly via?: MemberId;
+  /** It is that successor: mysqld is being closed, the Service is led here, it has had time for that. */
+  readonly ahead?: "closing" | "published" | "ready";
   /** The receiver had turned to this leader before it was elected, and was not stopped since. */
   readonly isConnected?: boolean;
   /** `receivedTerm` before that verb: restored when the verb ends before a byte was received. */
@@ -338,7 +340,7 @@ export interface Deadlines {
   readonly retry?: number;
   /** The latest end of a transfer or shutdown. */
   readonly transfer?: number;
-  /** Those who turn to the successor are called back. */
+  /** Those who turn to the successor are called back; of the successor: the Service leads here. */
   readonly turn?: number;
 }
 

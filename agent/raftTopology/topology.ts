@@ -69,6 +69,7 @@ class RaftTopology implements Topology {
       },
       publisher: {
         publishPrimary: (term) => publications.publishPrimary(term),
+        publishAhead: (term) => publications.publishAhead(term),
         busyMs: () => publications.busyMs(),
         follow: () => publications.follow(),
         announce(announcement) {

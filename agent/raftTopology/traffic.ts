@@ -9,6 +9,7 @@ const ENDS: Readonly<Partial<Record<Exclude<VerbEvent["type"], "failed">, VerbNa
   receiverStopped: "stopReceiver",
   receivedRead: "readReceived",
   fenced: "fence",
+  closedAhead: "closeAhead",
   drained: "drain",
   armed: "arm",
   barrierAcked: "barrier",

@@ -64,7 +64,7 @@ class RealMysql extends KeptMysqld implements Mysql {
   }
 
   start(term: Term, verb: Verb): void {
-    if (verb.verb !== "readReceived") this.observer.following = undefined;
+    if (verb.verb !== "readReceived" && verb.verb !== "closeAhead") this.observer.following = undefined;
     if (verb.verb === "follow") this.lateWriters = untilNobodyComes(this.server);
     this.runner.start(term, verb);
   }

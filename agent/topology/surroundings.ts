@@ -13,6 +13,8 @@ export interface EventText {
 export interface Publications {
   /** This member opened as a leader of `epoch`, or is about to: start writing the primary's slice. */
   publishPrimary(epoch: Epoch): void;
+  /** This member is closed, and about to succeed the leader of `epoch`: one try at the primary's slice. */
+  publishAhead(epoch: Epoch): void;
   announce(event: EventText): void;
   /** For how long, in ms, clients would now wait until the nodes' proxies apply a change of the Services. */
   busyMs(): number;

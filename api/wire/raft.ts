@@ -73,7 +73,12 @@ const HEALTH = fields({
 export type Health = MessageOf<typeof HEALTH>;
 
 /** Before a hand-over: these voters are to receive from the successor (agent/raft/turnAhead.ts). */
-const TURN = fields({ to: memberId, members });
+const TURN = fields({
+  to: memberId,
+  members,
+  /** They do: now the successor is to lead the primary's Service to itself. */
+  isDue: maybe(flag),
+});
 export type Turn = MessageOf<typeof TURN>;
 
 const ENVELOPE = { clusterId: text, from: memberId };
@@ -176,7 +181,7 @@ export const RAFT_MESSAGES = {
     round: count,
     /** The term whose leader the follower's receiver is connected to; 0 = none. */
     receiving: count,
-    /** It receives that term's log from this member instead, as the heartbeat's `turn` has asked. */
+    /** It has done what `turn` asks: it receives from this member, or is this one and has the Service. */
     via: maybe(memberId),
     abstain: flag,
     /** Last received set the follower saw (a hint for transfers, never for safety). */

@@ -142,6 +142,7 @@ export class AgentProcess {
   }
 
   /** @returns true when the next actions must wait; then it continues by itself */
+  // oxlint-disable-next-line complexity -- one case for each action
   private carryOut(action: Action): boolean {
     const { host } = this;
     switch (action.do) {
@@ -169,6 +170,7 @@ export class AgentProcess {
         if (action.armed) return this.pause(host.random.between(0.2, 3), () => host.watchdog(true));
         host.watchdog(false);
         return false;
+      case "publishAhead":
       case "publish":
         host.gate(true);
         host.publish(action.term);

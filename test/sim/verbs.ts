@@ -70,6 +70,8 @@ export function programOf(host: VerbHost, term: Term, verb: Verb): Program {
       return readReceived(host, term);
     case "fence":
       return fence(host, term);
+    case "closeAhead":
+      return closeAhead(host, term);
     case "drain":
       return drain(host, term);
     case "arm":
@@ -156,6 +158,13 @@ function* fence({ mysqld, random, bugs, kill, now }: VerbHost, term: Term): Prog
   }
   mysqld.superReadOnly = mysqld.readOnly = true;
   return [{ type: "fenced", term, killed: false }];
+}
+
+function* closeAhead({ mysqld, random }: VerbHost, term: Term): Program {
+  yield random.between(0.5, 8);
+  mysqld.offline = true;
+  mysqld.cutClients();
+  return [{ type: "closedAhead", term }];
 }
 
 function* drain(host: VerbHost, term: Term): Program {

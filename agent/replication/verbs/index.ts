@@ -3,6 +3,7 @@ import type { VerbName } from "../../raft/types";
 import { arm } from "./arm";
 import { barrier } from "./barrier";
 import { clone } from "./clone";
+import { closeAhead } from "./closeAhead";
 import type { Handler } from "./context";
 import { drain } from "./drain";
 import { admit, exclude } from "./exclude";
@@ -21,6 +22,7 @@ export const handlers: { readonly [Name in VerbName]: Handler<Name> } = {
   stopReceiver,
   readReceived,
   fence,
+  closeAhead,
   drain,
   arm,
   barrier,

@@ -1,0 +1,29 @@
+/** Events of a member, for people. Nobody waits for them. */
+import { randomBytes } from "node:crypto";
+import { errorText } from "../../api/kinds/errorText";
+import type { Log } from "../log";
+import { sleep } from "../sleep";
+import type { EventText } from "../topology/surroundings";
+import type { PublishTarget } from "./target";
+
+const TRIES_MAX = 8;
+/** Most come while writers wait, and on a small machine the API server would take the CPU that these need. */
+const SETTLE_MS = 400;
+
+/** Tries again while `isWanted`. Never rejects. */
+export async function recordEvent(
+  event: EventText,
+  { target, log }: { readonly target: PublishTarget; readonly log: Log },
+  isWanted: () => boolean,
+): Promise<void> {
+  const id = randomBytes(8).toString("hex");
+  if (target.syncMs > 0) await sleep(SETTLE_MS);
+  for (let tries = 1; tries <= TRIES_MAX && isWanted(); tries += 1) {
+    try {
+      return await target.recordEvent(event, id);
+    } catch (error) {
+      log.debug({ tries, reason: errorText(error) }, `event ${event.reason} not told`);
+      await sleep(250 * 2 ** tries);
+    }
+  }
+}
