@@ -50,7 +50,9 @@ function heard(state: State, heartbeat: Heartbeat, input: Input): Step {
   const { now } = input;
   const known: Follower =
     role.role === "follower" && role.leader === heartbeat.from ? role : follower(heartbeat.from);
-  const listening: Follower = { ...known, heard: heartbeat, heardAt: known.heardAt ?? now };
+  // One that was overtaken must not make a member turn again that was called back.
+  const latest = known.heard !== undefined && known.heard.round > heartbeat.round ? known.heard : heartbeat;
+  const listening: Follower = { ...known, heard: latest, heardAt: known.heardAt ?? now };
   // A learner that no longer hears a leader says hello to the next one.
   const hello = isVoter(state) ? undefined : now + 2 * state.tuning.electionMaxMs;
   const felt: State = {

@@ -106,7 +106,8 @@ export const turnedAndLosesPower: Scenario = (options) => {
 export const turnedAndCalledBackLate: Scenario = (options) => {
   const { sim, other, earlier } = acknowledgesUnaware(options);
   const { uuid } = other.mysqld.volume;
-  if (earlier) other.receive(earlier);
+  // An agent that has been restarted does not know that it was overtaken.
+  if (earlier) other.receive({ ...earlier, round: Number.MAX_SAFE_INTEGER });
   sim.run(100);
   healAndSettle(sim);
   if (other.mysqld.volume.uuid !== uuid) throw new Error("transfer: data that were right were replaced");

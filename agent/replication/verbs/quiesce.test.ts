@@ -17,6 +17,7 @@ function context(
 ): { context: VerbContext; server: { quiesced: boolean } } {
   const secrets = { system: { username: "porpoise", password: "" } };
   const server = {
+    openSessions: () => Promise.resolve(),
     quiesced: false,
     limits: { readOnlyMs: 1_000 },
     options: { secrets: () => Promise.resolve(secrets) },
