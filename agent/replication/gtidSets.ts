@@ -20,6 +20,12 @@ export function leftToApply({ retrieved, executed }: Sets): boolean {
   return !containsGtid(parseGtidSet(executed), parseGtidSet(retrieved));
 }
 
+/** Of `gtid_owned`: each number is followed by that of its session, and that by the next UUID without a comma. */
+export function ownedIn(owned: string): GtidText {
+  const apart = owned.replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, ",$&");
+  return formatGtidSet(parseGtidSet(apart.replace(/#\d+/g, "")));
+}
+
 export interface ElectedLeader {
   readonly electedSet: GtidText;
   readonly leaderUuid: string;

@@ -8,6 +8,7 @@ import type { Account, MysqlOptions } from "../mysqld/options";
 import { ACCESS_DENIED, errorNumber } from "../mysqld/session";
 import { replicationAccount } from "../mysqld/sql";
 import { withTimeout } from "../timeout";
+import { ownedIn } from "./gtidSets";
 
 const ANSWER_MS = 5_000;
 const READ_HELD = "SELECT @@GLOBAL.gtid_owned owned, @@GLOBAL.gtid_executed executed";
@@ -53,8 +54,7 @@ async function ask(
     const asked = Promise.resolve(first && connection.query(first)).then(() => connection.query(READ_HELD));
     const [rows] = await withTimeout(asked, ANSWER_MS, () => new Error(`no answer within ${ANSWER_MS} ms`));
     const [{ executed = "", owned = "" } = {}] = rows as { executed?: string; owned?: string }[];
-    // Each is followed by the number of its session.
-    return { executed, owned: owned.replace(/#\d+/g, ""), password };
+    return { executed, owned: ownedIn(owned), password };
   } finally {
     connection.destroy();
   }
