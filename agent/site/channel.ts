@@ -1,6 +1,6 @@
 /** How far the leader is with what its link brings. Pure. */
 import { containsGtid, countGtid, parseGtidSet, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
-import { clean, withoutValues } from "../mysqld/server";
+import { clean, isPurged, withoutValues } from "../mysqld/server";
 import type { Row } from "../mysqld/session";
 import { SITE_CHANNEL } from "./sql";
 
@@ -11,6 +11,8 @@ export interface Channel {
   /** A thread has ended, and does not try again by itself. */
   readonly isEnded: boolean;
   readonly problem?: string;
+  /** The other's logs do not have what is missing here. */
+  readonly isPurged?: true;
   /** What had come by this look. */
   readonly came: GtidSet;
   /** What had come by an earlier one, at that time (monotonic ms), and is not all executed yet. */
@@ -44,7 +46,8 @@ export function channelOf(
   const backlog = row["Replica_SQL_Running"] === "Yes" ? countGtid(subtractGtid(came, executed)) : 0;
   const delayMs = 1_000 * Number(row["SQL_Delay"] ?? 0);
   const seen = { isEnded, came, executed, backlog, delayMs, ...behindAfter({ came, executed }, before, now) };
-  if (!isConnected) return { ...seen, isCurrent: false, ...problemIn(row) };
+  if (!isConnected)
+    return { ...seen, isCurrent: false, ...problemIn(row), ...(isPurged(row) && { isPurged: true }) };
   // Of a delayed one something waits at all times.
   const lagMs = lagOf(row, seen.behindSince && (delayMs > 0 ? now : seen.behindSince), now);
   return { ...seen, isCurrent: lagMs <= CURRENT_MS + delayMs, lagMs };

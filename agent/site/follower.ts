@@ -1,10 +1,12 @@
 /** The channel of one leader to its cluster's link. */
+import { parseGtidSet } from "../../api/mysql/gtid";
 import { FEED, type Feed } from "../../api/wire/link";
 import { OUTSIDE_ID } from "../../api/wire/outside";
 import type { Server } from "../mysqld/server";
 import type { Session } from "../mysqld/session";
 import { replicationAccount } from "../mysqld/sql";
 import { askLink } from "./askLink";
+import { noteEmpty } from "./note";
 import { channelOf, heardAfter, siteIn, type Channel, type Heard } from "./channel";
 import {
   delaySite,
@@ -16,6 +18,8 @@ import {
   SITE_SESSION,
 } from "./sql";
 
+/** Of one look. */
+const NOTE_MS = 1_000;
 const LIMIT_MS = 10_000;
 const FEED_MS = 2_000;
 
@@ -34,13 +38,22 @@ export class Follower {
     return this.server.session(SITE_SESSION);
   }
 
-  /** Looks how far it is, and begins it anew where it has ended or the link is another. */
-  async keep(): Promise<void> {
+  /**
+   * Looks how far it is, and begins it anew where it has ended or the link is another. `empty`: transactions
+   * of the other site that change nothing here. A member there that was cloned has them in no log, and may
+   * lead by now.
+   */
+  async keep(empty = ""): Promise<void> {
+    const channel = await this.look();
+    this.askForFeed();
+    if (channel?.isPurged) await noteEmpty(this.session, parseGtidSet(empty), NOTE_MS);
+    await this.mend(channel);
+  }
+
+  private async mend(channel: Channel | undefined): Promise<void> {
     const { server, session } = this;
     const { host, port, clusterId, delayMs = 0 } = server.followedSite ?? {};
     const { agentTls: tls = "" } = server.options.paths;
-    const channel = await this.look();
-    this.askForFeed();
     if (channel && !channel.isEnded && channel.delayMs !== delayMs)
       return void (await session.batch(delaySite(delayMs, await this.workers()), LIMIT_MS));
     // Nobody knows another link now: the one that there is goes on.

@@ -132,7 +132,7 @@ export class SiteKeeper {
       if (reason !== undefined) throw new Refused(reason);
       if (request.do === "close") await this.close(request.forMs);
       else if (request.do === "reopen") await this.open();
-      else await this.give(request.to);
+      else await this.give(request);
       return this.answer();
     });
   }
@@ -202,7 +202,8 @@ export class SiteKeeper {
       this.far.watch(lastOf(rows, server.clusterIds)?.epoch ?? 0, (word) => this.hear(word));
     if (phase !== "follows") return;
     if (isToBegin(server, rows)) await this.begin();
-    if (lastOf(this.rows, server.clusterIds) !== undefined) await this.follower.keep();
+    const last = lastOf(this.rows, server.clusterIds);
+    if (last !== undefined) await this.follower.keep(last.how === undefined ? last.gtids : undefined);
   }
 
   private async want(forMs: number): Promise<SiteAnswer> {
@@ -333,12 +334,12 @@ export class SiteKeeper {
     events.changed(true);
   }
 
-  private async give(to: string): Promise<void> {
+  private async give({ to, own: gtids }: Extract<SiteRequest, { do: "give" }>): Promise<void> {
     const { server, session } = this;
     const [own = ""] = server.clusterIds;
     const closed = this.phase;
     this.rows = await readSiteRows(session, LIMIT_MS);
-    this.given = rowThatGives(this.rows, own, to);
+    this.given = { ...rowThatGives(this.rows, own, to), ...(gtids !== undefined && { gtids }) };
     this.phase = { is: "gives" };
     try {
       await session.query(noteWriter(this.given), STEP_MS);

@@ -23,6 +23,7 @@ export const siteRow = ({ epoch, writer, former, how, gtids, note }: Row): SiteR
   writer: String(writer),
   former: String(former),
   ...((how === "taken" || how === "undone") && { how, gtids: String(gtids), note: String(note) }),
+  ...(how === "given" && gtids !== "" && { gtids: String(gtids) }),
 });
 
 export function noteWriter({ epoch, writer, former, how, gtids = "", note = "" }: SiteRow): string {

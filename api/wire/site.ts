@@ -71,8 +71,11 @@ export const SITE_REQUEST = variant("do", [
   fields({ do: literal("close"), forMs: count }),
   /** Takes writes again at once. */
   fields({ do: literal("reopen") }),
-  /** Names the other as the writer. From then on this one opens only when it is named again. */
-  fields({ do: literal("give"), to: uuid }),
+  /**
+   * Names the other as the writer. From then on this one opens only when it is named again. `own`: what the
+   * other's agents have written for themselves while it followed.
+   */
+  fields({ do: literal("give"), to: uuid, own: maybe(gtids) }),
   /** Waits until it has executed these, and whether that has made it the writer. */
   fields({ do: literal("await"), gtids, forMs: count }),
   /** Executes what has come, and names itself the writer in this epoch, without the other's word. */

@@ -39,24 +39,27 @@ export async function handOver(
   } catch (error) {
     return { is: "putBack", reason: errorText(error) };
   }
+  let own: string;
   try {
     const { gtids } = await from.order({ do: "close", forMs: CLOSED_MS });
-    const { missing } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
+    const { missing, gtids: has } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
+    own = formatGtidSet(subtractGtid(parseGtidSet(has), parseGtidSet(gtids)));
     if (missing > 0)
       throw new Error(`it still lacked ${missing} transactions after ${CATCH_UP_MS / 1_000} s`);
   } catch (error) {
     await from.order({ do: "reopen" }).catch(() => undefined); // It does so by itself.
     return { is: "putBack", reason: errorText(error) };
   }
-  return name(from, { leader: to, clusterId });
+  return name(from, { leader: to, clusterId }, own);
 }
 
 async function name(
   from: SiteLeader,
   { leader: to, clusterId }: { readonly leader: SiteLeader; readonly clusterId: string },
+  own: string,
 ): Promise<HandedOver> {
   try {
-    const { gtids } = await from.order({ do: "give", to: clusterId });
+    const { gtids } = await from.order({ do: "give", to: clusterId, own });
     const { status } = await to.order({ do: "await", gtids, forMs: CATCH_UP_MS });
     return status.phase === "writes" ? { is: "done" } : { is: "named", reason: "it has not opened yet" };
   } catch (error) {

@@ -4,9 +4,11 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
+import type { SiteLeader } from "../../../capabilities/run/otherCluster";
+import { handOver } from "../../../capabilities/sites/handOver";
 import { waitUntil } from "../../../testkit/waits";
 import { executed } from "../checksums";
-import { TwoSites, type Site } from "../twoSites";
+import { IDS, TwoSites, type Site } from "../twoSites";
 import { outageMs, Writer } from "../writers";
 
 /** Between two rows: on full cores a follower applies no faster than unhindered writers write. */
@@ -54,6 +56,29 @@ test("the writes go there and back, through the end of a mysqld on each side: no
     (["a", "b"] as const).map(async (site) => (await sites.leader(site)).sql("CHECKSUM TABLE app.ids")),
   );
   expect(sums[0]).toEqual(sums[1]);
+}, 400_000);
+
+test("a former writer follows though the new one has lost the logs of what its agents wrote before", async () => {
+  const b = await sites.leader("b");
+  const { order } = sites.orders("a");
+  await sites.cut("a");
+  // After the controller has looked what is purged there.
+  const writer: SiteLeader = {
+    async order(request) {
+      if (request.do === "close") {
+        await b.sql("UPDATE porpoise.nudge SET n = n + 1");
+        await b.sql("FLUSH BINARY LOGS");
+        await b.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
+      }
+      return order(request);
+    },
+  };
+  const step = () => handOver(writer, { leader: sites.orders("b"), clusterId: IDS.b });
+  await sites.until("b", ({ phase }) => phase === "writes", step);
+  await sites.link("a");
+  await sites.follows("a");
+  await sites.moveTo("a");
+  await sites.follows("b");
 }, 400_000);
 
 test("a delayed follower holds back what has come, and executes it without the other when the delay ends", async () => {
