@@ -9,7 +9,8 @@ import { appAccess } from "../../../testkit/clients/access";
 import { Counter, MAKE_COUNTER, READ_COUNTER } from "../../../testkit/clients/counter";
 import { connectTo } from "../../../testkit/clients/member";
 import type { Writers } from "../../../testkit/clients/writers";
-import { readCluster, readMember, readPods, type ClusterRef } from "../../../testkit/cluster/read";
+import { readCluster, readMembers, readPods, type ClusterRef } from "../../../testkit/cluster/read";
+import { primaryOf } from "../../../testkit/cluster/view";
 import { setting } from "../../../testkit/command/setting";
 import { prepareFault, type Inject, type PodFault } from "../../../testkit/faults/inject";
 import { random } from "../../../testkit/random";
@@ -91,16 +92,21 @@ async function prepare({ fault, side, part }: Incident, from: ClusterRef): Promi
 }
 
 async function changeUnder(incident: Incident, from: ClusterRef): Promise<void> {
-  const faults = await prepare(incident, from);
-  const { name, site: before = NEVER_CHANGED } = await leaderOf(from);
-  const ip = (await readPods(from)).find(({ instance }) => instance === name)?.ip ?? "";
+  // An election that the last fault has begun may come only now.
+  const [faults, { site: before = NEVER_CHANGED }, pods] = await waitFor(
+    "primaries",
+    { deadlineMs: WHOLE_MS },
+    async () => ({
+      value: await Promise.all([prepare(incident, from), leaderOf(from), dataPodsOf(from)]),
+    }),
+  );
   const to = otherOf(from);
   const asking = incident.by === "promote" ? typed(to, "promote") : moveManifests(to, from);
   await waitFor("both specs to say it", { deadlineMs: WHOLE_MS, everyMs: 50 }, async () =>
     (await readCluster(from))?.spec.replicaOf ? { value: undefined } : "the writer follows nobody",
   );
-  await waitFor(incident.step, { deadlineMs: WHOLE_MS, everyMs: 10 }, async () => {
-    const now = (await readMember(ip))?.site;
+  await waitFor(incident.step, { deadlineMs: WHOLE_MS, everyMs: 15 }, async () => {
+    const now = primaryOf({ members: await readMembers(pods) })?.site;
     return now && STEPS[incident.step](now, before) ? { value: undefined } : JSON.stringify(now);
   });
   const struck = await Promise.all(faults.map((inject) => inject()));
