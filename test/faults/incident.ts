@@ -12,7 +12,7 @@ import type { Cluster } from "./cluster";
 import { waitUntil } from "./command";
 import { FAULTS, nothing, SPARE_THE_LEADER, type Undo } from "./faults";
 import { checkHistory, type Judgement } from "./history";
-import { LOADS, type Load } from "./loads";
+import { GONE, LOADS, type Load } from "./loads";
 import type { Member } from "./member";
 import { named, withoutLost } from "./lost";
 import { fits, pick, type IncidentPlan, type Moment, type PlannedFault } from "./plan";
@@ -295,7 +295,8 @@ async function examine({ cluster, plan, options, clients, load, namedBefore }: E
   acknowledged: readonly Acknowledged[];
   history: Judgement;
 }> {
-  const wrong = await cluster.onPrimary((primary) => load.inspect(primary), options.wholeMs);
+  const found = await cluster.onPrimary((primary) => load.inspect(primary), options.wholeMs);
+  const wrong = found.filter((one) => !(cluster.intent.lossy && one.endsWith(GONE)));
   await cluster.onPrimary((primary) => lastReads(clients.history, plan.number, primary), options.wholeMs);
   const acknowledged = clients.writers.map(({ acknowledged: seqs }, writer) => ({
     incident: plan.number,
@@ -308,9 +309,10 @@ async function examine({ cluster, plan, options, clients, load, namedBefore }: E
     cluster.onPrimary((primary) => copiesOf(cluster, primary, since), options.wholeMs),
     checkHistory(options.checker, clients.history, options.pictures),
   ]);
-  const { rest, lost } = cluster.intent.lossy ? withoutLost(copies, all) : { rest: all, lost: 0 };
+  const { rest, lost: ids } = cluster.intent.lossy ? withoutLost(copies, all) : { rest: all, lost: 0 };
+  const lost = ids + found.length - wrong.length;
   const told = cluster.intent.lossy ? named(cluster) - namedBefore : 0;
-  if (lost > told) wrong.push(`${lost} acknowledged ids are lost, and events name ${told} transactions`);
+  if (lost > told) wrong.push(`${lost} acknowledged commits are lost, and events name ${told} transactions`);
   wrong.push(...judge(copies, rest));
   // What is lost was seen by clients before.
   if (history.result !== "ok" && told === 0) {

@@ -46,6 +46,9 @@ export const LOAD_TABLES = [
   "CREATE TABLE IF NOT EXISTS app.altered (id INT PRIMARY KEY, v VARCHAR(200))",
 ];
 
+/** How a finding of `inspect` ends that is one transaction lost as a whole. */
+export const GONE = "was acknowledged, and is not there";
+
 const QUIET: Load = { release: () => Promise.resolve(), inspect: () => Promise.resolve([]) };
 
 /** What became of a statement: "ok" once the server said so. */
@@ -108,7 +111,7 @@ async function longTransaction({ leader, incident }: Setting): Promise<Load> {
     },
     async inspect(primary) {
       const lost = outcome.told === "ok" && (await count(primary, incident)) !== 1;
-      return lost ? ["a long transaction was acknowledged and is not there"] : [];
+      return lost ? [`a long transaction ${GONE}`] : [];
     },
   };
 }
@@ -128,8 +131,7 @@ async function largeTransaction({ leader, incident, largeMegabytes }: Setting): 
     },
     async inspect(primary) {
       const found = await count(primary, incident);
-      if (outcome.told === "ok" && found !== largeMegabytes)
-        return [`a large transaction was acknowledged; ${found} of ${largeMegabytes} rows are there`];
+      if (outcome.told === "ok" && found === 0) return [`a large transaction ${GONE}`];
       return found === 0 || found === largeMegabytes
         ? []
         : [`${found} of ${largeMegabytes} rows of one transaction`];
@@ -189,7 +191,7 @@ async function finishXa(
   if (!found) {
     // Where the primary was lost after its commit, an inspection before this one has done it.
     const isGone = acknowledged && (await count(primary, incident)) === 0;
-    return isGone ? [`${id} was prepared and acknowledged; the primary does not know it`] : [];
+    return isGone ? [`the prepared ${id} ${GONE}`] : [];
   }
   await primary.sql(`XA COMMIT '${id}'`);
   return (await count(primary, incident)) === 1 ? [] : [`the row of ${id} is not there after its commit`];
