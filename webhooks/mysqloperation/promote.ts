@@ -2,8 +2,10 @@ import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { isByArchive, isOutsideName, movesIn } from "../../api/kinds/outside";
 import { refuse } from "../../api/kinds/problem";
 import { siteDelayMs } from "../../api/kinds/siteDelay";
-import { SWITCHOVER_GAP_MS } from "../../api/plan/plan";
 import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
+
+/** Between two sites, as test/e2e/long/site.test.ts measures it. */
+const GAP_S = 1;
 
 export const promote: TypeRules = {
   ofCluster(cluster, act) {
@@ -49,10 +51,9 @@ export const promote: TypeRules = {
             `for good: commits that have not arrived; ${source} keeps them in a file when it returns`,
           ]
         : [`promote: ${spec.cluster} is asked what may be lost, and nothing is done`];
-    const gap = SWITCHOVER_GAP_MS.seldomOver / 1_000;
     const behind = [lag === undefined ? "" : `${lag} behind`, message ?? ""].filter((word) => word !== "");
     return [
-      `promote: ${spec.cluster} takes the writes, ${source} follows it; write gap about ${gap} s`,
+      `promote: ${spec.cluster} takes the writes, ${source} follows it; write gap about ${GAP_S} s`,
       ...(behind.length > 0 ? [`${spec.cluster} now: ${behind.join(". ")}`] : []),
     ];
   },
