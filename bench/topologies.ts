@@ -1,7 +1,7 @@
 /**
- * Each topology and proxy (forms.ts), taking turns in one run. With the argument `failover`, the second half of
- * `make bench-failover`: the write gap at FORM_ROWS (FORM_N=5 of each), and rows that were acknowledged and
- * lost. With `cost`, that of `make bench-cost`: commits a second of 8 writers (ROUNDS=5 of MS=4000). With
+ * Each topology and proxy (forms.ts), taking turns in one run. With the argument `failover`, the second half
+ * of `make bench-failover`: the write gap at FORM_ROWS (FORM_N=5 of each), and rows that were acknowledged
+ * and lost. With `cost`, that of `make bench-cost`: commits a second of 8 writers (ROUNDS=5 of MS=4000). With
  * neither, both. out/topologies-failover.json and -cost.json, and the same in docs/figures.
  */
 import { MYSQL_PORT } from "../api/wire/agent";

@@ -173,7 +173,8 @@ class TargetPublisher implements Publisher {
     }
     if (leadership !== "open") return;
     if (this.opened?.term !== epoch) this.opened = { term: epoch, at: this.options.now() };
-    // A replica that turns to the successor does not serve for a moment; and a change now would hold up the next.
+    // A replica that turns to the successor does not serve for a moment; and a change now would hold up the
+    // next.
     if (member.handsOver === true) return;
     this.followWriters(epoch);
     this.followReplicas(member);

@@ -1,7 +1,7 @@
 /**
  * Before a planned hand-over, while clients still write: the voters that commits can do without turn their
- * receivers to the successor, and then the primary's Service does (protocol.md, Turning in advance). Its first
- * commit then waits for no new connection, and its clients for no proxy.
+ * receivers to the successor, and then the primary's Service does (protocol.md, Turning in advance). Its
+ * first commit then waits for no new connection, and its clients for no proxy.
  */
 import { isAlive } from "./eligibleMembers";
 import { chain, dataVoters, deadline, follower, otherVoters, persist, unchanged, verb } from "./state";

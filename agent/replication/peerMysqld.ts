@@ -22,8 +22,8 @@ interface Answer {
 }
 
 /**
- * What it has executed, asked by the account that replicates; `first` runs before. @throws what kept it from answering; Error when
- * that took too long
+ * What it has executed, asked by the account that replicates; `first` runs before. @throws what kept it from
+ * answering; Error when that took too long
  */
 export async function askPeerMysqld(
   options: MysqlOptions,

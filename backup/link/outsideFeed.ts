@@ -1,8 +1,8 @@
 /**
  * What one receiver gets of a server that Porpoise does not run: its events one by one, since MySQL 5.7 does
- * not say how long a transaction is. As in feed.ts, only what is committed;
- * MariaDB, and MySQL without GTIDs, do not tell that from what is in the log. Its accounts are kept out by the
- * receiver's own filter (agent/site/sql.ts).
+ * not say how long a transaction is. As in feed.ts, only what is committed; MariaDB, and MySQL without GTIDs,
+ * do not tell that from what is in the log. Its accounts are kept out by the receiver's own filter
+ * (agent/site/sql.ts).
  */
 import { EVENT, eventHeader, gtidOf, hasChecksum, HEADER_BYTES, MAGIC } from "../../api/mysql/binlog";
 import { CHECKSUM_BYTES, databaseOf, textAt, TYPE } from "../../api/mysql/events";

@@ -23,8 +23,8 @@ interface Wanted {
 }
 
 /**
- * Nothing is committed while `locking` holds its lock, which is for a few round trips. Both are sessions on one
- * server. @throws the server's error; Error when it never gets the lock
+ * Nothing is committed while `locking` holds its lock, which is for a few round trips. Both are sessions on
+ * one server. @throws the server's error; Error when it never gets the lock
  */
 export async function beginSnapshot(
   reading: OutsideServer,

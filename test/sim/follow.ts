@@ -1,9 +1,8 @@
 /** The verb `follow` on the model of mysqld, as verbs.ts has the others. */
 import type { Term, Verb } from "../../agent/raft";
 import { errantOf } from "../../agent/replication/gtidSets";
-import { VerbFailure } from "./failures";
 import { Receiver } from "./replication";
-import type { Program, VerbHost, Wait } from "./verbs";
+import { VerbFailure, type Program, type VerbHost, type Wait } from "./verbHost";
 
 /** Transactions. */
 const LONG_HISTORY = 50;

@@ -8,8 +8,7 @@ import type { Judge } from "./invariants";
 import { Mysqld, Volume } from "./mysqld";
 import type { Fate } from "./port";
 import type { Environment } from "./replication";
-import { DataLost } from "./failures";
-import type { Bug } from "./verbs";
+import { DataLost, type Bug } from "./verbHost";
 
 export type Intent = Extract<Event, { type: "intent" }>;
 

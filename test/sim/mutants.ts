@@ -12,7 +12,7 @@ import * as joins from "./scenarios.membership";
 import * as scenarios from "./scenarios";
 import type { Scenario } from "./scenarios";
 import { runSchedule } from "./schedule";
-import type { Bug } from "./verbs";
+import type { Bug } from "./verbHost";
 import { errorText } from "../../testkit/errors";
 
 /** Random schedules within which a mutant without a scenario must be noticed. */

@@ -3,8 +3,8 @@
  * the older ones, mysqld's death ends those that need it, and each ends exactly once.
  */
 import type { Event, Term, Verb, VerbName } from "../../agent/raft";
-import { DataLost, VerbFailure } from "./failures";
-import { programOf, UNBOUND, type Program, type VerbHost, type Wait } from "./verbs";
+import { DataLost, VerbFailure, type Program, type VerbHost, type Wait } from "./verbHost";
+import { programOf, UNBOUND } from "./verbs";
 
 const POLL_MS = 8;
 

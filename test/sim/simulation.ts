@@ -15,7 +15,7 @@ import { names, type Tx } from "./gtids";
 import { Network } from "./network";
 import { Random } from "./random";
 import type { Environment } from "./replication";
-import type { Bug } from "./verbs";
+import type { Bug } from "./verbHost";
 
 export interface SimulationOptions {
   readonly seed: number;

@@ -4,57 +4,13 @@
  */
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import { errantOf } from "../../agent/replication/gtidSets";
-import type { Event, Term, Verb, VerbEvent, VerbName } from "../../agent/raft";
+import type { Term, Verb, VerbEvent, VerbName } from "../../agent/raft";
 import { containsText, lastTermOf, subtractText } from "../../agent/raft/logComparison";
 import { newTx, type Tx } from "./gtids";
 import type { Mysqld } from "./mysqld";
 import type { Random } from "./random";
-import { VerbFailure } from "./failures";
 import { disarm, follow } from "./follow";
-import type { Environment } from "./replication";
-
-/** Ways to break what the port or the runner promises; mutants.ts proves that each is noticed. */
-export type Bug =
-  | "readsBeforeStop"
-  | "skipsBarrier"
-  | "skipsFence"
-  | "armsWithoutSemisync"
-  | "followsWithoutComparing"
-  | "repointsAtRest"
-  | "turnsWithMore"
-  | "cutsNothing"
-  | "keepsServerUuid"
-  | "votesNotPersisted"
-  | "termsNotPersisted"
-  | "terminatesOnFence"
-  | "learnersAcknowledge"
-  | "drainSkipped"
-  | "excludesNobody"
-  | "setAcksIgnored"
-  | "finiteTimeout"
-  | "waitsForNoReplica";
-
-export interface VerbHost {
-  readonly mysqld: Mysqld;
-  readonly random: Random;
-  readonly env: Environment;
-  readonly bugs: ReadonlySet<Bug>;
-  readonly now: () => number;
-  /** SIGKILL mysqld, as the fence does. */
-  kill(): void;
-  instanceOf(memberId: string): string;
-  /** Told before the verb's end is known to the agent. */
-  onFollowed(target: { readonly name: string; readonly term: Term }): void;
-  onOpened(term: Term): void;
-  onExcluded(member: string, out: boolean): void;
-  /** @throws DataLost */
-  assertData(): void;
-}
-
-/** `receiverLost`: how `follow` ends where only a clone helps. */
-type Ended = VerbEvent | Extract<Event, { type: "receiverLost" }>;
-export type Wait = number | (() => boolean);
-export type Program = Generator<Wait, readonly Ended[], void>;
+import { VerbFailure, type Ended, type Program, type VerbHost, type Wait } from "./verbHost";
 
 /** Those bound to no term and able to run without mysqld. */
 export const UNBOUND: ReadonlySet<VerbName> = new Set(["startMysqld", "rewind", "clone", "fence"]);
