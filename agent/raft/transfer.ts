@@ -82,8 +82,7 @@ function successors(state: State, role: Leader, now: number): Peer[] {
     .sort((a, b) => sizeOf(b) - sizeOf(a) || lagOf(a) - lagOf(b));
 }
 
-export const isHandingOver = ({ phase, turn }: Leader): boolean =>
-  phase === "quiescing" || turn !== undefined;
+const isHandingOver = ({ phase, turn }: Leader): boolean => phase === "quiescing" || turn !== undefined;
 
 const sizeOf = ({ received }: Peer): number => countGtid(parseGtidSet(received));
 const lagOf = ({ health }: Peer): number => health?.lagMs ?? 0;

@@ -1,7 +1,6 @@
 /** Mutants, as in mutants.ts, of a hand-over for which members turn to the successor in advance. */
 import type { Event, State } from "../../agent/raft";
 import { subtractText } from "../../agent/raft/logComparison";
-import type { Mutant } from "./mutants";
 import { after, before } from "./mutants.membership";
 import * as scenarios from "./scenarios.handOver";
 
@@ -41,7 +40,7 @@ function stopsForTheSuccessor(state: State, event: Event): readonly [State, Even
   ];
 }
 
-export const ofHandOvers: readonly Mutant[] = [
+export const ofHandOvers = [
   {
     name: "trustsTheVote",
     breaks: "I11: an OK without the successor",
@@ -52,7 +51,7 @@ export const ofHandOvers: readonly Mutant[] = [
     name: "turnsWithMore",
     breaks: "I9",
     scenario: scenarios.successorIsBehind,
-    options: { bugs: new Set(["turnsWithMore"]) },
+    options: { bugs: new Set(["turnsWithMore"] as const) },
   },
   {
     name: "callsNobodyBack",
