@@ -80,9 +80,13 @@ export async function trial(options: TrialOptions): Promise<Done> {
   return { raw, before, after: end };
 }
 
+/** Those that take turns: a change of one's Services holds up those of the others. */
+const subjects = new Set<Subject>();
+
 async function awaitCalm(subject: Subject): Promise<void> {
+  subjects.add(subject);
   await waitFor("endpoints at rest", { deadlineMs: WHOLE_MS, everyMs: 50 }, () => {
-    const restMs = Date.now() - subject.changedAt();
+    const restMs = Date.now() - Math.max(...[...subjects].map((one) => one.changedAt()));
     return restMs >= CALM_MS ? { value: undefined } : `changed ${restMs} ms ago`;
   });
 }
