@@ -131,7 +131,8 @@ function publishGaps({ gaps, lost, wrong }: Figures, names: readonly TrialName[]
 
 function publish(result: Omit<Measured, "seed">): void {
   const path = writeResult({ ...result, seed: null });
-  publishResult(result.name);
+  // A run of some rows does not replace the published one of all.
+  if (process.env["FORM_ROWS"] === undefined) publishResult(result.name);
   for (const { row: name, p50, max, n, unit } of result.rows)
     note(`${name}: ${p50} ${unit} (at most ${max}, n=${n})`);
   done(`figures: ${path}`);
