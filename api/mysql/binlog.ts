@@ -6,7 +6,7 @@
  * MySQL 9.7.4: untagged GTIDs have type 33, tagged ones type 42 in the self-describing serialisation
  * (`libs/mysql/serialization`); PREVIOUS_GTIDS (35) has two shapes, which byte 7 tells apart.
  */
-import { formatGtidSet, parseGtidSet, type GtidSet } from "./gtid";
+import { formatGtidSet, parseGtidSet, uuidText, type GtidSet } from "./gtid";
 
 export const MAGIC = Buffer.from([0xfe, 0x62, 0x69, 0x6e]);
 export const ENCRYPTED_MAGIC = Buffer.from([0xfd, 0x62, 0x69, 0x6e]);
@@ -195,11 +195,6 @@ function wholeNumber(bytes: Buffer, offset: number): number {
   const value = bytes.readBigUInt64LE(offset);
   if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new Error(`number too large in a binary log: ${value}`);
   return Number(value);
-}
-
-function uuidText(bytes: Buffer): string {
-  const hex = bytes.toString("hex");
-  return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join("-");
 }
 
 /** Canonical text of many single GTIDs. */

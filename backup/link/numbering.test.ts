@@ -1,7 +1,7 @@
 /** The GTIDs that a log without any gets. */
 import { expect, test } from "vitest";
 import { EVENT, gtidOf, HEADER_BYTES } from "../../api/mysql/binlog";
-import { EMPTY, formatGtidSet, unionGtid, type GtidSet } from "../../api/mysql/gtid";
+import { EMPTY, formatGtidSet, parseGtidSet, unionGtid, type GtidSet } from "../../api/mysql/gtid";
 import { lastAnchor, numberedFrom, serverMark } from "../outside/positions";
 import { event, rotation } from "./events";
 import { Numbering } from "./numbering";
@@ -36,6 +36,10 @@ test("nothing stands for a place before it is read, or for one of another server
   numbering.passed(made(EVENT.anonymous, 1_200));
   expect(numbering.upTo(end)).toEqual(numberedFrom(COPIED, 2));
   expect(numbering.upTo({ ...end, server: serverMark("another") })).toBeUndefined();
+});
+
+test("a server whose own UUID begins as an anchor does is not followed by positions", () => {
+  expect(lastAnchor(parseGtidSet("706f7392-00d1-11f2-9f2c-aabc3a432a75:1-9"))).toBeUndefined();
 });
 
 test.each(["old.000008", "old.000001"])("a file that ends too early, before %s, is not the one", (next) => {

@@ -1,6 +1,5 @@
 /** MariaDB's words in MySQL's: its GTIDs, and the definitions of its tables. Pure. */
-import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
-import { uuidText } from "./uuidText";
+import { parseGtidSet, uuidText, type GtidSet } from "../../api/mysql/gtid";
 
 export interface MariaGtid {
   readonly domain: number;

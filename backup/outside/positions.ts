@@ -4,8 +4,7 @@
  * to the end of the file are 2, 3 and so on. So whoever has the GTIDs knows where to go on. Pure.
  */
 import { createHash } from "node:crypto";
-import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
-import { uuidText } from "./uuidText";
+import { parseGtidSet, uuidText, type GtidSet } from "../../api/mysql/gtid";
 
 export interface Place {
   /** As `serverMark` gives it: a place means nothing on another server. */
@@ -16,9 +15,13 @@ export interface Place {
 
 /** "pos" */
 const MARK = "706f73";
+/** A server's own UUID may begin with the mark; but none has the version 0. */
+const ANCHOR = new RegExp(`^${MARK}.{6}0`);
 
-export const serverMark = (uuid: string): string =>
-  createHash("sha256").update(uuid).digest("hex").slice(0, 10);
+export function serverMark(uuid: string): string {
+  const hash = createHash("sha256").update(uuid).digest("hex");
+  return `${hash.slice(0, 6)}0${hash.slice(6, 9)}`;
+}
 
 export function uuidAt({ server, file, position }: Place): Buffer {
   const bytes = Buffer.concat([Buffer.from(`${MARK}${server}`, "hex"), Buffer.alloc(8)]);
@@ -39,7 +42,7 @@ export function lastAnchor(known: GtidSet): Place | undefined {
   let last: Place | undefined;
   for (const source of known.keys()) {
     const hex = source.replaceAll("-", "");
-    if (!hex.startsWith(MARK)) continue;
+    if (!ANCHOR.test(hex)) continue;
     const [file, position] = [parseInt(hex.slice(16, 24), 16), parseInt(hex.slice(24, 32), 16)];
     const anchor = { server: hex.slice(MARK.length, 16), file, position };
     if (last === undefined || isBefore(last, anchor)) last = anchor;

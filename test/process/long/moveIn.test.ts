@@ -107,10 +107,10 @@ describe.each(ORIGINS)("from %s", (origin) => {
 
   /** With all that is there now. */
   async function caughtUp(): Promise<void> {
-    let gtids: string | undefined;
     const hasAll = async (): Promise<boolean> => {
-      gtids ??= (await order({ do: "ask", check: false })).outside?.gtids;
-      const { status, missing } = await order({ do: "await", gtids: gtids ?? "", forMs: 2_000 });
+      // Each time: without GTIDs a link that has just started cannot tell the numbers yet.
+      const { outside: there } = await order({ do: "ask", check: false });
+      const { status, missing } = await order({ do: "await", gtids: there?.gtids ?? "", forMs: 5_000 });
       if (status.isCurrent !== true || missing > 0) throw new Error(JSON.stringify({ status, missing }));
       return true;
     };
