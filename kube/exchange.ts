@@ -76,7 +76,10 @@ export const requestOf = ({ protocol }: URL): typeof https.request =>
 /** Each is `299 - "text"`; Kubernetes escapes quotes and backslashes in it. */
 function warningsOf({ headersDistinct }: IncomingMessage): readonly string[] {
   const quoted = (headersDistinct["warning"] ?? []).flatMap((line) => [
-    ...line.matchAll(/\b299 \S+ "((?:[^"\\]|\\.)*)"/g),
+    // Node reads headers as Latin-1.
+    ...Buffer.from(line, "latin1")
+      .toString()
+      .matchAll(/\b299 \S+ "((?:[^"\\]|\\.)*)"/g),
   ]);
   return quoted.map(([, text = ""]) => text.replace(/\\(.)/g, "$1"));
 }

@@ -21,8 +21,11 @@ beforeEach(async () => {
   said.length = 0;
   server = createServer((request, response) => {
     asked.push({ url: request.url ?? "", headers: request.headers });
-    response.setHeader("warning", ['299 - "plan: restarts \\"shop-0\\""', '299 - "advice: think"']);
-    response.end(JSON.stringify({ kind: "Thing", metadata: {} }));
+    response.setHeader("warning", [
+      '299 - "plan: restarts \\"shop-0\\""',
+      Buffer.from('299 - "advice: think …"').toString("latin1"),
+    ]);
+    response.end(Buffer.from(JSON.stringify({ kind: "Thing", metadata: {} })));
   });
   await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
   folder = mkdtempSync(join(tmpdir(), "kubeconfig-"));
@@ -68,7 +71,7 @@ test("the current context says where, and switches say otherwise", async () => {
 
 test("what admission warns of is heard", async () => {
   await connect().api.read("/version");
-  expect(said).toEqual(['plan: restarts "shop-0"', "advice: think"]);
+  expect(said).toEqual(['plan: restarts "shop-0"', "advice: think …"]);
 });
 
 test("without TLS nobody is shown who asks, as with kubectl", async () => {
