@@ -20,7 +20,7 @@ const LIMIT_MS = 10_000;
 const LOOK_MS = 2_000;
 
 const ASK_TABLE =
-  "CREATE TABLE IF NOT EXISTS porpoise.ask (cluster CHAR(36) NOT NULL PRIMARY KEY, until TIMESTAMP(3) NOT NULL) ENGINE=InnoDB CHARACTER SET ascii";
+  "CREATE TABLE IF NOT EXISTS porpoise.ask (cluster CHAR(36) NOT NULL PRIMARY KEY, epoch BIGINT UNSIGNED NOT NULL, until TIMESTAMP(3) NOT NULL) ENGINE=InnoDB CHARACTER SET ascii";
 
 export interface Known {
   /** Of this cluster, and the one that its spec names of the other. */
@@ -109,10 +109,10 @@ export class FarSite {
     this.isReadable = true;
   }
 
-  /** For so long; 0 ends it. */
-  async ask(session: Session, forMs: number): Promise<void> {
+  /** For so long, or until the writer of `epoch` is it no longer; 0 ends it. */
+  async ask(session: Session, epoch: number, forMs: number): Promise<void> {
     const until = `NOW(3) + INTERVAL ${forMs * 1_000} MICROSECOND`;
-    const rows = this.server.clusterIds.map((id) => `(${escape(id)}, ${until})`).join(", ");
+    const rows = this.server.clusterIds.map((id) => `(${escape(id)}, ${epoch}, ${until})`).join(", ");
     await session.batch([ASK_TABLE, `REPLACE INTO porpoise.ask VALUES ${rows}`], LIMIT_MS);
     this.asksUntil = performance.now() + forMs;
   }

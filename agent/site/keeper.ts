@@ -23,7 +23,16 @@ import { Return } from "./return";
 import { isOneOfTwo, isToBegin, readSiteRows } from "./rows";
 import { noteWriter, READ_GTIDS, SITE_SESSION, SITE_TABLE } from "./sql";
 import { statusOf } from "./status";
-import { deposedBy, lastBy, lastOf, newerOf, rowThatGives, rowThatTakes, type SiteRow } from "./writer";
+import {
+  deposedBy,
+  highestEpoch,
+  lastBy,
+  lastOf,
+  newerOf,
+  rowThatGives,
+  rowThatTakes,
+  type SiteRow,
+} from "./writer";
 
 const LOOK_MS = 1_000;
 const LIMIT_MS = 10_000;
@@ -207,7 +216,7 @@ export class SiteKeeper {
   }
 
   private async want(forMs: number): Promise<SiteAnswer> {
-    if (this.phase?.is === "follows") await this.far.ask(this.session, forMs);
+    if (this.phase?.is === "follows") await this.far.ask(this.session, highestEpoch(this.rows), forMs);
     return this.answer();
   }
 

@@ -28,7 +28,7 @@ export function mayWrite(rows: readonly SiteRow[], ids: readonly string[]): bool
 
 /** The row by which `from` gives the writes to `to`. Epochs only grow, whoever wrote the last one. */
 export const rowThatGives = (rows: readonly SiteRow[], from: string, to: string): SiteRow => ({
-  epoch: Math.max(0, ...rows.map(({ epoch }) => epoch)) + 1,
+  epoch: highestEpoch(rows) + 1,
   writer: to,
   former: from,
 });
@@ -76,3 +76,7 @@ export function rowThatTakes(
     return `the writer has changed meanwhile, in epoch ${named.epoch}`;
   return { epoch, writer: own, former: isOwn ? (last?.former ?? "") : named.writer, how: "taken" };
 }
+
+/** Also of rows about other clusters. */
+export const highestEpoch = (rows: readonly SiteRow[]): number =>
+  Math.max(0, ...rows.map(({ epoch }) => epoch));

@@ -7,6 +7,9 @@ import { connect, errnoIn, type Session, type Where } from "../binlogs/source";
 const CONNECT_MS = 3_000;
 /** It has never been one of two, or does not name this site yet. */
 const HIDDEN: ReadonlySet<number | undefined> = new Set([1044, 1142, 1146]);
+/** A wish that was granted is over: else the writes would go there again after a quick return. */
+const ASKS =
+  "SELECT cluster FROM porpoise.ask WHERE until > NOW(3) AND epoch >= (SELECT MAX(epoch) FROM porpoise.site)";
 
 export async function readFarPrimary(
   where: Where,
@@ -17,7 +20,7 @@ export async function readFarPrimary(
     if (forMs > 0) await session.ask(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${wanted}', ${forMs / 1_000})`);
     const sets = await session.ask("SELECT @@GLOBAL.gtid_executed gtids, @@GLOBAL.gtid_purged purged");
     const rows = await rowsOf(session, "SELECT epoch, writer, former, how, gtids FROM porpoise.site");
-    const asks = await rowsOf(session, "SELECT cluster FROM porpoise.ask WHERE until > NOW(3)");
+    const asks = await rowsOf(session, ASKS);
     const { closed, refuses } = await session.ask(
       "SELECT @@GLOBAL.super_read_only closed, @@GLOBAL.read_only refuses",
     );

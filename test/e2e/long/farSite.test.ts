@@ -9,7 +9,7 @@ import { applyCluster, deleteCluster, ensureNamespace } from "../../../testkit/c
 import { awaitHealthy, readCluster, type ClusterRef } from "../../../testkit/cluster/read";
 import { waitFor } from "../../../testkit/waits";
 import { backUp, countOf, deleteBackup, makeClaim, query } from "../backups";
-import { patchSpec } from "../members";
+import { leaderOf, patchSpec } from "../members";
 import { NAMESPACE, scenario, WHOLE_MS } from "../shop";
 import { awaitFollowing, changeWriter, done, lose, siteOf, typed, writingToBoth } from "../sites";
 
@@ -62,6 +62,8 @@ scenario(
       },
     );
     expect(await siteOf(HERE)).toMatchObject({ state: "Writing" });
+    // Twice, and not once more for a wish that was granted already.
+    expect((await leaderOf(HERE)).site?.epoch).toBe(2);
   },
   THERE,
 );
