@@ -284,6 +284,8 @@ export type Announcement =
   | { readonly what: "MemberJoined" | "MemberRemoved"; readonly member: MemberId; readonly term: Term }
   /** A person gave up what only the lost majority held. */
   | { readonly what: "Recovered"; readonly clusterId: string; readonly former: string; readonly term: Term }
+  /** Agreed to, and no longer possible when its turn came. */
+  | { readonly what: "SwitchoverDropped"; readonly reason: string }
   /** `by`: what writes wait for. */
   | { readonly what: "WritesBlocked"; readonly by: string }
   | { readonly what: "VerbFailed"; readonly verb: VerbName; readonly reason: string };

@@ -116,7 +116,8 @@ describe("a planned hand-over", () => {
     );
     expect(transferRefusal(member(), undefined, NOW)).toBe("x-0 is not the leader");
     const state = leader({ peers: {} });
-    expect(step(state, transfer(), input)).toEqual([state, []]);
+    const event = { what: "SwitchoverDropped", reason: "no replica follows; wait until one does" };
+    expect(step(state, transfer(), input)).toEqual([state, [{ do: "announce", event }]]);
   });
 });
 

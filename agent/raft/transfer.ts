@@ -90,8 +90,10 @@ const isNearlyCaughtUp = (peer: Peer): boolean => lagOf(peer) <= LAG_MAX_MS;
 
 /** Planned: others turn to the successor, the gate closes, waiters go, then TimeoutNow. */
 export function onTransfer(state: State, to: string | undefined, reason: string, input: Input): Step {
-  if (state.role.role !== "leader" || transferRefusal(state, to, input.now) !== undefined)
-    return unchanged(state);
+  if (state.role.role !== "leader" || isHandingOver(state.role)) return unchanged(state);
+  const refusal = transferRefusal(state, to, input.now);
+  if (refusal !== undefined)
+    return [state, [{ do: "announce", event: { what: "SwitchoverDropped", reason: refusal } }]];
   return prepare(state, { ...state.role, transferTo: to, reason }, input);
 }
 

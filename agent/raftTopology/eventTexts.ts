@@ -17,6 +17,7 @@ const TEXTS: Texts = {
   PrimaryElected: ({ term, reason }, instance) => `${instance} is the primary of term ${term} (${reason})`,
   SwitchedOver: ({ term, reason }, instance) => tookOver(instance, term, reason),
   FailedOver: ({ term, reason }, instance) => tookOver(instance, term, reason),
+  SwitchoverDropped: ({ reason }, instance) => `${instance} had agreed to hand over, and cannot: ${reason}`,
   Fenced: ({ term, reason }, instance) =>
     `${instance} no longer takes writes, term ${term}: ${reason.slice(0, REASON_MAX)}`,
   Rewound: ({ gtids, kept }, instance) =>

@@ -7,6 +7,7 @@ export const EVENTS = {
   Created: "Normal",
   PrimaryElected: "Normal",
   SwitchedOver: "Normal",
+  SwitchoverDropped: "Warning",
   FailedOver: "Warning",
   Fenced: "Warning",
   WritesBlocked: "Warning",
