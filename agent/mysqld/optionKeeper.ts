@@ -70,7 +70,11 @@ export class OptionKeeper {
   set({ again = false } = {}): void {
     this.setLogBytes();
     if (!again && this.server.runningPid !== undefined) this.result = { pending: true };
-    this.setting = this.setting.then(() => this.setNow());
+    const run = (): Promise<void> => this.server.logins.notDuring(() => this.setNow());
+    this.setting = this.setting.then(run).catch((error: unknown) => {
+      this.server.options.log("options not set", { error: errorText(error) });
+      this.setAgainIn(UNANSWERED_RETRY_MS);
+    });
   }
 
   /** Writes dirty pages as fast as the disk takes them, or as the user set. */
@@ -126,8 +130,12 @@ export class OptionKeeper {
     this.result = { refused, ...(online && { takesBack: true }), ...(isPending && { pending: true }) };
     if (!isPending && Object.keys(refused).length === 0) return;
     server.options.log("options not set", { refused, unanswered });
-    const retryMs = isPending ? UNANSWERED_RETRY_MS : REFUSED_RETRY_MS;
-    this.again = setTimeout(() => this.set({ again: true }), retryMs).unref();
+    this.setAgainIn(isPending ? UNANSWERED_RETRY_MS : REFUSED_RETRY_MS);
+  }
+
+  private setAgainIn(ms: number): void {
+    clearTimeout(this.again);
+    this.again = setTimeout(() => this.set({ again: true }), ms).unref();
   }
 
   private async lookAtLogins(): Promise<void> {

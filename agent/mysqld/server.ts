@@ -8,6 +8,7 @@ import type { MemberId } from "../topology/member";
 import type { Exit, SupervisorState } from "../supervisor/protocol";
 import { BorrowedLogins } from "./borrowed";
 import { renderConfig, temporaryDirectory } from "./config";
+import { HeldLogins } from "./heldLogins";
 import { IDLE_MS, KEPT_SESSIONS } from "./ownConnections";
 import { KilledConnections } from "./kills";
 import { KeyringKeeper } from "../../keyring/keeper";
@@ -37,6 +38,7 @@ export class Server {
   /** Of an encrypted member. */
   readonly keyring: KeyringKeeper | undefined;
   readonly borrowed = new BorrowedLogins();
+  readonly logins = new HeldLogins(() => this.session("closeAhead"));
   /** k of the last arming; -1 = this agent has not armed mysqld since it started. */
   armedWith = -1;
   /** Other members are on their way into its group: a commit waits for them, and they have to log in here. */

@@ -42,7 +42,8 @@ class RealMysql extends KeptMysqld implements Mysql {
   private readonly observer: Observer;
   private readonly runner: VerbRunner;
   private listener: ((event: Event) => void) | undefined;
-  private lateWriters = Promise.resolve();
+  /** Readers are let in after it; undefined = not before the next `follow`. */
+  private lateWriters: Promise<void> | undefined;
   private early: Event[] | undefined = [];
 
   constructor(options: MysqlOptions) {
@@ -66,8 +67,10 @@ class RealMysql extends KeptMysqld implements Mysql {
   start(term: Term, verb: Verb): void {
     if (verb.verb !== "readReceived" && verb.verb !== "closeAhead") this.observer.following = undefined;
     if (verb.verb === "follow") this.lateWriters = untilNobodyComes(this.server);
+    if (verb.verb === "closeAhead") this.lateWriters = undefined;
     this.runner.start(term, verb);
   }
+
   supersede(term: Term): void {
     this.runner.supersede(term);
   }
@@ -145,6 +148,7 @@ class RealMysql extends KeptMysqld implements Mysql {
 
   /** Never rejects: a mysqld that cannot be reached is fenced all the same. */
   private async takeOver(): Promise<void> {
+    this.server.logins.takeOver();
     const late = (): Error => new Error("mysqld does not answer");
     const ended = withTimeout(this.server.endPreviousAgent(), this.server.limits.readOnlyMs, late);
     await ended.catch((error: unknown) =>
@@ -187,10 +191,12 @@ class RealMysql extends KeptMysqld implements Mysql {
   /** `follow` has done it where nobody comes for the former primary any more. */
   private openForReaders(term: Term): void {
     if (this.server.lateMs === 0) return;
+    const { lateWriters } = this;
     const open = async (session: Session): Promise<void> => {
-      if (this.observer.following === term) await session.query(OPEN_FOR_READERS);
+      const isDue = this.observer.following === term && this.lateWriters === lateWriters;
+      if (isDue) await session.query(OPEN_FOR_READERS);
     };
-    void this.lateWriters.then(() => this.runner.aside("not opened for readers", open));
+    void lateWriters?.then(() => this.runner.aside("not opened for readers", open));
   }
 
   private emit(event: Event): void {

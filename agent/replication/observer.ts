@@ -8,6 +8,7 @@ import { NO_RESTARTS, onApplier, type ApplierRestarts } from "./applierRestart";
 import { Counts } from "./counts";
 import { afterLook, UNKNOWN_LAG, type Look } from "./lag";
 import { LagCause } from "./lagCause";
+import { ARE_HELD } from "../mysqld/heldLogins";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { onExecutedCount, type LogFile } from "./rotation";
 import { clean, isPurged, ofMembers, withoutValues, type Server } from "../mysqld/server";
@@ -15,8 +16,7 @@ import { ACCESS_DENIED, type Row } from "../mysqld/session";
 import { receivedOf } from "./gtidSets";
 import { replicationAccount } from "../mysqld/sql";
 
-const SEEN =
-  "SELECT @@global.gtid_executed executed, @@global.gtid_purged purged, @@global.super_read_only readOnly, @@global.offline_mode offline, @@global.server_uuid uuid, @@version version";
+const SEEN = `SELECT @@global.gtid_executed executed, @@global.gtid_purged purged, @@global.super_read_only readOnly, @@global.offline_mode OR ${ARE_HELD} offline, @@global.server_uuid uuid, @@version version`;
 const LIMIT_MS = 2_000;
 
 export class Observer {

@@ -25,10 +25,11 @@ const LANES: { readonly [Name in VerbName]?: string } = {
 };
 const laneOf = (name: VerbName): string => LANES[name] ?? name;
 
-/** Verbs that end others: a fence those that could open what it closes, a stop the receiver's start. */
+/** Verbs that end others, which could undo their work. */
 const ENDS: { readonly [Name in VerbName]?: readonly VerbName[] } = {
   fence: ["drain", "arm", "barrier", "open", "quiesce", "mark", "follow", "setAcks", "exclude", "admit"],
   stopReceiver: ["follow"],
+  follow: ["closeAhead"],
 };
 
 interface Running {

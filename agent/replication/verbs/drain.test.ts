@@ -24,6 +24,7 @@ test("a busy machine is no reason to fail: the gate has the time that the applie
     limits: { readOnlyMs: 1_000, drainStallMs: 10_000 },
     options: { secrets: () => Promise.resolve(secrets) },
     session: () => session,
+    logins: { areHeld: false },
     sets: () => Promise.resolve({ retrieved: `${A}:1-5`, executed: `${A}:1-5` }),
   };
   const context = { server, session, term: 3, check: () => undefined } as unknown as VerbContext;

@@ -24,7 +24,9 @@ export const drain: Handler<"drain"> = async (context) => {
   const sets = setsOf(answers);
   // Nothing is promised here, so a busy machine has the time that the applier has: another election would
   // cost more.
-  const closed = closeGate(server, "drain", server.limits.drainStallMs);
+  const closed = server.logins.areHeld
+    ? Promise.resolve()
+    : closeGate(server, "drain", server.limits.drainStallMs);
   // A half-received transaction keeps its locks while the applier lives.
   const stop = (): Promise<void> => stopReplica(session, server.session("stopper"));
   if (!leftToApply(sets)) await Promise.all([closed, stop()]);

@@ -69,6 +69,8 @@ const STOP = [
 export const OPEN_FOR_READERS = "SET GLOBAL offline_mode=OFF";
 
 export const follow: Handler<"follow"> = async (context, verb) => {
+  await context.server.logins.turnAway();
+  context.check();
   const stays = verb.isConnected === true && (await staysConnected(context, verb));
   return stays ? { type: "followed", term: context.term } : followAnew(context, verb);
 };

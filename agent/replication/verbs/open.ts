@@ -14,7 +14,10 @@ export const open: Handler<"open"> = async (context) => {
   context.check();
   server.siteRows = rows;
   const readOnly = `SET GLOBAL read_only=${isReadOnly || takesNoWrites(server, rows) ? "ON" : "OFF"}`;
-  await context.batch([readOnly, "SET GLOBAL offline_mode=OFF"]);
+  await server.logins.letIn(() => {
+    context.check();
+    return context.batch([readOnly, "SET GLOBAL offline_mode=OFF"]);
+  });
   server.openedReadOnly = isReadOnly;
   monitor.opened();
   // A leader is never relaxed; until this is on disk a power cut only makes it abstain for nothing.

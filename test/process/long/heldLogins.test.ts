@@ -1,0 +1,91 @@
+/** Clients that come to the successor of a hand-over early wait there, and are served only once it is open. */
+import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
+import { PATIENT } from "../../../testkit/process/options";
+import { sleep, waitUntil } from "../../../testkit/waits";
+
+let cluster: Cluster;
+const stopped: number[] = [];
+const goOn = () => stopped.splice(0).forEach((pid) => process.kill(pid, "SIGCONT"));
+
+beforeAll(async () => {
+  cluster = await Cluster.start({ net: 174, template: true, ...PATIENT });
+}, 300_000);
+afterEach(goOn);
+afterAll(() => cluster.close());
+
+async function logIn({ host }: Instance): Promise<Connection> {
+  const { username: user, password, database } = ACCOUNTS.app;
+  const account = { user, password, database, ssl: { rejectUnauthorized: false } };
+  const connection = await createConnection({ host, port: PORTS.mysql, ...account });
+  connection.on("error", () => undefined);
+  return connection;
+}
+
+/** What its first statement gets. */
+const firstOf = (connection: Connection): Promise<string> =>
+  connection
+    .query<RowDataPacket[]>("SELECT @@read_only ro")
+    .then(([[row]]) => (row?.["ro"] === 1 ? "reads only" : "writes"))
+    .catch(() => "cut off")
+    .finally(() => connection.destroy());
+
+const atLogin = async (member: Instance) => (await member.sql("SELECT @@init_connect text"))[0]?.["text"];
+
+/** A hand-over in which the leader's mysqld does not close, with a client that waits at the successor. */
+async function halfWay(): Promise<{ successor: Instance; first: Promise<string> }> {
+  for (let tries = 0; tries < 5; tries += 1) {
+    const leader = await cluster.settled();
+    const successor = cluster.instances.find((one) => one !== leader) as Instance;
+    const [pid, { term }] = [await leader.mysqldPid(), await leader.status()];
+    process.kill(pid, "SIGSTOP");
+    stopped.push(pid);
+    await leader.ask("POST", "/v1/transfer", { to: successor.name, reason: "a test" });
+    for (let looks = 0; looks < 60; looks += 1, await sleep(10)) {
+      const isHeld = await successor.sql("SELECT @@init_connect <> '' AND NOT @@offline_mode held").then(
+        ([row]) => row?.["held"] === 1,
+        () => false,
+      );
+      if (isHeld) return { successor, first: firstOf(await logIn(successor)) };
+    }
+    // On a busy machine the replicas may be too slow to turn.
+    goOn();
+    await cluster.settled({ above: term });
+  }
+  throw new Error("the successor never held logins");
+}
+
+test("the first statement of one that came early is that of a writer", async () => {
+  const { successor, first } = await halfWay();
+  goOn();
+  expect(await first).toBe("writes");
+  expect(await cluster.settled()).toBe(successor);
+  expect(await atLogin(successor)).toBe("");
+});
+
+test.each(["SIGKILL", "SIGSTOP"])("an agent that gets %s meanwhile lets nobody in", async (signal) => {
+  const { successor, first } = await halfWay();
+  const agent = await successor.agentPid();
+  process.kill(agent, signal);
+  if (signal === "SIGSTOP") stopped.push(agent);
+  expect(await first).toBe("cut off");
+  goOn();
+  await cluster.settled();
+  await waitUntil("it serves again", async () => (await firstOf(await logIn(successor))) !== "cut off");
+  expect(await atLogin(successor)).toBe("");
+});
+
+test("the user's own init_connect stays", async () => {
+  const text = "SET @here = 1";
+  await cluster.putIntent({ onlineConfig: { init_connect: text } });
+  const all = () => Promise.all(cluster.instances.map(atLogin));
+  await waitUntil("it is set", async () => (await all()).every((one) => one === text));
+  const leader = await cluster.settled();
+  const { term } = await leader.status();
+  await leader.ask("POST", "/v1/transfer", { reason: "a test" });
+  const [[row]] = await (
+    await logIn(await cluster.settled({ above: term }))
+  ).query<RowDataPacket[]>("SELECT @here here");
+  expect([row?.["here"], ...(await all())]).toEqual([1, text, text, text]);
+});
