@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
-import { basename, join } from "node:path";
-import { copyFile } from "node:fs/promises";
-import { build, type BuildOptions } from "esbuild";
+import { basename, join, resolve } from "node:path";
+import { copyFile, readFile, writeFile } from "node:fs/promises";
+import { build, type BuildOptions, type Plugin } from "esbuild";
 import { withoutTables } from "./standalone";
 
 /** Bundles what runs inside the MySQL pod: one file each, no node_modules beside it. */
@@ -24,11 +24,25 @@ export const ENTRIES = {
  */
 const FILTER = "examples/import.sed";
 
-type Form = Pick<BuildOptions, "plugins" | "minify" | "define">;
+type Form = Pick<BuildOptions, "plugins" | "minify" | "define" | "keepNames">;
 
-/** Programs that travel in ConfigMaps are as small as they can be. */
+/** V8 keeps the source in memory, at two bytes a character if one needs them. esbuild leaves some as they are. */
+const inAscii: Plugin = {
+  name: "in ASCII",
+  setup(made) {
+    const { absWorkingDir = "", outfile = "" } = made.initialOptions;
+    const file = resolve(absWorkingDir, outfile);
+    const escaped = (one: string): string => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`;
+    made.onEnd(async ({ errors }) => {
+      if (errors.length > 0) return;
+      await writeFile(file, (await readFile(file, "utf8")).replace(/[\u0080-\uffff]/g, escaped));
+    });
+  },
+};
+
+/** Programs that travel in ConfigMaps are as small as they can be; the agent, in memory. */
 const FORMS: Readonly<Record<string, Form>> = {
-  "agent/main.ts": { plugins: [withoutTables] },
+  "agent/main.ts": { plugins: [withoutTables, inAscii], keepNames: false },
   "backup/main.ts": { minify: true },
   "proxy/main.ts": { minify: true, plugins: [withoutTables] },
 };

@@ -54,7 +54,8 @@ export class AgentProcess {
     const bundle = this.bundles === undefined ? [] : [bundleToRun(this.bundles)];
     const startedAt = performance.now();
     const child = spawn(program, [...args, ...bundle], {
-      env: { ...process.env, ...this.env },
+      // An arena of glibc for each of V8's threads costs 4 MB.
+      env: { MALLOC_ARENA_MAX: "1", ...process.env, ...this.env },
       stdio: ["ignore", "pipe", "pipe"],
     });
     this.child = child;

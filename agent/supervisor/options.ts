@@ -18,9 +18,10 @@ export interface SupervisorOptions {
 
 /**
  * The agent runs on a small heap: with V8's own sizes it grows to 135-175 MB resident within a minute, with
- * these it stays at about 105 MB, 52 MB of which are Node.js itself (Node 24, idle).
+ * these it stays below 100 MB, 52 MB of which are Node.js itself (Node 24, idle). Without its optimising
+ * compilers it would need 10 MB less, and a sixth more CPU.
  */
-const AGENT_HEAP = ["--max-semi-space-size=1", "--max-old-space-size=96"];
+const AGENT_HEAP = ["--max-semi-space-size=1", "--max-old-space-size=96", "--optimize-for-size"];
 
 /** @throws Error naming the variable that is not a whole number. */
 export function readOptions(env: NodeJS.ProcessEnv, execPath: string, directory: string): SupervisorOptions {
