@@ -333,6 +333,10 @@ export function setsOf([status = [], set]: readonly (readonly Row[])[]): Sets {
 export const ofMembers = (status: readonly Row[]): Row | undefined =>
   status.find((row) => (row["Channel_Name"] ?? "") === "");
 
+/** Of a channel's status: receiver and applier do. */
+export const runs = (status: Row | undefined): boolean =>
+  status?.["Replica_IO_Running"] === "Yes" && status["Replica_SQL_Running"] === "Yes";
+
 /** The default channel's status; undefined when it was never configured. */
 export async function replicaStatus(session: Session, limitMs?: number): Promise<Row | undefined> {
   return ofMembers(await session.query("SHOW REPLICA STATUS", limitMs));

@@ -353,5 +353,6 @@ export function alterEvent(event: Scheduled, to: "ENABLE" | "DISABLE"): string[]
   ];
 }
 
+/** One row; `late` is 1 when the time has passed. */
 export const untilExecuted = (gtids: string, seconds: number): string =>
-  `DO WAIT_FOR_EXECUTED_GTID_SET(${escape(gtids)}, ${seconds})`;
+  `SELECT WAIT_FOR_EXECUTED_GTID_SET(${escape(gtids)}, ${seconds}) late`;

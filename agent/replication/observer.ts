@@ -11,7 +11,7 @@ import { LagCause } from "./lagCause";
 import { ARE_HELD } from "../mysqld/heldLogins";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { onExecutedCount, type LogFile } from "./rotation";
-import { clean, isPurged, ofMembers, withoutValues, type Server } from "../mysqld/server";
+import { clean, isPurged, ofMembers, runs, withoutValues, type Server } from "../mysqld/server";
 import { ACCESS_DENIED, type Row } from "../mysqld/session";
 import { receivedOf } from "./gtidSets";
 import { replicationAccount } from "../mysqld/sql";
@@ -131,9 +131,8 @@ export class Observer {
     });
     const { ms, caughtUp } = this.lag;
     const lagMs = readOnly ? ms : undefined;
-    const follows = status?.["Replica_IO_Running"] === "Yes" && status["Replica_SQL_Running"] === "Yes";
     // A delayed replica answers people, but serves no Service, and is never a donor.
-    const serving = !offline && (!readOnly || follows) && this.server.delayMs === 0;
+    const serving = !offline && (!readOnly || runs(status)) && this.server.delayMs === 0;
     this.snapshot = {
       version: String(seen["version"]),
       serverUuid: String(seen["uuid"]),

@@ -2,6 +2,7 @@
 import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import { clean } from "../mysqld/server";
 import type { Session } from "../mysqld/session";
+import { untilExecuted } from "../mysqld/sql";
 
 const LIMIT_MS = 10_000;
 
@@ -13,7 +14,7 @@ export async function awaitExecuted(
   const until = performance.now() + forMs;
   for (;;) {
     const [, [row] = []] = await session.batch(
-      [`SELECT WAIT_FOR_EXECUTED_GTID_SET('${gtids}', 0.2) late`, "SELECT @@global.gtid_executed executed"],
+      [untilExecuted(gtids, 0.2), "SELECT @@global.gtid_executed executed"],
       LIMIT_MS,
     );
     const missing = countGtid(subtractGtid(parseGtidSet(gtids), parseGtidSet(clean(row?.["executed"]))));

@@ -1,8 +1,8 @@
 /** Reads parts of tables from the own mysqld, in a session of its own. */
-import { escape } from "mysql2";
 import { CHECKSUM_REQUEST, type ChecksumAnswer, type ChecksumRequest } from "../../api/wire/verification";
 import { messageIn } from "../../api/wire/schema";
 import type { Row } from "../mysqld/session";
+import { untilExecuted } from "../mysqld/sql";
 import type { TableReader } from "../replication/control";
 import { sumOf, type Part } from "./parts";
 import { columnsOf, shapeOf, type Across, type TableShape } from "./shape";
@@ -55,7 +55,7 @@ export async function answerChecksum(reader: TableReader, body: unknown): Promis
   const wanted = messageIn(CHECKSUM_REQUEST, body);
   if (typeof wanted === "string") return wanted;
   const { after, upTo, gtids, waitMs } = wanted;
-  const wait = `SELECT WAIT_FOR_EXECUTED_GTID_SET(${escape(gtids)}, ${waitMs / 1_000}) late`;
+  const wait = untilExecuted(gtids, waitMs / 1_000);
   const [waited] = await reader.ask([wait], waitMs + LOOK_LIMIT_MS);
   if (Number(waited?.[0]?.["late"]) !== 0) return { late: true };
   const shape = await shapeFor(reader, wanted);

@@ -58,7 +58,9 @@ export class Numbering {
     if (own.readUInt8(4) === EVENT.taggedGtid)
       throw new Error("a GTID with a tag cannot be followed in a server that was copied without GTIDs");
     this.last += 1;
-    this.isKnown = containsGtid(this.known, numberedFrom(this.anchor, this.last));
+    // Who lacks one lacks all after it.
+    if (this.isKnown || this.last === 2)
+      this.isKnown = containsGtid(this.known, numberedFrom(this.anchor, this.last));
     if (this.isKnown) return [];
     const rest = own.subarray(HEADER_BYTES + REST_AT, -CHECKSUM_BYTES);
     return [event({ ...headOf(own), type: EVENT.gtid }, this.body(own.readUInt8(HEADER_BYTES), rest))];

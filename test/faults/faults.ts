@@ -2,6 +2,7 @@
 import { sleep } from "../../testkit/waits";
 import type { Random } from "../../testkit/random";
 import type { Cluster } from "./cluster";
+import { waitUntil } from "./command";
 import type { Member } from "./member";
 import type { ProcessKind } from "../../sandbox/faults";
 import type { FaultName as AnyFaultName } from "../../testkit/faults/names";
@@ -159,7 +160,14 @@ function deletePod({ victim }: FaultContext): Undo {
 /** A planned switchover is no fault; a fault in the middle of one is. */
 async function transfer({ cluster, victim }: FaultContext): Promise<Undo> {
   const primary = await cluster.primary();
-  if (primary !== undefined) await cluster.transfer(primary, victim === primary ? undefined : victim.name);
+  if (primary === undefined) return nothing;
+  const highestTerm = async (): Promise<number> =>
+    Math.max(...(await cluster.statuses()).map((status) => status?.term ?? 0));
+  const before = await highestTerm();
+  if ((await cluster.transfer(primary, victim === primary ? undefined : victim.name)) !== 200) return nothing;
+  // The cluster is whole while it prepares that. A second fault may keep it from ever happening.
+  const isOver = async (): Promise<boolean> => (await highestTerm()) > before;
+  await waitUntil("a new term", isOver, { limitMs: 5_000 }).catch(() => undefined);
   return nothing;
 }
 

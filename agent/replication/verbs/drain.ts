@@ -5,7 +5,7 @@
 import { UNLIMITED } from "../commitLimit";
 import { READ_SETS, replicaStatus, setsOf, withoutValues } from "../../mysqld/server";
 import { leftToApply } from "../gtidSets";
-import { START_APPLIER } from "../../mysqld/sql";
+import { START_APPLIER, untilExecuted } from "../../mysqld/sql";
 import { progressAfter, READ_WORK, type Progress } from "../applierProgress";
 import type { Handler, VerbContext } from "./context";
 import { disarm } from "./disarm";
@@ -51,7 +51,7 @@ async function applyAll(context: VerbContext, retrieved: string): Promise<void> 
   let progress: Progress | undefined;
   for (;;) {
     const [row] = await context.query(
-      `SELECT WAIT_FOR_EXECUTED_GTID_SET('${retrieved}', ${SLICE_S}) late, @@global.gtid_executed executed`,
+      `${untilExecuted(retrieved, SLICE_S)}, @@global.gtid_executed executed`,
     );
     if (Number(row?.["late"]) === 0) return;
     const work = Number((await context.query(READ_WORK))[0]?.["work"]);

@@ -18,6 +18,7 @@ import {
   ofMembers,
   READ_SETS,
   replicaStatus,
+  runs,
   setsOf,
   withoutValues,
   type Server,
@@ -146,9 +147,6 @@ async function staysConnected(context: VerbContext, verb: FollowVerb): Promise<b
   const isRunning = context.server.source === verb.leader && runs(ofMembers(answers[0] ?? []));
   return isRunning && errantOf(receivedOf(setsOf(answers)), { ...verb, term: context.term }) === "";
 }
-
-const runs = (status: Row | undefined): boolean =>
-  status?.["Replica_IO_Running"] === "Yes" && status["Replica_SQL_Running"] === "Yes";
 
 /** A former primary is opened for them later: see Limits.lateMs. */
 async function letReadersIn(context: VerbContext): Promise<void> {
