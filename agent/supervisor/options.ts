@@ -18,10 +18,11 @@ export interface SupervisorOptions {
 
 /**
  * The agent runs on a small heap: with V8's own sizes it grows to 135-175 MB resident within a minute, with
- * these it stays below 100 MB, 52 MB of which are Node.js itself (Node 24, idle). Without its optimising
- * compilers it would need 10 MB less, and a sixth more CPU.
+ * these it stays at about 100 MB, 52 MB of which are Node.js itself (Node 24, idle). Without its optimising
+ * compilers it needs 10 MB less, and a sixth more CPU; with --optimize-for-size 3 MB less, and failovers were
+ * slower.
  */
-const AGENT_HEAP = ["--max-semi-space-size=1", "--max-old-space-size=96", "--optimize-for-size"];
+const AGENT_HEAP = ["--max-semi-space-size=1", "--max-old-space-size=96"];
 
 /** @throws Error naming the variable that is not a whole number. */
 export function readOptions(env: NodeJS.ProcessEnv, execPath: string, directory: string): SupervisorOptions {
