@@ -7,6 +7,7 @@
  * agent, and then cuts the client off unless the agent has taken it back. So an agent that dies or hangs lets
  * nobody in.
  */
+import { oneAtATime } from "../oneAtATime";
 import type { Session } from "./session";
 
 /** Longer than the leader waits for members to turn and its gate to close (agent/raft/turnAhead.ts). */
@@ -30,7 +31,7 @@ export class HeldLogins {
   /** Unknown: a step has failed, or an agent before this one may have held them. */
   private state: "free" | "held" | "unknown" = "free";
   private limit: NodeJS.Timeout | undefined;
-  private steps: Promise<unknown> = Promise.resolve();
+  private readonly inTurn = oneAtATime();
   private optionsBeingSet = 0;
 
   constructor(private readonly session: () => Pick<Session, "row" | "batch">) {}
@@ -93,11 +94,5 @@ export class HeldLogins {
     const statements = Number(held) === 1 ? ["SET GLOBAL offline_mode=ON", ...TAKE_BACK] : [UNLOCK];
     await this.session().batch(statements, LIMIT_MS);
     this.state = "free";
-  }
-
-  private inTurn(step: () => Promise<void>): Promise<void> {
-    const done = this.steps.then(step);
-    this.steps = done.catch(() => undefined);
-    return done;
   }
 }

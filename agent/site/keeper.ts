@@ -15,6 +15,7 @@ import { errorNumber, type Session } from "../mysqld/session";
 import { awaitExecuted } from "./awaitExecuted";
 import { FarSite } from "./far";
 import { refuseWrites } from "../mysqld/sql";
+import { oneAtATime } from "../oneAtATime";
 import { Follower } from "./follower";
 import { noteEmpty } from "./note";
 import { askOutside, CutOver } from "./outside";
@@ -66,7 +67,8 @@ export class SiteKeeper {
   private returning: Return | undefined;
   private cutOver: CutOver | undefined;
   private far: FarSite;
-  private queue: Promise<unknown> = Promise.resolve();
+  /** Each looks at the phase that the one before has left. */
+  private readonly inTurn = oneAtATime();
   private looking = false;
 
   constructor(
@@ -157,13 +159,6 @@ export class SiteKeeper {
 
   private get session(): Session {
     return this.server.session(SITE_SESSION);
-  }
-
-  /** One after the other: each looks at the phase that the one before has left. */
-  private inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.queue.then(work);
-    this.queue = done.catch(() => undefined);
-    return done;
   }
 
   private tick(): void {
