@@ -110,7 +110,7 @@ describe.each(ORIGINS)("from %s", (origin) => {
     const hasAll = async (): Promise<boolean> => {
       // Each time: without GTIDs a link that has just started cannot tell the numbers yet.
       const { outside: there } = await order({ do: "ask", check: false });
-      const { status, missing } = await order({ do: "await", gtids: there?.gtids ?? "", forMs: 5_000 });
+      const { status, missing } = await order({ do: "await", gtids: there?.gtids ?? "", forMs: 2_000 });
       if (status.isCurrent !== true || missing > 0) throw new Error(JSON.stringify({ status, missing }));
       return true;
     };
