@@ -201,6 +201,11 @@ export class Cluster {
     return Promise.all(this.members.map((member) => member.status(timeoutMs).catch(() => undefined)));
   }
 
+  /** Of the members that answer; 0 when none does. */
+  async highestTerm(): Promise<number> {
+    return Math.max(0, ...(await this.statuses()).map((status) => status?.term ?? 0));
+  }
+
   /** The one that serves as primary now; undefined when none does. */
   async primary(): Promise<Member | undefined> {
     const found = (await this.statuses())

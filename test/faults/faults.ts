@@ -161,12 +161,10 @@ function deletePod({ victim }: FaultContext): Undo {
 async function transfer({ cluster, victim }: FaultContext): Promise<Undo> {
   const primary = await cluster.primary();
   if (primary === undefined) return nothing;
-  const highestTerm = async (): Promise<number> =>
-    Math.max(...(await cluster.statuses()).map((status) => status?.term ?? 0));
-  const before = await highestTerm();
+  const before = await cluster.highestTerm();
   if ((await cluster.transfer(primary, victim === primary ? undefined : victim.name)) !== 200) return nothing;
   // The cluster is whole while it prepares that. A second fault may keep it from ever happening.
-  const isOver = async (): Promise<boolean> => (await highestTerm()) > before;
+  const isOver = async (): Promise<boolean> => (await cluster.highestTerm()) > before;
   await waitUntil("a new term", isOver, { limitMs: 5_000 }).catch(() => undefined);
   return nothing;
 }

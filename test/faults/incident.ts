@@ -230,7 +230,7 @@ async function newerPrimary(cluster: Cluster, than: number): Promise<void> {
 /** Whether the moment comes in time. */
 async function awaitMoment(cluster: Cluster, moment: Moment, leader: Member): Promise<boolean> {
   if (moment === "at once") return true;
-  const term = Math.max(0, ...(await cluster.statuses()).map((status) => status?.term ?? 0));
+  const term = await cluster.highestTerm();
   const is = (status: MemberStatus | undefined): boolean =>
     status !== undefined && isMoment(status, moment, term);
   const look = async (): Promise<boolean> => (await cluster.statuses()).some(is);

@@ -1,7 +1,7 @@
 /** Clients that come to the successor of a hand-over early wait there, and are served only once it is open. */
-import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
+import type { Connection, RowDataPacket } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { ACCOUNTS, Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
+import { Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
 import { PATIENT } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
 
@@ -14,14 +14,6 @@ beforeAll(async () => {
 }, 300_000);
 afterEach(goOn);
 afterAll(() => cluster.close());
-
-async function logIn({ host }: Instance): Promise<Connection> {
-  const { username: user, password, database } = ACCOUNTS.app;
-  const account = { user, password, database, ssl: { rejectUnauthorized: false } };
-  const connection = await createConnection({ host, port: PORTS.mysql, ...account });
-  connection.on("error", () => undefined);
-  return connection;
-}
 
 /** What its first statement gets. */
 const firstOf = (connection: Connection): Promise<string> =>
@@ -47,7 +39,7 @@ async function halfWay(): Promise<{ successor: Instance; first: Promise<string> 
         ([row]) => row?.["held"] === 1,
         () => false,
       );
-      if (isHeld) return { successor, first: firstOf(await logIn(successor)) };
+      if (isHeld) return { successor, first: firstOf(await connectApp(successor.host)) };
     }
     // On a busy machine the replicas may be too slow to turn.
     goOn();
@@ -72,7 +64,10 @@ test.each(["SIGKILL", "SIGSTOP"])("an agent that gets %s meanwhile lets nobody i
   expect(await first).toBe("cut off");
   goOn();
   await cluster.settled();
-  await waitUntil("it serves again", async () => (await firstOf(await logIn(successor))) !== "cut off");
+  await waitUntil(
+    "it serves again",
+    async () => (await firstOf(await connectApp(successor.host))) !== "cut off",
+  );
   expect(await atLogin(successor)).toBe("");
 });
 
@@ -84,8 +79,7 @@ test("the user's own init_connect stays", async () => {
   const leader = await cluster.settled();
   const { term } = await leader.status();
   await leader.ask("POST", "/v1/transfer", { reason: "a test" });
-  const [[row]] = await (
-    await logIn(await cluster.settled({ above: term }))
-  ).query<RowDataPacket[]>("SELECT @here here");
+  const next = await cluster.settled({ above: term });
+  const [[row]] = await (await connectApp(next.host)).query<RowDataPacket[]>("SELECT @here here");
   expect([row?.["here"], ...(await all())]).toEqual([1, text, text, text]);
 });
