@@ -78,6 +78,12 @@ async function atRest(world = new PlayedCluster(), spec: MySQLClusterSpec = {}) 
   return { world, watched, cache, run, resting };
 }
 
+/** So many transactions are on all members. */
+function commit({ agents: { members } }: PlayedCluster, count: number): void {
+  const executed = `0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10:1-${count}`;
+  for (const [name, member] of members) members.set(name, { ...member, executed, received: executed });
+}
+
 test("a cluster at rest costs no call", async () => {
   const { run, watched, cache } = await atRest();
   const lists = watched.lists;
@@ -107,6 +113,32 @@ test("up to when it can be restored costs one call while somebody writes, and no
   watched.deliver();
   expect(await run()).toEqual([]);
   expect(await committed()).toEqual(["patchStatus"]);
+  cache.stop();
+});
+
+test("new figures cost one call in five minutes, and once an hour everything is read anew", async () => {
+  const { world, run, watched, cache } = await atRest();
+  commit(world, 1_000);
+  await run();
+  watched.deliver();
+  const calls: string[][] = [];
+  for (let sweep = 1; sweep <= 120; sweep += 1) {
+    commit(world, 1_000 + sweep);
+    calls.push(await run());
+    watched.deliver();
+  }
+  expect(calls.filter((asked) => asked.join() === "patchStatus")).toHaveLength(11);
+  expect(calls.filter((asked) => asked.includes("list"))).toHaveLength(1);
+  expect(calls.filter((asked) => asked.length === 0)).toHaveLength(108);
+  cache.stop();
+});
+
+test("figures are not written over a version that the watch has not brought", async () => {
+  const { world, run, cache } = await atRest();
+  world.change({ instances: 5 });
+  commit(world, 1_000);
+  for (let sweep = 1; sweep <= 10; sweep += 1) await run();
+  expect(world.sets()).toHaveLength(5);
   cache.stop();
 });
 

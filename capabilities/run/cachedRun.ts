@@ -3,6 +3,7 @@
  * as such a run wants to write anything, it ends, and the cluster is run again with the API server itself:
  * nothing is ever written, deleted or asked of an agent because of what a watch said some time ago.
  */
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Intent } from "../../api/wire/intent";
 import { Applier } from "../../kube/apply";
 import type { Cache } from "../../kube/cache";
@@ -12,6 +13,7 @@ import type { RunResult } from "./queue";
 import type { Ports } from "./ports";
 import { wrapKube } from "../../kube/wrap";
 import type { Meter } from "./runConcerns";
+import { isRoutine } from "./status/damped";
 import type { Kube, Query } from "../../kube/port";
 
 /** After a run that wrote, there is more to do: no use in asking the cache first. */
@@ -149,14 +151,30 @@ export class ReadOnlyRun {
       },
     };
     const told: Pick<Kube, "patchStatus"> = {
-      patchStatus: async (ref, status, read) =>
-        isMoment(status) ? real.patchStatus(ref, status, read) : refuse("patchStatus"),
+      patchStatus: async (ref, status, read) => {
+        if (isMoment(status)) return real.patchStatus(ref, status, read);
+        const version = this.versionForFigures(ref, status);
+        if (version === undefined) return refuse("patchStatus");
+        return real.patchStatus(ref, status, version).catch(() => refuse("patchStatus"));
+      },
     };
     // Only these write nothing, or nothing that could be wrong; whatever else there is, or will be, has to
     // wait.
     return new Proxy({ ...reads, ...told } as Kube, {
       get: (known, name) => Reflect.get(known, name) ?? (() => refuse(String(name))),
     });
+  }
+
+  /**
+   * Figures are the agents' word of this moment, and may be written where the rest of the status is still as
+   * the watch has it: in this version. Undefined: the change is about more.
+   */
+  private versionForFigures(ref: Ref, change: object): string | undefined {
+    const { status, metadata } = (this.cache.get(ref) ?? {}) as Partial<MySQLCluster>;
+    const moment = { now: this.real.now(), uid: metadata?.uid };
+    return status && isRoutine(status, { ...status, ...change }, moment)
+      ? metadata?.resourceVersion
+      : undefined;
   }
 
   private agents(): Agents {

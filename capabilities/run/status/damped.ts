@@ -8,7 +8,14 @@ import type { Status } from "./facts";
 
 type Member = NonNullable<Status["members"]>[number];
 
+interface Moment {
+  readonly now: Date;
+  /** Of the cluster. */
+  readonly uid?: string;
+}
+
 const PERIOD_MS = 300_000;
+const ANEW_MS = 12 * PERIOD_MS;
 /** A sweep comes each 30 s: one of them falls into each cluster's own part of the period. */
 const PART_MS = 30_000;
 /** A lag below it is none worth telling. */
@@ -17,19 +24,23 @@ const LAG_MS = 1_000;
 const DISK_PART = 0.01;
 
 /** The status to write: `before` when only figures differ and their time has not come. */
-export function dampStatus(
-  before: Status | undefined,
-  after: Status,
-  { now, uid = "" }: { readonly now: Date; readonly uid?: string },
-): Status {
-  if (before?.phase !== "Ready" || after.phase !== "Ready" || isDue(now, uid)) return after;
+export function dampStatus(before: Status | undefined, after: Status, { now, uid = "" }: Moment): Status {
+  return before && !isDue(now, uid, PERIOD_MS) && differInFigures(before, after) ? before : after;
+}
+
+/** Whether that is all that there is to write. Once an hour it is not: then the cluster is read anew. */
+export const isRoutine = (before: Status, after: Status, { now, uid = "" }: Moment): boolean =>
+  !isDue(now, uid, ANEW_MS) && differInFigures(before, after);
+
+function differInFigures(before: Status, after: Status): boolean {
+  if (before.phase !== "Ready" || after.phase !== "Ready") return false;
   const known = new Map(before.members?.map((member) => [member.name, member]));
   const quiet: Status = {
     ...after,
     lag: small(before.lag) && small(after.lag) ? before.lag : after.lag,
     members: after.members?.map((member) => quieter(known.get(member.name), member)),
   };
-  return mergePatch(before, quiet) === undefined ? before : after;
+  return mergePatch(before, quiet) === undefined;
 }
 
 function quieter(before: Member | undefined, after: Member): Member {
@@ -59,8 +70,8 @@ function small(lag: string | undefined): boolean {
 }
 
 /** Each cluster has its own part, by its UID: a thousand do not write together. */
-function isDue(now: Date, uid: string): boolean {
+function isDue(now: Date, uid: string, periodMs: number): boolean {
   const own = [...uid].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9_973, 7);
-  const parts = PERIOD_MS / PART_MS;
+  const parts = periodMs / PART_MS;
   return Math.floor(now.getTime() / PART_MS) % parts === own % parts;
 }
