@@ -115,17 +115,19 @@ async function main(): Promise<void> {
     host: env.listen,
     port: env.healthPort,
   });
-  const secure = secureApp(
-    agentApi(insides),
-    agentChecker(() => knownHosts(env, intents)),
-  );
+  const isAgent = agentChecker(() => knownHosts(env, intents));
+  const secure = secureApp(agentApi(insides), isAgent);
+  const port = { host: env.listen, port: env.agentPort, wires: { isAgent, peers } };
   await startAgent({
     topology: insides.topology,
     recall() {
       const held = intents.current();
       if (held) insides.onIntent(held);
     },
-    listen: () => listenSecure(secure, certificates, { host: env.listen, port: env.agentPort }),
+    listen() {
+      peers.listen((body, caller) => insides.topology.hear(body, caller));
+      return listenSecure(secure, certificates, port);
+    },
   });
   watchStalls(log);
   if (!env.dataless) watchLogs(env, { mysql, intents, log });

@@ -2,6 +2,7 @@
  * The two Express applications (api/wire/agent.ts has the protocol). They know HTTP; the AgentApi does the
  * work.
  */
+import type { IncomingMessage } from "node:http";
 import express, { type Express, type NextFunction, type Request, type Response } from "express";
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { PasswordsAnswer } from "../../api/wire/passwords";
@@ -18,6 +19,7 @@ import type { Recovered, RecoverPlan } from "../../api/wire/recovery";
 import type { RestoreAnswer } from "../../api/wire/restore";
 import type { PublishOutcome } from "../publish/conditionalWrite";
 import { MEMBERS_PORT } from "../peers";
+import { MESSAGE_BYTES_MAX } from "../peers/frames";
 import type { Caller, Refusal } from "../topology/topology";
 import type { AccountsRefused } from "./ofCluster";
 import type { SiteAnswer } from "../../api/wire/site";
@@ -85,8 +87,6 @@ export interface Probes {
 
 /** Received GTID sets of old clusters have up to some 100 kB; a request of 1 MiB is not one of ours. */
 const BODY_MAX = "1mb";
-/** A heartbeat names each server UUID that ever was, 39 bytes each: room for 400,000. */
-const MESSAGE_MAX = "16mb";
 /**
  * A declared account has some 400 bytes: room for 10,000. A longer document would not fit into the agent's
  * memory (96 MB) with all else.
@@ -96,7 +96,7 @@ const ACCOUNTS_MAX = "4mb";
 const BUNDLE_MAX = "32mb";
 
 /** Whether the caller showed the certificate of this cluster's agents, as the controller does, too. */
-export type IsAgent = (request: Request) => boolean;
+export type IsAgent = (request: IncomingMessage) => boolean;
 
 /** Port 9443. */
 export function secureApp(api: AgentApi, isAgent: IsAgent): Express {
@@ -113,7 +113,7 @@ export function secureApp(api: AgentApi, isAgent: IsAgent): Express {
   app.get("/v1/ping", (_request, response) => void response.status(204).end());
   // Everything else changes or reveals something, and others may have certificates of the same CA.
   app.use(agentsOnly);
-  app.post("/v1/raft", express.json({ limit: MESSAGE_MAX }), (request, response) => {
+  app.post("/v1/raft", express.json({ limit: MESSAGE_BYTES_MAX }), (request, response) => {
     const caller = { address: request.socket.remoteAddress ?? "", membersPort: request.get(MEMBERS_PORT) };
     const refusal = api.raft(request.body, caller);
     if (refusal) response.status(refusal.status).json({ reason: refusal.refused });

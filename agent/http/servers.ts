@@ -4,10 +4,11 @@
  */
 import * as http from "node:http";
 import * as https from "node:https";
-import type { Server } from "node:net";
+import type { Server, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { Express, Request } from "express";
-import { identityProblem, type CertificateSource } from "../peers";
+import type { Express } from "express";
+import { identityProblem, type CertificateSource, type Peers } from "../peers";
+import { WIRE_FROM, WIRE_PROTOCOL } from "../peers/wire";
 import type { IsAgent } from "./apps";
 import { boundStrangers } from "./strangers";
 
@@ -24,6 +25,12 @@ export interface ListenOptions {
   readonly port: number;
 }
 
+/** Who may have a wire (peers/wire.ts), and who answers on it. */
+export interface Wires {
+  readonly isAgent: IsAgent;
+  readonly peers: Pick<Peers, "accept">;
+}
+
 /** For a request's head, and between two requests on one connection, on the port that is open to all. */
 const PLAIN_MS = 5_000;
 /** For a TLS handshake. */
@@ -36,7 +43,7 @@ const KEEP_ALIVE_MS = 60_000;
 export async function listenSecure(
   app: Express,
   certificates: CertificateSource,
-  options: ListenOptions,
+  { wires, ...options }: ListenOptions & { readonly wires?: Wires },
 ): Promise<Listening> {
   const tls = { ...certificates.current(), minVersion: "TLSv1.2" } as const;
   const strict = { requestCert: true, rejectUnauthorized: true, handshakeTimeout: HANDSHAKE_MS };
@@ -44,7 +51,17 @@ export async function listenSecure(
   boundStrangers(server, { known: "secureConnection" });
   certificates.onChange((next) => server.setSecureContext({ ...next, minVersion: "TLSv1.2" }));
   server.on("secureConnection", (socket) => socket.setNoDelay(true));
+  if (wires) acceptWires(server, wires);
   return listen(server, options, KEEP_ALIVE_MS);
+}
+
+function acceptWires(server: https.Server, { isAgent, peers }: Wires): void {
+  server.on("upgrade", (request: http.IncomingMessage, socket: Socket) => {
+    const { upgrade, [WIRE_FROM]: from } = request.headers;
+    socket.setTimeout(KEEP_ALIVE_MS, () => socket.destroy());
+    if (upgrade === WIRE_PROTOCOL && typeof from === "string" && isAgent(request)) peers.accept(from, socket);
+    else socket.on("error", () => undefined).end("HTTP/1.1 403 Forbidden\r\nConnection: close\r\n\r\n");
+  });
 }
 
 /** Port 8080. */
@@ -57,7 +74,7 @@ export function listenPlain(app: Express, options: ListenOptions): Promise<Liste
 /** Checks the caller's certificate once for each connection: it has one of `hosts` as a SAN. */
 export function agentChecker(hosts: () => readonly string[]): IsAgent {
   const known = new WeakMap<TLSSocket, boolean>();
-  return (request: Request) => {
+  return (request) => {
     const socket = request.socket as TLSSocket;
     const cached = known.get(socket);
     if (cached !== undefined) return cached;

@@ -82,11 +82,12 @@ export function createAddressCache(resolve: Resolve, freshMs = 10_000, retryMs =
 }
 
 /**
- * The peer's address; undefined: a proxy in this pod (a service mesh) forwards the connection, and hides it.
+ * The peer's address; undefined: a proxy in this pod (a service mesh) forwards the connection, and hides it;
+ * or the message came as an answer, without one.
  */
 export function sourceOf(remoteAddress: string): string | undefined {
   const plain = remoteAddress.replace(/^::ffff:/, "");
-  return plain.startsWith("127.") || plain === "::1" ? undefined : plain;
+  return plain === "" || plain.startsWith("127.") || plain === "::1" ? undefined : plain;
 }
 
 /** Resolves with the system's servers and search list, all candidates at once, the first answer wins. */

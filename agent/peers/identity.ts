@@ -7,9 +7,14 @@ import { X509Certificate } from "node:crypto";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import { AUTHORITY } from "../../api/kinds/names";
 
+/** Asked at every look at mysqld; to read a certificate costs more than the look. */
+const known = new WeakMap<Buffer, boolean>();
+
 /** Whether it was made for this cluster, and signs for nothing else (capabilities/tls). */
 export function isOwnAuthority(ca: Buffer): boolean {
-  return new X509Certificate(ca).subject.startsWith(`CN=${AUTHORITY}`);
+  const isOwn = known.get(ca) ?? new X509Certificate(ca).subject.startsWith(`CN=${AUTHORITY}`);
+  known.set(ca, isOwn);
+  return isOwn;
 }
 
 /** Undefined when the certificate names one of `hosts`, else why not. */

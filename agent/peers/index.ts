@@ -1,38 +1,24 @@
-/** The other agents: one-way messages out, requests for help; what comes in enters through agent/http. */
-import { errorText } from "../../api/kinds/errorText";
+/** The other agents: one-way messages out, requests for help; requests of theirs enter through agent/http. */
+import type { Socket } from "node:net";
 import { instanceOfMember } from "../../api/kinds/names";
 import type { MemberId } from "../topology/member";
+import type { Caller, Refusal } from "../topology/topology";
 import type { Reply } from "../../api/wire/exchange";
-import type { HttpsClient, RequestOptions } from "../https";
-import { type Log } from "../log";
-import { sourceOf, type AddressCache } from "./addressCache";
-import type { CertificateSource } from "./certificates";
-import { createPeerClient } from "./client";
+import type { RequestOptions } from "../https";
+import { sourceOf } from "./addressCache";
 import { isOwnAuthority } from "./identity";
-import { createSendQueue, type SendQueue } from "./sendQueue";
+import { Peer, type Own, type PeerOptions } from "./peer";
 import { MemberAddresses } from "./memberAddresses";
 
 export { createAddressCache, systemResolve, type AddressCache } from "./addressCache";
 export { watchCertificates, type CertificateSource } from "./certificates";
 export { identityProblem } from "./identity";
+export { MEMBERS_PORT } from "./peer";
 
-export interface PeersOptions {
-  /** The own instance: messages to it are dropped. */
-  readonly self: string;
-  readonly certificates: CertificateSource;
-  readonly addresses: AddressCache;
-  readonly port: number;
-  /** Milliseconds until a message is given up. */
-  readonly timeoutMs: number;
-  /** Host of an instance: DNS name or address. */
-  readonly hostOf: (instance: string) => string;
-  readonly log: Log;
+export interface PeersOptions extends PeerOptions {
   /** Milliseconds between two looks that keep an idle connection (and the address) warm; 0 = never. */
   readonly warmEveryMs?: number;
 }
-
-/** Header of each request and answer between agents: the sender's port for members. */
-export const MEMBERS_PORT = "x-members-port";
 
 export interface Peers {
   /**
@@ -44,6 +30,10 @@ export interface Peers {
   sendByName(instance: string, message: object, kind?: string): void;
   /** A request to a peer's agent. @throws Error when it cannot be reached in time. */
   request(instance: string, options: RequestOptions): Promise<Reply>;
+  /** Who takes the messages that come by wires (wire.ts). Until then this agent has none. */
+  listen(hear: (body: unknown, caller: Caller) => Refusal | undefined): void;
+  /** A verified agent has asked for a wire. */
+  accept(instance: string, socket: Socket): void;
   /** A verified message of `id` came from this address; `port`: what it said of its mysqld (MEMBERS_PORT). */
   seen(id: MemberId, address: string, port?: string): void;
   /** Addresses at which the leader hears these members. */
@@ -75,14 +65,6 @@ export interface Peers {
   close(): void;
 }
 
-interface Peer {
-  readonly instance: string;
-  readonly host: string;
-  readonly client: HttpsClient;
-  readonly queue: SendQueue;
-  reachable?: boolean;
-}
-
 /** The peers of one agent. */
 export function createPeers(options: PeersOptions): Peers {
   return new PeerSet(options);
@@ -92,15 +74,14 @@ class PeerSet implements Peers {
   private readonly peers = new Map<string, Peer>();
   private readonly memberAddresses = new MemberAddresses();
   private readonly warming: NodeJS.Timeout | undefined;
-  private readonly ports = new Map<string, number>();
-  private ownPort: () => number | undefined = () => undefined;
+  private readonly own: Own = { port: () => undefined };
   private instances: readonly string[] = [];
 
   constructor(private readonly options: PeersOptions) {
     const everyMs = options.warmEveryMs ?? 5_000;
     if (everyMs > 0) this.warming = setInterval(() => this.warm(), everyMs).unref();
     options.certificates.onChange(() => {
-      for (const peer of this.peers.values()) peer.client.reset();
+      for (const peer of this.peers.values()) peer.reset();
     });
   }
 
@@ -110,16 +91,24 @@ class PeerSet implements Peers {
 
   sendByName(instance: string, message: object, kind?: string): void {
     if (instance === this.options.self) return;
-    this.peerOf(instance).queue.put({ kind, body: JSON.stringify(message) });
+    this.peerOf(instance).send({ kind, body: JSON.stringify(message) });
   }
 
   request(instance: string, request: RequestOptions): Promise<Reply> {
-    return this.ask(this.peerOf(instance), request);
+    return this.peerOf(instance).request(request);
+  }
+
+  listen(hear: Own["hear"]): void {
+    this.own.hear = hear;
+  }
+
+  accept(instance: string, socket: Socket): void {
+    this.peerOf(instance).accept(socket);
   }
 
   seen(id: MemberId, remoteAddress: string, port?: string): void {
     const { addresses, hostOf } = this.options;
-    this.learnPort(instanceOfMember(id), port);
+    this.peerOf(instanceOfMember(id)).learnPort(port);
     const address = sourceOf(remoteAddress);
     if (address === undefined) return;
     addresses.setFromPeer(hostOf(instanceOfMember(id)), address);
@@ -146,16 +135,11 @@ class PeerSet implements Peers {
   }
 
   mysqldPort(instance: string): number | undefined {
-    return this.ports.get(instance);
+    return this.peers.get(instance)?.mysqldPort;
   }
 
   tellPort(own: () => number | undefined): void {
-    this.ownPort = own;
-  }
-
-  private learnPort(instance: string, said: unknown): void {
-    const port = Number(said);
-    if (Number.isInteger(port) && port > 0 && port < 65_536) this.ports.set(instance, port);
+    this.own.port = own;
   }
 
   heardAt(id: MemberId): string | undefined {
@@ -173,68 +157,13 @@ class PeerSet implements Peers {
 
   close(): void {
     clearInterval(this.warming);
-    for (const peer of this.peers.values()) peer.client.close();
+    for (const peer of this.peers.values()) peer.close();
   }
 
   private peerOf(instance: string): Peer {
-    const known = this.peers.get(instance);
-    if (known) return known;
-    const { certificates, port, hostOf } = this.options;
-    const host = hostOf(instance);
-    const names = [host];
-    const peer: Peer = {
-      instance,
-      host,
-      client: createPeerClient({ port, certificates, names }),
-      queue: createSendQueue({
-        inFlightMax: 4,
-        waitingMax: 16,
-        deliver: (message) => this.deliver(instance, message.body),
-      }),
-    };
+    const peer = this.peers.get(instance) ?? new Peer(instance, this.options, this.own);
     this.peers.set(instance, peer);
     return peer;
-  }
-
-  private async deliver(instance: string, body: string): Promise<void> {
-    const peer = this.peerOf(instance);
-    const { timeoutMs, log } = this.options;
-    try {
-      const { status, body: text } = await this.ask(peer, {
-        method: "POST",
-        path: "/v1/raft",
-        body,
-        timeoutMs,
-      });
-      this.report(instance, status < 300, `refused with ${status}: ${text.slice(0, 200)}`);
-    } catch (error) {
-      this.report(instance, false, errorText(error));
-      log.debug({ instance, error: errorText(error) }, "message lost");
-    }
-  }
-
-  private async ask(peer: Peer, request: RequestOptions): Promise<Reply> {
-    const { addresses } = this.options;
-    const address = addresses.get(peer.host) ?? (await within(addresses.wait(peer.host), request.timeoutMs));
-    try {
-      const own = this.ownPort();
-      const headers = { ...request.headers, ...(own !== undefined && { [MEMBERS_PORT]: String(own) }) };
-      const reply = await peer.client.request(address, { ...request, headers });
-      this.learnPort(peer.instance, reply.headers[MEMBERS_PORT]);
-      return reply;
-    } catch (error) {
-      addresses.failed(peer.host, address);
-      throw error;
-    }
-  }
-
-  /** One line when a peer becomes unreachable and one when it is back, not one for each message. */
-  private report(instance: string, reachable: boolean, reason: string): void {
-    const peer = this.peerOf(instance);
-    if (peer.reachable === reachable) return;
-    peer.reachable = reachable;
-    if (reachable) this.options.log.info({ peer: instance }, "peer reachable");
-    else this.options.log.warn({ peer: instance, reason }, "peer not reachable");
   }
 
   /**
@@ -242,21 +171,6 @@ class PeerSet implements Peers {
    * milliseconds.
    */
   private warm(): void {
-    for (const instance of this.instances) {
-      const path = "/v1/ping";
-      this.request(instance, { method: "GET", path, timeoutMs: 1_000 }).catch(() => undefined);
-    }
-  }
-}
-
-async function within<T>(work: Promise<T>, ms: number): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`no address within ${ms} ms`)), ms);
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
+    for (const instance of this.instances) void this.peerOf(instance).warm();
   }
 }

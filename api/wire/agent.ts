@@ -14,6 +14,7 @@
  *   POST /v1/restore   RestoreRequest → RestoreAnswer; a restore in place on this volume; 409 with a reason
  *   PUT  /v1/agent     the agent's bundle, header x-sha256 → RenewAnswer; mysqld runs on; 409 with a reason
  *   POST /v1/raft      a message of agent/raft (peers only), 204
+ *   GET  /v1/raft      with `Upgrade`: a connection for such messages (agent/peers/wire.ts), 101
  *   POST /v1/publish PublishRequest → 204; a leader without the Kubernetes API asks a peer to write for it
  *   Port 8080 (plain, read-only): /livez /readyz /primary /replica (200 or 503), /metrics, /status
  *   (MemberStatus), /route (route.ts, for proxies).

@@ -1,11 +1,14 @@
 /** One HTTPS request and its answer, as agents and controller ask an agent, and agents the API server. */
 import type { IncomingHttpHeaders } from "node:http";
 import * as https from "node:https";
+import type { Duplex } from "node:stream";
 
 export interface Reply {
   readonly status: number;
   readonly body: string;
   readonly headers: IncomingHttpHeaders;
+  /** With status 101, after a request with `Upgrade`: the connection, which is the caller's from now on. */
+  readonly socket?: Duplex;
 }
 
 export interface Sending {
@@ -42,6 +45,11 @@ export function exchange(agent: https.Agent, sending: Sending): Promise<Reply> {
     const timer = setTimeout(() => fail(timedOut(address, timeoutMs)), timeoutMs);
     request.on("error", fail);
     request.on("socket", (socket) => socket.setNoDelay(true));
+    request.on("upgrade", ({ headers: given }, socket) => {
+      clearTimeout(timer);
+      if (!("upgrade" in headers)) socket.destroy();
+      resolve({ status: 101, headers: given, body: "", socket: socket.on("error", () => undefined) });
+    });
     request.on("response", (response) => {
       const chunks: Buffer[] = [];
       let size = 0;
@@ -65,6 +73,6 @@ function jsonHeaders(body: string | Buffer): Record<string, string> {
   return { "content-type": "application/json", "content-length": String(Buffer.byteLength(body)) };
 }
 
-function timedOut(address: string, timeoutMs: number): Error {
+export function timedOut(address: string, timeoutMs: number): Error {
   return Object.assign(new Error(`no answer of ${address} within ${timeoutMs} ms`), { code: "ETIMEDOUT" });
 }

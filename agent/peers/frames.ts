@@ -1,0 +1,52 @@
+/** What travels on a wire (wire.ts), in both directions: one line of JSON for each frame. */
+import type { Duplex } from "node:stream";
+import { StringDecoder } from "node:string_decoder";
+import { isMap } from "../../api/kinds/isMap";
+
+/** A heartbeat names each server UUID that ever was, 39 bytes each: room for 400,000. */
+export const MESSAGE_BYTES_MAX = 16 << 20;
+
+export interface Frame {
+  /** At which the sender's mysqld lets members in. */
+  readonly port?: string;
+  readonly messages: readonly unknown[];
+  /** In an answer: why a message was not taken. */
+  readonly refused?: string;
+}
+
+/** `bodies`: the messages as JSON. */
+export function frameText(bodies: readonly string[], port: number | undefined, refused?: string): string {
+  const rest = JSON.stringify({ port: port?.toString(), refused }).slice(1);
+  return `{"messages":[${bodies.join()}]${rest === "}" ? "" : ","}${rest}\n`;
+}
+
+/** Undefined: it is none. */
+function frameIn(line: string): Frame | undefined {
+  let value: unknown;
+  try {
+    value = JSON.parse(line);
+  } catch {
+    return undefined;
+  }
+  if (!isMap(value) || !Array.isArray(value["messages"])) return undefined;
+  const textOf = (key: string): string | undefined =>
+    typeof value[key] === "string" ? value[key] : undefined;
+  return { messages: value["messages"], port: textOf("port"), refused: textOf("refused") };
+}
+
+/** What is no frame, or too long for one, ends the connection. */
+export function readFrames(socket: Duplex, take: (frame: Frame) => void): void {
+  let rest = "";
+  const decoder = new StringDecoder("utf8");
+  socket.on("data", (piece: Buffer) => {
+    const lines = decoder.write(piece).split("\n");
+    lines[0] = rest + lines[0];
+    rest = lines.pop() ?? "";
+    for (const line of lines) {
+      const frame = line.length > MESSAGE_BYTES_MAX ? undefined : frameIn(line);
+      if (frame === undefined) socket.destroy(new Error("it sent what is no frame"));
+      else if (!socket.destroyed) take(frame);
+    }
+    if (rest.length > MESSAGE_BYTES_MAX) socket.destroy(new Error("it sent too long a frame"));
+  });
+}

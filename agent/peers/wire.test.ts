@@ -1,0 +1,170 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { connect, createServer, type Socket } from "node:net";
+import { tmpdir } from "node:os";
+import * as path from "node:path";
+import { PassThrough } from "node:stream";
+import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
+import { testAuthority, writeCertificates } from "../../testkit/certificates";
+import { sleep } from "../../testkit/waits";
+import { secureApp, type AgentApi } from "../http/apps";
+import { agentChecker, listenSecure } from "../http/servers";
+import { silentLog } from "../log";
+import type { Caller } from "../topology/topology";
+import { createAddressCache, createPeers, watchCertificates, type CertificateSource } from ".";
+import { frameText, MESSAGE_BYTES_MAX, readFrames, type Frame } from "./frames";
+import { WIRE_FROM, WIRE_PROTOCOL } from "./wire";
+
+const HOST = "localhost";
+const PATIENT = { timeout: 10_000 };
+
+let directory: string;
+let agents: CertificateSource;
+let others: CertificateSource;
+const open: { close(): unknown }[] = [];
+
+beforeAll(async () => {
+  const authority = await testAuthority();
+  directory = await mkdtemp(path.join(tmpdir(), "wire-"));
+  const source = async (name: string) => {
+    await writeCertificates(path.join(directory, name), await authority.issue([name]), authority.certificate);
+    return watchCertificates(path.join(directory, name), silentLog);
+  };
+  [agents, others] = await Promise.all([source(HOST), source("console.shop")]);
+});
+afterEach(async () => void (await Promise.all(open.splice(0).map((each) => each.close()))));
+afterAll(() => rm(directory, { recursive: true }));
+
+/** Leads to an agent's port. `hold`: what is sent on the connections of now never arrives. */
+async function cable() {
+  const sockets = new Set<Socket>();
+  const ends = { to: 0 };
+  const server = createServer((near) => {
+    const far = connect(ends.to, "127.0.0.1");
+    for (const socket of [near, far]) sockets.add(socket.on("error", () => undefined));
+    near.pipe(far).pipe(near);
+  });
+  await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
+  open.push({ close: () => (sockets.forEach((socket) => socket.destroy()), server.close()) });
+  const hold = () => sockets.forEach((socket) => socket.unpipe());
+  return Object.assign(ends, { port: (server.address() as { port: number }).port, hold });
+}
+
+type Way = "request" | "wire" | "answer";
+
+/** An agent that replies to each `ask` at once, and notes how each message came. */
+async function agent(self: string, port: number, { hasWires = true, certificates = agents } = {}) {
+  const addresses = createAddressCache(() => Promise.resolve("127.0.0.1"));
+  const options = { self, certificates, addresses, port, timeoutMs: 1_500, log: silentLog, warmEveryMs: 0 };
+  const peers = createPeers({ ...options, hostOf: () => HOST });
+  const other = self === "shop-0" ? "shop-1" : "shop-0";
+  const heard: { way: Way; ask?: number; reply?: number }[] = [];
+  const hear = (way: Way, body: unknown) => {
+    const { ask, reply } = body as { ask?: number; reply?: number };
+    heard.push({ way, ask, reply });
+    if (ask !== undefined) peers.sendByName(other, { reply: ask });
+    return undefined;
+  };
+  if (hasWires) peers.listen((body, { address }: Caller) => hear(address === "" ? "answer" : "wire", body));
+  const api = { membersPort: () => undefined, raft: (body: unknown) => hear("request", body) };
+  const isAgent = agentChecker(() => [HOST]);
+  const server = await listenSecure(secureApp(api as Partial<AgentApi> as AgentApi, isAgent), agents, {
+    ...{ host: "127.0.0.1", port: 0 },
+    ...(hasWires && { wires: { isAgent, peers } }),
+  });
+  const close = () => (peers.close(), server.close());
+  open.push({ close });
+  let asked = 0;
+  /** How the reply came. */
+  const ask = async (): Promise<Way> => {
+    const ask = (asked += 1);
+    peers.sendByName(other, { ask });
+    return (await vi.waitUntil(() => heard.find(({ reply }) => reply === ask), PATIENT)).way;
+  };
+  return { peers, heard, port: server.port, ask, close };
+}
+
+async function pair(second = {}) {
+  const [there, back] = [await cable(), await cable()];
+  const [a, b] = [await agent("shop-0", there.port), await agent("shop-1", back.port, second)];
+  [there.to, back.to] = [b.port, a.port];
+  return { a, b, there, back };
+}
+
+type Agent = Awaited<ReturnType<typeof agent>>;
+const untilAnswered = (a: Agent) => vi.waitUntil(async () => (await a.ask()) === "answer", PATIENT);
+
+test("a reply comes with the answer, once its sender has been seen on a connection of its own", async () => {
+  const { a, b } = await pair();
+  expect(await a.ask()).toBe("request");
+  await untilAnswered(a);
+  expect(b.heard.at(-1)?.way).toBe("wire");
+  expect(b.heard.map(({ ask }) => ask)).toEqual(a.heard.map(({ reply }) => reply));
+});
+
+test("both ends learn the other's port for members from frames", async () => {
+  const { a, b } = await pair();
+  await untilAnswered(a);
+  a.peers.tellPort(() => 3306);
+  b.peers.tellPort(() => 33062);
+  await untilAnswered(a);
+  expect([a.peers.mysqldPort("shop-1"), b.peers.mysqldPort("shop-0")]).toEqual([33062, 3306]);
+});
+
+test("an agent without wires gets requests, and sends them", async () => {
+  const { a, b } = await pair({ hasWires: false });
+  for (let turn = 0; turn < 5; turn += 1) expect(await a.ask()).toBe("request");
+  expect(new Set(b.heard.map(({ way }) => way))).toEqual(new Set(["request"]));
+});
+
+test("messages do not wait behind one that hangs, and a new wire follows", async () => {
+  const { a, b, there } = await pair();
+  await untilAnswered(a);
+  there.hold();
+  a.peers.sendByName("shop-1", { ask: -1 });
+  await sleep(150);
+  await a.ask();
+  expect(b.heard.at(-1)?.way).toBe("request");
+  await untilAnswered(a);
+  expect(b.heard.map(({ ask }) => ask)).not.toContain(-1);
+});
+
+test("the first message reaches the successor of an agent that had a wire", async () => {
+  const { a, b, there, back } = await pair();
+  await untilAnswered(a);
+  there.to = (await agent("shop-1", back.port)).port;
+  void b.close();
+  expect(await a.ask()).toBe("request");
+});
+
+test("a certificate that names no agent gets no wire", async () => {
+  const { a, b } = await pair({ certificates: others });
+  const headers = { connection: "upgrade", upgrade: WIRE_PROTOCOL, [WIRE_FROM]: "shop-1" };
+  const asked = { method: "GET", path: "/v1/raft", headers, timeoutMs: 5_000 } as const;
+  expect((await b.peers.request("shop-0", asked)).status).toBe(403);
+  expect((await a.peers.request("shop-1", asked)).status).toBe(101);
+});
+
+async function read(pieces: readonly (string | Buffer)[]) {
+  const socket = new PassThrough().on("error", () => undefined);
+  const frames: Frame[] = [];
+  readFrames(socket, (frame) => frames.push(frame));
+  for (const piece of pieces) socket.write(piece);
+  await new Promise(setImmediate);
+  return { frames, isEnded: socket.destroyed };
+}
+
+test("frames are read wherever they are cut", async () => {
+  const text = Buffer.from(frameText(['{"a":"ä\\n"}', "2"], 3306, "400: no") + frameText([], undefined));
+  const frames = [{ messages: [{ a: "ä\n" }, 2], port: "3306", refused: "400: no" }, { messages: [] }];
+  for (let at = 0; at < text.length; at += 1)
+    expect(await read([text.subarray(0, at), text.subarray(at)])).toEqual({ frames, isEnded: false });
+});
+
+test.each([
+  ["no JSON", "GET / HTTP/1.1\n"],
+  ["no object", "null\n"],
+  ["no list", '{"messages":1}\n'],
+  ["without an end", "x".repeat(MESSAGE_BYTES_MAX + 1)],
+])("what is %s ends the connection", async (_what, text) => {
+  expect(await read([text, frameText(["1"], undefined)])).toEqual({ frames: [], isEnded: true });
+});
