@@ -4,7 +4,7 @@ import { watchStalls } from "./stalls";
 
 test("a long turn is reported, with what it was spent on", async () => {
   const warn = vi.fn();
-  const end = watchStalls({ ...silentLog, warn });
+  const end = watchStalls({ ...silentLog, warn }, 100, 50);
   try {
     await new Promise((resolve) => setTimeout(resolve, 60));
     const since = performance.now();

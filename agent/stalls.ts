@@ -1,8 +1,7 @@
 /** Turns of the event loop that take too long: they delay heartbeats, and may cost a leader its lease. */
 import { openSync, readSync } from "node:fs";
+import { glance, GLANCE_MS } from "./glance";
 import type { Log } from "./log";
-
-const EVERY_MS = 50;
 
 /** All in ms, since the process began. */
 interface Spent {
@@ -14,24 +13,22 @@ interface Spent {
 }
 
 /**
- * Reports turns longer than `limitMs`, and where they went: the process was at work itself, it waited for a
- * core (`queuedMs`: the pod needs more CPU), or for something else, most likely a disk. Returns the end of
- * the watch.
+ * Reports turns that hold up a look for longer than `limitMs`, as all do that could cost a lease, and where
+ * they went: the process was at work itself, it waited for a core (`queuedMs`: the pod needs more CPU), or
+ * for something else, most likely a disk. Returns the end of the watch.
  */
-export function watchStalls(log: Log, limitMs = 100): () => void {
+export function watchStalls(log: Log, limitMs = 100, everyMs = GLANCE_MS): () => void {
   let last = spent();
-  const timer = setInterval(() => {
+  return glance(() => {
     const now = spent();
-    const stalledMs = Math.round(now.at - last.at - EVERY_MS);
+    const stalledMs = Math.round(now.at - last.at - everyMs);
     if (stalledMs > limitMs) {
       const since = (key: keyof Spent): number => Math.round(now[key] - last[key]);
       const where = { userMs: since("user"), systemMs: since("system"), queuedMs: since("queued") };
       log.warn({ stalledMs, ...where }, "the event loop stalled");
     }
     last = now;
-  }, EVERY_MS);
-  timer.unref();
-  return () => clearInterval(timer);
+  }, everyMs);
 }
 
 function spent(): Spent {

@@ -4,14 +4,13 @@
  * it. The word is in the intent, which lies on the volume: it outlives agent and pod.
  */
 import type { FencedInstance, Intent } from "../../api/wire/intent";
+import { glance } from "../glance";
 import type { Log } from "../log";
 import type { Topology } from "../topology/topology";
 
 /** Pure. */
 export const fenceOf = (intent: Intent | undefined, instance: string): FencedInstance | undefined =>
   intent?.fenced?.find(({ name }) => name === instance);
-
-const LOOK_MS = 500;
 
 export interface WatchedFence {
   readonly instance: string;
@@ -25,13 +24,12 @@ export interface WatchedFence {
  * leads: the controller does not ask that, but an election may have come in between.
  */
 export function obeyFence({ instance, intent, topology, log }: WatchedFence): void {
-  const timer = setInterval(() => {
+  const end = glance(() => {
     const fence = fenceOf(intent(), instance);
     const { role, mayWrite, isEnding } = topology.member();
     if (fence === undefined || role === "primary" || mayWrite || isEnding) return;
-    clearInterval(timer);
+    end();
     log.warn(fence, "fenced: stops mysqld, and leaves it off");
     topology.close();
-  }, LOOK_MS);
-  timer.unref();
+  });
 }

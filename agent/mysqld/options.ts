@@ -1,6 +1,7 @@
 /**
  * Everything that the port needs to know. Nothing is read from the environment: tests run several at once.
  */
+import { GLANCE_MS } from "../glance";
 import type { GtidText } from "../../api/mysql/gtid";
 import type { MemberId } from "../topology/member";
 import type { HostRecord } from "../store/record";
@@ -145,7 +146,7 @@ export const DEFAULT_LIMITS: Limits = {
   followMs: 5_000,
   replayTransactions: 10_000,
   cloneStallMs: 30_000,
-  observeMs: 200,
+  observeMs: GLANCE_MS,
   monitorMs: 50,
   nudgeMs: 75,
   probeMs: 5_000,

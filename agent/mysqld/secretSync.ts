@@ -29,11 +29,14 @@ export function syncSecret({ wanted, apply, onError }: SyncedSecret, everyMs: nu
     retryMaxMs: RETRY_MAX_MS,
     onError,
   });
+  let last: string | undefined;
   const look = async (): Promise<void> => {
     try {
       const seen = await wanted();
       // Files that are read while they change are a mixture of old and new: the next look has the new ones.
-      if (seen === (await wanted())) reconciler.want(seen);
+      if (seen !== last && seen !== (await wanted())) return;
+      last = seen;
+      reconciler.want(seen);
     } catch (error) {
       onError(error);
     }

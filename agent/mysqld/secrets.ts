@@ -39,9 +39,10 @@ const KEPT_MS = 5_000;
 export function cachedSecrets(directory: string, everyMs = KEPT_MS): () => Promise<Secrets> {
   let kept: Promise<Secrets> | undefined;
   const read = async (): Promise<Secrets> => {
-    const [secrets, again] = [await readSecrets(directory), await readSecrets(directory)];
+    const secrets = await readSecrets(directory);
+    if (isDeepStrictEqual(secrets, await kept)) return secrets;
     // Files that are read while they change are a mixture of old and new: the next look has the new ones.
-    if (isDeepStrictEqual(secrets, again)) kept = Promise.resolve(secrets);
+    if (isDeepStrictEqual(secrets, await readSecrets(directory))) kept = Promise.resolve(secrets);
     return secrets;
   };
   setInterval(() => void read().catch(() => undefined), everyMs).unref();

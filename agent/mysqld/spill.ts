@@ -6,6 +6,7 @@
 import { readdir, readFile, readlink, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { errorText } from "../../api/kinds/errorText";
+import { glance } from "../glance";
 import { sleep } from "../sleep";
 import { freeBytes } from "../store/diskFull";
 import { temporaryDirectory } from "./config";
@@ -13,7 +14,9 @@ import type { Server } from "./server";
 import { clientsIn, processlistRow } from "./processlist";
 import { ownUsernames } from "./gate";
 
-const LOOK_MS = 250;
+/** The next look comes before a disk this fast has filled a quarter of what is free, or after 2 s. */
+const BYTES_A_MS = 2 ** 20;
+const LOOK_MAX_MS = 2_000;
 /** Between two looks at which sessions write. */
 const SAMPLE_MS = 100;
 /** So much less free space is a reason to look for temporary files, which takes some milliseconds. */
@@ -62,11 +65,13 @@ const most = (clients: ByClient): { readonly id: number; readonly bytes: number 
 export function limitTemporaryFiles(server: Server): void {
   let seenFree = 0;
   let busy = false;
+  let dueAt = 0;
   const look = async (): Promise<void> => {
     const { runningPid: pid, options } = server;
     if (pid === undefined) return;
     // Not that of the data directory, which may be missing while mysqld makes one: it is the same volume.
     const free = await freeBytes(temporaryDirectory(options.paths));
+    dueAt = performance.now() + Math.min(LOOK_MAX_MS, free / 4 / BYTES_A_MS);
     if (free > seenFree - STEP_BYTES) {
       seenFree = Math.max(seenFree, free);
       return;
@@ -74,13 +79,13 @@ export function limitTemporaryFiles(server: Server): void {
     seenFree = free;
     if ((await temporaryBytes(server, pid)) > free) await endSpiller(server, pid);
   };
-  setInterval(() => {
-    if (busy) return;
+  glance(() => {
+    if (busy || performance.now() < dueAt) return;
     busy = true;
     void look()
       .catch((error: unknown) => server.options.log("temporary files not seen", { error: errorText(error) }))
       .finally(() => (busy = false));
-  }, LOOK_MS).unref();
+  });
 }
 
 async function endSpiller(server: Server, pid: number): Promise<void> {

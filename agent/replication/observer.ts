@@ -3,6 +3,7 @@
  * safety.
  */
 import { countGtid, parseGtidSet } from "../../api/mysql/gtid";
+import { glance } from "../glance";
 import type { Event, Term } from "../raft/types";
 import { NO_RESTARTS, onApplier, type ApplierRestarts } from "./applierRestart";
 import { Counts } from "./counts";
@@ -22,7 +23,7 @@ const LIMIT_MS = 2_000;
 export class Observer {
   snapshot: MysqldSnapshot = {};
   private lag = UNKNOWN_LAG;
-  private timer: NodeJS.Timeout | undefined;
+  private endLooks: (() => void) | undefined;
   private busy = false;
   private care: ApplierRestarts = NO_RESTARTS;
   private file: LogFile | undefined;
@@ -50,12 +51,12 @@ export class Observer {
   heard: { readonly term: Term; readonly held: string; readonly at: number } | undefined;
 
   start(): void {
-    this.timer ??= setInterval(() => void this.tick(), this.server.limits.observeMs);
+    this.endLooks ??= glance(() => void this.tick(), this.server.limits.observeMs);
   }
 
   stop(): void {
-    clearInterval(this.timer);
-    this.timer = undefined;
+    this.endLooks?.();
+    this.endLooks = undefined;
     this.following = undefined;
     this.lag = UNKNOWN_LAG;
     this.snapshot = {};
@@ -71,7 +72,7 @@ export class Observer {
       const { following } = this;
       const [channels = [], [seen] = []] = await session.batch(["SHOW REPLICA STATUS", SEEN], LIMIT_MS);
       const status = ofMembers(channels);
-      if (this.timer === undefined || seen === undefined) return;
+      if (this.endLooks === undefined || seen === undefined) return;
       this.onSeen(status, seen);
       const lost = await this.isLost(status);
       // Reported once; "Connecting" is a receiver that tries again by itself.

@@ -25,8 +25,11 @@ import { DISARMED, msLeft, onArm, onBeat, type Watchdog } from "./watchdog";
  */
 const MYSQLD_NICE = 5;
 
-/** How often an armed mysqld is looked at; a look costs some 20 microseconds. */
-const LOOK_MS = 10;
+/**
+ * How often an armed mysqld is looked at. The end of one that has a holder is reported at once, unless the
+ * kernel has killed both, or refused the holder.
+ */
+const LOOK_MS = { held: 100, alone: 10 } as const;
 /** How long a dead mysqld may take to free its memory: about 0.2 s a GB. */
 const LEAVE_LIMIT_MS = 60_000;
 
@@ -189,7 +192,9 @@ export class Mysqld {
     this.watchdog = armed ? onArm(this.watchdog, performance.now(), this.options.graceMs) : DISARMED;
     this.schedule();
     clearInterval(this.dyingLooks);
-    this.dyingLooks = armed ? setInterval(() => this.lookForDeath(), LOOK_MS) : undefined;
+    const isHeld = this.options.holder !== undefined && this.holders <= HOLDERS_MAX;
+    const everyMs = isHeld ? LOOK_MS.held : LOOK_MS.alone;
+    this.dyingLooks = armed ? setInterval(() => this.lookForDeath(), everyMs) : undefined;
   }
 
   /**

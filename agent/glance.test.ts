@@ -1,0 +1,19 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { glance } from "./glance";
+
+afterEach(() => vi.useRealTimers());
+
+test("looks of one period share a timer, which ends with the last of them", () => {
+  vi.useFakeTimers();
+  const [first, second] = [vi.fn(), vi.fn()];
+  const endFirst = glance(first, 100);
+  vi.advanceTimersByTime(150);
+  const endSecond = glance(second, 100);
+  expect(vi.getTimerCount()).toBe(1);
+  vi.advanceTimersByTime(50);
+  endFirst();
+  vi.advanceTimersByTime(100);
+  expect([first.mock.calls.length, second.mock.calls.length]).toEqual([2, 2]);
+  endSecond();
+  expect(vi.getTimerCount()).toBe(0);
+});
