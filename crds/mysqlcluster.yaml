@@ -124,6 +124,9 @@ spec:
                   fieldPath: .failover
                   messageExpression: >-
                     'spec.failover.zones: needs topology raft; got ' + self.topology + '. Remove it.'
+                - rule: "self.topology != 'group' || !has(self.failover) || !has(self.failover.catchUpDelay)"
+                  fieldPath: .failover
+                  message: "spec.failover.catchUpDelay: needs topology raft or async; got group. Remove it."
                 - rule: >-
                     has(self.bootstrap) == has(oldSelf.bootstrap) ||
                     !(has(self.bootstrap) ? has(self.bootstrap.init) : has(oldSelf.bootstrap.init))
@@ -538,6 +541,16 @@ spec:
                       type: boolean
                       default: true
                       description: false leaves the primary as it is until someone switches over.
+                    catchUpDelay:
+                      type: string
+                      maxLength: 20
+                      description: >-
+                        While a voting replica is more than half a second behind, each commit takes this much longer, so that it
+                        catches up. Without it writers are never slowed.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([1-9][0-9]?|100)ms$')
+                          messageExpression: >-
+                            'spec.failover.catchUpDelay: must be 1ms to 100ms; got ' + self + '. Write it as 20ms.'
                     durability:
                       type: string
                       enum: [process, disk]

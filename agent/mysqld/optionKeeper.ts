@@ -17,6 +17,8 @@ import type { Session } from "./session";
 import { isLoose, takenBack, type OnlineValues } from "./takenBack";
 
 const LOG_BYTES = "max_binlog_size";
+/** In microseconds. */
+const COMMIT_DELAY = "binlog_group_commit_sync_delay";
 
 /** How often is asked whom init_connect keeps out. */
 const LOGINS_MS = 10_000;
@@ -37,6 +39,8 @@ export class OptionKeeper {
   private setting: Promise<void> = Promise.resolve();
   /** Dirty pages are being flushed because mysqld will be stopped. */
   private flushing = false;
+  /** In place of the user's delay of commits. */
+  private slowed: Readonly<Record<string, string>> = {};
   private readonly redo: RedoChecksums;
   /** By its `init_connect`. */
   private keptOut: string | undefined;
@@ -81,12 +85,24 @@ export class OptionKeeper {
   flush(flushing: boolean): void {
     if (flushing === this.flushing) return;
     this.flushing = flushing;
+    this.setAlone(dirtyPages(this.online ?? {}, flushing));
+  }
+
+  /** Undefined: as the user set. The next agent takes it back with all else that nobody asks for. */
+  slowCommits(delayMs: number | undefined): void {
+    const delay = delayMs === undefined ? undefined : String(delayMs * 1_000);
+    if (delay === this.slowed[COMMIT_DELAY]) return;
+    this.slowed = delay === undefined ? {} : { [COMMIT_DELAY]: delay };
+    this.setAlone({ [COMMIT_DELAY]: delay ?? this.online?.[COMMIT_DELAY] });
+  }
+
+  private setAlone(options: OnlineValues): void {
     if (this.server.runningPid === undefined) return; // They go with the others when it runs.
-    const options = dirtyPages(this.online ?? {}, flushing);
     this.setting = this.setting.then(async () => {
       // A session that is open already: while clients reconnect to a gate that has just closed, a login would
       // delay one of them.
-      await setOnline(this.server.session("observe"), options);
+      const outcome = await setOnline(this.server.session("observe"), options);
+      if (Object.keys(outcome?.unanswered ?? {}).length > 0) this.setAgainIn(UNANSWERED_RETRY_MS);
     });
   }
 
@@ -116,6 +132,7 @@ export class OptionKeeper {
       ...online,
       ...connectionOptions(online ?? {}),
       ...dirtyPages(online ?? {}, this.flushing || this.redo.isFlushing),
+      ...this.slowed,
     };
     const logins = await withoutHarm(server.session("login"), wanted);
     const former = online === undefined ? {} : await this.former(session, wanted);

@@ -3,6 +3,7 @@ import { instanceOfMember } from "../../api/kinds/names";
 import { changeWaitsFor } from "../raft";
 import { lastTermOf } from "../raft/logComparison";
 import type { Candidate, Follower, Leader, State } from "../raft/types";
+import type { CatchUp } from "./catchUp";
 
 export interface Behind {
   /** Told by mysqld's snapshot. */
@@ -19,6 +20,8 @@ export interface Behind {
   readonly broken?: string;
   /** On a healthy primary: since when (RFC 3339) all writers wait, and for what. */
   readonly blocked?: { readonly since: string; readonly by: string };
+  /** On a primary: for whom writers are slowed. */
+  readonly catchUp?: CatchUp;
   /** Clients that it refuses because no connection is free. */
   readonly crowd?: string;
 }
@@ -51,7 +54,7 @@ const crowded = ({ crowd }: Behind): string => (crowd === undefined ? "" : `; ${
 const policy = ({ intent }: State): string =>
   intent?.rebuildDiverged === true ? ", which its policy tries once an hour" : "";
 
-function leaderSentence(state: State, role: Leader, { blocked }: Behind): string {
+function leaderSentence(state: State, role: Leader, { blocked, catchUp }: Behind): string {
   const term = state.durable.term;
   const k = state.durable.config?.k ?? 0;
   const needs = k === 1 ? "1 replica" : `${k} replicas`;
@@ -69,7 +72,7 @@ function leaderSentence(state: State, role: Leader, { blocked }: Behind): string
     case "opening":
       return `elected in term ${term}; opens for writes`;
     case "open":
-      return `primary of term ${term}, open for writes${changing(role)}${waitingFor(blocked)}`;
+      return `primary of term ${term}, open for writes${changing(role)}${waitingFor(blocked)}${slowedFor(catchUp)}`;
     case "quiescing":
       return `hands over term ${term}${role.transferTo ? ` to ${role.transferTo}` : ""}; lets waiting commits end`;
   }
@@ -77,6 +80,11 @@ function leaderSentence(state: State, role: Leader, { blocked }: Behind): string
 
 const waitingFor = (blocked: Behind["blocked"]): string =>
   blocked === undefined ? "" : `; since ${blocked.since} writes wait for ${blocked.by}`;
+
+const slowedFor = (catchUp: Behind["catchUp"]): string =>
+  catchUp === undefined
+    ? ""
+    : `; commits take ${catchUp.delayMs} ms longer for ${catchUp.instances.join(", ")} to catch up (failover.catchUpDelay)`;
 
 function changing({ change }: Leader): string {
   if (change === undefined) return "";

@@ -5,6 +5,7 @@ import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { isLossy, membershipWaitsFor, secondZoneOf, waitsForLeader } from "../raft";
 import type { State } from "../raft/types";
 import type { MemberReport } from "../topology/member";
+import type { CatchUp } from "./catchUp";
 import { changeOf, peersOf } from "./peerStatus";
 import { startOrPromotionError, phaseSentence } from "./phase";
 import type { ServingInput } from "./serving";
@@ -13,6 +14,7 @@ export interface ReportInput extends ServingInput {
   /** The same moment as `now`, in ms since 1970. */
   readonly wall: number;
   readonly snapshot: MysqldSnapshot;
+  readonly catchUp?: CatchUp;
 }
 
 /** The report of this member at `input.now`. */
@@ -28,7 +30,7 @@ export function reportOf(input: ReportInput): MemberReport {
     secondZone: secondZoneOf(state, now),
     lossy: (state.role.role === "leader" && isLossy(state)) || undefined,
     peers: peersOf(state, now),
-    phase: phaseSentence(state, behind),
+    phase: phaseSentence(state, { ...behind, catchUp: input.catchUp }),
     cause: startOrPromotionError(state),
     mysqld: mysqldState(state),
     waitsForOthers: waitsForLeader(state) || undefined,

@@ -27,6 +27,7 @@ function member(intent?: Intent) {
     },
     snapshot: () => ({}),
     setDelay: (delayMs: number) => void delays.push(delayMs),
+    slowCommits: quiet,
     setLeaderHolds: quiet,
     start: (_term: number, { verb }: { verb: string }) => void seen.push(verb),
     supersede: quiet,

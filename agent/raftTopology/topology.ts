@@ -16,6 +16,7 @@ import type { History } from "../topology/history";
 import type { Member, MemberReport, Reader } from "../topology/member";
 import type { Publications, Traffic } from "../topology/surroundings";
 import type { Caller, Closure, LoneRecovery, Refusal, Successor, Topology } from "../topology/topology";
+import { catchUpOf, type CatchUp } from "./catchUp";
 import { closureOf } from "./closure";
 import { eventTextOf } from "./eventTexts";
 import { createGate } from "./gate";
@@ -78,7 +79,10 @@ class RaftTopology implements Topology {
         },
       },
       watch: watchTraffic(traffic, clock.now),
-      onState: (state) => mysql.setDelay(this.delayOf(state)),
+      onState: (state) => {
+        mysql.setDelay(this.delayOf(state));
+        mysql.slowCommits(this.catchUp(state)?.delayMs);
+      },
     });
   }
 
@@ -96,7 +100,12 @@ class RaftTopology implements Topology {
 
   report(): MemberReport {
     const snapshot = this.options.mysql.snapshot();
-    return reportOf({ ...this.serving(), wall: Date.now(), snapshot });
+    return reportOf({
+      ...this.serving(),
+      wall: Date.now(),
+      snapshot,
+      catchUp: this.catchUp(this.runner.snapshot()),
+    });
   }
 
   history(): History {
@@ -175,6 +184,11 @@ class RaftTopology implements Topology {
       delayMs: this.delayOf(state),
       catchingUp: mysql.snapshot().caughtUp !== true,
     };
+  }
+
+  private catchUp(state: State): CatchUp | undefined {
+    const { clock, intent } = this.options;
+    return catchUpOf(state, clock.now(), intent()?.catchUpDelayMs);
   }
 
   /** How far behind this member should apply. A voter never should, even if the intent already says so. */

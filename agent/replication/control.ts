@@ -41,6 +41,8 @@ export interface DelayControl {
    * follows.
    */
   setDelay(delayMs: number): void;
+  /** Each commit waits so long from now on; undefined = as the user set. */
+  slowCommits(delayMs: number | undefined): void;
 }
 
 export interface SiteIntent {

@@ -14,6 +14,7 @@ import { withTimeout } from "../timeout";
 import type { Epoch } from "../topology/member";
 import type { DelayControl, MemberMysqld } from "./control";
 import { setDelay } from "./delay";
+import { rehearseArm } from "./verbs/arm";
 import { KeptMysqld } from "./keptMysqld";
 import { untilNobodyComes } from "./lateWriters";
 import { Monitor } from "./monitor";
@@ -30,6 +31,9 @@ export async function readBootId(): Promise<string> {
   return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
 }
 
+/** For the first commits of clients that have waited, before the looks at accounts and scheduled events. */
+const CLIENTS_MS = 150;
+
 export type Mysql = MysqlPort & MemberMysqld & DelayControl;
 
 /** Connects to the supervisor; the first event can come after `inspect` has answered. */
@@ -44,6 +48,8 @@ class RealMysql extends KeptMysqld implements Mysql {
   private listener: ((event: Event) => void) | undefined;
   /** Readers are let in after it; undefined = not before the next `follow`. */
   private lateWriters: Promise<void> | undefined;
+  /** The term for which clients have come early. */
+  private expected: Term | undefined;
   private early: Event[] | undefined = [];
 
   constructor(options: MysqlOptions) {
@@ -135,6 +141,10 @@ class RealMysql extends KeptMysqld implements Mysql {
     this.runner.aside("delay not set", (session) => setDelay(session, delayMs));
   }
 
+  slowCommits(delayMs: number | undefined): void {
+    this.keeper.slowCommits(delayMs);
+  }
+
   private restartApplier(error: string): void {
     this.options.log("the applier stopped: starting it again", { error });
     this.runner.aside("applier not started", async (session) => {
@@ -179,13 +189,19 @@ class RealMysql extends KeptMysqld implements Mysql {
       this.observer.following = event.term;
       this.openForReaders(event.term);
     }
+    if (event.type === "closedAhead") this.expectClients(event.term + 1);
     if (event.type === "opened") this.server.keepSessions("primary");
     if (event.type === "quiesced") this.writeDown();
     // No client is let in from here on, so these logins delay none.
     if (event.type === "quiesced" || event.type === "fenced") this.server.keepSessions("replica");
     this.emit(event);
-    if (event.type === "opened") this.opened();
+    if (event.type === "opened") this.opened(event.term === this.expected ? CLIENTS_MS : 0);
     if (event.type === "followed" || (event.type === "fenced" && !event.killed)) void this.scheduler.stop();
+  }
+
+  private expectClients(term: Term): void {
+    this.expected = term;
+    void rehearseArm(this.server);
   }
 
   /** `follow` has done it where nobody comes for the former primary any more. */

@@ -191,10 +191,14 @@ export abstract class KeptMysqld implements MemberMysqld {
     return Promise.resolve();
   }
 
-  /** This member has just opened as the leader. */
-  protected opened(): void {
+  /** This member has just opened as the leader. `afterMs`: for clients to go first. */
+  protected opened(afterMs = 0): void {
     this.site.opened();
-    if (!this.site.isClosed) this.beginWrites();
+    const term = this.writesTerm();
+    const begin = (): void => void (this.writesTerm() === term && this.beginWrites());
+    if (this.site.isClosed) return;
+    if (afterMs === 0) this.beginWrites();
+    else setTimeout(begin, afterMs).unref();
   }
 
   /** What only the writer does: accounts of the Secrets, and scheduled events. */

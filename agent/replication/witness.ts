@@ -51,6 +51,7 @@ export function createWitnessMysql({ supervisorSocket, log }: WitnessOptions): M
     },
     gone: () => Promise.resolve([]),
     setDelay: () => undefined,
+    slowCommits: () => undefined,
     setRootAccess: () => undefined,
     setReadOnly: () => undefined,
     setSite: () => undefined,

@@ -109,6 +109,8 @@ export interface MySQLClusterSpecFailover {
   readonly electionTimeout?: string;
   /** false leaves the primary as it is until someone switches over. Default: true. */
   readonly auto?: boolean;
+  /** While a voting replica is more than half a second behind, each commit takes this much longer, so that it catches up. Without it writers are never slowed. */
+  readonly catchUpDelay?: string;
   /** What a replica's acknowledgement of a commit means. process: it has received it, which survives the death of any process or node; disk: it is on its disk too, which survives a power cut everywhere at once, and costs a disk write a commit. Default: "process". */
   readonly durability?: "process" | "disk";
   /** What happens to a replica with writes that no primary made. quarantine keeps it out until someone decides; rebuild copies its data again from another instance, if a copy of those writes can be kept in /data/discarded and two other instances hold the data. Default: "quarantine". */

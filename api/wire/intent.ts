@@ -113,6 +113,8 @@ export const INTENT = fields({
   autoFailover: flag,
   /** `spec.failover.onDivergence: rebuild`; absent = false: a diverged replica waits for a person. */
   rebuildDiverged: maybe(flag),
+  /** `spec.failover.catchUpDelay`; absent = none. */
+  catchUpDelayMs: maybe(count),
   /** `spec.bootstrap.restore`: nobody founds the cluster without the data of its backup. Absent = false. */
   restored: maybe(flag),
   /** `spec.stopped`: the leader closes its gate and gives up leadership, nobody stands. Absent = false. */

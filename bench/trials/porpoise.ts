@@ -49,7 +49,7 @@ export class Porpoise implements Subject {
 
   /** Makes the example where it is not there already. */
   static async start(): Promise<Porpoise> {
-    await applyExample(REF.namespace);
+    await applyExample(REF.namespace, { failover: { catchUpDelay: process.env["CATCH_UP_DELAY"] || null } });
     return Porpoise.of(REF);
   }
 

@@ -101,6 +101,7 @@ export function intentOf(
     ...(((isStopped(cluster) && !isHeld) || closed) && { stopped: true }),
     ...zonesIn(cluster, instances),
     ...lossyIn(cluster.spec),
+    ...catchUpIn(cluster.spec),
     ...groupIn(cluster, clusterId),
     ...accessIn(cluster.spec),
     ...(keyRotation !== undefined && { keyRotation }),
@@ -111,6 +112,9 @@ export function intentOf(
     usePrimary: services.replicas.usePrimary,
   };
 }
+
+const catchUpIn = ({ failover }: Cluster["spec"]): Pick<Intent, "catchUpDelayMs"> =>
+  failover.catchUpDelay === undefined ? {} : { catchUpDelayMs: parseDurationMs(failover.catchUpDelay) };
 
 const lossyIn = ({ topology, failover }: Cluster["spec"]): Pick<Intent, "lossy"> =>
   topology === "async" ? { lossy: { waitMs: parseDurationMs(failover.wait) } } : {};

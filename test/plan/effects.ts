@@ -161,6 +161,7 @@ const FIELDS: Readonly<Record<string, string>> = {
   "failover.electionTimeout": "timing",
   "failover.auto": "autoFailover",
   "failover.onDivergence": "rebuildDiverged",
+  "failover.catchUpDelay": "catchUpDelayMs",
   "failover.zones": "zones",
   "failover.wait": "lossy",
   topology: "lossy",

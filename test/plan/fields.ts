@@ -116,7 +116,9 @@ export const FIELDS: readonly Field[] = [
   {
     name: "failover",
     one: { failover: { heartbeat: "200ms", electionTimeout: "2s", auto: false, onDivergence: "rebuild" } },
-    other: { failover: { heartbeat: "100ms", electionTimeout: "3s", zones: "preferred" } },
+    other: {
+      failover: { heartbeat: "100ms", electionTimeout: "3s", zones: "preferred", catchUpDelay: "20ms" },
+    },
   },
   {
     name: "failover.durability",

@@ -17,13 +17,13 @@ const topology = process.env["TOPOLOGY"] || undefined;
 
 /**
  * Applies the example in a namespace, as `kubectl apply -f` does. A cluster that exists already gets the
- * agents of this checkout, since they are what is tested.
+ * agents of this checkout, since they are what is tested, and `more` of the spec.
  */
-export async function applyExample(namespace: string): Promise<void> {
+export async function applyExample(namespace: string, more: object = {}): Promise<void> {
   await ensureNamespace(namespace);
   if (topology === undefined) await kubectl(["-n", namespace, "apply", "-f", join(CHECKOUT, EXAMPLE)]);
   else await applyCluster({ namespace, name: EXAMPLE_NAME }, {});
-  const update = { spec: { update: { agent: "now" } } };
+  const update = { spec: { update: { agent: "now" }, ...more } };
   const name = ["mysqlclusters.porpoise.dev", EXAMPLE_NAME];
   await kubectl(["-n", namespace, "patch", ...name, "--type=merge", "-p", JSON.stringify(update)]);
 }

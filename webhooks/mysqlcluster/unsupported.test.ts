@@ -83,6 +83,7 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "failover.auto": ["capabilities/cluster/intent.ts", "failover.auto"],
   "failover.onDivergence": ["capabilities/cluster/intent.ts", "failover.onDivergence"],
   "failover.durability": ["capabilities/instances/pod.ts", "failover.durability"],
+  "failover.catchUpDelay": ["capabilities/cluster/intent.ts", "failover.catchUpDelay"],
   "failover.wait": ["capabilities/cluster/intent.ts", "failover.wait"],
   "failover.zones": ["capabilities/cluster/zones.ts", "spec.failover"],
   "services.replicas.maxLag": ["capabilities/cluster/intent.ts", "maxLag"],

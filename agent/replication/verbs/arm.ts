@@ -2,8 +2,15 @@
 import { admitNewPassword } from "../../systemAccounts/systemAccounts";
 import { hasForeignTables } from "../../mysqld/foreignTables";
 import { dropRivals, readRivals } from "../../systemAccounts/replicasName";
+import type { Server } from "../../mysqld/server";
 import { errorNumber } from "../../mysqld/session";
-import { DURABLE, lockedAddresses, readmitAddress, replicationAccount } from "../../mysqld/sql";
+import {
+  DURABLE,
+  lockedAddresses,
+  READ_SEMI_SYNC,
+  readmitAddress,
+  replicationAccount,
+} from "../../mysqld/sql";
 import { IS_SITE } from "../../site/sql";
 import { unlogged, type Handler, type VerbContext } from "./context";
 import { setSemiSync } from "./setAcks";
@@ -17,6 +24,20 @@ export const arm: Handler<"arm"> = async (context, { k }) => {
   monitor.start(term);
   return { type: "armed", term };
 };
+
+const looksFor = (username: string): string[] => [lockedAddresses(username), IS_SITE, readRivals(username)];
+
+/**
+ * Asks what `arm` will ask, while writers do not wait yet: after hours without, it takes mysqld and this
+ * agent several times as long as the second time. Never rejects.
+ */
+export async function rehearseArm(server: Server): Promise<void> {
+  const ask = async (): Promise<void> => {
+    const { username } = replicationAccount(await server.options.secrets());
+    await server.session("arm").batch([...looksFor(username), READ_SEMI_SYNC]);
+  };
+  await ask().catch(() => undefined);
+}
 
 /**
  * After a dump of another server mysqld may have no tables of accounts any more, and gets them back when it
@@ -40,8 +61,7 @@ async function admitAll(context: VerbContext): Promise<void> {
     await context.query("SET GLOBAL super_read_only=OFF");
     await unlogged(context, statements);
   };
-  const looks = [lockedAddresses(username), IS_SITE, readRivals(username)];
-  const [rows = [], site = [], rivals = []] = await context.batch(looks);
+  const [rows = [], site = [], rivals = []] = await context.batch(looksFor(username));
   server.hasSiteTable = site.length > 0;
   if (rows.length > 0) await run(rows.map(({ host }) => readmitAddress(username, String(host))));
   await dropRivals(server, { username, rivals }, run);

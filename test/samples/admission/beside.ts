@@ -59,6 +59,14 @@ const CLUSTERS: readonly Case[] = [
     "spec.failover.wait: needs topology async; got raft. Remove it.",
   ),
   refused(
+    cluster({ topology: "group", failover: { catchUpDelay: "20ms" } }),
+    "spec.failover.catchUpDelay: needs topology raft or async; got group. Remove it.",
+  ),
+  refused(
+    cluster({ failover: { catchUpDelay: "1s" } }),
+    "spec.failover.catchUpDelay: must be 1ms to 100ms; got 1s. Write it as 20ms.",
+  ),
+  refused(
     cluster({ maintenance: { restarts: "window" } }),
     "spec.maintenance.windows: needed by restarts: window and upgrade: patch; got none. Add one.",
   ),
