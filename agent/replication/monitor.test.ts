@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -78,7 +79,9 @@ test("a mysqld that answers nothing for long is told as stalled, once", async ()
 
 describe("a lock keeps the primary's own row out", () => {
   let directory: string;
-  beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "monitor-"))));
+  // In memory: a disk that other tests keep busy would be the hung one.
+  const parent = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
+  beforeEach(async () => void (directory = await mkdtemp(join(parent, "monitor-"))));
   afterEach(() => rm(directory, { recursive: true }));
 
   /** What is reported of an open primary whose rows mysqld answers with "Lock wait timeout exceeded". */

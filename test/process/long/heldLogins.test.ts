@@ -1,16 +1,20 @@
 /** Clients that come to the successor of a hand-over early wait there, and are served only once it is open. */
-import type { Connection, RowDataPacket } from "mysql2/promise";
+import { join } from "node:path";
+import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
+import { ACCOUNTS, Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
 import { PATIENT } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
+import { prepareTable } from "../writers";
 
 let cluster: Cluster;
-const stopped: number[] = [];
-const goOn = () => stopped.splice(0).forEach((pid) => process.kill(pid, "SIGCONT"));
+const releases: (() => void)[] = [];
+const goOn = () => releases.splice(0).forEach((release) => release());
 
 beforeAll(async () => {
   cluster = await Cluster.start({ net: 174, template: true, ...PATIENT });
+  await cluster.settled();
+  await prepareTable(cluster);
 }, 300_000);
 afterEach(goOn);
 afterAll(() => cluster.close());
@@ -25,14 +29,21 @@ const firstOf = (connection: Connection): Promise<string> =>
 
 const atLogin = async (member: Instance) => (await member.sql("SELECT @@init_connect text"))[0]?.["text"];
 
+/** No gate cuts the agents' account, and `read_only` waits for its lock. */
+async function keepOpen({ directory }: Instance): Promise<void> {
+  const { username: user, password } = ACCOUNTS.system;
+  const holder = await createConnection({ socketPath: join(directory, "run/mysqld.sock"), user, password });
+  releases.push(() => holder.destroy());
+  await holder.query("LOCK TABLES porpoise.term WRITE");
+}
+
 /** A hand-over in which the leader's mysqld does not close, with a client that waits at the successor. */
 async function halfWay(): Promise<{ successor: Instance; first: Promise<string> }> {
   for (let tries = 0; tries < 5; tries += 1) {
     const leader = await cluster.settled();
     const successor = cluster.instances.find((one) => one !== leader) as Instance;
-    const [pid, { term }] = [await leader.mysqldPid(), await leader.status()];
-    process.kill(pid, "SIGSTOP");
-    stopped.push(pid);
+    const { term } = await leader.status();
+    await keepOpen(leader);
     await leader.ask("POST", "/v1/transfer", { to: successor.name, reason: "a test" });
     for (let looks = 0; looks < 60; looks += 1, await sleep(10)) {
       const isHeld = await successor.sql("SELECT @@init_connect <> '' AND NOT @@offline_mode held").then(
@@ -60,7 +71,7 @@ test.each(["SIGKILL", "SIGSTOP"])("an agent that gets %s meanwhile lets nobody i
   const { successor, first } = await halfWay();
   const agent = await successor.agentPid();
   process.kill(agent, signal);
-  if (signal === "SIGSTOP") stopped.push(agent);
+  if (signal === "SIGSTOP") releases.push(() => process.kill(agent, "SIGCONT"));
   expect(await first).toBe("cut off");
   goOn();
   await cluster.settled();
