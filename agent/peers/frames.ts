@@ -21,7 +21,7 @@ export function frameText(bodies: readonly string[], port: number | undefined, r
 }
 
 /** Undefined: it is none. */
-function frameIn(line: string): Frame | undefined {
+export function frameIn(line: string): Frame | undefined {
   let value: unknown;
   try {
     value = JSON.parse(line);

@@ -2,9 +2,9 @@
  * `make bench-failover`: every fault on Porpoise and, in the same run and taking turns, on Group Replication.
  * N=100 incidents per row, PEER_N of each peer (default N), ROWS=a,b (default all),
  * PEERS=none|tuned|default|all, RESUME=1 goes on where a former run stopped, MINUTES=n stops after that time,
- * KEEP=1 leaves the clusters, INSTALL=0 measures what is installed, not this checkout. RESUME=1 on another
- * machine goes on from docs/figures/failover.csv. Raw: out/failover-raw.jsonl; then out/failover.json, and
- * docs/figures/failover* unless those are of a longer run.
+ * KEEP=1 leaves the clusters, INSTALL=0 measures what is installed, not this checkout, CATCH_UP_DELAY=20ms
+ * sets that field. RESUME=1 on another machine goes on from docs/figures/failover.csv. Raw:
+ * out/failover-raw.jsonl; then out/failover.json, and docs/figures/failover* unless those are of a longer run.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

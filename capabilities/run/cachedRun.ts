@@ -1,7 +1,8 @@
 /**
  * A cluster at rest costs no calls: it is looked at through the cache, by a run that must not write. As soon
  * as such a run wants to write anything, it ends, and the cluster is run again with the API server itself:
- * nothing is ever written, deleted or asked of an agent because of what a watch said some time ago.
+ * nothing is ever written, deleted or asked of an agent because of what a watch said some time ago. Only
+ * figures of the status that move by themselves are written at once.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Intent } from "../../api/wire/intent";

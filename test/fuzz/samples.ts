@@ -129,6 +129,10 @@ export const REPORTS = [
   }),
 ];
 const beat = heartbeatReply("x-1.b");
+export const FRAMES = [
+  json({ messages: [{ type: "hello" }], port: "3306", refused: "409: another cluster" }),
+];
+
 export const MESSAGES = [
   json(heartbeat()),
   ...("message" in beat ? [json(beat.message)] : []),

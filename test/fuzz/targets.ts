@@ -11,6 +11,7 @@ import { scanFile } from "../../agent/binlog/scan";
 import { GeneralLog } from "../../agent/logs/generalLog";
 import { Lines } from "../../agent/logs/lines";
 import { SlowLog } from "../../agent/logs/slowLog";
+import { frameIn } from "../../agent/peers/frames";
 import { parseMessage } from "../../agent/raftTopology/messages";
 import { step } from "../../agent/raft";
 import { readAccountsReport, readStatus } from "../../agentClient/agentAnswers";
@@ -209,6 +210,7 @@ function optionFile(input: Buffer): void {
 
 export const TARGETS: readonly Target[] = [
   { name: "option-files", spoil: bytes(samples.OPTION_FILES), read: optionFile },
+  { name: "frames", spoil: json(samples.FRAMES), read: asText(frameIn) },
   { name: "gtids", spoil: bytes(samples.GTID_SETS), read: asText(gtidSet) },
   { name: "quantities", spoil: bytes(samples.QUANTITIES), read: asText(quantity) },
   { name: "durations", spoil: bytes(samples.DURATIONS), read: asText(duration) },
