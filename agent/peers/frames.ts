@@ -2,6 +2,7 @@
 import type { Duplex } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import { isMap } from "../../api/kinds/isMap";
+import { lineSplitter } from "../supervisor/protocol";
 
 /** A heartbeat names each server UUID that ever was, 39 bytes each: room for 400,000. */
 export const MESSAGE_BYTES_MAX = 16 << 20;
@@ -36,17 +37,18 @@ export function frameIn(line: string): Frame | undefined {
 
 /** What is no frame, or too long for one, ends the connection. */
 export function readFrames(socket: Duplex, take: (frame: Frame) => void): void {
-  let rest = "";
   const decoder = new StringDecoder("utf8");
-  socket.on("data", (piece: Buffer) => {
-    const lines = decoder.write(piece).split("\n");
-    lines[0] = rest + lines[0];
-    rest = lines.pop() ?? "";
-    for (const line of lines) {
-      const frame = line.length > MESSAGE_BYTES_MAX ? undefined : frameIn(line);
-      if (frame === undefined) socket.destroy(new Error("it sent what is no frame"));
-      else if (!socket.destroyed) take(frame);
+  const split = lineSplitter(MESSAGE_BYTES_MAX);
+  const framesIn = (piece: Buffer): (Frame | undefined)[] => {
+    try {
+      return split(decoder.write(piece)).map(frameIn);
+    } catch {
+      return [undefined];
     }
-    if (rest.length > MESSAGE_BYTES_MAX) socket.destroy(new Error("it sent too long a frame"));
+  };
+  socket.on("data", (piece: Buffer) => {
+    for (const frame of framesIn(piece))
+      if (frame === undefined) socket.destroy(new Error("it sent what is no frame, or too long a one"));
+      else if (!socket.destroyed) take(frame);
   });
 }

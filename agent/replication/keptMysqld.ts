@@ -194,11 +194,12 @@ export abstract class KeptMysqld implements MemberMysqld {
   /** This member has just opened as the leader. `afterMs`: for clients to go first. */
   protected opened(afterMs = 0): void {
     this.site.opened();
-    const term = this.writesTerm();
-    const begin = (): void => void (this.writesTerm() === term && this.beginWrites());
     if (this.site.isClosed) return;
-    if (afterMs === 0) this.beginWrites();
-    else setTimeout(begin, afterMs).unref();
+    if (afterMs === 0) return this.beginWrites();
+    const term = this.writesTerm();
+    setTimeout(() => {
+      if (term !== undefined && this.writesTerm() === term) this.beginWrites();
+    }, afterMs).unref();
   }
 
   /** What only the writer does: accounts of the Secrets, and scheduled events. */

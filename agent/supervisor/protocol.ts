@@ -121,9 +121,10 @@ export type FromSupervisor = Answer | Notice;
 export function lineSplitter(maxLength = 1_000_000): (chunk: string) => string[] {
   let rest = "";
   return (chunk) => {
-    const lines = (rest + chunk).split("\n");
+    const lines = chunk.split("\n");
+    lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";
-    if (rest.length > maxLength) throw new Error("line too long on the supervisor's socket");
+    if (rest.length > maxLength) throw new Error(`a line of more than ${maxLength} characters`);
     return lines.filter((line) => line !== "");
   };
 }

@@ -28,8 +28,8 @@ export const arm: Handler<"arm"> = async (context, { k }) => {
 const looksFor = (username: string): string[] => [lockedAddresses(username), IS_SITE, readRivals(username)];
 
 /**
- * Asks what `arm` will ask, while writers do not wait yet: after hours without, it takes mysqld and this
- * agent several times as long as the second time. Never rejects.
+ * Asks what `arm` will ask, while writers do not wait yet: the second time mysqld has the tables open, and
+ * this agent its readers of the rows. Never rejects.
  */
 export async function rehearseArm(server: Server): Promise<void> {
   const ask = async (): Promise<void> => {
