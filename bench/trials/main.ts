@@ -4,7 +4,8 @@
  * PEERS=none|tuned|default|all, RESUME=1 goes on where a former run stopped, MINUTES=n stops after that time,
  * KEEP=1 leaves the clusters, INSTALL=0 measures what is installed, not this checkout, CATCH_UP_DELAY=20ms
  * sets that field. RESUME=1 on another machine goes on from docs/figures/failover.csv. Raw:
- * out/failover-raw.jsonl; then out/failover.json, and docs/figures/failover* unless those are of a longer run.
+ * out/failover-raw.jsonl; then out/failover.json, and docs/figures/failover* unless those are of a longer
+ * run.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
