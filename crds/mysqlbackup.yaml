@@ -26,29 +26,12 @@ spec:
       additionalPrinterColumns:
         - { name: Cluster, type: string, jsonPath: .spec.cluster, description: The cluster that is backed up }
         - { name: Method, type: string, jsonPath: .spec.method, description: How it is made, priority: 1 }
-        - {
-            name: Progress,
-            type: string,
-            jsonPath: .status.progress.percent,
-            description: How much of the present step is done,
-          }
+        - { name: Progress, type: string, jsonPath: .status.progress.percent, description: How much of the present step is done }
         - { name: Size, type: string, jsonPath: .status.size, description: Size in the store }
         - { name: Phase, type: string, jsonPath: .status.phase, description: How far it is }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
-        - {
-            name: Expires,
-            type: string,
-            jsonPath: .spec.expires,
-            priority: 1,
-            description: When it is removed after its end,
-          }
-        - {
-            name: Location,
-            type: string,
-            jsonPath: .status.location,
-            priority: 1,
-            description: Where its data is,
-          }
+        - { name: Expires, type: string, jsonPath: .spec.expires, priority: 1, description: When it is removed after its end }
+        - { name: Location, type: string, jsonPath: .status.location, priority: 1, description: Where its data is }
       schema:
         openAPIV3Schema:
           type: object
@@ -173,14 +156,8 @@ spec:
               type: object
               description: The backup as it is. Written by Porpoise alone.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Pending, Running, Verifying, Succeeded, Failed],
-                    description: "How far it has got, in one word; the conditions say why.",
-                  }
-                observedGeneration:
-                  { type: integer, format: int64, description: metadata.generation this status is about. }
+                phase: { type: string, enum: [Pending, Running, Verifying, Succeeded, Failed], description: "How far it has got, in one word; the conditions say why." }
+                observedGeneration: { type: integer, format: int64, description: metadata.generation this status is about. }
                 conditions:
                   type: array
                   maxItems: 16
@@ -192,26 +169,13 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Complete or Failed." }
-                      status:
-                        { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
+                      status: { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
                       reason: { type: string, maxLength: 64, description: "Why, in one word." }
                       message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
-                      lastTransitionTime:
-                        { type: string, format: date-time, description: When status last changed. }
-                      observedGeneration:
-                        { type: integer, format: int64, description: metadata.generation it is about. }
-                location:
-                  {
-                    type: string,
-                    maxLength: 2048,
-                    description: "Where its data is, such as s3://shop-mysql/5e0c…/base/20261121T023000Z-4b0c1a5e.",
-                  }
-                path:
-                  {
-                    type: string,
-                    maxLength: 1024,
-                    description: "The same below the store's prefix: what bootstrap.restore takes with a store.",
-                  }
+                      lastTransitionTime: { type: string, format: date-time, description: When status last changed. }
+                      observedGeneration: { type: integer, format: int64, description: metadata.generation it is about. }
+                location: { type: string, maxLength: 2048, description: "Where its data is, such as s3://shop-mysql/5e0c…/base/20261121T023000Z-4b0c1a5e." }
+                path: { type: string, maxLength: 1024, description: "The same below the store's prefix: what bootstrap.restore takes with a store." }
                 store:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
@@ -220,51 +184,19 @@ spec:
                   type: object
                   description: Where it is, while it runs.
                   properties:
-                    step:
-                      {
-                        type: string,
-                        maxLength: 32,
-                        description: "What is done now: starting, copying, checking, storing.",
-                      }
-                    percent:
-                      {
-                        type: string,
-                        maxLength: 8,
-                        description: "How much of the step is done, such as 42%.",
-                      }
-                    done:
-                      {
-                        type: string,
-                        maxLength: 20,
-                        description: "Bytes of the step that are done, such as 8.2Gi.",
-                      }
+                    step: { type: string, maxLength: 32, description: "What is done now: starting, copying, checking, storing." }
+                    percent: { type: string, maxLength: 8, description: "How much of the step is done, such as 42%." }
+                    done: { type: string, maxLength: 20, description: "Bytes of the step that are done, such as 8.2Gi." }
                     total: { type: string, maxLength: 20, description: "Bytes of the step, such as 19.5Gi." }
                     rate: { type: string, maxLength: 24, description: "Bytes a second, such as 80Mi/s." }
-                    left:
-                      {
-                        type: string,
-                        maxLength: 16,
-                        description: "How long the step still takes at this rate, such as 3m.",
-                      }
+                    left: { type: string, maxLength: 16, description: "How long the step still takes at this rate, such as 3m." }
                 gtid: { type: string, maxLength: 65536, description: Transactions it holds. }
-                version:
-                  { type: string, maxLength: 64, description: Version of MySQL that the data belongs to. }
+                version: { type: string, maxLength: 64, description: Version of MySQL that the data belongs to. }
                 size: { type: string, maxLength: 20, description: "Size in the store, such as 8.2Gi." }
                 dataSize: { type: string, maxLength: 20, description: "Size of its data, unpacked." }
-                snapshot:
-                  {
-                    type: string,
-                    maxLength: 253,
-                    description: "VolumeSnapshot that has its data, in the cluster's namespace.",
-                  }
-                noSnapshot:
-                  {
-                    type: string,
-                    maxLength: 1024,
-                    description: "Why it is a copy, although method is snapshot.",
-                  }
-                source:
-                  { type: string, maxLength: 64, description: "Instance it was read from, such as shop-2." }
+                snapshot: { type: string, maxLength: 253, description: "VolumeSnapshot that has its data, in the cluster's namespace." }
+                noSnapshot: { type: string, maxLength: 1024, description: "Why it is a copy, although method is snapshot." }
+                source: { type: string, maxLength: 64, description: "Instance it was read from, such as shop-2." }
                 failures: { type: integer, format: int32, description: How many attempts have failed. }
                 retryAt: { type: string, format: date-time, description: When it is tried again. }
                 startTime: { type: string, format: date-time, description: When it began. }

@@ -121,14 +121,7 @@ spec:
                     - rule: has(self.last) || has(self.__for__) || has(self.daily) || has(self.weekly) || has(self.monthly)
                       message: "spec.keep: needs last, for, daily, weekly or monthly; got none. Write one, or remove keep."
                   properties:
-                    last:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 1,
-                        maximum: 10000,
-                        description: "This many of the last ones that succeeded, however old.",
-                      }
+                    last: { type: integer, format: int32, minimum: 1, maximum: 10000, description: "This many of the last ones that succeeded, however old." }
                     for:
                       type: string
                       maxLength: 20
@@ -137,30 +130,9 @@ spec:
                         - rule: self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
                           messageExpression: >-
                             'spec.keep.for: must be a whole number of s, m, h or d; got ' + self + '. Write it as 30d.'
-                    daily:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 1,
-                        maximum: 10000,
-                        description: "The last one of each day, for this many of the last days that have any, in UTC.",
-                      }
-                    weekly:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 1,
-                        maximum: 1000,
-                        description: "The last one of each week, for this many weeks, which begin on Monday.",
-                      }
-                    monthly:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 1,
-                        maximum: 1000,
-                        description: "The last one of each month, for this many months.",
-                      }
+                    daily: { type: integer, format: int32, minimum: 1, maximum: 10000, description: "The last one of each day, for this many of the last days that have any, in UTC." }
+                    weekly: { type: integer, format: int32, minimum: 1, maximum: 1000, description: "The last one of each week, for this many weeks, which begin on Monday." }
+                    monthly: { type: integer, format: int32, minimum: 1, maximum: 1000, description: "The last one of each month, for this many months." }
                 template:
                   type: object
                   default: {}
@@ -221,14 +193,8 @@ spec:
               type: object
               description: The schedule as it is. Written by Porpoise alone.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Pending, Active, Suspended, Failed],
-                    description: "What it is doing, in one word; the conditions say why.",
-                  }
-                observedGeneration:
-                  { type: integer, format: int64, description: metadata.generation this status is about. }
+                phase: { type: string, enum: [Pending, Active, Suspended, Failed], description: "What it is doing, in one word; the conditions say why." }
+                observedGeneration: { type: integer, format: int64, description: metadata.generation this status is about. }
                 conditions:
                   type: array
                   maxItems: 16
@@ -240,14 +206,11 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Ready, Stalled." }
-                      status:
-                        { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
+                      status: { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
                       reason: { type: string, maxLength: 64, description: "Why, in one word." }
                       message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
-                      lastTransitionTime:
-                        { type: string, format: date-time, description: When status last changed. }
-                      observedGeneration:
-                        { type: integer, format: int64, description: metadata.generation it is about. }
+                      lastTransitionTime: { type: string, format: date-time, description: When status last changed. }
+                      observedGeneration: { type: integer, format: int64, description: metadata.generation it is about. }
                 lastRun: { type: string, format: date-time, description: When a backup was last started. }
                 nextRun: { type: string, format: date-time, description: When the next one starts. }
                 lastSuccess: { type: string, format: date-time, description: When a backup last succeeded. }

@@ -52,28 +52,8 @@ spec:
                   fieldPath: .allowedNamespaces
                   message: "spec.allowedNamespaces: a volume belongs to one namespace; got pvc. Remove it, or use nfs."
               properties:
-                secretName:
-                  {
-                    type: string,
-                    minLength: 1,
-                    maxLength: 253,
-                    x-kubernetes-validations:
-                      &objectName [
-                        {
-                          rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",
-                          messageExpression: "'must be a name in Kubernetes; got ' + self + '. Use small letters, digits, dashes and dots.'",
-                        },
-                      ],
-                    description: "Secret with the credentials; the cloud's own identity of serviceAccountName when absent.",
-                  }
-                serviceAccountName:
-                  {
-                    type: string,
-                    minLength: 1,
-                    maxLength: 253,
-                    x-kubernetes-validations: *objectName,
-                    description: "ServiceAccount, in the namespace of each cluster, of the pods that read and write there, for a cloud that knows it (workload identity); one without any rights when absent.",
-                  }
+                secretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: &objectName [{ rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')", messageExpression: "'must be a name in Kubernetes; got ' + self + '. Use small letters, digits, dashes and dots.'" }], description: "Secret with the credentials; the cloud's own identity of serviceAccountName when absent." }
+                serviceAccountName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: "ServiceAccount, in the namespace of each cluster, of the pods that read and write there, for a cloud that knows it (workload identity); one without any rights when absent." }
                 s3:
                   type: object
                   required: [bucket]
@@ -82,33 +62,9 @@ spec:
                     bucket: { type: string, minLength: 3, maxLength: 63, description: Name of the bucket. }
                     prefix: { type: string, maxLength: 512, description: Prefix of all names in it. }
                     region: { type: string, maxLength: 63, description: Its region. }
-                    endpoint:
-                      {
-                        type: string,
-                        maxLength: 512,
-                        x-kubernetes-validations:
-                          [
-                            {
-                              rule: "self.matches('^https?://[^ ]+$')",
-                              messageExpression: "'spec.s3.endpoint: must be an address; got ' + self + '. Write it as https://s3.example.com.'",
-                            },
-                          ],
-                        description: "Address, if it is not Amazon's.",
-                      }
-                    pathStyle:
-                      {
-                        type: boolean,
-                        default: false,
-                        description: "true puts the bucket into the path, as most services other than Amazon need.",
-                      }
-                    caSecretName:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 253,
-                        x-kubernetes-validations: *objectName,
-                        description: Secret with the ca.crt to check the address with.,
-                      }
+                    endpoint: { type: string, maxLength: 512, x-kubernetes-validations: [{ rule: "self.matches('^https?://[^ ]+$')", messageExpression: "'spec.s3.endpoint: must be an address; got ' + self + '. Write it as https://s3.example.com.'" }], description: "Address, if it is not Amazon's." }
+                    pathStyle: { type: boolean, default: false, description: "true puts the bucket into the path, as most services other than Amazon need." }
+                    caSecretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: Secret with the ca.crt to check the address with. }
                 gcs:
                   type: object
                   required: [bucket]
@@ -121,86 +77,35 @@ spec:
                   required: [container]
                   description: Azure Blob Storage.
                   properties:
-                    container:
-                      { type: string, minLength: 3, maxLength: 63, description: Name of the container. }
+                    container: { type: string, minLength: 3, maxLength: 63, description: Name of the container. }
                     prefix: { type: string, maxLength: 512, description: Prefix of all names in it. }
-                    endpoint:
-                      {
-                        type: string,
-                        maxLength: 512,
-                        x-kubernetes-validations:
-                          [
-                            {
-                              rule: "self.matches('^https?://[^ ]+$')",
-                              messageExpression: "'spec.azure.endpoint: must be an address; got ' + self + '. Write it as https://shop.blob.core.windows.net.'",
-                            },
-                          ],
-                        description: "Address of the storage account, such as https://shop.blob.core.windows.net.",
-                      }
+                    endpoint: { type: string, maxLength: 512, x-kubernetes-validations: [{ rule: "self.matches('^https?://[^ ]+$')", messageExpression: "'spec.azure.endpoint: must be an address; got ' + self + '. Write it as https://shop.blob.core.windows.net.'" }], description: "Address of the storage account, such as https://shop.blob.core.windows.net." }
                 pvc:
                   type: object
                   required: [claimName]
                   description: A volume of the namespace that several pods may mount at once.
                   properties:
-                    claimName:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 253,
-                        x-kubernetes-validations: *objectName,
-                        description: Name of the PersistentVolumeClaim.,
-                      }
-                    path:
-                      {
-                        type: string,
-                        maxLength: 1024,
-                        x-kubernetes-validations:
-                          [
-                            {
-                              rule: "!self.startsWith('/') && !self.contains('..')",
-                              messageExpression: "'spec.pvc.path: must be names with slashes between them; got ' + self + '. Write it as backups/shop.'",
-                            },
-                          ],
-                        description: Directory in it.,
-                      }
+                    claimName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: *objectName, description: Name of the PersistentVolumeClaim. }
+                    path: { type: string, maxLength: 1024, x-kubernetes-validations: [{ rule: "!self.startsWith('/') && !self.contains('..')", messageExpression: "'spec.pvc.path: must be names with slashes between them; got ' + self + '. Write it as backups/shop.'" }], description: Directory in it. }
                 nfs:
                   type: object
                   required: [server, path]
                   description: An NFS server.
                   properties:
                     server: { type: string, minLength: 1, maxLength: 253, description: Host name or address. }
-                    path:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 1024,
-                        x-kubernetes-validations:
-                          [
-                            {
-                              rule: "self.startsWith('/')",
-                              messageExpression: "'spec.nfs.path: must begin with a slash; got ' + self + '. Write it as /exports/mysql.'",
-                            },
-                          ],
-                        description: Directory it exports.,
-                      }
+                    path: { type: string, minLength: 1, maxLength: 1024, x-kubernetes-validations: [{ rule: "self.startsWith('/')", messageExpression: "'spec.nfs.path: must begin with a slash; got ' + self + '. Write it as /exports/mysql.'" }], description: Directory it exports. }
                 allowedNamespaces:
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: set
-                  description: 'Other namespaces whose clusters may use it, or ["*"]. Their Jobs are given its credentials: whoever may read Secrets there can read everything that it holds.'
+                  description: "Other namespaces whose clusters may use it, or [\"*\"]. Their Jobs are given its credentials: whoever may read Secrets there can read everything that it holds."
                   items: { type: string, minLength: 1, maxLength: 63 }
             status:
               type: object
               description: The store as it was seen last. Written by Porpoise alone.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Checking, Ready, Unreachable],
-                    description: "Whether it answers, in one word; the conditions say why.",
-                  }
-                observedGeneration:
-                  { type: integer, format: int64, description: metadata.generation this status is about. }
+                phase: { type: string, enum: [Checking, Ready, Unreachable], description: "Whether it answers, in one word; the conditions say why." }
+                observedGeneration: { type: integer, format: int64, description: metadata.generation this status is about. }
                 conditions:
                   type: array
                   maxItems: 16
@@ -212,16 +117,12 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Ready." }
-                      status:
-                        { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
+                      status: { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
                       reason: { type: string, maxLength: 64, description: "Why, in one word." }
                       message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
-                      lastTransitionTime:
-                        { type: string, format: date-time, description: When status last changed. }
-                      observedGeneration:
-                        { type: integer, format: int64, description: metadata.generation it is about. }
-                location:
-                  { type: string, maxLength: 2048, description: "Where it is, such as s3://shop-mysql/prod." }
+                      lastTransitionTime: { type: string, format: date-time, description: When status last changed. }
+                      observedGeneration: { type: integer, format: int64, description: metadata.generation it is about. }
+                location: { type: string, maxLength: 2048, description: "Where it is, such as s3://shop-mysql/prod." }
                 backups: { type: integer, format: int64, description: Complete backups that it holds. }
                 size: { type: string, maxLength: 20, description: "What it holds altogether, such as 120Gi." }
                 checkedAt: { type: string, format: date-time, description: When it was last checked. }

@@ -1868,13 +1868,7 @@ spec:
                       {
                         type: string,
                         maxLength: 36,
-                        x-kubernetes-validations:
-                          [
-                            {
-                              rule: "self.matches('^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')",
-                              messageExpression: "'spec.replicaOf.clusterId: must be a UUID; got ' + self + '. Copy status.clusterId of the other cluster.'",
-                            },
-                          ],
+                        x-kubernetes-validations: [{ rule: "self.matches('^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')", messageExpression: "'spec.replicaOf.clusterId: must be a UUID; got ' + self + '. Copy status.clusterId of the other cluster.'" }],
                         description: "status.clusterId of a MySQLCluster in another Kubernetes. endpoints lead to its primary; without them it is followed by store alone.",
                       }
                     store:

@@ -132,14 +132,8 @@ spec:
               type: object
               description: The database as it is. Written by Porpoise alone.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Pending, Ready, Failed, Deleting],
-                    description: "What is being done, in one word; the conditions say why.",
-                  }
-                observedGeneration:
-                  { type: integer, format: int64, description: metadata.generation this status is about. }
+                phase: { type: string, enum: [Pending, Ready, Failed, Deleting], description: "What is being done, in one word; the conditions say why." }
+                observedGeneration: { type: integer, format: int64, description: metadata.generation this status is about. }
                 conditions:
                   type: array
                   maxItems: 16
@@ -151,12 +145,9 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Ready, Stalled." }
-                      status:
-                        { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
+                      status: { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
                       reason: { type: string, maxLength: 64, description: "Why, in one word." }
                       message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
-                      lastTransitionTime:
-                        { type: string, format: date-time, description: When status last changed. }
-                      observedGeneration:
-                        { type: integer, format: int64, description: metadata.generation it is about. }
+                      lastTransitionTime: { type: string, format: date-time, description: When status last changed. }
+                      observedGeneration: { type: integer, format: int64, description: metadata.generation it is about. }
                 name: { type: string, maxLength: 64, description: Name of the database in MySQL. }

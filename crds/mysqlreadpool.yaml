@@ -82,14 +82,8 @@ spec:
               type: object
               description: The pool as it is. Written by Porpoise alone.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Scaling, Ready, Waiting],
-                    description: "What is being done, in one word; the conditions say why.",
-                  }
-                observedGeneration:
-                  { type: integer, format: int64, description: metadata.generation this status is about. }
+                phase: { type: string, enum: [Scaling, Ready, Waiting], description: "What is being done, in one word; the conditions say why." }
+                observedGeneration: { type: integer, format: int64, description: metadata.generation this status is about. }
                 conditions:
                   type: array
                   maxItems: 16
@@ -101,13 +95,10 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Ready." }
-                      status:
-                        { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
+                      status: { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
                       reason: { type: string, maxLength: 64, description: "Why, in one word." }
                       message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
-                      lastTransitionTime:
-                        { type: string, format: date-time, description: When status last changed. }
-                      observedGeneration:
-                        { type: integer, format: int64, description: metadata.generation it is about. }
+                      lastTransitionTime: { type: string, format: date-time, description: When status last changed. }
+                      observedGeneration: { type: integer, format: int64, description: metadata.generation it is about. }
                 instances: { type: integer, format: int32, description: Instances that there are. }
                 selector: { type: string, maxLength: 512, description: Label selector of their pods. }

@@ -24,18 +24,8 @@ spec:
       subresources:
         status: {}
       additionalPrinterColumns:
-        - {
-            name: Cluster,
-            type: string,
-            jsonPath: .spec.cluster,
-            description: The cluster whose data is replaced,
-          }
-        - {
-            name: To,
-            type: string,
-            jsonPath: .status.restoredTo,
-            description: Where in its history it was brought,
-          }
+        - { name: Cluster, type: string, jsonPath: .spec.cluster, description: The cluster whose data is replaced }
+        - { name: To, type: string, jsonPath: .status.restoredTo, description: Where in its history it was brought }
         - { name: Phase, type: string, jsonPath: .status.phase, description: How far it is }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
       schema:
@@ -120,13 +110,7 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
-                  x-kubernetes-validations:
-                    [
-                      {
-                        rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",
-                        messageExpression: "'must be a name in Kubernetes; got ' + self + '. Use small letters, digits, dashes and dots.'",
-                      },
-                    ]
+                  x-kubernetes-validations: [{ rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')", messageExpression: "'must be a name in Kubernetes; got ' + self + '. Use small letters, digits, dashes and dots.'" }]
                   description: Name of a MySQLBackup of this namespace. Fixed at creation.
                 followed:
                   type: boolean
@@ -212,24 +196,8 @@ spec:
               type: object
               description: The restore as it is. Written by Porpoise alone.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum:
-                      [
-                        Pending,
-                        Preparing,
-                        Replaying,
-                        Swapping,
-                        AwaitingConclusion,
-                        Accepted,
-                        Reverted,
-                        Failed,
-                      ],
-                    description: "How far it has got, in one word; the conditions say why.",
-                  }
-                observedGeneration:
-                  { type: integer, format: int64, description: metadata.generation this status is about. }
+                phase: { type: string, enum: [Pending, Preparing, Replaying, Swapping, AwaitingConclusion, Accepted, Reverted, Failed], description: "How far it has got, in one word; the conditions say why." }
+                observedGeneration: { type: integer, format: int64, description: metadata.generation this status is about. }
                 conditions:
                   type: array
                   maxItems: 16
@@ -241,37 +209,20 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Complete or Failed." }
-                      status:
-                        { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
+                      status: { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
                       reason: { type: string, maxLength: 64, description: "Why, in one word." }
                       message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
-                      lastTransitionTime:
-                        { type: string, format: date-time, description: When status last changed. }
-                      observedGeneration:
-                        { type: integer, format: int64, description: metadata.generation it is about. }
-                restoredTo:
-                  {
-                    type: string,
-                    maxLength: 1024,
-                    description: "Time or transaction that the data was restored to.",
-                  }
-                instance:
-                  {
-                    type: string,
-                    maxLength: 63,
-                    description: "Instance on whose volume the data is exchanged. It keeps the previous data until you conclude.",
-                  }
+                      lastTransitionTime: { type: string, format: date-time, description: When status last changed. }
+                      observedGeneration: { type: integer, format: int64, description: metadata.generation it is about. }
+                restoredTo: { type: string, maxLength: 1024, description: "Time or transaction that the data was restored to." }
+                instance: { type: string, maxLength: 63, description: "Instance on whose volume the data is exchanged. It keeps the previous data until you conclude." }
                 swap:
                   type: object
                   description: "The last exchange of the data: how it is recognised, and how far it is."
                   properties:
-                    clusterId:
-                      { type: string, maxLength: 36, description: The id that the cluster has after it. }
-                    closedTime:
-                      { type: string, format: date-time, description: When the cluster was closed for it. }
-                    orderedTime:
-                      { type: string, format: date-time, description: When the instance was told to begin. }
-                    failure:
-                      { type: string, maxLength: 4096, description: Why the restored data is given up. }
+                    clusterId: { type: string, maxLength: 36, description: The id that the cluster has after it. }
+                    closedTime: { type: string, format: date-time, description: When the cluster was closed for it. }
+                    orderedTime: { type: string, format: date-time, description: When the instance was told to begin. }
+                    failure: { type: string, maxLength: 4096, description: Why the restored data is given up. }
                 startTime: { type: string, format: date-time, description: When it began. }
                 endTime: { type: string, format: date-time, description: When it ended. }

@@ -24,22 +24,11 @@ spec:
       subresources:
         status: {}
       additionalPrinterColumns:
-        - {
-            name: Cluster,
-            type: string,
-            jsonPath: .spec.cluster,
-            description: The cluster it is an account of,
-          }
+        - { name: Cluster, type: string, jsonPath: .spec.cluster, description: The cluster it is an account of }
         - { name: User, type: string, jsonPath: .status.name, description: Name of the account in MySQL }
         - { name: Phase, type: string, jsonPath: .status.phase, description: What is being done }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
-        - {
-            name: Secret,
-            type: string,
-            jsonPath: .status.secret,
-            priority: 1,
-            description: Secret to connect with,
-          }
+        - { name: Secret, type: string, jsonPath: .status.secret, priority: 1, description: Secret to connect with }
       schema:
         openAPIV3Schema:
           type: object
@@ -127,28 +116,8 @@ spec:
                     Where its password is, if it is yours. When absent, Porpoise creates one and keeps it in the Secret
                     <name>-mysql.
                   properties:
-                    secretName:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 253,
-                        x-kubernetes-validations:
-                          &objectName [
-                            {
-                              rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",
-                              messageExpression: "'must be a name in Kubernetes; got ' + self + '. Use small letters, digits, dashes and dots.'",
-                            },
-                          ],
-                        description: Name of a Secret of this namespace.,
-                      }
-                    key:
-                      {
-                        type: string,
-                        minLength: 1,
-                        maxLength: 253,
-                        default: password,
-                        description: Key of the Secret with the password.,
-                      }
+                    secretName: { type: string, minLength: 1, maxLength: 253, x-kubernetes-validations: &objectName [{ rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')", messageExpression: "'must be a name in Kubernetes; got ' + self + '. Use small letters, digits, dashes and dots.'" }], description: Name of a Secret of this namespace. }
+                    key: { type: string, minLength: 1, maxLength: 253, default: password, description: Key of the Secret with the password. }
                 rotate:
                   type: string
                   maxLength: 20
@@ -238,19 +207,10 @@ spec:
                   type: object
                   description: MySQL's limits of an account; 0 or absent is none.
                   properties:
-                    connections:
-                      { type: integer, format: int32, minimum: 0, description: Connections at a time. }
-                    queriesPerHour:
-                      { type: integer, format: int32, minimum: 0, description: Statements in an hour. }
-                    updatesPerHour:
-                      {
-                        type: integer,
-                        format: int32,
-                        minimum: 0,
-                        description: Statements that change data in an hour.,
-                      }
-                    connectionsPerHour:
-                      { type: integer, format: int32, minimum: 0, description: Logins in an hour. }
+                    connections: { type: integer, format: int32, minimum: 0, description: Connections at a time. }
+                    queriesPerHour: { type: integer, format: int32, minimum: 0, description: Statements in an hour. }
+                    updatesPerHour: { type: integer, format: int32, minimum: 0, description: Statements that change data in an hour. }
+                    connectionsPerHour: { type: integer, format: int32, minimum: 0, description: Logins in an hour. }
                 locked:
                   type: boolean
                   default: false
@@ -273,14 +233,8 @@ spec:
               type: object
               description: The account as it is. Written by Porpoise alone.
               properties:
-                phase:
-                  {
-                    type: string,
-                    enum: [Pending, Ready, Failed, Deleting],
-                    description: "What is being done, in one word; the conditions say why.",
-                  }
-                observedGeneration:
-                  { type: integer, format: int64, description: metadata.generation this status is about. }
+                phase: { type: string, enum: [Pending, Ready, Failed, Deleting], description: "What is being done, in one word; the conditions say why." }
+                observedGeneration: { type: integer, format: int64, description: metadata.generation this status is about. }
                 conditions:
                   type: array
                   maxItems: 16
@@ -292,14 +246,11 @@ spec:
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type: { type: string, maxLength: 64, description: "Ready, Stalled." }
-                      status:
-                        { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
+                      status: { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
                       reason: { type: string, maxLength: 64, description: "Why, in one word." }
                       message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
-                      lastTransitionTime:
-                        { type: string, format: date-time, description: When status last changed. }
-                      observedGeneration:
-                        { type: integer, format: int64, description: metadata.generation it is about. }
+                      lastTransitionTime: { type: string, format: date-time, description: When status last changed. }
+                      observedGeneration: { type: integer, format: int64, description: metadata.generation it is about. }
                 name: { type: string, maxLength: 32, description: Name of the account in MySQL. }
                 hosts:
                   type: array
@@ -307,10 +258,8 @@ spec:
                   x-kubernetes-list-type: atomic
                   description: Hosts the account exists for.
                   items: { type: string, maxLength: 255 }
-                secret:
-                  { type: string, maxLength: 253, description: Secret of this namespace to connect with. }
-                passwordChangedAt:
-                  { type: string, format: date-time, description: When its password was last replaced. }
+                secret: { type: string, maxLength: 253, description: Secret of this namespace to connect with. }
+                passwordChangedAt: { type: string, format: date-time, description: When its password was last replaced. }
                 binding:
                   type: object
                   description: The same Secret where the Service Binding specification looks for it.
