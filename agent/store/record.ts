@@ -62,11 +62,25 @@ export function dataUnsafe(host: HostRecord, bootId: string): boolean {
 export const mustHaveData = ({ durable, host }: StateRecord): boolean =>
   host.bootId !== "" && durable.config !== undefined && !durable.cloning;
 
+/** What a disk writes whole or not at all, in bytes. */
+export const SECTOR = 512;
+
 /**
  * The text of `state.json`. The release before this one must read it, too: when a new bundle does not hold,
  * the old one continues with what the new one wrote.
+ *
+ * What an election changes stands first, and blanks fill that sector: so the rest stays where it is
+ * (stateFile.ts).
  */
-export const formatRecord = (record: StateRecord): string => JSON.stringify(record, undefined, 1);
+export function formatRecord({ format, host, durable }: StateRecord): string {
+  const { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs, config, ...steady } = durable;
+  const first = { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs };
+  const termFirst = config && { ...{ term: config.term, version: config.version }, ...config };
+  const ordered = { format, host, durable: { ...first, config: termFirst, ...steady } };
+  const text = JSON.stringify(ordered, undefined, 1);
+  const end = text.indexOf('\n   "version"');
+  return end < 0 ? text : text.slice(0, end).padEnd(SECTOR) + text.slice(end);
+}
 
 /** @throws CorruptState naming the first field that is wrong. */
 export function parseRecord(text: string): StateRecord {

@@ -1,13 +1,11 @@
 /**
- * `state.json` on the data volume: written whole and flushed in a temporary file, then rename and fsync of
- * the directory. Elections wait for it, and each call waits for a thread on busy CPUs, so there is no call
- * that is not needed.
+ * `state.json` on the data volume.
  *
  * Writes are queued: what a `save` promised is on disk when it resolves, also when another came in between.
  */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, open, readFile, rm, type FileHandle } from "node:fs/promises";
+import { mkdir, readFile, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { POD_PATHS } from "../../api/wire/paths";
 import { replaceFile } from "../../api/wire/replaceFile";
@@ -21,6 +19,7 @@ import {
   type HostRecord,
   type StateRecord,
 } from "./record";
+import { StateFile } from "./stateFile";
 
 export interface Store {
   readonly durable: Durable;
@@ -43,11 +42,7 @@ export interface Store {
 export async function openStore(directory: string, instance: string): Promise<Store> {
   await mkdir(directory, { recursive: true });
   const found = await readRecord(directory);
-  const names = await open(directory, "r"); // For as long as the process lives.
-  const store = new FileStore(
-    { path: directory, names },
-    found ?? newRecord(instance, randomBytes(4).toString("hex")),
-  );
+  const store = new FileStore(directory, found ?? newRecord(instance, randomBytes(4).toString("hex")));
   if (found === undefined) await store.saveHost(store.host);
   return store;
 }
@@ -61,39 +56,33 @@ export async function changeRecord(
 ): Promise<void> {
   const found = await readRecord(directory);
   if (found === undefined) throw new Error(`${directory} has no state.json`);
-  const names = await open(directory, "r");
-  try {
-    await writeRecord({ path: directory, names }, change(found));
-  } finally {
-    await names.close();
-  }
+  await replaceFile(fileIn(directory), formatRecord(change(found)), { synced: "contentAndName" });
 }
+
+const fileIn = (directory: string): string => join(directory, "state.json");
 
 async function readRecord(directory: string): Promise<StateRecord | undefined> {
   try {
-    return parseRecord(await readFile(join(directory, "state.json"), "utf8"));
+    return parseRecord(await readFile(fileIn(directory), "utf8"));
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
     throw error;
   }
 }
 
-interface Directory {
-  readonly path: string;
-  readonly names: FileHandle;
-}
-
 class FileStore implements Store {
+  private readonly file: StateFile;
   private last: Promise<void> = Promise.resolve();
   /** What the restore has left (api/wire/backups.ts, RestoredData). */
   private readonly note: string;
   private isNoted: boolean;
 
   constructor(
-    private readonly directory: Directory,
+    directory: string,
     private record: StateRecord,
   ) {
-    this.note = join(dirname(directory.path), basename(POD_PATHS.restored));
+    this.file = new StateFile(fileIn(directory));
+    this.note = join(dirname(directory), basename(POD_PATHS.restored));
     this.isNoted = existsSync(this.note);
   }
 
@@ -126,14 +115,9 @@ class FileStore implements Store {
   private write(record: StateRecord): Promise<void> {
     this.record = record;
     // A failed write fails its own caller; the next one writes the whole record anyway.
-    const write = (): Promise<void> => writeRecord(this.directory, record);
+    const write = (): Promise<void> => this.file.write(formatRecord(record));
     const written = this.last.catch(() => undefined).then(() => retryWhileDiskFull(write));
     this.last = written;
     return written;
   }
-}
-
-async function writeRecord({ path, names }: Directory, record: StateRecord): Promise<void> {
-  await replaceFile(join(path, "state.json"), formatRecord(record), { synced: "content" });
-  await names.sync();
 }

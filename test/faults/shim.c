@@ -1,6 +1,6 @@
 /*
  * What a process of a member is told by the machine, changed by a control file of three numbers:
- *   [0] microseconds that every fsync and fdatasync takes longer
+ *   [0] microseconds that every fsync, fdatasync and write in place with O_DSYNC takes longer
  *   [1] nanoseconds by which the wall clock is ahead
  *   [2] bytes a second that the disk writes: what was written to files since the last fsync takes as long; 0 = no limit
  * Loaded with LD_PRELOAD into supervisor, agent and mysqld. The monotonic clock is not touched: no jump of a wall
@@ -26,6 +26,7 @@ static const volatile int64_t *control = none;
 static int (*real_fsync)(int);
 static int (*real_fdatasync)(int);
 static ssize_t (*real_write)(int, const void *, size_t);
+static ssize_t (*real_pwrite)(int, const void *, size_t, off64_t);
 static _Atomic int64_t written;
 static int (*real_clock_gettime)(clockid_t, struct timespec *);
 static int (*real_timedwait)(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
@@ -64,6 +65,13 @@ static void stall(void) {
     struct timespec time = {us / 1000000, (us % 1000000) * 1000};
     clock_nanosleep(CLOCK_MONOTONIC, 0, &time, NULL);
   }
+}
+
+/* The agent writes its votes so. */
+ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t offset) {
+  if (real_pwrite == NULL) real_pwrite = dlsym(RTLD_NEXT, "pwrite64");
+  if ((control[0] > 0 || control[2] > 0) && (fcntl(fd, F_GETFL) & O_DSYNC) != 0) stall();
+  return real_pwrite(fd, bytes, count, offset);
 }
 
 int fsync(int fd) {

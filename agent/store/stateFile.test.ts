@@ -1,0 +1,58 @@
+import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { Durable } from "../raft/types";
+import { formatRecord, newRecord, parseRecord, SECTOR, type StateRecord } from "./record";
+import { StateFile } from "./stateFile";
+
+let directory: string;
+beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "state-"))));
+afterEach(() => rm(directory, { recursive: true }));
+const path = (): string => join(directory, "state.json");
+
+const voters = [0, 1, 2].map((at) => `${"n".repeat(50)}-${at}.0123abcd`);
+const config = { voters, witnesses: [], k: 1, version: 4, term: 9 };
+const host = { bootId: "4a1f6f6c-0d0e-4d6b-9a55-5f0e1d2c3b4a", relaxed: true, running: true };
+
+function record(change: Partial<Durable> = {}, relaxed = true): StateRecord {
+  const fresh = newRecord("shop-0", "0123abcd");
+  return { ...fresh, host: { ...host, relaxed }, durable: { ...fresh.durable, term: 9, config, ...change } };
+}
+
+/** Whether the second was written in place; it is read back as it was given. */
+async function isInPlace(next: StateRecord, between = () => Promise.resolve()): Promise<boolean> {
+  const file = new StateFile(path());
+  await file.write(formatRecord(record()));
+  const before = await stat(path());
+  await between();
+  await file.write(formatRecord(next));
+  expect(parseRecord(await readFile(path(), "utf8"))).toEqual(next);
+  return (await stat(path())).ino === before.ino;
+}
+
+const won = { term: 1e12, vote: voters[0], ledTerm: 1e12, receivedTerm: 1e12, tail: true, lossy: true };
+
+test.each([
+  ["a vote", record({ term: 10, vote: voters[1] })],
+  ["all of a victory", record({ ...won, patienceMs: 120_000, config: { ...config, term: 1e12 } })],
+  ["a primary that flushes", record({}, false)],
+])("%s changes the first sector alone, in place", async (_what, next) => {
+  expect(formatRecord(next).slice(SECTOR)).toBe(formatRecord(record()).slice(SECTOR));
+  expect(await isInPlace(next)).toBe(true);
+});
+
+test.each([
+  ["of the same length", record({ term: 10, config: { ...config, version: 5 } })],
+  ["of another", record({ term: 10, abstain: true })],
+  ["with a first part that is too long", record({ vote: "v".repeat(SECTOR) })],
+])("a change of more than one sector could be torn, and is a new file: %s", async (_what, next) => {
+  expect(await isInPlace(next)).toBe(false);
+});
+
+test.each([
+  ["removed", () => rm(path())],
+  ["made longer", () => writeFile(path(), "x".repeat(5_000))],
+])("a file that somebody has %s is made anew", async (_what, meddle) => {
+  expect(await isInPlace(record({ term: 10 }), meddle)).toBe(false);
+});
