@@ -8,8 +8,24 @@ export interface Log {
   error(fields: object, message: string): void;
 }
 
-/** Written synchronously: the last line before a crash is the one that matters. */
+/** A hand-over logs a dozen lines, and each write wakes the supervisor and the container's runtime. */
+const GATHER_MS = 200;
+
+/** Warnings and errors are written at once, with all before them; the rest soon, or when the process ends. */
 export function createLog(options: { readonly level: string; readonly instance: string }): Log {
+  const out = pino.destination({ fd: 1, sync: true });
+  let gathered = "";
+  const flush = (): void => {
+    if (gathered !== "") out.write(gathered);
+    gathered = "";
+  };
+  process.on("exit", flush);
+  const write = (line: string): void => {
+    const isFirst = gathered === "";
+    gathered += line;
+    if (!line.startsWith('{"level":"info"')) flush();
+    else if (isFirst) setTimeout(flush, GATHER_MS).unref();
+  };
   return pino(
     {
       level: options.level,
@@ -17,7 +33,7 @@ export function createLog(options: { readonly level: string; readonly instance: 
       timestamp: pino.stdTimeFunctions.isoTime,
       formatters: { level: (label) => ({ level: label }) },
     },
-    pino.destination({ fd: 1, sync: true }),
+    { write },
   );
 }
 

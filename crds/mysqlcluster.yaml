@@ -546,11 +546,12 @@ spec:
                       maxLength: 20
                       description: >-
                         While a voting replica is more than half a second behind, each commit takes this much longer, so that it
-                        catches up. Without it writers are never slowed.
+                        catches up; 0ms never slows them. Without it they yield up to half of their commits a second, for up to 30 s after
+                        a voter has come back.
                       x-kubernetes-validations:
-                        - rule: self.matches('^([1-9][0-9]?|100)ms$')
+                        - rule: self.matches('^([1-9]?[0-9]|100)ms$')
                           messageExpression: >-
-                            'spec.failover.catchUpDelay: must be 1ms to 100ms; got ' + self + '. Write it as 20ms.'
+                            'spec.failover.catchUpDelay: must be 0ms to 100ms; got ' + self + '. Write it as 20ms.'
                     durability:
                       type: string
                       enum: [process, disk]

@@ -9,6 +9,7 @@
  */
 import { oneAtATime } from "../oneAtATime";
 import type { Session } from "./session";
+import { failsIf } from "./sql";
 
 /** Longer than the leader waits for members to turn and its gate to close (agent/raft/turnAhead.ts). */
 const HOLD_MS = 1_500;
@@ -18,8 +19,7 @@ const LOCK = "'porpoise.logins'";
 const MARK = "/* porpoise holds logins */";
 /** An expression. */
 export const ARE_HELD = `@@global.init_connect LIKE '${MARK}%'`;
-/** Two rows where one is expected are an error. */
-const AT_LOGIN = `${MARK} DO GET_LOCK(${LOCK}, 2), RELEASE_LOCK(${LOCK}); DO (SELECT 1 UNION ALL SELECT 1 FROM DUAL WHERE ${ARE_HELD})`;
+const AT_LOGIN = `${MARK} DO GET_LOCK(${LOCK}, 2), RELEASE_LOCK(${LOCK}); ${failsIf(ARE_HELD)}`;
 
 /** The user's own `init_connect` stays as it is: then clients are refused. */
 const MAY_HOLD = `SELECT IF(@@global.init_connect = '', GET_LOCK(${LOCK}, 0), 0) may`;
@@ -57,15 +57,20 @@ export class HeldLogins {
     });
   }
 
-  /** Those that wait go on after `open`, and only if that succeeds. @throws its error, or the server's */
-  letIn(open: () => Promise<unknown>): Promise<void> {
+  /**
+   * `open` runs the statements that it is given after its own, in one batch in this session: so those that
+   * wait go on only if it succeeds. @throws its error, or the server's
+   */
+  letIn(open: (then: readonly string[]) => Promise<unknown>): Promise<void> {
     return this.inTurn(async () => {
-      if (!this.areHeld) await this.end();
-      await open();
-      if (!this.areHeld) return;
-      clearTimeout(this.limit);
+      if (!this.areHeld) {
+        await this.end();
+        await open([]);
+        return;
+      }
       this.state = "unknown";
-      await this.session().batch(TAKE_BACK, LIMIT_MS);
+      await open(TAKE_BACK);
+      clearTimeout(this.limit);
       this.state = "free";
     });
   }

@@ -88,9 +88,10 @@ export class OptionKeeper {
     this.setAlone(dirtyPages(this.online ?? {}, flushing));
   }
 
-  /** Undefined: as the user set. The next agent takes it back with all else that nobody asks for. */
+  /** Never less than the user set. The next agent takes it back with all else that nobody asks for. */
   slowCommits(delayMs: number | undefined): void {
-    const delay = delayMs === undefined ? undefined : String(delayMs * 1_000);
+    const micros = Math.round((delayMs ?? 0) * 1_000);
+    const delay = micros > Number(this.online?.[COMMIT_DELAY] ?? 0) ? String(micros) : undefined;
     if (delay === this.slowed[COMMIT_DELAY]) return;
     this.slowed = delay === undefined ? {} : { [COMMIT_DELAY]: delay };
     this.setAlone({ [COMMIT_DELAY]: delay ?? this.online?.[COMMIT_DELAY] });

@@ -38,7 +38,7 @@ export class Server {
   /** Of an encrypted member. */
   readonly keyring: KeyringKeeper | undefined;
   readonly borrowed = new BorrowedLogins();
-  readonly logins = new HeldLogins(() => this.session("closeAhead"));
+  readonly logins = new HeldLogins(() => this.session("open"));
   /** k of the last arming; -1 = this agent has not armed mysqld since it started. */
   armedWith = -1;
   /** Other members are on their way into its group: a commit waits for them, and they have to log in here. */
@@ -47,6 +47,8 @@ export class Server {
   barrierBegun = false;
   /** The gate was closed and all commits answered: no client can get an OK until the next arming. */
   quiesced = false;
+  /** The term in which it had executed all of a primary that closed for it: no transaction is half received. */
+  wholeIn: number | undefined;
   /** What the receiver logs in with, also when its connection breaks. */
   receiverPassword: string | undefined;
   /** The replicas' password that this mysqld alone was given (accounts.ts). */

@@ -353,6 +353,13 @@ export function alterEvent(event: Scheduled, to: "ENABLE" | "DISABLE"): string[]
   ];
 }
 
+/** The error where one row is expected. */
+export const TWO_ROWS = 1242;
+
+/** Ends its batch with that error. */
+export const failsIf = (condition: string): string =>
+  `DO (SELECT 1 UNION ALL SELECT 1 FROM DUAL WHERE ${condition})`;
+
 /** One row; `late` is 1 when the time has passed. */
 export const untilExecuted = (gtids: string, seconds: number): string =>
   `SELECT WAIT_FOR_EXECUTED_GTID_SET(${escape(gtids)}, ${seconds}) late`;

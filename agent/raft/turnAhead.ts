@@ -17,7 +17,7 @@ export const TURN_MS = 700;
  * What the API server and the nodes' proxies take. Were it more, clients that connect anew would be refused
  * long before the others are cut.
  */
-const SERVICE_MS = 60;
+const SERVICE_MS = 120;
 
 /** They get everything by way of its applier. */
 const LAG_MS = 250;

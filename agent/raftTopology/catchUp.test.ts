@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { b, c, config, leader, NOW, peer } from "../../test/samples/raft";
-import type { Leader, Peer } from "../raft/types";
-import { catchUpOf } from "./catchUp";
+import type { Leader, Peer, State } from "../raft/types";
+import { catchUpAfter, NO_CATCH_UP } from "./catchUp";
 import { phaseSentence } from "./phase";
 
 const health = (lagMs: number, serving = true) => ({ serving, lagMs, address: "10.0.0.3" });
@@ -16,6 +16,39 @@ function led(third: Partial<Peer>, role: Partial<Leader> = {}) {
   return leader({ phase: "open", peers, ...role });
 }
 
+const catchUpOf = (state: State, now: number, askedMs: number) =>
+  catchUpAfter(NO_CATCH_UP, state, { now, askedMs }).slowed;
+
+/** For whom writers yield after so many seconds with 1,000 commits in each; the third is behind from `fromS` on. */
+function unasked(seconds: number, { fromS = 0, change = (state: State) => state } = {}) {
+  let catchUp = NO_CATCH_UP;
+  for (let ms = 0; ms <= seconds * 1_000; ms += 200) {
+    const now = NOW + ms;
+    const state = led({ answeredAt: now, ...(ms < fromS * 1_000 && { health: health(0) }) });
+    const seen = { ...state, observedAt: now, received: `aaaaaaaa-0000-4000-8000-000000000001:1-${ms + 1}` };
+    catchUp = catchUpAfter(catchUp, change(seen), { now, askedMs: undefined });
+  }
+  return catchUp.slowed?.instances;
+}
+
+test("unasked they yield to one that has come back, for 30 s", () => {
+  expect([0.2, 1, 29, 31].map((seconds) => unasked(seconds))).toEqual([
+    undefined,
+    ["x-2"],
+    ["x-2"],
+    undefined,
+  ]);
+});
+
+test("not to one that falls behind later, nor with topology async", () => {
+  expect(unasked(40, { fromS: 35 })).toBeUndefined();
+  const change = (state: State) => ({
+    ...state,
+    durable: { ...state.durable, config: { ...config, lossy: true } },
+  });
+  expect(unasked(5, { change })).toBeUndefined();
+});
+
 test("writers are slowed for a voter that is behind, and the primary says so", () => {
   const catchUp = catchUpOf(led({}), NOW, 20);
   expect(catchUp).toEqual({ delayMs: 20, instances: ["x-2"] });
@@ -25,7 +58,7 @@ test("writers are slowed for a voter that is behind, and the primary says so", (
 });
 
 test.each([
-  ["nobody has asked for it", led({}), undefined],
+  ["it is switched off", led({}), 0],
   ["it has caught up", led({ health: health(0) }), 20],
   ["its applier stands still", led({ health: health(4_000, false) }), 20],
   ["it receives from another", led({ receiving: config.term - 1 }), 20],

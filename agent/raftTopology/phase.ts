@@ -3,7 +3,7 @@ import { instanceOfMember } from "../../api/kinds/names";
 import { changeWaitsFor } from "../raft";
 import { lastTermOf } from "../raft/logComparison";
 import type { Candidate, Follower, Leader, State } from "../raft/types";
-import type { CatchUp } from "./catchUp";
+import type { Slowed } from "./catchUp";
 
 export interface Behind {
   /** Told by mysqld's snapshot. */
@@ -21,7 +21,7 @@ export interface Behind {
   /** On a healthy primary: since when (RFC 3339) all writers wait, and for what. */
   readonly blocked?: { readonly since: string; readonly by: string };
   /** On a primary: for whom writers are slowed. */
-  readonly catchUp?: CatchUp;
+  readonly catchUp?: Slowed;
   /** Clients that it refuses because no connection is free. */
   readonly crowd?: string;
 }
@@ -84,7 +84,7 @@ const waitingFor = (blocked: Behind["blocked"]): string =>
 const slowedFor = (catchUp: Behind["catchUp"]): string =>
   catchUp === undefined
     ? ""
-    : `; commits take ${catchUp.delayMs} ms longer for ${catchUp.instances.join(", ")} to catch up (failover.catchUpDelay)`;
+    : `; commits take ${Math.ceil(catchUp.delayMs)} ms longer for ${catchUp.instances.join(", ")} to catch up (failover.catchUpDelay)`;
 
 function changing({ change }: Leader): string {
   if (change === undefined) return "";

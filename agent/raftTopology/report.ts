@@ -5,7 +5,7 @@ import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { isLossy, membershipWaitsFor, secondZoneOf, waitsForLeader } from "../raft";
 import type { State } from "../raft/types";
 import type { MemberReport } from "../topology/member";
-import type { CatchUp } from "./catchUp";
+import type { Slowed } from "./catchUp";
 import { changeOf, peersOf } from "./peerStatus";
 import { startOrPromotionError, phaseSentence } from "./phase";
 import type { ServingInput } from "./serving";
@@ -14,7 +14,7 @@ export interface ReportInput extends ServingInput {
   /** The same moment as `now`, in ms since 1970. */
   readonly wall: number;
   readonly snapshot: MysqldSnapshot;
-  readonly catchUp?: CatchUp;
+  readonly catchUp?: Slowed;
 }
 
 /** The report of this member at `input.now`. */

@@ -29,6 +29,7 @@ function member(intent?: Intent) {
     setDelay: (delayMs: number) => void delays.push(delayMs),
     slowCommits: quiet,
     setLeaderHolds: quiet,
+    expectReceivers: quiet,
     start: (_term: number, { verb }: { verb: string }) => void seen.push(verb),
     supersede: quiet,
     beat: quiet,

@@ -16,7 +16,7 @@ import type { History } from "../topology/history";
 import type { Member, MemberReport, Reader } from "../topology/member";
 import type { Publications, Traffic } from "../topology/surroundings";
 import type { Caller, Closure, LoneRecovery, Refusal, Successor, Topology } from "../topology/topology";
-import { catchUpOf, type CatchUp } from "./catchUp";
+import { catchUpAfter, NO_CATCH_UP } from "./catchUp";
 import { closureOf } from "./closure";
 import { eventTextOf } from "./eventTexts";
 import { createGate } from "./gate";
@@ -56,6 +56,7 @@ export const createRaftTopology = (options: RaftOptions): Topology => new RaftTo
 class RaftTopology implements Topology {
   private readonly gate = createGate();
   private readonly runner: Runner;
+  private catchUp = NO_CATCH_UP;
 
   constructor(private readonly options: RaftOptions) {
     const { store, dataless, instance, peers, publications, traffic, clock, mysql } = options;
@@ -81,7 +82,9 @@ class RaftTopology implements Topology {
       watch: watchTraffic(traffic, clock.now),
       onState: (state) => {
         mysql.setDelay(this.delayOf(state));
-        mysql.slowCommits(this.catchUp(state)?.delayMs);
+        const askedMs = options.intent()?.catchUpDelayMs;
+        this.catchUp = catchUpAfter(this.catchUp, state, { now: clock.now(), askedMs });
+        mysql.slowCommits(this.catchUp.slowed?.delayMs);
       },
     });
   }
@@ -104,7 +107,7 @@ class RaftTopology implements Topology {
       ...this.serving(),
       wall: Date.now(),
       snapshot,
-      catchUp: this.catchUp(this.runner.snapshot()),
+      catchUp: this.catchUp.slowed,
     });
   }
 
@@ -142,6 +145,7 @@ class RaftTopology implements Topology {
     if (message.type === "heartbeat") {
       peers.learnAddresses(message.addresses);
       if (message.held !== undefined) mysql.setLeaderHolds(message.term, message.held);
+      if (message.turn?.to === durable.memberId && message.turn.isDue !== true) mysql.expectReceivers();
     }
     this.runner.post({ type: "message", message });
     return undefined;
@@ -184,11 +188,6 @@ class RaftTopology implements Topology {
       delayMs: this.delayOf(state),
       catchingUp: mysql.snapshot().caughtUp !== true,
     };
-  }
-
-  private catchUp(state: State): CatchUp | undefined {
-    const { clock, intent } = this.options;
-    return catchUpOf(state, clock.now(), intent()?.catchUpDelayMs);
   }
 
   /** How far behind this member should apply. A voter never should, even if the intent already says so. */

@@ -7,7 +7,7 @@ import { saveRunning } from "../mysqld/lastGoodOptions";
 import type { MysqlOptions } from "../mysqld/options";
 import type { Session } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import { START_APPLIER } from "../mysqld/sql";
+import { START_APPLIER, STOP_APPLIER } from "../mysqld/sql";
 import type { Event, Term, Verb } from "../raft/types";
 import { dataUnsafe } from "../store/record";
 import { withTimeout } from "../timeout";
@@ -129,6 +129,10 @@ class RealMysql extends KeptMysqld implements Mysql {
     this.observer.heard = { term, held, at: performance.now() };
   }
 
+  expectReceivers(): void {
+    this.observer.shortenLog();
+  }
+
   override snapshot(): MysqldSnapshot {
     const { waiting, waits, blocked } = this.monitor;
     return { ...super.snapshot(), waiting, waits, blocked };
@@ -195,8 +199,17 @@ class RealMysql extends KeptMysqld implements Mysql {
     // No client is let in from here on, so these logins delay none.
     if (event.type === "quiesced" || event.type === "fenced") this.server.keepSessions("replica");
     this.emit(event);
-    if (event.type === "opened") this.opened(event.term === this.expected ? CLIENTS_MS : 0);
+    if (event.type === "opened") this.onOpened(event.term);
     if (event.type === "followed" || (event.type === "fenced" && !event.killed)) void this.scheduler.stop();
+  }
+
+  private onOpened(term: Term): void {
+    this.opened(term === this.expected ? CLIENTS_MS : 0);
+    if (this.server.wholeIn !== term) return;
+    const stop = async (session: Session): Promise<void> => {
+      if (this.monitor.openTerm === term) await session.query(`${STOP_APPLIER} FOR CHANNEL ''`);
+    };
+    setTimeout(() => this.runner.aside("the idle applier was not stopped", stop), CLIENTS_MS).unref();
   }
 
   private expectClients(term: Term): void {

@@ -17,6 +17,13 @@ function watched() {
   };
 }
 
+test("a former primary is behind since it stepped down, not since it was a replica", () => {
+  const look = watched();
+  look(0, 1, 1);
+  look(60_000, 9, 9, { connected: false, writable: true });
+  expect(look(60_200, 9, 9, { connected: false }).ms).toBe(200);
+});
+
 test("lag is the age of the oldest set that is not executed yet, or of what is applied now", () => {
   const look = watched();
   expect(look(0, 1, 1).ms).toBe(0);

@@ -21,7 +21,7 @@ export interface Lag {
   /** Once at least since mysqld was started. */
   readonly caughtUp: boolean;
   readonly samples: readonly Sample[];
-  /** When the receiver was last seen connected. */
+  /** When the receiver was last seen connected, or this member as the primary. */
   readonly connectedAt?: number;
   /** Since when it is connected, and whether what it missed until then has been applied. */
   readonly connection?: { readonly since: number; readonly caughtUp: boolean };
@@ -48,7 +48,7 @@ export interface Look {
 /** How far the applier is behind, plus how long the receiver has been disconnected. */
 export function afterLook(before: Lag, look: Look): Lag {
   const { at, connected } = look;
-  const connectedAt = connected ? at : before.connectedAt;
+  const connectedAt = connected || look.writable ? at : before.connectedAt;
   const awayMs = connectedAt === undefined ? 0 : Math.round(at - connectedAt);
   const samples = sampled(before.samples, look);
   const { since, caughtUp } = before.connection ?? { since: at, caughtUp: false };

@@ -11,7 +11,7 @@ import { afterLook, UNKNOWN_LAG, type Look } from "./lag";
 import { LagCause } from "./lagCause";
 import { ARE_HELD } from "../mysqld/heldLogins";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
-import { onExecutedCount, type LogFile } from "./rotation";
+import { onExecutedCount, SHORT_LOG, type LogFile } from "./rotation";
 import { clean, isPurged, ofMembers, runs, withoutValues, type Server } from "../mysqld/server";
 import { ACCESS_DENIED, type Row } from "../mysqld/session";
 import { receivedOf } from "./gtidSets";
@@ -64,6 +64,11 @@ export class Observer {
     this.counts.forget();
   }
 
+  /** Others are about to receive from this member. */
+  shortenLog(): void {
+    if (this.following !== undefined) this.lookAfterLog(SHORT_LOG);
+  }
+
   private async tick(): Promise<void> {
     if (this.busy) return;
     this.busy = true;
@@ -82,7 +87,7 @@ export class Observer {
       }
       if (following !== undefined && following === this.following) {
         this.lookAfterApplier(status);
-        this.lookAfterLog(clean(seen["executed"]));
+        this.lookAfterLog(this.server.limits.logTransactions);
       }
       await this.counts.look();
     } catch {
@@ -173,9 +178,9 @@ export class Observer {
    * first flushes what is not on disk yet, which a KILL does not shorten, and verbs wait until killed
    * statements are gone.
    */
-  private lookAfterLog(executed: string): void {
-    const { logTransactions } = this.server.limits;
-    const [file, rotate] = onExecutedCount(this.file, countGtid(parseGtidSet(executed)), logTransactions);
+  private lookAfterLog(transactions: number): void {
+    const executed = countGtid(parseGtidSet(this.snapshot.executed ?? ""));
+    const [file, rotate] = onExecutedCount(this.file, executed, transactions);
     this.file = file;
     if (!rotate || this.rotating) return;
     this.rotating = true;

@@ -32,6 +32,8 @@ export interface MysqlPort {
   watchdog(armed: boolean): Promise<void>;
   /** What the leader of the term says it holds; for the snapshot alone. */
   setLeaderHolds(term: Term, held: GtidText): void;
+  /** Others are about to turn to this member: a long binary log would keep them waiting (rotation.ts). */
+  expectReceivers(): void;
   /**
    * Stops mysqld for good: cleanly when it is fenced and nothing waits, else SIGKILL; within `limitMs`, by
    * default what is left of the pod's time.

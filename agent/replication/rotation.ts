@@ -14,6 +14,9 @@ export interface LogFile {
   readonly from: number;
 }
 
+/** So many transactions are read in the time that a new file takes. */
+export const SHORT_LOG = 2_000;
+
 /** What is known of the file after a look at a replica, and whether it is time for the next one. */
 export function onExecutedCount(
   file: LogFile | undefined,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Event } from "../raft/types";
+import type { Event, Verb } from "../raft/types";
 import type { Monitor } from "./monitor";
 import { VerbRunner } from "./runner";
 import type { Server } from "../mysqld/server";
@@ -26,4 +26,24 @@ test.each([
   const runner = new VerbRunner(serverOf(pid), {} as Monitor, (event) => events.push(event));
   runner.start(0, { verb: "startMysqld" });
   await expect.poll(() => events.map(({ type }) => type), { timeout: 10_000 }).toEqual(told);
+});
+
+test("a verb that has ended is not ended again by the next, which would cost its session", async () => {
+  const aborted: string[] = [];
+  const session = (purpose: string) => ({
+    batch: () => Promise.resolve([[], []]),
+    query: () => Promise.resolve([]),
+    abort: () => void aborted.push(purpose),
+  });
+  const logins = { hold: () => Promise.resolve(), turnAway: () => Promise.reject(new Error("enough")) };
+  const options = { secrets: () => Promise.resolve({ system: { username: "u", password: "p" } }) };
+  const server = { session, logins, options, limits: {}, settled: () => Promise.resolve() };
+  const ends: string[] = [];
+  const runner = new VerbRunner(server as unknown as Server, {} as Monitor, ({ type }) => {
+    ends.push(type);
+    if (type === "closedAhead") runner.start(1, { verb: "follow" } as Verb);
+  });
+  runner.start(1, { verb: "closeAhead" });
+  await expect.poll(() => ends, { timeout: 10_000 }).toEqual(["closedAhead", "failed"]);
+  expect(aborted).toEqual([]);
 });

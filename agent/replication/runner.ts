@@ -60,7 +60,6 @@ export class VerbRunner {
     running.ended = before.then(() => this.run(running, verb));
     this.lanes.set(lane, running.ended);
     this.running.add(running);
-    void running.ended.then(() => this.running.delete(running));
   }
 
   /**
@@ -120,6 +119,8 @@ export class VerbRunner {
       const lost = error instanceof DataLost && { dataLost: true as const };
       events = { type: "failed", term, verb: name, reason: errorText(error), ...lost };
     }
+    // Before its end is heard: the next verb would end it, and with it a session that is idle.
+    this.running.delete(running);
     const ends = [events].flat();
     for (const event of ends) this.emit(event);
     // An agent that was paused reads the last answer and mysqld's end at once: the core would ignore an end

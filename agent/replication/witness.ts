@@ -33,6 +33,7 @@ export function createWitnessMysql({ supervisorSocket, log }: WitnessOptions): M
     beat: () => undefined,
     watchdog: () => Promise.resolve(),
     setLeaderHolds: () => undefined,
+    expectReceivers: () => undefined,
     stop: () => Promise.resolve(),
     unfinished: () => Promise.resolve(undefined),
     snapshot: () => ({}),

@@ -109,7 +109,7 @@ export interface MySQLClusterSpecFailover {
   readonly electionTimeout?: string;
   /** false leaves the primary as it is until someone switches over. Default: true. */
   readonly auto?: boolean;
-  /** While a voting replica is more than half a second behind, each commit takes this much longer, so that it catches up. Without it writers are never slowed. */
+  /** While a voting replica is more than half a second behind, each commit takes this much longer, so that it catches up; 0ms never slows them. Without it they yield up to half of their commits a second, for up to 30 s after a voter has come back. */
   readonly catchUpDelay?: string;
   /** What a replica's acknowledgement of a commit means. process: it has received it, which survives the death of any process or node; disk: it is on its disk too, which survives a power cut everywhere at once, and costs a disk write a commit. Default: "process". */
   readonly durability?: "process" | "disk";

@@ -113,7 +113,7 @@ export const INTENT = fields({
   autoFailover: flag,
   /** `spec.failover.onDivergence: rebuild`; absent = false: a diverged replica waits for a person. */
   rebuildDiverged: maybe(flag),
-  /** `spec.failover.catchUpDelay`; absent = none. */
+  /** `spec.failover.catchUpDelay`; absent = as the leader finds that writers bear it. */
   catchUpDelayMs: maybe(count),
   /** `spec.bootstrap.restore`: nobody founds the cluster without the data of its backup. Absent = false. */
   restored: maybe(flag),

@@ -18,8 +18,7 @@ import { setSemiSync } from "./setAcks";
 export const arm: Handler<"arm"> = async (context, { k }) => {
   const { server, monitor, term } = context;
   server.quiesced = server.handsOver = false;
-  await admitAll(context).catch((error: unknown) => restartIfForeign(context, error));
-  await setSemiSync(context, k, [...DURABLE, "SET GLOBAL rpl_semi_sync_replica_enabled=OFF"]);
+  await armAndAdmit(context, k).catch((error: unknown) => restartIfForeign(context, error));
   server.barrierBegun = false;
   monitor.start(term);
   return { type: "armed", term };
@@ -51,17 +50,21 @@ async function restartIfForeign({ server, session }: VerbContext, error: unknown
 
 /**
  * Readmits members that this one, or its donor, excluded when it led before; the core excludes again those
- * that it still does not want. Without the binary log, before semi-sync is on, with offline_mode and
+ * that it still does not want. Without the binary log, so that it waits for nobody, with offline_mode and
  * read_only as they are. Also lets in members that know only a password that this mysqld does not have yet.
  */
-async function admitAll(context: VerbContext): Promise<void> {
+async function armAndAdmit(context: VerbContext, k: number): Promise<void> {
   const { server, session } = context;
   const { username } = replicationAccount(await server.options.secrets());
   const run = async (statements: readonly string[]): Promise<void> => {
     await context.query("SET GLOBAL super_read_only=OFF");
     await unlogged(context, statements);
   };
-  const [rows = [], site = [], rivals = []] = await context.batch(looksFor(username));
+  const [rows = [], site = [], rivals = []] = await setSemiSync(context, k, [
+    ...looksFor(username),
+    ...DURABLE,
+    "SET GLOBAL rpl_semi_sync_replica_enabled=OFF",
+  ]);
   server.hasSiteTable = site.length > 0;
   if (rows.length > 0) await run(rows.map(({ host }) => readmitAddress(username, String(host))));
   await dropRivals(server, { username, rivals }, run);

@@ -8,16 +8,16 @@ export const barrier: Handler<"barrier"> = async (context, { clusterId }) => {
   const { server, term } = context;
   if (server.armedWith < 0) throw new Error("not armed");
   const gtid = `${clusterId}:${term}`;
-  // read_only and offline_mode stay: only the agent may write.
+  server.barrierBegun = true;
   const [[row] = []] = await context.batch([
     "SELECT @@global.gtid_executed executed",
-    "SET GLOBAL super_read_only=OFF",
+    "SET GLOBAL super_read_only=OFF", // read_only and offline_mode stay: only the agent may write.
+    `SET SESSION gtid_next='${gtid}'`,
+    barrierRow(term, server.options.memberId),
+    "SET SESSION gtid_next='AUTOMATIC'",
   ]);
   // MySQL skips a known GTID and says OK: tried twice, it would prove nothing.
   if (containsGtid(parseGtidSet(clean(row?.["executed"])), parseGtidSet(gtid)))
     throw new Error(`the barrier ${gtid} was tried before; a term has one`);
-  server.barrierBegun = true;
-  const statement = barrierRow(term, server.options.memberId);
-  await context.batch([`SET SESSION gtid_next='${gtid}'`, statement, "SET SESSION gtid_next='AUTOMATIC'"]);
   return { type: "barrierAcked", term };
 };

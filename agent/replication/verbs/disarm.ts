@@ -16,11 +16,10 @@ const SEMI_SYNC_OFF_MS = 5_000;
 
 /**
  * Does nothing where it is off. If clients may write or wait there, they would get an OK, so mysqld is
- * killed, as by a fence: it comes back without what no replica acknowledged. `afterS`: seconds for others to
- * go first. @throws Error then. TimedOut. Superseded.
+ * killed, as by a fence: it comes back without what no replica acknowledged. @throws Error then. TimedOut.
+ * Superseded.
  */
-export async function disarm({ server, query, check }: VerbContext, afterS = 0): Promise<void> {
-  if (afterS > 0) await query(`DO SLEEP(${afterS})`);
+export async function disarm({ server, query, check }: VerbContext): Promise<void> {
   const [row] = await query("SELECT @@global.rpl_semi_sync_source_enabled semi");
   if (Number(row?.["semi"]) === 0) return;
   const closed = await isClosed(server, "disarm", { limitMs: SEMI_SYNC_OFF_MS });

@@ -17,6 +17,8 @@ const SLICE_S = 0.2;
 
 export const drain: Handler<"drain"> = async (context) => {
   const { server, session, term } = context;
+  // Its applier has nothing, and holds nothing: it is stopped when writers no longer wait (index.ts).
+  if (server.wholeIn === term && server.logins.areHeld) return { type: "drained", term };
   // The receiver was stopped for the vote: no more will come.
   const answers = await session.batch(READ_SETS);
   context.check();

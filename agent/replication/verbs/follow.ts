@@ -45,7 +45,9 @@ type FollowVerb = Extract<Verb, { verb: "follow" }>;
 
 const POLL_MS = 5;
 /** Of the time in which the leader waits for members to turn (agent/raft/turnAhead.ts). */
-const [SUCCESSOR_S, CATCH_UP_S] = [0.3, 0.15];
+const [SUCCESSOR_S, CATCH_UP_MS] = [0.3, 350];
+/** An applier that takes no longer for what has been received is not behind. */
+const LEVEL_MS = 20;
 /**
  * A new leader closes its gate, which cuts connections that are just logging in. mysqld would try again after
  * a second (SOURCE_CONNECT_RETRY), while writers wait for this member's acknowledgement. The next attempt
@@ -55,11 +57,11 @@ const AGAIN_MS = 10;
 
 /**
  * Clients of a previous primary try again there until the nodes' proxies have switched. A login while
- * semi-sync is being switched off hangs for up to a second (disarm.ts).
+ * semi-sync is being switched off hangs for up to a second (disarm.ts). As a statement, so that it can be killed.
  */
-const GATE_S = 0.3;
-const waitAtGate = ({ unhurried = false }: { readonly unhurried?: boolean }): number =>
-  unhurried ? GATE_S : 0;
+const WAIT_AT_GATE = "DO SLEEP(0.3)";
+/** The successor begins one. A member that lacks the end of the old one would have it read all of that. */
+const WAIT_FOR_NEW_LOG = "DO SLEEP(0.06)";
 
 const STOP = [
   "STOP REPLICA IO_THREAD",
@@ -73,7 +75,10 @@ export const follow: Handler<"follow"> = async (context, verb) => {
   await context.server.logins.turnAway();
   context.check();
   const stays = verb.isConnected === true && (await staysConnected(context, verb));
-  return stays ? { type: "followed", term: context.term } : followAnew(context, verb);
+  if (stays) return { type: "followed", term: context.term };
+  if (verb.unhurried === true && context.server.armedWith > 0) await context.query(WAIT_AT_GATE);
+  if (verb.via !== undefined) await context.query(WAIT_FOR_NEW_LOG);
+  return followAnew(context, verb);
 };
 
 const followAnew: Handler<"follow"> = async (context, verb) => {
@@ -81,7 +86,7 @@ const followAnew: Handler<"follow"> = async (context, verb) => {
   const [, status = [], executed = [], [fence] = []] = await context.batch(STOP);
   await leaveSiteIn(context, status);
   // On a member that led: its applier would wait for acknowledgements forever.
-  if (Number(fence?.["semi"]) !== 0) await disarm(context, waitAtGate(verb));
+  if (Number(fence?.["semi"]) !== 0) await disarm(context);
   const sets = setsOf([status, executed]);
   const received = receivedOf(sets);
   const errant = await withoutOtherSites(context, errantOf(received, { ...verb, term }), verb.leader);
@@ -99,8 +104,7 @@ const followAnew: Handler<"follow"> = async (context, verb) => {
   const channel = { status: ofMembers(status), leftOver: leftToApply(sets) };
   const ahead = verb.via === undefined ? undefined : await executedBy(context, verb.via, received);
   if (!(await connect(context, verb, channel))) return { type: "receiverLost", term, purged: true };
-  // Its source reads its log up to there first: that, too, is done before writers wait for it.
-  if (ahead !== undefined) await context.query(untilExecuted(ahead, CATCH_UP_S));
+  if (ahead !== undefined) await catchUp(context, ahead);
   await letReadersIn(context);
   return { type: "followed", term };
 };
@@ -140,6 +144,22 @@ async function executedBy(context: VerbContext, successor: string, received: Gti
   context.check();
   if (!containsText(executed, received)) throw new Error("the successor lacks what this member has");
   return executed;
+}
+
+/**
+ * The successor reads its log up to `ahead` before it sends anything, and then all that came meanwhile. That
+ * is applied before writers wait: it would take the CPU that the promotion needs.
+ */
+async function catchUp(context: VerbContext, ahead: GtidText): Promise<void> {
+  const endsAt = performance.now() + CATCH_UP_MS;
+  for (let wanted = ahead, now = performance.now(); now < endsAt; now = performance.now()) {
+    const seconds = Math.ceil(endsAt - now) / 1_000;
+    const [, ...sets] = await context.batch([untilExecuted(wanted, seconds), ...READ_SETS]);
+    if (wanted !== ahead && performance.now() - now < LEVEL_MS) return;
+    const { retrieved } = setsOf(sets);
+    if (retrieved === "") return; // Nobody writes.
+    wanted = retrieved;
+  }
 }
 
 async function staysConnected(context: VerbContext, verb: FollowVerb): Promise<boolean> {

@@ -4,19 +4,28 @@
  * leader that is open stays as it is: a late `read_only=OFF` could open what a fence has closed (I5).
  */
 import { isOneOfTwo, readDeposed, readSiteRows, takesNoWrites } from "../../site/rows";
-import type { Handler, VerbContext } from "./context";
+import { errorNumber } from "../../mysqld/session";
+import { failsIf, TWO_ROWS } from "../../mysqld/sql";
+import type { Handler } from "./context";
+
+/** In the batch that opens: each round trip waits for a core behind the clients that log in. */
+const ASSERT_ACKNOWLEDGING = failsIf(
+  "NOT EXISTS (SELECT 1 FROM performance_schema.global_status WHERE variable_name = 'Rpl_semi_sync_source_status' AND variable_value = 'ON')",
+);
 
 export const open: Handler<"open"> = async (context) => {
   const { server, monitor, term } = context;
-  await Promise.all([assertAcknowledging(context), readDeposed(server)]); // I5
+  if (server.armedWith < 0) throw new Error("not armed");
+  await readDeposed(server);
   const { isReadOnly } = server;
   const rows = isOneOfTwo(server) ? await readSiteRows(context.session) : [];
   context.check();
   server.siteRows = rows;
   const readOnly = `SET GLOBAL read_only=${isReadOnly || takesNoWrites(server, rows) ? "ON" : "OFF"}`;
-  await server.logins.letIn(() => {
+  const assured = server.armedWith > 0 ? [ASSERT_ACKNOWLEDGING] : []; // I5
+  await server.logins.letIn((then) => {
     context.check();
-    return context.batch([readOnly, "SET GLOBAL offline_mode=OFF"]);
+    return context.batch([...assured, readOnly, "SET GLOBAL offline_mode=OFF", ...then]).catch(withReason);
   });
   server.openedReadOnly = isReadOnly;
   monitor.opened();
@@ -26,10 +35,7 @@ export const open: Handler<"open"> = async (context) => {
   return { type: "opened", term };
 };
 
-async function assertAcknowledging(context: VerbContext): Promise<void> {
-  const { armedWith } = context.server;
-  if (armedWith < 0) throw new Error("not armed");
-  if (armedWith === 0) return;
-  const [row] = await context.query("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source_status'");
-  if (row?.["Value"] !== "ON") throw new Error("semi-sync is off: an OK would not be acknowledged");
+function withReason(error: unknown): never {
+  if (errorNumber(error) !== TWO_ROWS) throw error;
+  throw new Error("semi-sync is off: an OK would not be acknowledged");
 }

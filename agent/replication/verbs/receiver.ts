@@ -1,7 +1,9 @@
 /** Stopping the receiver and reading the received set. */
 import { READ_SETS, setsOf } from "../../mysqld/server";
 import { untilExecuted } from "../../mysqld/sql";
-import { receivedOf } from "../gtidSets";
+import { containsText } from "../../raft/logComparison";
+import { siteIn } from "../../site/channel";
+import { leftToApply, receivedOf } from "../gtidSets";
 import type { Handler } from "./context";
 
 /** What is not executed after so long has been received all the same, or is not on its way. */
@@ -13,8 +15,11 @@ const ARRIVAL_S = 0.1;
 export const stopReceiver: Handler<"stopReceiver"> = async (context, { awaits }) => {
   const before = awaits === undefined ? [] : [untilExecuted(awaits, ARRIVAL_S)];
   const answers = await context.batch([...before, "STOP REPLICA IO_THREAD", ...READ_SETS]);
-  const sets = answers.slice(-READ_SETS.length);
-  return { type: "receiverStopped", term: context.term, received: receivedOf(setsOf(sets)) };
+  const read = answers.slice(-READ_SETS.length);
+  const sets = setsOf(read);
+  const isWhole = awaits !== undefined && containsText(sets.executed, awaits) && !leftToApply(sets);
+  context.server.wholeIn = isWhole && !siteIn(read[0] ?? []) ? context.term : undefined;
+  return { type: "receiverStopped", term: context.term, received: receivedOf(sets) };
 };
 
 export const readReceived: Handler<"readReceived"> = async (context) => {

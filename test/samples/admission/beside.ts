@@ -64,7 +64,7 @@ const CLUSTERS: readonly Case[] = [
   ),
   refused(
     cluster({ failover: { catchUpDelay: "1s" } }),
-    "spec.failover.catchUpDelay: must be 1ms to 100ms; got 1s. Write it as 20ms.",
+    "spec.failover.catchUpDelay: must be 0ms to 100ms; got 1s. Write it as 20ms.",
   ),
   refused(
     cluster({ maintenance: { restarts: "window" } }),
