@@ -5,7 +5,7 @@ import type { Mark } from "../trials/phases";
 import type { TrialFault } from "../trials/rows";
 import { SliceWatch } from "../trials/slices";
 import { prepareFault, undoAll } from "../../testkit/faults/inject";
-import type { Subject, Target } from "../trials/subject";
+import { BACK_LOOK_MS, type Subject, type Target } from "../trials/subject";
 import type { Leadership } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
 import { APP_USER, DATABASE, type Flavour } from "./config";
@@ -72,7 +72,7 @@ export class Peer implements Subject {
   }
 
   async awaitBack(instance: string, deadlineMs: number): Promise<void> {
-    await waitFor(`${instance} ONLINE again`, { deadlineMs, everyMs: 50 }, async () => {
+    await waitFor(`${instance} ONLINE again`, { deadlineMs, everyMs: BACK_LOOK_MS }, async () => {
       const pods = await this.group.relocate();
       if (pods.some(({ uid }) => uid === this.deleted)) return "its former pod is still there";
       const reports = await this.group.reports();

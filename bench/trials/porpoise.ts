@@ -20,7 +20,7 @@ import { marksOf, type Mark } from "./phases";
 import type { TrialFault } from "./rows";
 import { SliceWatch } from "./slices";
 import { prepareFault, undoAll } from "../../testkit/faults/inject";
-import { UnexplainedElection, type Subject, type Target } from "./subject";
+import { BACK_LOOK_MS, UnexplainedElection, type Subject, type Target } from "./subject";
 import type { Leadership } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
 
@@ -111,7 +111,7 @@ export class Porpoise implements Subject {
   }
 
   async awaitBack(instance: string, deadlineMs: number): Promise<void> {
-    await waitFor(`${instance} in quorum again`, { deadlineMs, everyMs: 50 }, async () => {
+    await waitFor(`${instance} in quorum again`, { deadlineMs, everyMs: BACK_LOOK_MS }, async () => {
       const pods = await readPods(this.ref);
       if (pods.some(({ uid }) => uid === this.deleted)) return "its former pod is still there";
       const members = await readMembers(pods, 500);

@@ -15,6 +15,9 @@ export interface Target {
   readonly ca: string;
 }
 
+/** How often is asked whether a member is back: more often would take the CPU that it needs for that. */
+export const BACK_LOOK_MS = 250;
+
 /** An election that no fault explains: it is counted, and the trial has no figure. */
 export class UnexplainedElection extends Error {}
 

@@ -6,7 +6,7 @@ import { errorLine } from "../../testkit/errors";
 import type { TrialClients } from "./clients";
 import { clientMarks, split } from "./phases";
 import type { Raw } from "./raw";
-import { TRIALS, type TrialName } from "./rows";
+import { TRIALS, type TrialFault, type TrialName } from "./rows";
 import type { Subject } from "./subject";
 import type { Leadership } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
@@ -22,6 +22,12 @@ const WARM_MS = { least: 150, spread: 600 };
  * last one would be measured as slower by up to two such periods.
  */
 const CALM_MS = 2_100;
+/**
+ * Nobody is asked anything until a planned hand-over is over: that would take a fifth of the CPU, in a gap
+ * that is bound by it. Other faults are undone as soon as a successor is seen.
+ */
+const QUIET_MS = 1_200;
+const PLANNED: readonly TrialFault[] = ["transfer", "pod-deleted"];
 
 export interface TrialOptions {
   readonly row: TrialName;
@@ -56,7 +62,9 @@ export async function trial(options: TrialOptions): Promise<Done> {
   let followed: Followed;
   try {
     await sleep(WARM_MS.least + draw() * WARM_MS.spread);
-    followed = await follow(options, before, await inject());
+    const injected = await inject();
+    if (PLANNED.includes(fault)) await sleep(QUIET_MS);
+    followed = await follow(options, before, injected);
   } catch (cause) {
     await clients.rest().catch(() => undefined);
     throw cause;

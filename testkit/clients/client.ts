@@ -103,11 +103,15 @@ class Writers {
   private readonly errors: Record<string, number> = {};
   private acknowledged = 0;
   private unknown = 0;
+  /** One for all connections, as in a pool: mysql2 reads the CA anew for each such object. */
+  private readonly ssl: { readonly ca: string };
 
   constructor(
     private readonly settings: ClientSettings,
     private readonly assignment: Assignment,
-  ) {}
+  ) {
+    this.ssl = { ca: settings.ca };
+  }
 
   stop(): void {
     this.ended = true;
@@ -201,7 +205,7 @@ class Writers {
   }
 
   private connection(host: string, writer: number): Connection {
-    const { port, user, password, database, ca } = this.settings;
+    const { port, user, password, database } = this.settings;
     const stream = (): Socket => {
       const socket = connectTcp(port, host).setNoDelay(true);
       const { reachTimeoutMs, connectTimeoutMs } = this.settings;
@@ -213,7 +217,7 @@ class Writers {
         this.logConnection({ writer, at: Date.now(), what: "reached" });
       });
     };
-    const connection = createConnection({ host, port, user, password, database, ssl: { ca }, stream });
+    const connection = createConnection({ host, port, user, password, database, ssl: this.ssl, stream });
     connection.on("error", () => undefined); // The callback reports it, too.
     return connection;
   }
