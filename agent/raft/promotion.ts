@@ -35,8 +35,12 @@ export function onPromoted(
     return chain(
       enter({ ...state, role: { ...state.role, acks: state.durable.config?.k ?? 0 } }, "gathering"),
       (now) => changeMembership(now, input),
-      (now) => sendHeartbeats(now, input),
       (now) => advance(now, input),
+      // Those that wait for semi-sync to be on hear it at once only where they are needed.
+      (now) =>
+        now.role.role === "leader" && now.role.phase === "barrier"
+          ? unchanged(now)
+          : sendHeartbeats(now, input),
     );
   if (ended === "barrierAcked") return chain(enter(state, "leasing"), (now) => advance(now, input));
   return opened(state, input);

@@ -14,7 +14,7 @@ import { withTimeout } from "../timeout";
 import type { Epoch } from "../topology/member";
 import type { DelayControl, MemberMysqld } from "./control";
 import { setDelay } from "./delay";
-import { rehearseArm } from "./verbs/arm";
+import { lookEarly, rehearseArm } from "./verbs/arm";
 import { KeptMysqld } from "./keptMysqld";
 import { untilNobodyComes } from "./lateWriters";
 import { Monitor } from "./monitor";
@@ -75,6 +75,7 @@ class RealMysql extends KeptMysqld implements Mysql {
     if (verb.verb === "follow") this.lateWriters = untilNobodyComes(this.server);
     if (verb.verb === "closeAhead") this.lateWriters = undefined;
     this.runner.start(term, verb);
+    if (verb.verb === "stopReceiver" && verb.awaits !== undefined) lookEarly(this.server, term, verb.awaits);
   }
 
   supersede(term: Term): void {

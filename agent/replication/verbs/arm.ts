@@ -1,19 +1,25 @@
 /** Makes the winner durable and semi-synchronous, before it can write (I5). */
+import type { GtidText } from "../../../api/mysql/gtid";
+import type { Term } from "../../raft/types";
 import { admitNewPassword } from "../../systemAccounts/systemAccounts";
 import { hasForeignTables } from "../../mysqld/foreignTables";
 import { dropRivals, readRivals } from "../../systemAccounts/replicasName";
 import type { Server } from "../../mysqld/server";
-import { errorNumber } from "../../mysqld/session";
+import { errorNumber, type Row } from "../../mysqld/session";
 import {
   DURABLE,
   lockedAddresses,
   READ_SEMI_SYNC,
   readmitAddress,
   replicationAccount,
+  untilExecuted,
 } from "../../mysqld/sql";
 import { IS_SITE } from "../../site/sql";
 import { unlogged, type Handler, type VerbContext } from "./context";
+import { ARRIVAL_S } from "./receiver";
 import { setSemiSync } from "./setAcks";
+
+type Answers = readonly (readonly Row[])[];
 
 export const arm: Handler<"arm"> = async (context, { k }) => {
   const { server, monitor, term } = context;
@@ -38,6 +44,20 @@ export async function rehearseArm(server: Server): Promise<void> {
   await ask().catch(() => undefined);
 }
 
+/** By the term for which they were asked; undefined: in vain. */
+const early = new WeakMap<Server, { readonly term: Term; readonly answers: Promise<Answers | undefined> }>();
+
+/** Asks it beside the election, as soon as the last commit of the primary that has closed is executed. */
+export function lookEarly(server: Server, term: Term, last: GtidText): void {
+  const ask = async (): Promise<Answers | undefined> => {
+    const { username } = replicationAccount(await server.options.secrets());
+    const asked = [untilExecuted(last, ARRIVAL_S), ...looksFor(username)];
+    const [[waited] = [], ...answers] = await server.session("arm").batch(asked);
+    return Number(waited?.["late"]) === 0 ? answers : undefined;
+  };
+  early.set(server, { term, answers: ask().catch(() => undefined) });
+}
+
 /**
  * After a dump of another server mysqld may have no tables of accounts any more, and gets them back when it
  * starts (serve.ts). Else this member would fail in every election. @throws `error`, or why mysqld was killed
@@ -60,11 +80,13 @@ async function armAndAdmit(context: VerbContext, k: number): Promise<void> {
     await context.query("SET GLOBAL super_read_only=OFF");
     await unlogged(context, statements);
   };
-  const [rows = [], site = [], rivals = []] = await setSemiSync(context, k, [
-    ...looksFor(username),
-    ...DURABLE,
-    "SET GLOBAL rpl_semi_sync_replica_enabled=OFF",
-  ]);
+  const asked = early.get(server);
+  const known =
+    asked?.term === context.term && server.wholeIn === context.term ? await asked.answers : undefined;
+  context.check();
+  const settings = [...DURABLE, "SET GLOBAL rpl_semi_sync_replica_enabled=OFF"];
+  const answers = await setSemiSync(context, k, [...(known ? [] : looksFor(username)), ...settings]);
+  const [rows = [], site = [], rivals = []] = known ?? answers;
   server.hasSiteTable = site.length > 0;
   if (rows.length > 0) await run(rows.map(({ host }) => readmitAddress(username, String(host))));
   await dropRivals(server, { username, rivals }, run);

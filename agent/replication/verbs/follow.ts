@@ -37,6 +37,7 @@ import {
 } from "../../mysqld/sql";
 import type { Handler, VerbContext } from "./context";
 import { disarm } from "./disarm";
+import { drawLevel } from "./drawLevel";
 import { closeGate } from "../../mysqld/gate";
 import { leaveSiteIn, withoutOtherSites } from "./otherSite";
 import { stopReplica } from "./stopReplica";
@@ -45,9 +46,7 @@ type FollowVerb = Extract<Verb, { verb: "follow" }>;
 
 const POLL_MS = 5;
 /** Of the time in which the leader waits for members to turn (agent/raft/turnAhead.ts). */
-const [SUCCESSOR_S, CATCH_UP_MS] = [0.3, 350];
-/** An applier that takes no longer for what has been received is not behind. */
-const LEVEL_MS = 20;
+const SUCCESSOR_S = 0.3;
 /**
  * A new leader closes its gate, which cuts connections that are just logging in. mysqld would try again after
  * a second (SOURCE_CONNECT_RETRY), while writers wait for this member's acknowledgement. The next attempt
@@ -104,7 +103,8 @@ const followAnew: Handler<"follow"> = async (context, verb) => {
   const channel = { status: ofMembers(status), leftOver: leftToApply(sets) };
   const ahead = verb.via === undefined ? undefined : await executedBy(context, verb.via, received);
   if (!(await connect(context, verb, channel))) return { type: "receiverLost", term, purged: true };
-  if (ahead !== undefined) await catchUp(context, ahead);
+  // Its source reads its log up to there first, and then sends all that came meanwhile.
+  if (ahead !== undefined) await drawLevel(context, ahead);
   await letReadersIn(context);
   return { type: "followed", term };
 };
@@ -144,22 +144,6 @@ async function executedBy(context: VerbContext, successor: string, received: Gti
   context.check();
   if (!containsText(executed, received)) throw new Error("the successor lacks what this member has");
   return executed;
-}
-
-/**
- * The successor reads its log up to `ahead` before it sends anything, and then all that came meanwhile. That
- * is applied before writers wait: it would take the CPU that the promotion needs.
- */
-async function catchUp(context: VerbContext, ahead: GtidText): Promise<void> {
-  const endsAt = performance.now() + CATCH_UP_MS;
-  for (let wanted = ahead, now = performance.now(); now < endsAt; now = performance.now()) {
-    const seconds = Math.ceil(endsAt - now) / 1_000;
-    const [, ...sets] = await context.batch([untilExecuted(wanted, seconds), ...READ_SETS]);
-    if (wanted !== ahead && performance.now() - now < LEVEL_MS) return;
-    const { retrieved } = setsOf(sets);
-    if (retrieved === "") return; // Nobody writes.
-    wanted = retrieved;
-  }
 }
 
 async function staysConnected(context: VerbContext, verb: FollowVerb): Promise<boolean> {

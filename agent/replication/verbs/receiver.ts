@@ -7,7 +7,7 @@ import { leftToApply, receivedOf } from "../gtidSets";
 import type { Handler } from "./context";
 
 /** What is not executed after so long has been received all the same, or is not on its way. */
-const ARRIVAL_S = 0.1;
+export const ARRIVAL_S = 0.1;
 
 /**
  * The set is read after the receiver has returned: what it acknowledged is in it, and it can no longer grow.

@@ -1,0 +1,22 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { sleep } from "../../sleep";
+import { drawLevel } from "./drawLevel";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+test.each([
+  ["one that is level", [0, 5], 5],
+  ["one that gains", [120, 60, 30, 15], 225],
+  ["one that does not", [100, 100, 100, 100, 100], 350],
+])("%s", async (_who, takesMs, totalMs) => {
+  const left = [...takesMs];
+  const batch = async ([wait = ""]: readonly string[]) => {
+    await sleep(Math.min(left.shift() ?? Infinity, Number(/, ([\d.]+)\)/.exec(wait)?.[1]) * 1_000));
+    return [];
+  };
+  const from = performance.now();
+  const took = drawLevel({ batch }).then(() => performance.now() - from);
+  await vi.runAllTimersAsync();
+  expect(await took).toBe(totalMs);
+});
