@@ -186,6 +186,7 @@ class RealMysql extends KeptMysqld implements Mysql {
   }
 
   private onVerbEnd(event: Event): void {
+    this.observer.changed();
     if (event.type === "mysqldReady") {
       this.observer.start();
       this.keeper.set();

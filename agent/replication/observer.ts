@@ -25,6 +25,8 @@ export class Observer {
   private lag = UNKNOWN_LAG;
   private endLooks: (() => void) | undefined;
   private busy = false;
+  /** Nothing was written since the look before, and all is well: the next one is left out. */
+  private isCalm = false;
   private care: ApplierRestarts = NO_RESTARTS;
   private file: LogFile | undefined;
   private rotating = false;
@@ -64,13 +66,20 @@ export class Observer {
     this.counts.forget();
   }
 
+  /** mysqld is not as it was. */
+  changed(): void {
+    this.isCalm = false;
+  }
+
   /** Others are about to receive from this member. */
   shortenLog(): void {
     if (this.following !== undefined) this.lookAfterLog(SHORT_LOG);
   }
 
   private async tick(): Promise<void> {
-    if (this.busy) return;
+    const { isCalm } = this;
+    this.isCalm = false;
+    if (this.busy || isCalm) return;
     this.busy = true;
     try {
       const session = this.server.session("observe");
@@ -139,6 +148,7 @@ export class Observer {
     const lagMs = readOnly ? ms : undefined;
     // A delayed replica answers people, but serves no Service, and is never a donor.
     const serving = !offline && (!readOnly || runs(status)) && this.server.delayMs === 0;
+    this.isCalm = serving && received === this.snapshot.executed;
     this.snapshot = {
       version: String(seen["version"]),
       serverUuid: String(seen["uuid"]),
