@@ -21,8 +21,12 @@ function record(change: Partial<Durable> = {}, relaxed = true): StateRecord {
 }
 
 /** Whether the second was written in place; it is read back as it was given. */
-async function isInPlace(next: StateRecord, between = () => Promise.resolve()): Promise<boolean> {
-  const file = new StateFile(path());
+async function isInPlace(
+  next: StateRecord,
+  between = () => Promise.resolve(),
+  free = 4_096,
+): Promise<boolean> {
+  const file = new StateFile(path(), () => Promise.resolve(free));
   await file.write(formatRecord(record()));
   const before = await stat(path());
   await between();
@@ -55,4 +59,8 @@ test.each([
   ["made longer", () => writeFile(path(), "x".repeat(5_000))],
 ])("a file that somebody has %s is made anew", async (_what, meddle) => {
   expect(await isInPlace(record({ term: 10 }), meddle)).toBe(false);
+});
+
+test("on a full disk a vote needs a new file, as its commits would need room", async () => {
+  expect(await isInPlace(record({ term: 10 }), undefined, 0)).toBe(false);
 });

@@ -65,6 +65,8 @@ test("the first statement of one that came early is that of a writer", async () 
   expect(await first).toBe("writes");
   expect(await cluster.settled()).toBe(successor);
   expect(await atLogin(successor)).toBe("");
+  const applier = async () => (await successor.sql("SHOW REPLICA STATUS"))[0]?.["Replica_SQL_Running"];
+  await waitUntil("its idle applier is stopped", async () => (await applier()) === "No");
 });
 
 test.each(["SIGKILL", "SIGSTOP"])("an agent that gets %s meanwhile lets nobody in", async (signal) => {

@@ -35,6 +35,15 @@ test("I2: stop never asks an open mysqld politely: SIGTERM would tell every wait
   expect(answers).toEqual(["error", "error"]);
 });
 
+test("I5: a leader whose semi-sync has gone off does not open", async () => {
+  await a.run(2, { verb: "fence" });
+  await a.run(2, { verb: "arm", k: 1 });
+  await a.sql("SET GLOBAL rpl_semi_sync_source_enabled=OFF");
+  const end = await a.tryRun(2, { verb: "open" });
+  expect(end).toMatchObject({ type: "failed", reason: expect.stringContaining("semi-sync is off") });
+  expect(await a.sql("SELECT @@read_only ro, @@offline_mode offline")).toEqual([{ ro: 1, offline: 1 }]);
+});
+
 test("a lost acknowledgement is nudged: the commit comes back though the ack never does", async () => {
   // The receiver keeps what came; its acknowledgement is lost with the connection (mysql.md, Lost
   // acknowledgements).
