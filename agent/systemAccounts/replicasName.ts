@@ -40,6 +40,8 @@ const PROOF_MS = 2_000;
 /** Looks as long as this member leads. */
 export function keepReplicasName(server: Server, openTerm: () => Epoch | undefined): void {
   const session = () => server.session("replicasName");
+  // The same account may be there again before a look has found none.
+  let drops = 0;
   const find = async () => {
     const { username } = replicationAccount(await server.options.secrets());
     return { username, rivals: await session().query(readRivals(username), LIMIT_MS) };
@@ -51,7 +53,7 @@ export function keepReplicasName(server: Server, openTerm: () => Epoch | undefin
         if (term === undefined) return undefined;
         const { rivals } = await find();
         const hosts = [...rivals.map(({ host }) => String(host)), ...(owed.get(server) ?? [])];
-        return hosts.length === 0 ? undefined : JSON.stringify([term, ...new Set(hosts)]);
+        return hosts.length === 0 ? undefined : JSON.stringify([term, drops, ...new Set(hosts)]);
       },
       async apply() {
         const found = await find();
@@ -64,6 +66,7 @@ export function keepReplicasName(server: Server, openTerm: () => Epoch | undefin
         for (const host of owed.get(server) ?? [])
           await session().query(readmitAddress(found.username, host), LIMIT_MS);
         owed.delete(server);
+        drops += 1;
       },
       onError: (error) =>
         server.options.log("accounts with the replicas' name are on replicas yet", {

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Verb } from "../../../agent/raft/types";
 import { BOOT_MS, Lab, type Member } from "../mysqld";
-import { sleep } from "../../../testkit/waits";
+import { sleep, waitUntil } from "../../../testkit/waits";
 import { openLeader } from "../openLeader";
 
 let lab: Lab;
@@ -35,14 +35,11 @@ test("one that takes longer than a standstill may is finished", async () => {
 });
 
 test("one that ends midway is not taken for one that never began: the old data are gone", async () => {
-  const begin = async (): Promise<{ id: number | undefined; end: ReturnType<Member["tryRun"]> }> => {
-    const end = member.tryRun(1, clone, BOOT_MS);
-    await Promise.race([end, sleep(2_000)]);
-    return { id: await copying(), end };
-  };
-  let { id, end } = await begin();
-  // Its donor may yet be at the one before.
-  while (id === undefined) ({ id, end } = await end.then(begin));
+  const end = member.tryRun(1, clone, BOOT_MS);
+  // Once it has dropped the data, its session no longer shows the statement.
+  let id: number | undefined;
+  await waitUntil("it begins", async () => (id = await copying()) !== undefined);
+  await sleep(2_000);
   await member.sql(`KILL QUERY ${id}`);
   expect(await end).toMatchObject({ type: "failed", reason: expect.stringMatching(/^cloning from /) });
 });
