@@ -56,7 +56,8 @@ export function judge(copies: readonly DataCopy[], acknowledged: readonly Acknow
 
 /**
  * Reads all members when the clients have stopped. The leader itself may still write, so a reading counts
- * only when its GTID set is the same before and after. @throws Error when it never is.
+ * only when its GTID set is the same before and after, and no commit is under way: replicas execute one that
+ * waits for its acknowledgement. @throws Error when that never is.
  */
 export async function copiesOf(cluster: Cluster, primary: Member, since: number): Promise<DataCopy[]> {
   const members = [primary, ...cluster.data.filter((member) => member !== primary)];
@@ -64,7 +65,8 @@ export async function copiesOf(cluster: Cluster, primary: Member, since: number)
     const before = await executedOf(primary);
     for (const replica of members.slice(1)) await caughtUp(replica, primary, before);
     const copies = await Promise.all(members.map((member) => copyOf(member, since)));
-    if (before === (await executedOf(primary))) return copies;
+    const [under] = await primary.sql("SELECT @@global.gtid_owned way");
+    if (under?.["way"] === "" && before === (await executedOf(primary))) return copies;
     await sleep(100);
   }
   throw new Error(`${primary.name} never came to rest`);
