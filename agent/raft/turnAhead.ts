@@ -14,8 +14,8 @@ import { canStand } from "./vote";
 export const TURN_MS = 700;
 
 /**
- * What the API server and the nodes' proxies take. Were it more, clients that connect anew would be refused
- * long before the others are cut.
+ * What the API server and the nodes' proxies take. Were it more, clients that connect anew would wait long
+ * before the others are cut.
  */
 const SERVICE_MS = 120;
 

@@ -40,8 +40,8 @@ export class StateFile {
   }
 
   /**
-   * Whether that is enough. Not where somebody has removed or replaced the file. Nor on a full disk: its member
-   * must not get elected (diskFull.ts).
+   * Whether that is enough. Not where somebody has removed or replaced the file. Nor on a full disk: its
+   * member must not get elected (diskFull.ts).
    */
   private async overwrite({ handle, bytes: before }: Written, bytes: Buffer): Promise<boolean> {
     if (bytes.length !== before.length || !bytes.subarray(SECTOR).equals(before.subarray(SECTOR)))

@@ -56,7 +56,8 @@ const AGAIN_MS = 10;
 
 /**
  * Clients of a previous primary try again there until the nodes' proxies have switched. A login while
- * semi-sync is being switched off hangs for up to a second (disarm.ts). As a statement, so that it can be killed.
+ * semi-sync is being switched off hangs for up to a second (disarm.ts). As a statement, so that it can be
+ * killed.
  */
 const WAIT_AT_GATE = "DO SLEEP(0.3)";
 /** The successor begins one. A member that lacks the end of the old one would have it read all of that. */
