@@ -89,12 +89,12 @@ export async function nodeUp(node: string): Promise<void> {
 }
 
 /**
- * Evicts all pods of a node, as an administrator does before maintenance. Waits for what disruption budgets
- * delay.
+ * Evicts all pods of a node, or those of a label selector, as an administrator does before maintenance. Waits
+ * for what disruption budgets delay.
  */
-export async function drainNode(node: string): Promise<void> {
+export async function drainNode(node: string, selector = ""): Promise<void> {
   const args = ["--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=120s"];
-  await kubectl(["drain", node, ...args], { timeoutMs: 130_000 });
+  await kubectl(["drain", node, `--pod-selector=${selector}`, ...args], { timeoutMs: 130_000 });
 }
 
 /** Allows pods on a drained node again. */

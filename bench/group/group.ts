@@ -10,7 +10,7 @@ import { manifests, primaryService, primarySlice } from "./manifests";
 import { Member, readGroupPods, type Pod } from "./member";
 import { groupTrouble, mayJoin, primaryBy, primaryIn, stateOf, type Report } from "./reports";
 
-const REF: config.GroupRef = { namespace: "bench-group", name: "gr", members: 3 };
+export const REF: config.GroupRef = { namespace: "bench-group", name: "gr", members: 3 };
 const MADE_MS = 180_000;
 /** A planned change of primary takes 0.3 s: a look every 10 ms adds little to it and costs little. */
 const LOOK_MS = 10;

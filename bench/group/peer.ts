@@ -2,7 +2,7 @@
 import { readCopy, type DataCopy } from "../../testkit/clients/member";
 import { waitFor } from "../../testkit/waits";
 import type { Mark } from "../trials/phases";
-import type { TrialFault } from "../trials/rows";
+import { isCommon, type TrialFault } from "../trials/rows";
 import { SliceWatch } from "../trials/slices";
 import { prepareFault, undoAll } from "../../testkit/faults/inject";
 import { BACK_LOOK_MS, type Subject, type Target } from "../trials/subject";
@@ -48,6 +48,7 @@ export class Peer implements Subject {
   }
 
   async prepare(fault: TrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
+    if (!isCommon(fault)) throw new Error(`${fault} is not measured on a group`);
     this.group.watch();
     const pod = (await this.group.pods()).find(({ name }) => name === primary);
     if (!pod) throw new Error(`no pod ${primary}`);

@@ -4,7 +4,10 @@ import { AGENT_PORT } from "../../api/wire/agent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { names } from "../../api/kinds/names";
 import { appAccess } from "../../testkit/clients/access";
+import { drainNode, uncordonNode } from "../../sandbox/faults";
+import { REF as GROUP } from "../group/group";
 import {
+  kube,
   readEndpoint,
   readMembers,
   readPods,
@@ -30,6 +33,8 @@ const READY_MS = 180_000;
 
 /** Replicas further behind would make the next promotion drain what this trial has left. */
 const LAG_MAX_MS = 1_000;
+
+const ENDS_THE_POD: readonly TrialFault[] = ["pod-deleted", "node-drained", "rolling-restart"];
 
 export class Porpoise implements Subject {
   readonly name = "porpoise";
@@ -92,10 +97,26 @@ export class Porpoise implements Subject {
   async prepare(fault: TrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
     const pod = (await readPods(this.ref)).find(({ instance }) => instance === primary);
     if (!pod) throw new Error(`no pod of ${primary}`);
-    this.deleted = fault === "pod-deleted" ? pod.uid : undefined;
+    this.deleted = ENDS_THE_POD.includes(fault) ? pod.uid : undefined;
     if (fault === "transfer") return prepareTransfer(this.ref, pod);
+    if (fault === "node-drained") return () => drain(pod.node ?? "");
+    if (fault === "rolling-restart") return () => this.restart(pod);
     const target = { namespace: this.ref.namespace, pod: pod.name, node: pod.node ?? "" };
     return prepareFault(fault, { ...target, processes: ["agent", "mysqld"] });
+  }
+
+  /** Returns when the Service leads away from the primary, which restarts last. */
+  private async restart({ ip = "" }: PodView): Promise<InjectedFault> {
+    const { namespace, name } = this.ref;
+    const at = Date.now();
+    const spec = { cluster: name, type: "restart", ttl: "1m" };
+    const metadata = { namespace, name: `restart-${at}` };
+    const operation = { apiVersion: "porpoise.dev/v1", kind: "MySQLOperation", metadata, spec };
+    await kube().create(operation);
+    await waitFor("the primary's turn to restart", { deadlineMs: READY_MS, everyMs: 100 }, () =>
+      this.slice.addresses.includes(ip) ? "the Service still leads to it" : { value: undefined },
+    );
+    return { at };
   }
 
   async awaitSuccessor(before: Leadership, faultAt: number, deadlineMs: number): Promise<Leadership> {
@@ -214,6 +235,13 @@ export function missing({
 function writersOf({ name, group }: MemberStatus, pods: readonly PodView[]): string[] {
   const writers = group?.writers ?? [name];
   return pods.flatMap(({ instance, ip = "" }) => (writers.includes(instance) ? [ip] : [])).sort();
+}
+
+/** Evicts all pods of the node, the controller's too; the group's stay for its own rows. */
+async function drain(node: string): Promise<InjectedFault> {
+  const at = Date.now();
+  await drainNode(node, `app!=${GROUP.name}`);
+  return { at, undo: () => uncordonNode(node) };
 }
 
 /** Asks the primary's agent for a switchover to the member that it finds best. */

@@ -47,6 +47,13 @@ test("who wants fewer is spread over the whole run, and each gets exactly what i
   expect(at.at(-1)).toBeGreaterThan(170);
 });
 
+test("a drain and a rolling restart are Porpoise's alone", () => {
+  expect(play(["node-drained", "rolling-restart"], { porpoise: 1, tuned: 1 })).toEqual([
+    "node-drained",
+    "rolling-restart",
+  ]);
+});
+
 test("what was measured before is not measured again", () => {
   expect(nextRound(["sigstop"], { porpoise: 3 }, () => 3)).toEqual([]);
 });

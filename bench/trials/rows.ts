@@ -6,7 +6,13 @@ export const SUBJECTS = ["porpoise", "tuned", "default"] as const;
 export type SubjectName = (typeof SUBJECTS)[number];
 
 /** The faults that every subject can have. */
-export type TrialFault = PodFault | "transfer";
+export type CommonFault = PodFault | "transfer";
+
+/** For a group either is a hand-over by a person, then a deletion: its row is `pod-deleted`. */
+const OUR_FAULTS = ["node-drained", "rolling-restart"] as const;
+export type TrialFault = CommonFault | (typeof OUR_FAULTS)[number];
+
+export const isCommon = (fault: TrialFault): fault is CommonFault => !OUR_FAULTS.some((our) => our === fault);
 
 export interface Trial {
   readonly fault: TrialFault;
@@ -21,6 +27,8 @@ export const TRIALS = {
   "mysqld-sigkill-8-writers": { fault: "mysqld-sigkill", writers: 8 },
   "mysqld-sigkill-32-writers": { fault: "mysqld-sigkill", writers: 32 },
   "pod-deleted": { fault: "pod-deleted", writers: 8 },
+  "node-drained": { fault: "node-drained", writers: 8 },
+  "rolling-restart": { fault: "rolling-restart", writers: 8 },
   sigstop: { fault: "pod-frozen", writers: 8 },
   "node-lost": { fault: "node-lost", writers: 8 },
   partition: { fault: "cable-pulled", writers: 8 },
@@ -81,7 +89,9 @@ export function nextRound(
 ): Pair[] {
   const most = Math.max(0, ...Object.values(targets));
   const pairs = rows.flatMap((row) =>
-    SUBJECTS.filter((subject) => targets[subject] !== undefined).map((subject) => ({ row, subject })),
+    SUBJECTS.filter((subject) => targets[subject] !== undefined)
+      .filter((subject) => subject === "porpoise" || isCommon(TRIALS[row].fault))
+      .map((subject) => ({ row, subject })),
   );
   const share = (pair: Pair): number => done(pair) / (targets[pair.subject] ?? 1);
   const open = pairs.filter((pair) => share(pair) < 1);

@@ -39,6 +39,11 @@ export class SliceWatch {
     return this.seen.at(-1)?.at ?? 0;
   }
 
+  /** Where it leads, as last seen. */
+  get addresses(): readonly string[] {
+    return this.seen.at(-1)?.addresses ?? [];
+  }
+
   close(): void {
     this.closed = true;
     this.abort?.abort();

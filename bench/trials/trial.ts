@@ -27,7 +27,7 @@ const CALM_MS = 2_100;
  * that is bound by it. Other faults are undone as soon as a successor is seen.
  */
 const QUIET_MS = 1_200;
-const PLANNED: readonly TrialFault[] = ["transfer", "pod-deleted"];
+const PLANNED: readonly TrialFault[] = ["transfer", "pod-deleted", "node-drained", "rolling-restart"];
 
 export interface TrialOptions {
   readonly row: TrialName;

@@ -10,6 +10,7 @@ import {
   nodeDown,
   nodeUp,
   podProcesses,
+  uncordonNode,
   type ProcessKind,
 } from "../../sandbox/faults";
 import { kube } from "../cluster/read";
@@ -92,10 +93,11 @@ async function deletion({ namespace, pod }: FaultTarget): Promise<InjectedFault>
   return { at };
 }
 
-/** Ends whatever a trial that failed has left: cuts, a node away, frozen processes. */
+/** Ends whatever a trial that failed has left: cuts, a node away or drained, frozen processes. */
 export async function undoAll(targets: readonly Omit<FaultTarget, "processes">[]): Promise<void> {
   for (const { namespace, pod, node } of targets) {
     await nodeUp(node).catch(() => undefined);
+    await uncordonNode(node).catch(() => undefined);
     await healPod(`${namespace}/${pod}`).catch(() => undefined);
     const processes = await podProcesses(`${namespace}/${pod}`).catch(() => []);
     for (const { pid } of processes) process.kill(pid, "SIGCONT");
