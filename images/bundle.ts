@@ -40,9 +40,19 @@ const inAscii: Plugin = {
   },
 };
 
+/** Express knows 2,500 types of content, and mysql2 the authorities of a cloud's databases. */
+const withoutLists: Plugin = {
+  name: "without lists",
+  setup({ onLoad }) {
+    const types = { "application/json": { charset: "UTF-8" }, "text/plain": {} };
+    onLoad({ filter: /mime-db\/db\.json$/ }, () => ({ contents: JSON.stringify(types), loader: "json" }));
+    onLoad({ filter: /node_modules\/aws-ssl-profiles\// }, () => ({ contents: "", loader: "js" }));
+  },
+};
+
 /** Programs that travel in ConfigMaps are as small as they can be; the agent, in memory. */
 const FORMS: Readonly<Record<string, Form>> = {
-  "agent/main.ts": { plugins: [withoutTables, inAscii], keepNames: false },
+  "agent/main.ts": { plugins: [withoutTables, withoutLists, inAscii], keepNames: false },
   "backup/main.ts": { minify: true },
   "proxy/main.ts": { minify: true, plugins: [withoutTables] },
 };

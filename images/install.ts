@@ -1,4 +1,13 @@
-import { chmodSync, copyFileSync, mkdirSync, renameSync } from "node:fs";
+import {
+  chmodSync,
+  closeSync,
+  fdatasyncSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  renameSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 
 /**
@@ -13,9 +22,28 @@ export function install(source: string, target: string, files: readonly string[]
   mkdirSync(target, { recursive: true });
   for (const file of files) {
     const temporary = join(target, `.${file}.${process.pid}`);
-    copyFileSync(join(source, file), temporary);
+    copyInPieces(join(source, file), temporary);
     chmodSync(temporary, 0o755);
     renameSync(temporary, join(target, file));
+  }
+}
+
+const PIECE_BYTES = 4 * 2 ** 20;
+
+/**
+ * Each piece reaches the disk before the next. The end of a container flushes the node's file system, and
+ * commits on the same disk would wait for all of Node.js at once.
+ */
+function copyInPieces(source: string, target: string): void {
+  const [from, to] = [openSync(source, "r"), openSync(target, "w")];
+  const piece = Buffer.alloc(PIECE_BYTES);
+  try {
+    for (let bytes = readSync(from, piece); bytes > 0; bytes = readSync(from, piece)) {
+      writeFileSync(to, piece.subarray(0, bytes));
+      fdatasyncSync(to);
+    }
+  } finally {
+    for (const file of [from, to]) closeSync(file);
   }
 }
 

@@ -54,7 +54,8 @@ export async function connect(
   options: ConnectionOptions,
   letIn: (id: number) => void = () => undefined,
 ): Promise<Connection> {
-  const connection = await createConnection({ ...options, connectTimeout: CONNECT_MS });
+  // `trace`: the library would take a stack trace for each statement, in case it fails.
+  const connection = await createConnection({ ...options, connectTimeout: CONNECT_MS, trace: false });
   connection.on("error", () => undefined); // What breaks it also refuses the question below.
   letIn(connection.threadId);
   const late = (): Error => new Error("mysqld let this agent in and does not answer");

@@ -8,7 +8,6 @@ import type { Connection } from "mysql2/promise";
 import { connect } from "./connect";
 import type { Account } from "./options";
 import { Waiters } from "./waiters";
-import { withTimeout } from "../timeout";
 
 export type Row = Readonly<Record<string, unknown>>;
 
@@ -71,17 +70,16 @@ export class Session {
   ): Promise<readonly (readonly Row[])[]> {
     const sql = statements.join(";\n");
     const open = await this.open();
-    const answer = open.connection
-      .query(sql)
-      .then(([result]) => (statements.length > 1 ? (result as unknown[]) : [result]).map(rowsOf));
-    answer.catch(() => undefined); // The promise that loses the race must not be unhandled.
-    const waited = open.waiters.wait(answer);
-    if (limitMs === undefined) return waited;
-    return withTimeout(waited, limitMs, () => {
-      const late = new TimedOut(sql, limitMs);
-      this.abort(late);
-      return late;
-    });
+    const answer = open.connection.query(sql);
+    answer.catch(() => undefined); // Nobody waits for it once the connection has broken.
+    const timer =
+      limitMs === undefined ? undefined : setTimeout(() => this.abort(new TimedOut(sql, limitMs)), limitMs);
+    try {
+      const [result] = await open.waiters.wait(answer);
+      return (statements.length > 1 ? (result as unknown[]) : [result]).map(rowsOf);
+    } finally {
+      clearTimeout(timer);
+    }
   }
 
   /** The first row. @throws Error when there is none. */

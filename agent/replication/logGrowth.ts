@@ -3,7 +3,7 @@
  * flushed as a whole when it commits, and all others wait behind it: 300 MB take a disk of 20 MB/s 15 s
  * (docs/adr/0009).
  */
-import { readFile, stat } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 
 /** Bytes of the newest binary log. */
@@ -37,8 +37,8 @@ export function graceMs(growth: LogGrowth | undefined): number {
   return grown < LARGE_BYTES ? 0 : (grown / SLOWEST_BYTES) * 1_000;
 }
 
-/** @throws Error when there is none yet */
-export async function newestLogBytes(datadir: string): Promise<number> {
+/** Its path. @throws Error when there is none yet */
+export async function newestLog(datadir: string): Promise<string> {
   const names = (await readFile(resolve(datadir, "binlog.index"), "utf8")).trimEnd().split("\n");
-  return (await stat(resolve(datadir, names.at(-1) ?? ""))).size;
+  return resolve(datadir, names.at(-1) ?? "");
 }

@@ -2,13 +2,14 @@
  * Watches an armed leader: nudges commits whose acknowledgement was lost, and kills a mysqld if anyone but
  * the agent switches semi-sync off, since it could then say OK without a quorum (I5).
  */
+import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { errorText } from "../../api/kinds/errorText";
 import type { Event, Term } from "../raft/types";
 import { freeBytes, writeThrough } from "../store/diskFull";
 import { BlockedWritesWatch, type Blocked } from "./blockedWrites";
 import { commitLimit, setCommitLimit } from "./commitLimit";
-import { graceMs, growthAfter, newestLogBytes, type LogGrowth } from "./logGrowth";
+import { graceMs, growthAfter, newestLog, type LogGrowth } from "./logGrowth";
 import { NO_NUDGE, NUDGE_SLOTS, onStatus, type NudgeState, type SemiSyncStatus } from "./nudge";
 import type { Server } from "../mysqld/server";
 import { errorNumber, isGone, LOCK_WAIT_TIMEOUT, type Row } from "../mysqld/session";
@@ -44,6 +45,7 @@ export class Monitor {
   /** No room on the volume, as last seen. */
   private isFull = false;
   private lookedAt = -Infinity;
+  private log: string | undefined;
   private growth: LogGrowth | undefined;
   /** Commits have come through since the last look at the log. */
   private passed = false;
@@ -90,7 +92,7 @@ export class Monitor {
     this.toldAt = -Infinity;
     if (this.timer !== undefined) return;
     this.state = NO_NUDGE;
-    this.probeAt = this.silentAt = this.lockedAt = this.growth = this.limit = undefined;
+    this.probeAt = this.silentAt = this.lockedAt = this.log = this.growth = this.limit = undefined;
     this.timer = setInterval(() => void this.tick(), this.server.limits.monitorMs);
   }
 
@@ -192,11 +194,16 @@ export class Monitor {
         return this.limitCommits(free);
       })
       .catch(() => undefined);
+    this.lookAtLog(datadir).catch(() => undefined);
+  }
+
+  /** At rest the same file is looked at: a new one matters only once the probe waits, or has passed. */
+  private async lookAtLog(datadir: string): Promise<void> {
     const { passed } = this;
     this.passed = false;
-    void newestLogBytes(datadir)
-      .then((bytes) => (this.growth = growthAfter(this.growth, bytes, passed)))
-      .catch(() => undefined);
+    if (passed || this.probeAt !== undefined || this.log === undefined) this.log = await newestLog(datadir);
+    const { size } = await stat(this.log);
+    this.growth = growthAfter(this.growth, size, passed);
   }
 
   /**

@@ -2,10 +2,13 @@
  * Sees a death early: before the dead process has freed its memory, and so before anyone is notified of its
  * end.
  */
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readSync } from "node:fs";
 
 /** PF_EXITING (include/linux/sched.h): the thread is on its way out, and runs no more of its program. */
 const EXITING = 0x4;
+
+/** The flags are the ninth field. `readFileSync` would leave 64 KB of garbage at each look. */
+const head = Buffer.alloc(256);
 
 /**
  * Whether the process can no longer run any instruction of its program: its first thread is ending or has
@@ -15,9 +18,18 @@ const EXITING = 0x4;
  */
 export function isDying(pid: number): boolean {
   try {
-    return isEnding(readFileSync(`/proc/${pid}/stat`, "latin1"));
+    return isEnding(headOf(`/proc/${pid}/stat`));
   } catch {
     return false; // Reaped meanwhile: its end is on its way.
+  }
+}
+
+function headOf(path: string): string {
+  const file = openSync(path, "r");
+  try {
+    return head.toString("latin1", 0, readSync(file, head));
+  } finally {
+    closeSync(file);
   }
 }
 
