@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -77,6 +77,15 @@ test("the init container's script replaces every file whole and makes it executa
   install(source, target);
   expect(readdirSync(target).sort()).toEqual(["agent.js", "node", "supervisor.js"]);
   expect(readFileSync(join(target, "node"), "utf8")).toBe("new");
+});
+
+test("a file of many pieces is installed as it was", () => {
+  const [source, target] = [join(dir, "large"), join(dir, "its volume")];
+  const content = randomBytes(9 * 2 ** 20 + 1);
+  mkdirSync(source);
+  writeFileSync(join(source, "node"), content);
+  install(source, target, ["node"]);
+  expect(readFileSync(join(target, "node")).equals(content)).toBe(true);
 });
 
 test("the base image changes with a package that it ships, not with a tool", () => {

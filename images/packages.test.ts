@@ -37,7 +37,7 @@ test("what is packed comes out of its pieces as it was, and can be run", () => {
 
 test("the Node.js of the container's image comes along where it is asked for", () => {
   const { to } = unpack(packed("agent", files), true);
-  expect(statSync(join(to, "node")).size).toBe(statSync(process.execPath).size);
+  expect(readFileSync(join(to, "node")).equals(readFileSync(process.execPath))).toBe(true);
 });
 
 test("a ConfigMap that somebody has changed is refused: its program never runs", () => {

@@ -43,7 +43,8 @@ export const UNPACKED_FOLDER = "/porpoise-bin";
 /**
  * The init container's own program. It stands in the pod's template, not in a ConfigMap: so who may write
  * ConfigMaps alone cannot change what runs. A package is compressed; in it, a line with names and sizes comes
- * before the files. Each file appears whole or not at all: an older agent may be running.
+ * before the files. Each file appears whole or not at all: an older agent may be running. Node.js is copied in
+ * pieces, as by images/install.ts.
  */
 const UNPACK = `const fs = require("node:fs"), { createHash } = require("node:crypto");
 const [from, to, ...asked] = process.argv.slice(1);
@@ -53,8 +54,13 @@ const put = (name, write) => {
   fs.chmodSync(fresh, 0o755);
   fs.renameSync(fresh, to + "/" + name);
 };
+const copyNode = (fresh) => {
+  const [source, target, piece] = [fs.openSync(process.execPath), fs.openSync(fresh, "w"), Buffer.alloc(4 << 20)];
+  for (let bytes; (bytes = fs.readSync(source, piece)) > 0; fs.fdatasyncSync(target))
+    fs.writeFileSync(target, piece.subarray(0, bytes));
+};
 for (const one of asked) {
-  if (one === "node") { put(one, (fresh) => fs.copyFileSync(process.execPath, fresh)); continue; }
+  if (one === "node") { put(one, copyNode); continue; }
   const [name, digest] = one.split(":");
   const pieces = fs.readdirSync(from).filter((file) => file.startsWith(name + "-")).sort();
   const packed = Buffer.concat(pieces.map((file) => fs.readFileSync(from + "/" + file)));

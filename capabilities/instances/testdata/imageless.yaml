@@ -95,8 +95,13 @@ spec:
                 fs.chmodSync(fresh, 0o755);
                 fs.renameSync(fresh, to + "/" + name);
               };
+              const copyNode = (fresh) => {
+                const [source, target, piece] = [fs.openSync(process.execPath), fs.openSync(fresh, "w"), Buffer.alloc(4 << 20)];
+                for (let bytes; (bytes = fs.readSync(source, piece)) > 0; fs.fdatasyncSync(target))
+                  fs.writeFileSync(target, piece.subarray(0, bytes));
+              };
               for (const one of asked) {
-                if (one === "node") { put(one, (fresh) => fs.copyFileSync(process.execPath, fresh)); continue; }
+                if (one === "node") { put(one, copyNode); continue; }
                 const [name, digest] = one.split(":");
                 const pieces = fs.readdirSync(from).filter((file) => file.startsWith(name + "-")).sort();
                 const packed = Buffer.concat(pieces.map((file) => fs.readFileSync(from + "/" + file)));

@@ -1,0 +1,59 @@
+/**
+ * In the midst of a hand-over members differ: the former primary lacks the barrier, and replicas have applied
+ * commits that still wait at their source. Whatever step it is cut off at, they are equal afterwards.
+ */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { Cluster, type Instance } from "../../../testkit/process/cluster";
+import { PATIENT } from "../../../testkit/process/options";
+import { waitUntil } from "../../../testkit/waits";
+import { CLEAN, prepareTable, underWriters, verdict } from "../writers";
+
+let cluster: Cluster;
+beforeAll(async () => {
+  cluster = await Cluster.start({ net: 216, template: true, ...PATIENT });
+  await cluster.settled();
+  await cluster.putIntent({ initialised: true });
+  await prepareTable(cluster);
+}, 300_000);
+afterAll(() => cluster.close());
+
+const SOURCE = "(SELECT host FROM performance_schema.replication_connection_configuration)";
+
+/** Who is asked, and what is true there from that step on. */
+const STEPS: Record<string, (primary: Instance, successor: Instance, third: Instance) => [Instance, string]> =
+  {
+    "a replica has turned": (_, successor, third) => [third, `${SOURCE} = '${successor.host}'`],
+    "the primary has closed": (primary) => [primary, "@@super_read_only"],
+    "the successor asks for acknowledgements": (_, successor) => [
+      successor,
+      "@@rpl_semi_sync_source_enabled",
+    ],
+  };
+
+test.each(Object.entries(STEPS))("all agents are killed when %s", async (label, step) => {
+  const primary = await cluster.settled();
+  const [successor, third] = cluster.instances.filter((one) => one !== primary) as [Instance, Instance];
+  const [asked, condition] = step(primary, successor, third);
+  const { term } = await primary.status();
+  const agents = await Promise.all(cluster.instances.map((one) => one.agentPid()));
+  const { writers } = await underWriters(
+    cluster,
+    label,
+    async () => {
+      const { status, body } = await primary.ask("POST", "/v1/transfer", {
+        to: successor.name,
+        reason: "cut",
+      });
+      expect(status, body).toBe(200);
+      // Without a pause: some steps last a few milliseconds.
+      const isReached = async () => Number((await asked.sql(`SELECT ${condition} yes`))[0]?.["yes"]) === 1;
+      for (let looks = 0; !(await isReached().catch(() => false)); looks += 1)
+        expect(looks, label).toBeLessThan(10_000);
+      for (const pid of agents) process.kill(pid, "SIGKILL");
+      await waitUntil("new agents", async () => !agents.includes(await primary.agentPid()));
+      await cluster.settled({ above: term });
+    },
+    { pauseMs: 10 },
+  );
+  expect(await verdict(cluster, await cluster.settled(), writers)).toEqual(CLEAN);
+});
