@@ -248,7 +248,6 @@ function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
     store,
     peers,
     publications: tellingProxies(publisher, proxies),
-    isDrained: () => target.isDrained(),
     traffic: metrics.traffic,
     intent: () => intents.current(),
     clock: systemClock,

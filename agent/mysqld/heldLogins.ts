@@ -46,23 +46,14 @@ export class HeldLogins {
   }
 
   /** For a while, in place of `offline_mode`, which is on. @throws the server's error */
-  hold(moreMs = 0): Promise<void> {
+  hold(): Promise<void> {
     return this.inTurn(async () => {
       if (this.state !== "free" || this.optionsBeingSet > 0) return;
       this.state = "unknown";
-      this.limit = setTimeout(() => void this.turnAway().catch(() => undefined), HOLD_MS + moreMs).unref();
+      this.limit = setTimeout(() => void this.turnAway().catch(() => undefined), HOLD_MS).unref();
       const may = Number((await this.session().row(MAY_HOLD, LIMIT_MS))["may"]) === 1;
       if (may) await this.session().batch(HOLD, LIMIT_MS);
       this.state = may ? "held" : "free";
-    });
-  }
-
-  /** Whether they are held, and nobody has come yet. @throws the server's error */
-  hasNobody(): Promise<boolean> {
-    return this.inTurn(async () => {
-      if (!this.areHeld) return false;
-      const [sessions = []] = await this.session().batch(["SHOW PROCESSLIST"], LIMIT_MS);
-      return !sessions.some((one) => one["State"] === "User lock");
     });
   }
 

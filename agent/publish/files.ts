@@ -27,7 +27,6 @@ export async function createFileTarget(directory: string, instance: string): Pro
     lateMs: 1_500, // As on Kubernetes: its clients read the file when they like.
     slices: fileSlices(directory),
     secondAddress: () => Promise.resolve(undefined),
-    isDrained: () => Promise.resolve(false),
     setRole: (role) => replace(path.join(directory, `role-${instance}.json`), { instance, role }),
     async recordEvent(note) {
       const line = JSON.stringify({ at: new Date().toISOString(), instance, ...note });

@@ -14,8 +14,6 @@ import { API_VERSION, GROUP } from "../../api/kinds/names";
 import type { Reply } from "../../api/wire/exchange";
 import { createHttpsClient, type HttpsClient, type RequestOptions } from "../https";
 import type { EventText } from "../topology/surroundings";
-import { sleep } from "../sleep";
-import { isDrained, type StoredPod } from "./storedPod";
 import type { PublishTarget } from "./target";
 import type { Service, SlicePort } from "./conditionalWrite";
 import { Credentials } from "./credentials";
@@ -49,8 +47,6 @@ export const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 const PROXY_SYNC_MS = 1_000;
 /** For the nodes' proxies to apply a change, after the time that they let it wait. */
 const PROXY_WORK_MS = 500;
-/** For a question of a pod that ends: one that is deleted by force has two seconds. */
-const ENDING_MS = 300;
 
 /** The target in the pod's own namespace. @throws when the service account's files cannot be read. */
 export async function createKubeTarget(options: KubeOptions): Promise<PublishTarget> {
@@ -84,21 +80,14 @@ class KubeTarget implements PublishTarget {
   }
 
   async secondAddress({ pod, ip }: PublishedEndpoint): Promise<string | undefined> {
-    const { status } = await this.readPod(pod);
+    const reply = await this.call("GET", `/api/v1/namespaces/${this.options.namespace}/pods/${pod}`);
+    const { status } = JSON.parse(expectOk(reply, `pod ${pod}`)) as {
+      status?: { podIPs?: readonly { readonly ip: string }[] };
+    };
     const all = (status?.podIPs ?? []).map((one) => one.ip);
     // The kubelet tells a new pod's addresses late.
     if (!all.includes(ip)) throw new Error(`pod ${pod} has no address ${ip} yet`);
     return all.find((other) => isIPv6(other) !== isIPv6(ip));
-  }
-
-  async isDrained(): Promise<boolean> {
-    const reading = this.readPod(this.options.pod).catch(() => undefined);
-    return isDrained((await Promise.race([reading, sleep(ENDING_MS)])) ?? {});
-  }
-
-  private async readPod(pod: string): Promise<StoredPod> {
-    const reply = await this.call("GET", `/api/v1/namespaces/${this.options.namespace}/pods/${pod}`);
-    return JSON.parse(expectOk(reply, `pod ${pod}`)) as StoredPod;
   }
 
   async setRole(role: MemberRole): Promise<void> {

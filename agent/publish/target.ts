@@ -15,8 +15,6 @@ export interface PublishTarget {
   readonly slices: SlicePort;
   /** Its pod's address of the other family; undefined = it has none. @throws while that is not known */
   secondAddress(endpoint: PublishedEndpoint): Promise<string | undefined>;
-  /** Whether the own pod is evicted, as in a drain, and has time to end; if that is known at once. */
-  isDrained(): Promise<boolean>;
   /** Labels the own pod; "unknown" takes the label away. @throws when it could not. */
   setRole(role: MemberRole): Promise<void>;
   /**

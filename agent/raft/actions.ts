@@ -131,9 +131,7 @@ export type Event =
   /** Hand leadership over; `to` is an instance name, undefined = the best. */
   | { readonly type: "transfer"; readonly to?: string; readonly reason: string }
   /** The pod will end: hand over if leader, then stop mysqld cleanly. */
-  | { readonly type: "shutdown"; readonly inDrain?: boolean }
-  /** The successor's Service leads here: a client has come by it. Or nobody could see that. */
-  | { readonly type: "clientCame" }
+  | { readonly type: "shutdown" }
   /**
    * Commits of this leader have waited too long, and are not being sent to replicas: a hung disk, a dead
    * link.
@@ -180,7 +178,7 @@ export type Verb =
    */
   | { readonly verb: "fence" }
   /** Of a follower: offline_mode=ON, until the next `follow` or `open`. Its receiver runs on. */
-  | { readonly verb: "closeAhead"; readonly moreMs: number }
+  | { readonly verb: "closeAhead" }
   /** offline_mode=ON, drain the relay log, stop the applier. */
   | { readonly verb: "drain" }
   /**

@@ -5,7 +5,6 @@ export { tuningOf } from "./timing";
 export { LAG_MAX_MS, transferRefusal } from "./transfer";
 export { recoveryRefusal } from "./majorityLost";
 export { waitsForLeader } from "./startWithTail";
-export { awaitsClient } from "./turnAhead";
 export { leaderOf } from "./term";
 export { changeWaitsFor, membershipWaitsFor } from "./waitReasons";
 export { secondZoneOf } from "./zones";

@@ -52,7 +52,7 @@ import {
   onTurnLimit,
 } from "./transfer";
 import { onRecoverTimeout, onRecoveryPlanned } from "./startWithTail";
-import { afterPublishing, awaitsClient, onClosedAhead } from "./turnAhead";
+import { afterPublishing, onClosedAhead } from "./turnAhead";
 import { answerPreVotes, continueBallot, decide, onPreVote, onVote } from "./vote";
 import type { Action, Event, Input, MarkerRequest, Message, State, Step, VerbName } from "./types";
 
@@ -125,8 +125,7 @@ const handlers: Handlers = {
   message: (state, { message }, input) => onMessage(state, message, input),
   intent: onIntent,
   transfer: (state, { to, reason }, input) => onTransfer(state, to, reason, input),
-  shutdown: (state, { inDrain }, input) => onShutdown(state, input, inDrain),
-  clientCame: (state, _event, input) => (awaitsClient(state) ? onTurnTimer(state, input) : unchanged(state)),
+  shutdown: (state, _event, input) => onShutdown(state, input),
   rebuild: (state) => onRebuild(state),
   observed: thenTendMysqld((state, { received, health }, { now }) => {
     const seen: State = { ...state, health, observedAt: now };
@@ -267,7 +266,7 @@ const onHeartbeatTimer = (state: State, input: Input): Step =>
 const onTurnTimer = (state: State, input: Input): Step =>
   state.role.role === "leader"
     ? onTurnLimit(state, state.role, input)
-    : reportReceiving(afterPublishing(state, input));
+    : reportReceiving(afterPublishing(state));
 
 /** `startMysqld` attaches to one that runs. */
 const attach = (state: State): Step => [

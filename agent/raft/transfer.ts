@@ -97,11 +97,11 @@ export function onTransfer(state: State, to: string | undefined, reason: string,
   return prepare(state, { ...state.role, transferTo: to, reason }, input);
 }
 
-function prepare(state: State, role: Leader, input: Input, inDrain?: boolean): Step {
+function prepare(state: State, role: Leader, input: Input): Step {
   const [successor] = awaitedSuccessors(state, role, input.now);
   const turn = successor && turnTo(state, role, successor, input.now);
   return turn
-    ? beginTurn(state, { ...role, turn: { ...turn, inDrain } }, input)
+    ? beginTurn(state, { ...role, turn }, input)
     : quiesce(state, role.transferTo, role.reason, input);
 }
 
@@ -320,18 +320,13 @@ export function onStop(state: State, input: Input): Step {
 }
 
 /** The pod will end: a leader hands over first. */
-export function onShutdown(state: State, input: Input, inDrain?: boolean): Step {
+export function onShutdown(state: State, input: Input): Step {
   const ending: State = { ...state, shuttingDown: true };
   const { role } = state;
   // It is handing over already, and the time limit stays.
   if (role.role === "leader" && isHandingOver(role)) return unchanged(ending);
   if (role.role === "leader" && role.phase === "open")
-    return prepare(
-      ending,
-      { ...role, transferTo: undefined, reason: "the pod is shut down" },
-      input,
-      inDrain,
-    );
+    return prepare(ending, { ...role, transferTo: undefined, reason: "the pod is shut down" }, input);
   const next = deadline(ending, { transfer: input.now + TRANSFER_LIMIT_MS });
   return role.role === "leader"
     ? retire(next, { cause: "transfer", reason: "the pod is shut down" }, input)

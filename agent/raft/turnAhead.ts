@@ -19,13 +19,6 @@ export const TURN_MS = 700;
  */
 const SERVICE_MS = 120;
 
-/**
- * A drain changes the endpoints of many Services, and kube-proxy lets the next change wait for up to a
- * second. The leader serves on for so much longer, or until a client has come to the successor.
- */
-const DRAIN_MS = 1_000;
-const moreMs = (inDrain: boolean | undefined): number => (inDrain === true ? DRAIN_MS : 0);
-
 /** They get everything by way of its applier. */
 const LAG_MS = 250;
 
@@ -53,8 +46,7 @@ function isOrdinary(state: State, role: Leader, now: number): boolean {
 }
 
 export function beginTurn(state: State, role: Leader, input: Input): Step {
-  const limitMs = TURN_MS + moreMs(role.turn?.isDue && role.turn.inDrain);
-  return sendHeartbeats(deadline({ ...state, role }, { turn: input.now + limitMs }), input);
+  return sendHeartbeats(deadline({ ...state, role }, { turn: input.now + TURN_MS }), input);
 }
 
 /** When the others have turned, the successor is told. */
@@ -75,9 +67,7 @@ export function closeWhenDue(state: State, { turn }: Heartbeat): Step {
   const { role, durable } = state;
   if (turn?.isDue !== true || turn.to !== durable.memberId || !canStand(state)) return unchanged(state);
   if (role.role !== "follower" || role.follow !== "done" || role.ahead !== undefined) return unchanged(state);
-  const { inDrain } = turn;
-  const close = verb(state, { verb: "closeAhead", moreMs: moreMs(inDrain) });
-  return [{ ...state, role: { ...role, ahead: "closing", inDrain } }, [close]];
+  return [{ ...state, role: { ...role, ahead: "closing" } }, [verb(state, { verb: "closeAhead" })]];
 }
 
 export function onClosedAhead(state: State, { now }: Input): Step {
@@ -87,18 +77,12 @@ export function onClosedAhead(state: State, { now }: Input): Step {
   return [next, [{ do: "publishAhead", term: durable.term }]];
 }
 
-/** The time for that has passed, or for a client to come. */
-export function afterPublishing(state: State, { now }: Input): State {
+/** The time for that has passed. */
+export function afterPublishing(state: State): State {
   const { role } = state;
-  if (role.role !== "follower" || (role.ahead !== "published" && role.ahead !== "awaitsClient"))
-    return deadline(state, { turn: undefined });
-  return role.ahead === "published" && role.inDrain === true
-    ? deadline({ ...state, role: { ...role, ahead: "awaitsClient" } }, { turn: now + DRAIN_MS })
-    : deadline({ ...state, role: { ...role, ahead: "ready" } }, { turn: undefined });
+  const isOurs = role.role === "follower" && role.ahead === "published";
+  return deadline(isOurs ? { ...state, role: { ...role, ahead: "ready" } } : state, { turn: undefined });
 }
-
-export const awaitsClient = ({ role }: State): boolean =>
-  role.role === "follower" && role.ahead === "awaitsClient";
 
 /** The next heartbeat calls them back. */
 export function withoutTurn(state: State): State {

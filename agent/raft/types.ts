@@ -61,12 +61,8 @@ export interface Follower {
   readonly acknowledge?: boolean;
   /** The successor, if that verb turned the receiver to it (turnAhead.ts). */
   readonly via?: MemberId;
-  /**
-   * It is that successor: mysqld is being closed, the Service is led here, in a drain it waits for a sign of
-   * that, it has had time enough.
-   */
-  readonly ahead?: "closing" | "published" | "awaitsClient" | "ready";
-  readonly inDrain?: boolean;
+  /** It is that successor: mysqld is being closed, the Service is led here, it has had time for that. */
+  readonly ahead?: "closing" | "published" | "ready";
   /** The receiver had turned to this leader before it was elected, and was not stopped since. */
   readonly isConnected?: boolean;
   /** `receivedTerm` before that verb: restored when the verb ends before a byte was received. */

@@ -47,7 +47,6 @@ function member(intent?: Intent) {
     mysql: mysql as unknown as RaftOptions["mysql"],
     peers: { send: quiet, sendByName: quiet, seen: quiet, learnAddresses: quiet },
     publications: { publishPrimary: quiet, announce: quiet, busyMs: () => 0, follow: quiet },
-    isDrained: () => Promise.resolve(false),
     traffic: { message: quiet, verb: quiet },
     intent: () => intent,
     clock: { now: () => 1_000, chance: () => 0.5, after: () => quiet },

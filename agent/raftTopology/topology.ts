@@ -6,7 +6,7 @@ import type { Intent } from "../../api/wire/intent";
 import type { Log } from "../log";
 import type { Peers } from "../peers";
 import type { ClockPort } from "../ports";
-import { awaitsClient, initialState, isVoter, nextDeadline, step, tuningOf } from "../raft";
+import { initialState, isVoter, nextDeadline, step, tuningOf } from "../raft";
 import type { State } from "../raft/types";
 import type { DelayControl } from "../replication/control";
 import type { MysqlPort } from "../replication/port";
@@ -37,8 +37,6 @@ export interface RaftOptions {
   readonly mysql: MysqlPort & DelayControl;
   readonly peers: Pick<Peers, "send" | "sendByName" | "seen" | "learnAddresses">;
   readonly publications: Publications;
-  /** Whether the pod ends because its node is drained. Never throws. */
-  readonly isDrained: () => Promise<boolean>;
   readonly traffic: Traffic;
   /** As the controller sent it last. */
   readonly intent: () => Intent | undefined;
@@ -53,17 +51,12 @@ export interface RaftOptions {
 /** Until the first intent comes: the defaults of `spec.failover`. */
 const FIRST_TUNING = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1_000 }, true);
 
-/** The other pods of a drained node start anew at once, on the cores that a successor needs (adr/0006). */
-const DRAIN_MS = 8_000;
-const CLIENT_LOOK_MS = 25;
-
 export const createRaftTopology = (options: RaftOptions): Topology => new RaftTopology(options);
 
 class RaftTopology implements Topology {
   private readonly gate = createGate();
   private readonly runner: Runner;
   private catchUp = NO_CATCH_UP;
-  private looksForClient = false;
 
   constructor(private readonly options: RaftOptions) {
     const { store, dataless, instance, peers, publications, traffic, clock, mysql } = options;
@@ -88,7 +81,6 @@ class RaftTopology implements Topology {
       },
       watch: watchTraffic(traffic, clock.now),
       onState: (state) => {
-        if (awaitsClient(state) && !this.looksForClient) void this.lookForClient();
         mysql.setDelay(this.delayOf(state));
         const askedMs = options.intent()?.catchUpDelayMs;
         this.catchUp = catchUpAfter(this.catchUp, state, { now: clock.now(), askedMs });
@@ -99,27 +91,10 @@ class RaftTopology implements Topology {
 
   async start(): Promise<void> {
     const { mysql } = this.options;
-    mysql.listen((event) => (event.type === "shutdown" ? void this.endPod() : this.runner.post(event)));
+    mysql.listen((event) => this.runner.post(event));
     // The core's first event. Until then it takes mysqld for down, and a heartbeat would make a previous
     // leader cut the tail of a mysqld that runs.
     this.runner.post({ type: "started", ...(await mysql.inspect()) });
-  }
-
-  private async endPod(): Promise<void> {
-    const { isDrained, clock, log } = this.options;
-    if (this.member().leadership !== "open" || !(await isDrained())) return this.close();
-    log.info({ ms: DRAIN_MS }, "the pod is evicted: serves on until the others have moved");
-    clock.after(DRAIN_MS, () => this.runner.post({ type: "shutdown", inDrain: true }));
-  }
-
-  /** For as long as the core waits for one. */
-  private async lookForClient(): Promise<void> {
-    const { mysql, clock } = this.options;
-    this.looksForClient = true;
-    while (awaitsClient(this.runner.snapshot()) && (await mysql.expectsClient()))
-      await new Promise<void>((done) => clock.after(CLIENT_LOOK_MS, done));
-    this.looksForClient = false;
-    this.runner.post({ type: "clientCame" });
   }
 
   member(): Member {

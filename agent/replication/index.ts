@@ -134,10 +134,6 @@ class RealMysql extends KeptMysqld implements Mysql {
     this.observer.shortenLog();
   }
 
-  expectsClient(): Promise<boolean> {
-    return this.server.logins.hasNobody().catch(() => false);
-  }
-
   override snapshot(): MysqldSnapshot {
     const { waiting, waits, blocked } = this.monitor;
     return { ...super.snapshot(), waiting, waits, blocked };

@@ -34,8 +34,6 @@ export interface MysqlPort {
   setLeaderHolds(term: Term, held: GtidText): void;
   /** Others are about to turn to this member: a long binary log would keep them waiting (rotation.ts). */
   expectReceivers(): void;
-  /** This member holds early clients, and none has come yet. Never throws. */
-  expectsClient(): Promise<boolean>;
   /**
    * Stops mysqld for good: cleanly when it is fenced and nothing waits, else SIGKILL; within `limitMs`, by
    * default what is left of the pod's time.

@@ -34,7 +34,6 @@ export function createWitnessMysql({ supervisorSocket, log }: WitnessOptions): M
     watchdog: () => Promise.resolve(),
     setLeaderHolds: () => undefined,
     expectReceivers: () => undefined,
-    expectsClient: () => Promise.resolve(false),
     stop: () => Promise.resolve(),
     unfinished: () => Promise.resolve(undefined),
     snapshot: () => ({}),

@@ -78,8 +78,6 @@ const TURN = fields({
   members,
   /** They do: now the successor is to lead the primary's Service to itself. */
   isDue: maybe(flag),
-  /** The leader's node is drained: the nodes' proxies may follow a second late. */
-  inDrain: maybe(flag),
 });
 export type Turn = MessageOf<typeof TURN>;
 

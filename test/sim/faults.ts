@@ -5,7 +5,6 @@
 import { mayLoseData } from "./dataLoss";
 import { changeMembership, type MembershipFault } from "./membershipFaults";
 import { Random } from "./random";
-import type { Member } from "./member";
 import type { Simulation } from "./simulation";
 
 export type FaultKind =
@@ -191,7 +190,7 @@ export function inject(sim: Simulation, { kind, member: index, ms }: Fault): voi
     case "transfer":
       return member.post({ type: "transfer", reason: "asked for" });
     case "shutdown":
-      return shutDown(sim, member, ms);
+      return member.shutdown(ms);
     case "wipe":
       return mayLoseData(sim, member) ? (member.killPod(ms), member.wipe()) : undefined;
     case "emptyData":
@@ -276,12 +275,4 @@ export function healAll(sim: Simulation): void {
     member.stalledUntil = Math.min(member.stalledUntil, sim.clock.now);
     member.mysqld.stoppedUntil = 0;
   }
-}
-
-/** Every other one is of a drain, in which a client may come to anybody at any time. */
-function shutDown(sim: Simulation, member: Member, ms: number): void {
-  const inDrain = Math.round(ms) % 2 === 1;
-  member.shutdown(ms, inDrain);
-  const come = (): void => sim.members.forEach((one) => one.post({ type: "clientCame" }));
-  if (inDrain) sim.clock.after(ms % 2_000, come);
 }

@@ -208,11 +208,11 @@ export class Member {
   }
 
   /** SIGTERM to the pod: the agent hands over, ends; kubelet kills what is left. */
-  shutdown(restartMs: number, inDrain = false): void {
+  shutdown(restartMs: number): void {
     if (this.agent === undefined || this.ending) return this.killPod(restartMs);
     this.ending = true;
     this.restartMs = restartMs;
-    this.agent.post({ type: "shutdown", inDrain });
+    this.agent.post({ type: "shutdown" });
     const { agent } = this;
     this.sim.clock.after(12_000, () => this.agent === agent && this.killPod(restartMs));
   }
