@@ -43,8 +43,8 @@ export const UNPACKED_FOLDER = "/porpoise-bin";
 /**
  * The init container's own program. It stands in the pod's template, not in a ConfigMap: so who may write
  * ConfigMaps alone cannot change what runs. A package is compressed; in it, a line with names and sizes comes
- * before the files. Each file appears whole or not at all: an older agent may be running. Node.js is copied in
- * pieces, as by images/install.ts.
+ * before the files. Each file appears whole or not at all: an older agent may be running. Node.js is copied
+ * in pieces, as by images/install.ts.
  */
 const UNPACK = `const fs = require("node:fs"), { createHash } = require("node:crypto");
 const [from, to, ...asked] = process.argv.slice(1);
