@@ -248,6 +248,7 @@ function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
     store,
     peers,
     publications: tellingProxies(publisher, proxies),
+    drainGraceMs: () => target.drainGraceMs(),
     traffic: metrics.traffic,
     intent: () => intents.current(),
     clock: systemClock,

@@ -127,6 +127,9 @@ spec:
                 - rule: "self.topology != 'group' || !has(self.failover) || !has(self.failover.catchUpDelay)"
                   fieldPath: .failover
                   message: "spec.failover.catchUpDelay: needs topology raft or async; got group. Remove it."
+                - rule: "self.topology != 'group' || !has(self.failover) || !has(self.failover.drainDelay)"
+                  fieldPath: .failover
+                  message: "spec.failover.drainDelay: needs topology raft or async; got group. Remove it."
                 - rule: >-
                     has(self.bootstrap) == has(oldSelf.bootstrap) ||
                     !(has(self.bootstrap) ? has(self.bootstrap.init) : has(oldSelf.bootstrap.init))
@@ -552,6 +555,16 @@ spec:
                         - rule: self.matches('^([1-9]?[0-9]|100)ms$')
                           messageExpression: >-
                             'spec.failover.catchUpDelay: must be 0ms to 100ms; got ' + self + '. Write it as 20ms.'
+                    drainDelay:
+                      type: string
+                      maxLength: 20
+                      description: >-
+                        For how long a primary whose node is drained serves on, so that it hands over when the other pods have
+                        moved; 15s without it. Set 0s where a drained node may be gone in less than a minute.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([1-5]?[0-9]|60)s$')
+                          messageExpression: >-
+                            'spec.failover.drainDelay: must be 0s to 60s; got ' + self + '. Write it as 15s.'
                     durability:
                       type: string
                       enum: [process, disk]

@@ -27,6 +27,7 @@ export async function createFileTarget(directory: string, instance: string): Pro
     lateMs: 1_500, // As on Kubernetes: its clients read the file when they like.
     slices: fileSlices(directory),
     secondAddress: () => Promise.resolve(undefined),
+    drainGraceMs: () => Promise.resolve(0),
     setRole: (role) => replace(path.join(directory, `role-${instance}.json`), { instance, role }),
     async recordEvent(note) {
       const line = JSON.stringify({ at: new Date().toISOString(), instance, ...note });

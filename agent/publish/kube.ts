@@ -14,6 +14,8 @@ import { API_VERSION, GROUP } from "../../api/kinds/names";
 import type { Reply } from "../../api/wire/exchange";
 import { createHttpsClient, type HttpsClient, type RequestOptions } from "../https";
 import type { EventText } from "../topology/surroundings";
+import { withTimeout } from "../timeout";
+import { drainGraceMs, type StoredPod } from "./storedPod";
 import type { PublishTarget } from "./target";
 import type { Service, SlicePort } from "./conditionalWrite";
 import { Credentials } from "./credentials";
@@ -47,6 +49,8 @@ export const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 const PROXY_SYNC_MS = 1_000;
 /** For the nodes' proxies to apply a change, after the time that they let it wait. */
 const PROXY_WORK_MS = 500;
+/** For a question of a pod that ends: one that is deleted by force has two seconds. */
+const ENDING_MS = 500;
 
 /** The target in the pod's own namespace. @throws when the service account's files cannot be read. */
 export async function createKubeTarget(options: KubeOptions): Promise<PublishTarget> {
@@ -80,14 +84,22 @@ class KubeTarget implements PublishTarget {
   }
 
   async secondAddress({ pod, ip }: PublishedEndpoint): Promise<string | undefined> {
-    const reply = await this.call("GET", `/api/v1/namespaces/${this.options.namespace}/pods/${pod}`);
-    const { status } = JSON.parse(expectOk(reply, `pod ${pod}`)) as {
-      status?: { podIPs?: readonly { readonly ip: string }[] };
-    };
+    const { status } = await this.readPod(pod);
     const all = (status?.podIPs ?? []).map((one) => one.ip);
     // The kubelet tells a new pod's addresses late.
     if (!all.includes(ip)) throw new Error(`pod ${pod} has no address ${ip} yet`);
     return all.find((other) => isIPv6(other) !== isIPv6(ip));
+  }
+
+  drainGraceMs(): Promise<number | undefined> {
+    const reading = withTimeout(this.readPod(this.options.pod), ENDING_MS, () => new Error("no answer"));
+    return reading.then(drainGraceMs, () => undefined);
+  }
+
+  /** One that is gone has no fields. */
+  private async readPod(pod: string): Promise<StoredPod> {
+    const reply = await this.call("GET", `/api/v1/namespaces/${this.options.namespace}/pods/${pod}`);
+    return reply.status === 404 ? {} : (JSON.parse(expectOk(reply, `pod ${pod}`)) as StoredPod);
   }
 
   async setRole(role: MemberRole): Promise<void> {

@@ -15,6 +15,8 @@ export interface PublishTarget {
   readonly slices: SlicePort;
   /** Its pod's address of the other family; undefined = it has none. @throws while that is not known */
   secondAddress(endpoint: PublishedEndpoint): Promise<string | undefined>;
+  /** Of the own pod (storedPod.ts); undefined = not known at once. Never throws. */
+  drainGraceMs(): Promise<number | undefined>;
   /** Labels the own pod; "unknown" takes the label away. @throws when it could not. */
   setRole(role: MemberRole): Promise<void>;
   /**

@@ -1,6 +1,6 @@
 /** The core's table of contents; types.ts says what a caller owes it. */
 export { step, nextDeadline } from "./step";
-export { freshDurable, initialState, isVoter } from "./state";
+export { dataVoters, freshDurable, initialState, isVoter } from "./state";
 export { tuningOf } from "./timing";
 export { LAG_MAX_MS, transferRefusal } from "./transfer";
 export { recoveryRefusal } from "./majorityLost";

@@ -22,6 +22,8 @@ export interface Behind {
   readonly blocked?: { readonly since: string; readonly by: string };
   /** On a primary: for whom writers are slowed. */
   readonly catchUp?: Slowed;
+  /** On a primary whose pod is evicted: for how long it serves on. */
+  readonly drainDelayMs?: number;
   /** Clients that it refuses because no connection is free. */
   readonly crowd?: string;
 }
@@ -54,7 +56,7 @@ const crowded = ({ crowd }: Behind): string => (crowd === undefined ? "" : `; ${
 const policy = ({ intent }: State): string =>
   intent?.rebuildDiverged === true ? ", which its policy tries once an hour" : "";
 
-function leaderSentence(state: State, role: Leader, { blocked, catchUp }: Behind): string {
+function leaderSentence(state: State, role: Leader, { blocked, catchUp, drainDelayMs }: Behind): string {
   const term = state.durable.term;
   const k = state.durable.config?.k ?? 0;
   const needs = k === 1 ? "1 replica" : `${k} replicas`;
@@ -72,7 +74,7 @@ function leaderSentence(state: State, role: Leader, { blocked, catchUp }: Behind
     case "opening":
       return `elected in term ${term}; opens for writes`;
     case "open":
-      return `primary of term ${term}, open for writes${changing(role)}${waitingFor(blocked)}${slowedFor(catchUp)}`;
+      return `primary of term ${term}, open for writes${changing(role)}${waitingFor(blocked)}${slowedFor(catchUp)}${evicted(drainDelayMs)}`;
     case "quiescing":
       return `hands over term ${term}${role.transferTo ? ` to ${role.transferTo}` : ""}; lets waiting commits end`;
   }
@@ -85,6 +87,11 @@ const slowedFor = (catchUp: Behind["catchUp"]): string =>
   catchUp === undefined
     ? ""
     : `; commits take ${Math.ceil(catchUp.delayMs)} ms longer for ${catchUp.instances.join(", ")} to catch up (failover.catchUpDelay)`;
+
+const evicted = (ms: number | undefined): string =>
+  ms === undefined
+    ? ""
+    : `; its pod is evicted, and it hands over ${ms / 1_000} s after that (failover.drainDelay)`;
 
 function changing({ change }: Leader): string {
   if (change === undefined) return "";

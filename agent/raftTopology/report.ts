@@ -15,6 +15,7 @@ export interface ReportInput extends ServingInput {
   readonly wall: number;
   readonly snapshot: MysqldSnapshot;
   readonly catchUp?: Slowed;
+  readonly drainDelayMs?: number;
 }
 
 /** The report of this member at `input.now`. */
@@ -30,7 +31,7 @@ export function reportOf(input: ReportInput): MemberReport {
     secondZone: secondZoneOf(state, now),
     lossy: (state.role.role === "leader" && isLossy(state)) || undefined,
     peers: peersOf(state, now),
-    phase: phaseSentence(state, { ...behind, catchUp: input.catchUp }),
+    phase: phaseSentence(state, { ...behind, catchUp: input.catchUp, drainDelayMs: input.drainDelayMs }),
     cause: startOrPromotionError(state),
     mysqld: mysqldState(state),
     waitsForOthers: waitsForLeader(state) || undefined,

@@ -47,6 +47,7 @@ function member(intent?: Intent) {
     mysql: mysql as unknown as RaftOptions["mysql"],
     peers: { send: quiet, sendByName: quiet, seen: quiet, learnAddresses: quiet },
     publications: { publishPrimary: quiet, announce: quiet, busyMs: () => 0, follow: quiet },
+    drainGraceMs: () => Promise.resolve(0),
     traffic: { message: quiet, verb: quiet },
     intent: () => intent,
     clock: { now: () => 1_000, chance: () => 0.5, after: () => quiet },

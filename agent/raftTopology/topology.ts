@@ -6,7 +6,7 @@ import type { Intent } from "../../api/wire/intent";
 import type { Log } from "../log";
 import type { Peers } from "../peers";
 import type { ClockPort } from "../ports";
-import { initialState, isVoter, nextDeadline, step, tuningOf } from "../raft";
+import { dataVoters, initialState, isVoter, nextDeadline, step, tuningOf } from "../raft";
 import type { State } from "../raft/types";
 import type { DelayControl } from "../replication/control";
 import type { MysqlPort } from "../replication/port";
@@ -18,6 +18,7 @@ import type { Publications, Traffic } from "../topology/surroundings";
 import type { Caller, Closure, LoneRecovery, Refusal, Successor, Topology } from "../topology/topology";
 import { catchUpAfter, NO_CATCH_UP } from "./catchUp";
 import { closureOf } from "./closure";
+import { DrainDelay, type DrainPorts } from "./drainDelay";
 import { eventTextOf } from "./eventTexts";
 import { createGate } from "./gate";
 import { memberOf } from "./member";
@@ -37,6 +38,7 @@ export interface RaftOptions {
   readonly mysql: MysqlPort & DelayControl;
   readonly peers: Pick<Peers, "send" | "sendByName" | "seen" | "learnAddresses">;
   readonly publications: Publications;
+  readonly drainGraceMs: DrainPorts["graceMs"];
   readonly traffic: Traffic;
   /** As the controller sent it last. */
   readonly intent: () => Intent | undefined;
@@ -51,15 +53,27 @@ export interface RaftOptions {
 /** Until the first intent comes: the defaults of `spec.failover`. */
 const FIRST_TUNING = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1_000 }, true);
 
+const canBeSucceeded = ({ role, durable: { config } }: State): boolean =>
+  role.role === "leader" && role.phase === "open" && config !== undefined && dataVoters(config).length > 1;
+
 export const createRaftTopology = (options: RaftOptions): Topology => new RaftTopology(options);
 
 class RaftTopology implements Topology {
   private readonly gate = createGate();
   private readonly runner: Runner;
+  private readonly drainDelay: DrainDelay;
   private catchUp = NO_CATCH_UP;
 
   constructor(private readonly options: RaftOptions) {
     const { store, dataless, instance, peers, publications, traffic, clock, mysql } = options;
+    this.drainDelay = new DrainDelay({
+      graceMs: options.drainGraceMs,
+      askedMs: () => options.intent()?.drainDelayMs,
+      isWorthIt: () => canBeSucceeded(this.runner.snapshot()),
+      end: () => this.close(),
+      clock,
+      log: options.log,
+    });
     const first = initialState(store.durable, FIRST_TUNING, dataless);
     this.runner = createRunner(store.restored ? { ...first, restored: true } : first, {
       ...options,
@@ -81,6 +95,7 @@ class RaftTopology implements Topology {
       },
       watch: watchTraffic(traffic, clock.now),
       onState: (state) => {
+        this.drainDelay.follow();
         mysql.setDelay(this.delayOf(state));
         const askedMs = options.intent()?.catchUpDelayMs;
         this.catchUp = catchUpAfter(this.catchUp, state, { now: clock.now(), askedMs });
@@ -91,7 +106,9 @@ class RaftTopology implements Topology {
 
   async start(): Promise<void> {
     const { mysql } = this.options;
-    mysql.listen((event) => this.runner.post(event));
+    mysql.listen((event) =>
+      event.type === "shutdown" ? void this.drainDelay.begin() : this.runner.post(event),
+    );
     // The core's first event. Until then it takes mysqld for down, and a heartbeat would make a previous
     // leader cut the tail of a mysqld that runs.
     this.runner.post({ type: "started", ...(await mysql.inspect()) });
@@ -108,6 +125,7 @@ class RaftTopology implements Topology {
       wall: Date.now(),
       snapshot,
       catchUp: this.catchUp.slowed,
+      drainDelayMs: this.drainDelay.ms,
     });
   }
 

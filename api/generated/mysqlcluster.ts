@@ -111,6 +111,8 @@ export interface MySQLClusterSpecFailover {
   readonly auto?: boolean;
   /** While a voting replica is more than half a second behind, each commit takes this much longer, so that it catches up; 0ms never slows them. Without it they yield up to half of their commits a second, for up to 30 s after a voter has come back. */
   readonly catchUpDelay?: string;
+  /** For how long a primary whose node is drained serves on, so that it hands over when the other pods have moved; 15s without it. Set 0s where a drained node may be gone in less than a minute. */
+  readonly drainDelay?: string;
   /** What a replica's acknowledgement of a commit means. process: it has received it, which survives the death of any process or node; disk: it is on its disk too, which survives a power cut everywhere at once, and costs a disk write a commit. Default: "process". */
   readonly durability?: "process" | "disk";
   /** What happens to a replica with writes that no primary made. quarantine keeps it out until someone decides; rebuild copies its data again from another instance, if a copy of those writes can be kept in /data/discarded and two other instances hold the data. Default: "quarantine". */

@@ -115,6 +115,8 @@ export const INTENT = fields({
   rebuildDiverged: maybe(flag),
   /** `spec.failover.catchUpDelay`; absent = as the leader finds that writers bear it. */
   catchUpDelayMs: maybe(count),
+  /** `spec.failover.drainDelay`; absent = the agent's default. */
+  drainDelayMs: maybe(count),
   /** `spec.bootstrap.restore`: nobody founds the cluster without the data of its backup. Absent = false. */
   restored: maybe(flag),
   /** `spec.stopped`: the leader closes its gate and gives up leadership, nobody stands. Absent = false. */

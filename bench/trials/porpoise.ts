@@ -4,7 +4,6 @@ import { AGENT_PORT } from "../../api/wire/agent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { names } from "../../api/kinds/names";
 import { appAccess } from "../../testkit/clients/access";
-import { drainNode, uncordonNode } from "../../sandbox/faults";
 import { REF as GROUP } from "../group/group";
 import {
   kube,
@@ -20,11 +19,11 @@ import { readCopy, type DataCopy } from "../../testkit/clients/member";
 import { primaryOf, type Endpoint, type PodView, type View } from "../../testkit/cluster/view";
 import { sleep, waitFor } from "../../testkit/waits";
 import { marksOf, type Mark } from "./phases";
-import type { TrialFault } from "./rows";
+import { ENDS_THE_POD, type TrialFault } from "./rows";
 import { SliceWatch } from "./slices";
 import { prepareFault, undoAll } from "../../testkit/faults/inject";
 import { BACK_LOOK_MS, UnexplainedElection, type Subject, type Target } from "./subject";
-import type { Leadership } from "../../testkit/faults/incident";
+import { drain, type Leadership } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
 
 const REF: ClusterRef = { namespace: "bench-porpoise", name: "shop" };
@@ -33,8 +32,6 @@ const READY_MS = 180_000;
 
 /** Replicas further behind would make the next promotion drain what this trial has left. */
 const LAG_MAX_MS = 1_000;
-
-const ENDS_THE_POD: readonly TrialFault[] = ["pod-deleted", "node-drained", "rolling-restart"];
 
 export class Porpoise implements Subject {
   readonly name = "porpoise";
@@ -54,7 +51,9 @@ export class Porpoise implements Subject {
 
   /** Makes the example where it is not there already. */
   static async start(): Promise<Porpoise> {
-    await applyExample(REF.namespace, { failover: { catchUpDelay: process.env["CATCH_UP_DELAY"] || null } });
+    const { CATCH_UP_DELAY, DRAIN_DELAY } = process.env;
+    const failover = { catchUpDelay: CATCH_UP_DELAY || null, drainDelay: DRAIN_DELAY || null };
+    await applyExample(REF.namespace, { failover });
     return Porpoise.of(REF);
   }
 
@@ -99,7 +98,8 @@ export class Porpoise implements Subject {
     if (!pod) throw new Error(`no pod of ${primary}`);
     this.deleted = ENDS_THE_POD.includes(fault) ? pod.uid : undefined;
     if (fault === "transfer") return prepareTransfer(this.ref, pod);
-    if (fault === "node-drained") return () => drain(pod.node ?? "");
+    // The controller's pods go too; the group's stay for its own rows.
+    if (fault === "node-drained") return () => drain(pod, `app!=${GROUP.name}`);
     if (fault === "rolling-restart") return () => this.restart(pod);
     const target = { namespace: this.ref.namespace, pod: pod.name, node: pod.node ?? "" };
     return prepareFault(fault, { ...target, processes: ["agent", "mysqld"] });
@@ -235,13 +235,6 @@ export function missing({
 function writersOf({ name, group }: MemberStatus, pods: readonly PodView[]): string[] {
   const writers = group?.writers ?? [name];
   return pods.flatMap(({ instance, ip = "" }) => (writers.includes(instance) ? [ip] : [])).sort();
-}
-
-/** Evicts all pods of the node, the controller's too; the group's stay for its own rows. */
-async function drain(node: string): Promise<InjectedFault> {
-  const at = Date.now();
-  await drainNode(node, `app!=${GROUP.name}`);
-  return { at, undo: () => uncordonNode(node) };
 }
 
 /** Asks the primary's agent for a switchover to the member that it finds best. */

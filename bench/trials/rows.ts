@@ -14,6 +14,8 @@ export type TrialFault = CommonFault | (typeof OUR_FAULTS)[number];
 
 export const isCommon = (fault: TrialFault): fault is CommonFault => !OUR_FAULTS.some((our) => our === fault);
 
+export const ENDS_THE_POD: readonly TrialFault[] = ["pod-deleted", ...OUR_FAULTS];
+
 export interface Trial {
   readonly fault: TrialFault;
   readonly writers: number;

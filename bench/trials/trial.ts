@@ -6,7 +6,7 @@ import { errorLine } from "../../testkit/errors";
 import type { TrialClients } from "./clients";
 import { clientMarks, split } from "./phases";
 import type { Raw } from "./raw";
-import { TRIALS, type TrialFault, type TrialName } from "./rows";
+import { ENDS_THE_POD, TRIALS, type TrialFault, type TrialName } from "./rows";
 import type { Subject } from "./subject";
 import type { Leadership } from "../../testkit/faults/incident";
 import type { InjectedFault } from "../../testkit/faults/names";
@@ -27,7 +27,7 @@ const CALM_MS = 2_100;
  * that is bound by it. Other faults are undone as soon as a successor is seen.
  */
 const QUIET_MS = 1_200;
-const PLANNED: readonly TrialFault[] = ["transfer", "pod-deleted", "node-drained", "rolling-restart"];
+const PLANNED: readonly TrialFault[] = ["transfer", ...ENDS_THE_POD];
 
 export interface TrialOptions {
   readonly row: TrialName;

@@ -101,7 +101,7 @@ export function intentOf(
     ...(((isStopped(cluster) && !isHeld) || closed) && { stopped: true }),
     ...zonesIn(cluster, instances),
     ...lossyIn(cluster.spec),
-    ...catchUpIn(cluster.spec),
+    ...delaysIn(cluster.spec),
     ...groupIn(cluster, clusterId),
     ...accessIn(cluster.spec),
     ...(keyRotation !== undefined && { keyRotation }),
@@ -113,8 +113,10 @@ export function intentOf(
   };
 }
 
-const catchUpIn = ({ failover }: Cluster["spec"]): Pick<Intent, "catchUpDelayMs"> =>
-  failover.catchUpDelay === undefined ? {} : { catchUpDelayMs: parseDurationMs(failover.catchUpDelay) };
+const delaysIn = ({ failover }: Cluster["spec"]): Pick<Intent, "catchUpDelayMs" | "drainDelayMs"> => ({
+  ...(failover.catchUpDelay !== undefined && { catchUpDelayMs: parseDurationMs(failover.catchUpDelay) }),
+  ...(failover.drainDelay !== undefined && { drainDelayMs: parseDurationMs(failover.drainDelay) }),
+});
 
 const lossyIn = ({ topology, failover }: Cluster["spec"]): Pick<Intent, "lossy"> =>
   topology === "async" ? { lossy: { waitMs: parseDurationMs(failover.wait) } } : {};

@@ -162,6 +162,7 @@ const FIELDS: Readonly<Record<string, string>> = {
   "failover.auto": "autoFailover",
   "failover.onDivergence": "rebuildDiverged",
   "failover.catchUpDelay": "catchUpDelayMs",
+  "failover.drainDelay": "drainDelayMs",
   "failover.zones": "zones",
   "failover.wait": "lossy",
   topology: "lossy",

@@ -117,7 +117,13 @@ export const FIELDS: readonly Field[] = [
     name: "failover",
     one: { failover: { heartbeat: "200ms", electionTimeout: "2s", auto: false, onDivergence: "rebuild" } },
     other: {
-      failover: { heartbeat: "100ms", electionTimeout: "3s", zones: "preferred", catchUpDelay: "20ms" },
+      failover: {
+        heartbeat: "100ms",
+        electionTimeout: "3s",
+        zones: "preferred",
+        catchUpDelay: "20ms",
+        drainDelay: "0s",
+      },
     },
   },
   {

@@ -17,6 +17,16 @@ const NODE_AWAY_MS = 5_000;
 
 const fullName = (pod: PodView, ref: ClusterRef): string => `${ref.namespace}/${pod.name}`;
 
+/** Evicts the pods of this one's node, or those of them that the selector names. */
+export async function drain({ node = "" }: PodView, selector?: string): Promise<InjectedFault> {
+  const at = Date.now();
+  await drainNode(node, selector).catch(async (cause: unknown) => {
+    await uncordonNode(node);
+    throw cause;
+  });
+  return { at, undo: () => uncordonNode(node) };
+}
+
 /** The faults of `make failover`. */
 export const FAULTS = {
   "mysqld-sigkill": async (pod, ref) => ({ at: (await killInPod(fullName(pod, ref), "mysqld")).at }),
@@ -35,15 +45,7 @@ export const FAULTS = {
     };
     return { at, undo };
   },
-  "node-drained": async (pod) => {
-    const node = pod.node ?? "";
-    const at = Date.now();
-    await drainNode(node).catch(async (cause: unknown) => {
-      await uncordonNode(node);
-      throw cause;
-    });
-    return { at, undo: () => uncordonNode(node) };
-  },
+  "node-drained": (pod) => drain(pod),
 } as const satisfies Partial<Record<FaultName, Fault>>;
 
 /** Who is primary, and since which term. */

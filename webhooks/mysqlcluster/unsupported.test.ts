@@ -84,6 +84,7 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "failover.onDivergence": ["capabilities/cluster/intent.ts", "failover.onDivergence"],
   "failover.durability": ["capabilities/instances/pod.ts", "failover.durability"],
   "failover.catchUpDelay": ["capabilities/cluster/intent.ts", "failover.catchUpDelay"],
+  "failover.drainDelay": ["capabilities/cluster/intent.ts", "failover.drainDelay"],
   "failover.wait": ["capabilities/cluster/intent.ts", "failover.wait"],
   "failover.zones": ["capabilities/cluster/zones.ts", "spec.failover"],
   "services.replicas.maxLag": ["capabilities/cluster/intent.ts", "maxLag"],

@@ -67,6 +67,14 @@ const CLUSTERS: readonly Case[] = [
     "spec.failover.catchUpDelay: must be 0ms to 100ms; got 1s. Write it as 20ms.",
   ),
   refused(
+    cluster({ topology: "group", failover: { drainDelay: "5s" } }),
+    "spec.failover.drainDelay: needs topology raft or async; got group. Remove it.",
+  ),
+  refused(
+    cluster({ failover: { drainDelay: "2m" } }),
+    "spec.failover.drainDelay: must be 0s to 60s; got 2m. Write it as 15s.",
+  ),
+  refused(
     cluster({ maintenance: { restarts: "window" } }),
     "spec.maintenance.windows: needed by restarts: window and upgrade: patch; got none. Add one.",
   ),

@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { drainGraceMs } from "./storedPod";
+
+const pod = (reason: string, status = "True") => ({
+  metadata: { deletionGracePeriodSeconds: 120 },
+  spec: { containers: [{ name: "mysql" }] },
+  status: {
+    conditions: [
+      { type: "Ready", status: "True" },
+      { type: "DisruptionTarget", status, reason },
+    ],
+  },
+});
+const evicted = pod("EvictionByEvictionAPI");
+
+test.each([
+  ["evicted", evicted, 120_000],
+  ["evicted with a side-car", { ...evicted, spec: { containers: [{ name: "mysql" }, { name: "mesh" }] } }, 0],
+  ["once to be evicted, and now deleted", pod("EvictionByEvictionAPI", "False"), 0],
+  ["ended by a node that shuts down", pod("TerminationByKubelet"), 0],
+  ["preempted", pod("PreemptionByScheduler"), 0],
+  ["deleted", { ...evicted, status: {} }, 0],
+  ["not deleted", { ...evicted, metadata: {} }, 0],
+])("a pod that is %s", (_what, stored, expected) => {
+  expect(drainGraceMs(stored)).toBe(expected);
+});

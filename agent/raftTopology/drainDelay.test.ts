@@ -1,0 +1,63 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { silentLog } from "../log";
+import { systemClock } from "../ports";
+import { DrainDelay } from "./drainDelay";
+
+beforeEach(() => void vi.useFakeTimers({ now: 0 }));
+afterEach(() => void vi.useRealTimers());
+
+interface World {
+  graceMs?: number;
+  askedMs?: number;
+  isWorthIt: boolean;
+}
+
+/** A pod that is told to end at 0; `later` becomes true after 3.2 s. */
+async function ending(first: Partial<World>, later: Partial<World> = {}) {
+  const world: World = { graceMs: 120_000, isWorthIt: true, ...first };
+  const ends: number[] = [];
+  let reads = 0;
+  const delay = new DrainDelay({
+    graceMs: () => Promise.resolve((reads++, world.graceMs)),
+    askedMs: () => world.askedMs,
+    isWorthIt: () => world.isWorthIt,
+    end: () => void ends.push(Date.now()),
+    clock: { ...systemClock, now: () => Date.now() },
+    log: silentLog,
+  });
+  void delay.begin();
+  await vi.advanceTimersByTimeAsync(3_200);
+  const told = delay.ms;
+  Object.assign(world, later);
+  delay.follow();
+  await vi.advanceTimersByTimeAsync(120_000);
+  expect(delay.ms).toBeUndefined();
+  return { ends, told, reads };
+}
+
+test.each([
+  ["15 s by default", {}, 15_000],
+  ["as long as the spec says", { askedMs: 40_000 }, 40_000],
+  ["until a minute of its grace period is left", { graceMs: 70_000 }, 10_000],
+])("an evicted primary serves on: %s", async (_what, world, ms) => {
+  expect(await ending(world)).toMatchObject({ ends: [ms], told: ms });
+});
+
+test.each([
+  ["it is not evicted", { graceMs: 0 }, 1],
+  ["it has a minute or less", { graceMs: 60_000 }, 1],
+  ["the API server does not say", { graceMs: undefined }, 1],
+  ["the spec says so", { askedMs: 0 }, 0],
+  ["it does not lead, or nobody else could", { isWorthIt: false }, 0],
+])("it ends at once where %s", async (_what, world, reads) => {
+  expect(await ending(world)).toEqual({ ends: [0], told: undefined, reads });
+});
+
+test.each([
+  ["it no longer leads", { isWorthIt: false }, 3_200],
+  ["it is deleted with less time", { graceMs: 1_000 }, 3_500],
+  ["the spec is changed", { askedMs: 0 }, 3_500],
+  ["the API server falls silent", { graceMs: undefined }, 15_000],
+])("meanwhile %s", async (_what, later, at) => {
+  expect((await ending({}, later)).ends).toEqual([at]);
+});
