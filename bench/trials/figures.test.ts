@@ -7,6 +7,7 @@ import { axisOf, bins, histogram } from "./histogram";
 import { parseRaw, type Raw } from "./raw";
 import { csv, parseCsv } from "./csv";
 import { pictures, PUBLISHED, rowsLost, rowsOf, totalsOf, valuesOf } from "./report";
+import { isCommon, TRIAL_NAMES, TRIALS } from "./rows";
 import { text } from "../../testkit/command/svg";
 
 const golden = (file: string): string => join(__dirname, "testdata", file);
@@ -124,7 +125,7 @@ test("the published figures have each row, of twenty incidents", () => {
   const published = parseCsv(readFileSync(join(FIGURES, "failover.csv"), "utf8"));
   for (const name of PUBLISHED) {
     expect(valuesOf(published, name, "porpoise").length, name).toBeGreaterThanOrEqual(20);
-    if (name === "node-drained" || name === "rolling-restart") continue;
+    if (TRIAL_NAMES.some((row) => row === name && !isCommon(TRIALS[row].fault))) continue;
     for (const peer of ["tuned", "default"] as const)
       expect(valuesOf(published, name, peer).length, `${peer} ${name}`).toBeGreaterThan(0);
   }

@@ -3,14 +3,27 @@
  */
 import { expect } from "vitest";
 import { FAULTS, incident } from "../../testkit/faults/incident";
+import { primaryOf } from "../../testkit/cluster/view";
+import { waitFor } from "../../testkit/waits";
 import { firstTakeover } from "./members";
-import { expectFailover, lookAt, SHOP, scenario, underWriters, UNHURRIED, wholeShop } from "./shop";
+import { expectFailover, lookAt, SHOP, scenario, underWriters, UNHURRIED, WHOLE_MS, wholeShop } from "./shop";
+
+/** What the primary says of itself while it serves on in a pod that is being deleted. */
+const evictedPrimary = (): Promise<string> =>
+  waitFor("an evicted primary that serves on", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
+    const { phase = "nobody is primary" } = primaryOf(await lookAt()) ?? {};
+    return phase.includes("evicted") ? { value: phase } : phase;
+  });
 
 scenario("a drain of the primary's node is a planned hand-over, and its member comes back on the node", () =>
   underWriters(UNHURRIED, async (writers) => {
     const { pods } = await wholeShop();
     const at = Date.now();
-    const one = await incident(SHOP, writers, FAULTS["node-drained"]);
+    const [one, said] = await Promise.all([
+      incident(SHOP, writers, FAULTS["node-drained"]),
+      evictedPrimary(),
+    ]);
+    expect(said).toContain("it hands over 15 s after that (failover.drainDelay)");
     await expectFailover("node-drained", one);
     expect(await firstTakeover(SHOP, at)).toBe("SwitchedOver");
     // Nothing was left unacknowledged: the gate was closed first.
