@@ -61,7 +61,7 @@ const SLOW_DISK_MS = 100;
 /**
  * A hand-over that can wait while this member serves. A restarted replica has just come back to its Service:
  * a new primary would be published within the same second, and clients would wait for the rest of it. Not at
- * the pod's end: when a node is drained, new pods start on the other nodes in that second.
+ * the pod's end, for which it may have two seconds in all.
  */
 const isPatient = ({ type }: Event): boolean => type === "transfer";
 
