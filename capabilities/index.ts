@@ -121,8 +121,8 @@ function startController(rules: AllRules, { monitor, watches }: ProcessState): C
     ...{ namespaces, refusals, log, declared, board: watches },
     records: [open, backups.open, restores.open],
     loops: [...backupSweeps.loops, pools],
-    wake: (key, calmly) => {
-      controller.enqueue(key, calmly);
+    wake: (key, haste) => {
+      controller.enqueue(key, haste);
       // Not left to the run: that may wait for tens of seconds, behind an agent that does not answer.
       void deadEndpoints.look(key);
     },

@@ -9,7 +9,7 @@ import { isAbsentKind, isRefusal } from "../kube/errors";
 import { type Log } from "../kube/log";
 import type { KubeObject } from "../kube/objects";
 import type { RefusalListener, Namespaces } from "../kube/scope";
-import { clusterOf, isOfAgents, newsOf, newsOfPrograms } from "../kube/watchEvents";
+import { clusterOf, hasteOf, newsOf, newsOfPrograms, type Haste } from "../kube/watchEvents";
 import type { WatchBoard, WatchSigns } from "../kube/watches";
 import type { RecordObject } from "./records/kind";
 import type { ObjectLoop } from "./records/loop";
@@ -37,11 +37,8 @@ export interface Watching {
   readonly loops?: readonly Told[];
   /** Declared accounts and databases, and the Secrets that they use. */
   readonly declared?: Pick<DeclaredObjects, "kinds" | "secrets" | "note" | "gone">;
-  /**
-   * Something of this cluster has changed, and the cache knows it. `calmly`: it has time (watchEvents.ts:
-   * isOfAgents).
-   */
-  wake(cluster: string, calmly: boolean): void;
+  /** Something of this cluster has changed, and the cache knows it. */
+  wake(cluster: string, haste: Haste): void;
 }
 
 /** A cache of the namespaces that are ours; begins with start(). */
@@ -82,14 +79,14 @@ export function keepCache(source: Watchable, watching: Watching): Cache {
     listed: (object: KubeObject) => {
       const isRecord = take(object) && records.some(({ kind }) => kind.kind === object.kind);
       const key = isRecord ? toWake(object) : undefined;
-      if (key !== undefined) wake(key, false);
+      if (key !== undefined) wake(key, "now");
     },
     gone: (object: KubeObject) => {
       if (isDeclared(object) || object.kind === "Secret") declared?.gone(object);
     },
     changed: (object: KubeObject) => {
       const key = take(object) ? toWake(object) : undefined;
-      if (key !== undefined) wake(key, isOfAgents(object));
+      if (key !== undefined) wake(key, hasteOf(object));
     },
   };
   return new Cache(source, namespaces, {

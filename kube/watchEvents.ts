@@ -31,12 +31,19 @@ export function clusterOf({ kind, metadata, spec }: WatchedObject): string | und
   return name === undefined ? undefined : `${metadata.namespace}/${name}`;
 }
 
+/** How soon a cluster is looked at: at once; after a failover; after a hand-over, whatever else changes. */
+export type Haste = "now" | "afterFailover" | "afterHandOver";
+
 /**
- * Whether the agents write such objects. They do so in the midst of a failover, and the controller has
- * nothing to add to that: its lists and status would only compete with the election for a machine, or for the
- * API server.
+ * Agents write slices in the midst of a failover, and a primary whose pod is deleted hands over. The
+ * controller has nothing to add to that: its lists and status would only compete with the election for a
+ * machine, or for the API server.
  */
-export const isOfAgents = ({ kind }: WatchedObject): boolean => kind === "EndpointSlice";
+export function hasteOf({ kind, metadata }: WatchedObject): Haste {
+  if (kind === "EndpointSlice") return "afterFailover";
+  const isPrimary = kind === "Pod" && metadata?.labels?.[LABEL.role] === "primary";
+  return isPrimary && metadata.deletionTimestamp !== undefined ? "afterHandOver" : "now";
+}
 
 /**
  * Whether a pod is news to its cluster. That of a program (a Job, the archive) tells its progress every

@@ -118,7 +118,7 @@ function begin(namespaces: readonly string[], declared?: Watching["declared"]) {
   const operations: string[] = [];
   const cache = keepCache(api, {
     ...{ namespaces, refusals, log, board, ...(declared && { declared }) },
-    wake: (key, calmly) => controller.enqueue(key, calmly),
+    wake: (key, haste) => controller.enqueue(key, haste),
     records: [
       {
         kind: OPERATIONS,
@@ -245,6 +245,29 @@ test("what agents publish amid a failover wakes its cluster once, when that is o
   api.make({ ...slice("shop-0-0", "Pod"), apiVersion: "v1" });
   await pass(10);
   expect(ran).toEqual(["retail/shop", "retail/shop"]);
+});
+
+test("nothing wakes a cluster for two seconds after its primary's pod is deleted", async () => {
+  const { ran } = begin([]);
+  await pass(MINUTE);
+  const pod = (role: string): KubeObject => ({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: {
+      ...{ name: role, namespace: "retail", deletionTimestamp: "2026-12-26T20:00:00Z" },
+      labels: { [LABEL.cluster]: "shop", [LABEL.role]: role },
+    },
+  });
+  for (const role of ["primary", "replica", "primary"]) {
+    api.make(pod(role));
+    await pass(600);
+  }
+  expect(ran).toEqual([]);
+  await pass(300);
+  expect(ran).toEqual(["retail/shop"]);
+  api.make(pod("replica"));
+  await pass(10);
+  expect(ran).toHaveLength(2);
 });
 
 describe("of two namespaces one", () => {

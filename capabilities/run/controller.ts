@@ -8,6 +8,7 @@ import { reconcile } from "./reconcile";
 import type { CachedRuns } from "./cachedRun";
 import { Sweeps, sweepEnd, type SweepFacts } from "./sweeps";
 import { phaseOnly } from "../../kube/trim";
+import type { Haste } from "../../kube/watchEvents";
 import { failedConcerns } from "./runConcerns";
 import { keyOf, type Ports } from "./ports";
 import { errorText } from "../../api/kinds/errorText";
@@ -21,8 +22,8 @@ const QUEUE: QueueOptions = { parallel: 16, ofNamespace: 12, baseMs: 1_000, maxM
 const SWEEP_MS = 30_000;
 /** Not all at once: what a thousand looks cost is spread over most of the period. */
 const SPREAD_MS = 24_000;
-/** A failover is over by then. */
-const CALM_MS = 1_000;
+/** They are over by then. */
+const CALM_MS = { afterFailover: 1_000, afterHandOver: 2_000 } as const;
 /** A lost race or a server that restarts is no error; what fails this often in a row needs a person. */
 const NOISE_MAX = 3;
 
@@ -41,7 +42,7 @@ export class Controller {
   /** A sweep has succeeded. */
   hasSwept = false;
   private timer: NodeJS.Timeout | undefined;
-  private readonly calm = new Map<string, NodeJS.Timeout>();
+  private readonly calm = new Map<string, { readonly haste: Haste; readonly timer: NodeJS.Timeout }>();
   metrics?: Metrics;
 
   constructor(
@@ -83,18 +84,17 @@ export class Controller {
     return this.sweeps.facts;
   }
 
-  /**
-   * Something about this cluster may have changed. `calmly`: in a second, once for all that is said until
-   * then.
-   */
-  enqueue(key: string, calmly = false): void {
-    if (!calmly) return this.queue.add(key);
-    if (this.calm.has(key)) return;
+  /** Something about this cluster may have changed. What waits is run once, for all that is said until then. */
+  enqueue(key: string, haste: Haste = "now"): void {
+    const waits = this.calm.get(key);
+    if (waits?.haste === "afterHandOver" || waits?.haste === haste) return;
+    if (haste === "now") return this.queue.add(key);
+    clearTimeout(waits?.timer);
     const add = (): void => {
       this.calm.delete(key);
       this.queue.add(key);
     };
-    this.calm.set(key, setTimeout(add, CALM_MS).unref());
+    this.calm.set(key, { haste, timer: setTimeout(add, CALM_MS[haste]).unref() });
   }
 
   /** Sweeps now and from now on. */
@@ -106,7 +106,7 @@ export class Controller {
   /** Begins nothing more. @returns settled when what runs has ended */
   stop(): Promise<void> {
     clearInterval(this.timer);
-    this.calm.forEach((timer) => clearTimeout(timer));
+    this.calm.forEach(({ timer }) => clearTimeout(timer));
     return this.queue.stop();
   }
 
