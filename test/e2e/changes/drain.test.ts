@@ -7,7 +7,7 @@ import { waitFor } from "../../../testkit/waits";
 import type { Writers } from "../../../testkit/clients/writers";
 import { drainNode, uncordonNode } from "../../../sandbox/faults";
 import { kubectl } from "../../../sandbox/kube";
-import { firstTakeover, patchSpec } from "../members";
+import { firstTakeover, patchSpec, switchTo } from "../members";
 import { lookAt, NAMESPACE, SHOP, scenario, underWriters, WHOLE_MS, wholeShop } from "../shop";
 import { noteGap } from "../silence";
 
@@ -62,6 +62,17 @@ describe("kubectl drain under writers", () => {
       const uids = new Set(before.pods.map(({ uid }) => uid));
       expect(now.pods.filter(({ uid }) => uids.has(uid))).toEqual([]);
       expect(leadershipOf(now).term).toBeGreaterThan(leadershipOf(before).term);
+      // For comparison, by the same clients: hand-overs alone, and beside the end of another member's node.
+      for (const drained of [false, false, true]) {
+        const view = await wholeShop();
+        const { primary } = leadershipOf(view);
+        const [next, other] = view.pods.filter(({ instance }) => instance !== primary);
+        const at = Date.now();
+        const ended = drained ? drain(other?.node ?? "", writers) : undefined;
+        await Promise.all([ended, switchTo(SHOP, next?.instance ?? "")]);
+        await writers.awaitOk(Date.now(), 30_000);
+        noteGap(`switchover ${drained ? "while another node is drained" : "after the drains"}`, writers, at);
+      }
     }),
   );
 
