@@ -18,6 +18,7 @@ import { applyExample, deleteNamespace } from "../../testkit/cluster/create";
 import { readCopy, type DataCopy } from "../../testkit/clients/member";
 import { primaryOf, type Endpoint, type PodView, type View } from "../../testkit/cluster/view";
 import { sleep, waitFor } from "../../testkit/waits";
+import { cutClients } from "./cut";
 import { marksOf, type Mark } from "./phases";
 import { ENDS_THE_POD, type TrialFault } from "./rows";
 import { SliceWatch } from "./slices";
@@ -98,6 +99,7 @@ export class Porpoise implements Subject {
     if (!pod) throw new Error(`no pod of ${primary}`);
     this.deleted = ENDS_THE_POD.includes(fault) ? pod.uid : undefined;
     if (fault === "transfer") return prepareTransfer(this.ref, pod);
+    if (fault === "clients-cut") return () => cutClients(this.target, pod.ip ?? "");
     // The controller's pods go too; the group's stay for its own rows.
     if (fault === "node-drained") return () => drain(pod, `app!=${GROUP.name}`);
     if (fault === "rolling-restart") return () => this.restart(pod);

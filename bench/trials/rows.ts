@@ -9,12 +9,14 @@ export type SubjectName = (typeof SUBJECTS)[number];
 export type CommonFault = PodFault | "transfer";
 
 /** For a group either is a hand-over by a person, then a deletion: its row is `pod-deleted`. */
-const OUR_FAULTS = ["node-drained", "rolling-restart"] as const;
+const REPLACEMENTS = ["node-drained", "rolling-restart"] as const;
+/** With `clients-cut` the primary stays: what the clients then need, they need after every hand-over. */
+const OUR_FAULTS = [...REPLACEMENTS, "clients-cut"] as const;
 export type TrialFault = CommonFault | (typeof OUR_FAULTS)[number];
 
 export const isCommon = (fault: TrialFault): fault is CommonFault => !OUR_FAULTS.some((our) => our === fault);
 
-export const ENDS_THE_POD: readonly TrialFault[] = ["pod-deleted", ...OUR_FAULTS];
+export const ENDS_THE_POD: readonly TrialFault[] = ["pod-deleted", ...REPLACEMENTS];
 
 export interface Trial {
   readonly fault: TrialFault;
@@ -35,6 +37,7 @@ export const TRIALS = {
   "node-lost": { fault: "node-lost", writers: 8 },
   partition: { fault: "cable-pulled", writers: 8 },
   switchover: { fault: "transfer", writers: 8 },
+  "clients-cut": { fault: "clients-cut", writers: 8 },
 } as const satisfies Record<string, Trial>;
 export type TrialName = keyof typeof TRIALS;
 export const TRIAL_NAMES = Object.keys(TRIALS) as TrialName[];

@@ -27,7 +27,7 @@ const CALM_MS = 2_100;
  * that is bound by it. Other faults are undone as soon as a successor is seen.
  */
 const QUIET_MS = 1_200;
-const PLANNED: readonly TrialFault[] = ["transfer", ...ENDS_THE_POD];
+const PLANNED: readonly TrialFault[] = ["transfer", "clients-cut", ...ENDS_THE_POD];
 
 export interface TrialOptions {
   readonly row: TrialName;
@@ -111,13 +111,14 @@ interface Followed {
  * back.
  */
 async function follow(
-  { subject, clients }: TrialOptions,
+  { row, subject, clients }: TrialOptions,
   before: Leadership,
   injected: InjectedFault,
 ): Promise<Followed> {
   let undo = injected.undo;
   try {
-    const after = await subject.awaitSuccessor(before, injected.at, SUCCESSION_MS);
+    const stays = TRIALS[row].fault === "clients-cut";
+    const after = stays ? before : await subject.awaitSuccessor(before, injected.at, SUCCESSION_MS);
     await clients.awaitOk(Date.now(), SUCCESSION_MS);
     const marks = await subject.marks(injected.at, after);
     await undo?.();
