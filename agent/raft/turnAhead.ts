@@ -14,10 +14,10 @@ import { canStand } from "./vote";
 export const TURN_MS = 700;
 
 /**
- * What the API server and the nodes' proxies take. Were it more, clients that connect anew would wait long
- * before the others are cut.
+ * What the API server and the nodes' proxies take on busy cores. More shortens the gap no further, and
+ * clients that connect anew would wait long before the others are cut (adr/0036).
  */
-const SERVICE_MS = 120;
+const SERVICE_MS = 200;
 
 /** They get everything by way of its applier. */
 const LAG_MS = 250;
