@@ -28,6 +28,14 @@ test("in each round every contestant runs once with each number of writers, anot
   ]);
 });
 
+test("nobody always comes after the same one, whose leftovers he would pay for", () => {
+  const pairs = [0, 1, 2, 3].flatMap((round) => {
+    const turns = order(["a", "b", "c", "d"], [8], round).map(([who]) => who);
+    return turns.slice(1).map((who, at) => `${turns[at]}${who}`);
+  });
+  expect(pairs.sort().join(" ")).toBe("ab ac ad ba bc bd ca cb cd da db dc");
+});
+
 test("ratios compare within a round", () => {
   const sample = (who: string, round: number, perSecond: number): Sample => ({
     who,
@@ -36,6 +44,7 @@ test("ratios compare within a round", () => {
     perSecond,
     p50: 1,
     p99: 2,
+    restMs: 500,
   });
   const samples = [
     sample("alone", 0, 100),

@@ -1,7 +1,7 @@
 /**
  * `make bench-cost`: commits per second and their latency with 1, 8 and 32 writers, on Porpoise, on the same
  * mysqld alone, on three with semi-sync and no agents, and on Group Replication, taking turns in one run
- * (ROUNDS=5 of MS=5000 each); then what an idle cluster of Porpoise costs (IDLE_S=60). out/cost.json,
+ * (ROUNDS=40 of MS=2000 each); then what an idle cluster of Porpoise costs (IDLE_S=60). out/cost.json,
  * docs/figures/cost.json.
  */
 import { MYSQL_PORT } from "../../api/wire/agent";
@@ -17,14 +17,15 @@ import { sleep } from "../../testkit/waits";
 import { apiCalls, idleRows } from "./idle";
 import { Loader } from "./loader";
 import { makePlain } from "./plain";
+import { busyFor, untilRest } from "./rest";
 import { order, ratios, type Sample } from "./rounds";
 
 const WRITERS = [1, 8, 32] as const;
 const NAMES = ["porpoise", "alone", "semi-sync", "group-replication"] as const;
 type Name = (typeof NAMES)[number];
 const WARM_MS = 1_000;
-/** Between two loads: replicas apply what is left. */
-const SETTLE_MS = 1_500;
+/** Servers that were made just now are still at work. */
+const FIRST_REST_MS = 10_000;
 
 interface Contest {
   readonly targets: Readonly<Record<Name, Target>>;
@@ -33,8 +34,8 @@ interface Contest {
 }
 
 async function main(): Promise<void> {
-  const rounds = setting("ROUNDS", 5);
-  const ms = setting("MS", 5_000);
+  const rounds = setting("ROUNDS", 40);
+  const ms = setting("MS", 2_000);
   const idleMs = setting("IDLE_S", 60) * 1000;
   await install(step);
   const without = await step("API calls without a cluster of ours", () => apiCalls(Math.min(idleMs, 30_000)));
@@ -82,6 +83,8 @@ async function compare(
 ): Promise<void> {
   const loader = new Loader();
   try {
+    await sleep(FIRST_REST_MS);
+    const atRest = await busyFor(FIRST_REST_MS);
     for (let round = 0; round < rounds; round++) {
       for (const [who, writers] of order(NAMES, WRITERS, round)) {
         const { perSecond, latency } = await loader.load({
@@ -91,11 +94,11 @@ async function compare(
           warmMs: WARM_MS,
           ms,
         });
-        samples.push({ who, writers, round, perSecond, p50: latency.p50, p99: latency.p99 });
+        const restMs = await untilRest(atRest);
+        samples.push({ who, writers, round, perSecond, p50: latency.p50, p99: latency.p99, restMs });
         note(
-          `${round + 1}/${rounds}  ${who.padEnd(18)} ${String(writers).padStart(2)} writers  ${perSecond} /s  p50 ${latency.p50} p99 ${latency.p99} ms`,
+          `${round + 1}/${rounds}  ${who.padEnd(18)} ${String(writers).padStart(2)} writers  ${perSecond} /s  p50 ${latency.p50} p99 ${latency.p99} ms  at rest after ${restMs} ms`,
         );
-        await sleep(SETTLE_MS);
       }
     }
   } finally {
@@ -125,6 +128,11 @@ function figures(samples: readonly Sample[]): Row[] {
           `${name}: latency p99`,
           "ms",
           of.map(({ p99 }) => p99),
+        ),
+        ...row(
+          `${name}: until the cores rest`,
+          "ms",
+          of.map(({ restMs }) => restMs),
         ),
       ];
     });

@@ -8,19 +8,24 @@ export interface Sample {
   /** Commit latency, ms. */
   readonly p50: number;
   readonly p99: number;
+  /** From the end of the load until the cores were seen at rest. */
+  readonly restMs: number;
 }
 
 /**
- * One round: for each number of writers every contestant, next to each other; who is first moves on each
- * round.
+ * One round: for each number of writers every contestant, next to each other. In as many rounds as there are
+ * contestants each is first once and, if their number is even, comes once after each other (a Williams design).
  */
 export function order<Who>(
   contestants: readonly Who[],
   writers: readonly number[],
   round: number,
 ): [Who, number][] {
-  const first = round % contestants.length;
-  const turned = [...contestants.slice(first), ...contestants.slice(0, first)];
+  const { length } = contestants;
+  const turned = contestants.flatMap((_, place) => {
+    const ahead = place % 2 === 1 ? (place + 1) / 2 : length - place / 2;
+    return contestants[(round + ahead) % length] ?? [];
+  });
   return writers.flatMap((count) => turned.map((who): [Who, number] => [who, count]));
 }
 

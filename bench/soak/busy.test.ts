@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { busyShare, nextDuty, parseTicks } from "./busy";
+import { busyShare, parseTicks } from "../ticks";
+import { nextDuty } from "./busy";
 
 const STAT = "cpu  100 10 50 800 40 0 0 0 7 0\ncpu0 50 5 25 400 20 0 0 0 3 0\nintr 1\n";
 

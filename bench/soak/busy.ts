@@ -1,33 +1,13 @@
 /** Keeps the machine busy up to a share: the simulation uses what the cluster and its clients leave free. */
 import { cpus } from "node:os";
-import { readFileSync } from "node:fs";
 import { runMany, type Outcome } from "../../test/sim/processes";
 import { recorded } from "../../test/sim/recorded";
 import { note } from "../../testkit/command/terminal";
+import { busyShare, readTicks } from "../ticks";
 
 /** Two for each core: what is measured has to queue, as beside real neighbours. */
 const PER_CORE = 2;
 const LOOK_MS = 2_000;
-
-/** CPU time of all cores together, in the kernel's ticks. */
-export interface Ticks {
-  readonly idle: number;
-  readonly total: number;
-}
-
-/** From the text of /proc/stat (proc(5)); guest time is within user time. Pure. */
-export function parseTicks(stat: string): Ticks {
-  const fields = /^cpu +(.*)$/m.exec(stat)?.[1]?.split(" ").map(Number) ?? [];
-  const [, , , idle = 0, iowait = 0] = fields;
-  const total = fields.slice(0, 8).reduce((sum, one) => sum + one, 0);
-  return { idle: idle + iowait, total };
-}
-
-/** Share of the time between two readings in which the cores were at work, 0 to 1. Pure. */
-export function busyShare(before: Ticks, after: Ticks): number {
-  const total = after.total - before.total;
-  return total <= 0 ? 0 : 1 - (after.idle - before.idle) / total;
-}
 
 /** What each process takes next, 0 to 1: half of what is missing, spread over them. Pure. */
 export function nextDuty(duty: number, busy: number, wanted: number): number {
@@ -73,5 +53,3 @@ export class Busy {
     this.duty.share = nextDuty(this.duty.share, busy, wanted);
   }
 }
-
-const readTicks = (): Ticks => parseTicks(readFileSync("/proc/stat", "utf8"));
