@@ -14,7 +14,8 @@ export interface Sample {
 
 /**
  * One round: for each number of writers every contestant, next to each other. In as many rounds as there are
- * contestants each is first once and, if their number is even, comes once after each other (a Williams design).
+ * contestants each is first once and, if their number is even, comes once after each other (a Williams
+ * design).
  */
 export function order<Who>(
   contestants: readonly Who[],
