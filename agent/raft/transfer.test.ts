@@ -159,6 +159,19 @@ describe("the successor holds all before it is asked to stand", () => {
     expect(after.role.role).toBe("follower");
   });
 
+  test("the named one is gone, the other not yet known to follow again: it is waited for, if it is able", () => {
+    const [quiescing] = step(leader(), transfer("x-2"), input);
+    const closed = (other: Parameters<typeof peer>[1]) => {
+      const peers = { [b]: peer(b, { receiving: 0, ...other }), [c]: peer(c, { answeredAt: NOW - 5_000 }) };
+      const state = { ...quiescing, role: { ...(quiescing.role as Leader), peers } };
+      return step(state, { type: "quiesced", term: 7, executed }, input)[0];
+    };
+    const [, actions] = step(closed({}), reply(b, { received: executed }), input);
+    expect(words(actions)).toContain(`send timeoutNow ${b}`);
+    for (const unable of [{ canVote: false }, { abstain: true }, { answeredAt: NOW - 5_000 }])
+      expect(closed(unable).role.role).toBe("follower");
+  });
+
   test("a follower that does not know looks, and tells without waiting for the next round", () => {
     const follower = member({ state: { role: following(b), received: `${K}:1-7` } });
     const asks: Event = { type: "message", message: heartbeat({ from: b, marker: executed }) };

@@ -9,6 +9,7 @@ import { isAlive, safeK } from "./eligibleMembers";
 import { containsText } from "./logComparison";
 import {
   chain,
+  dataVoters,
   deadline,
   follower,
   isClosedToClients,
@@ -181,10 +182,23 @@ export function handOver(state: State, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader" || role.executed === undefined) return unchanged(state);
   const asked = awaitedSuccessors(state, role, input.now);
-  const isHeld = asked.length === 0 || asked.some((peer) => holdsAll(role, peer));
+  const isHeld =
+    asked.length === 0 ? !mayYetFollow(state, role, input.now) : asked.some((peer) => holdsAll(role, peer));
   return isHeld && !isToBeCopied(state, role, input.now)
     ? retire(state, { cause: "transfer", reason: role.reason }, input)
     : unchanged(state);
+}
+
+/**
+ * A voter that was called back from a turn acknowledges the last commits before its agent says that it
+ * follows. If nobody were asked to stand, writers would wait out its promise.
+ */
+function mayYetFollow(state: State, { peers }: Leader, now: number): boolean {
+  const { config } = state.durable;
+  if (config === undefined || state.intent?.stopped === true) return false;
+  return dataVoters(config).some(
+    (id) => peers[id]?.canVote === true && !peers[id].abstain && isAlive(state, id, now),
+  );
 }
 
 /** The pod or the cluster is about to stop. */
