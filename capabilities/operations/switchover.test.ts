@@ -42,6 +42,18 @@ test("the leader is asked once; done when the other leads; result, times and eve
   expect(asked()).toHaveLength(1);
 });
 
+test("the controller pauses once the leader has agreed, and only then", async () => {
+  w.ask("act", { type: "switchover" });
+  expect(await w.run()).toEqual({ requeueAfterMs: 2_000, isPause: true });
+  expect((await w.run())?.isPause).toBeUndefined();
+  w.lead("shop-1", 2);
+  await w.run();
+  w.agents.transferAnswer = { accepted: false, reason: "no replica follows" };
+  w.ask("next", { type: "switchover" });
+  expect((await w.run())?.isPause).toBeUndefined();
+  expect(asked()).toEqual(["transfer shop-0", "transfer shop-1"]);
+});
+
 test("refused by the agent: failed with its own reason, nothing was done", async () => {
   w.agents.transferAnswer = {
     accepted: false,

@@ -3,6 +3,7 @@ import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../api/kinds/mysqlclust
 import { API_VERSION } from "../../api/kinds/names";
 import { type Log } from "../../kube/log";
 import type { Metrics } from "./metrics";
+import { HAND_OVER_MS } from "./pace";
 import { WorkQueue, type QueueOptions } from "./queue";
 import { reconcile } from "./reconcile";
 import type { CachedRuns } from "./cachedRun";
@@ -23,7 +24,7 @@ const SWEEP_MS = 30_000;
 /** Not all at once: what a thousand looks cost is spread over most of the period. */
 const SPREAD_MS = 24_000;
 /** They are over by then. */
-const CALM_MS = { afterFailover: 1_000, afterHandOver: 2_000 } as const;
+const CALM_MS = { afterFailover: 1_000, afterHandOver: HAND_OVER_MS } as const;
 /** A lost race or a server that restarts is no error; what fails this often in a row needs a person. */
 const NOISE_MAX = 3;
 

@@ -27,6 +27,8 @@ export class SecondDisruption extends Error {
 /** Of one run. */
 export class DisruptionGuard {
   private first: string | undefined;
+  /** A leader has agreed to hand over. */
+  isHandingOver = false;
 
   /**
    * @param isInstance whether a name is that of one of the cluster's instances: a feature's own pods and
@@ -133,9 +135,11 @@ function byCluster({ metadata, spec }: Patch): string | undefined {
 function guardedAgents(agents: Agents, guard: DisruptionGuard): Agents {
   return withMethods(agents, {
     transfer: (address, credentials, wanted) =>
-      guard.during(`the hand-over by ${instanceAt(address.host)}`, () =>
-        agents.transfer(address, credentials, wanted),
-      ),
+      guard.during(`the hand-over by ${instanceAt(address.host)}`, async () => {
+        const answer = await agents.transfer(address, credentials, wanted);
+        guard.isHandingOver ||= answer.accepted;
+        return answer;
+      }),
     restore: (address, credentials, wanted) =>
       wanted.step === "discard"
         ? agents.restore(address, credentials, wanted)

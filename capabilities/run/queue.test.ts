@@ -114,6 +114,24 @@ test("a run may ask to come again; an add in between replaces the wait", async (
   expect(runs).toHaveLength(2);
 });
 
+test("a pause holds whatever is added, takes no place, and ends with one run", async () => {
+  const { subject, runs, timers } = queue(1);
+  subject.add("a");
+  subject.add("a");
+  runs[0]?.end({ requeueAfterMs: 2_000, isPause: true });
+  await settle();
+  subject.add("a");
+  subject.add("b");
+  runs[1]?.end();
+  await settle();
+  expect(runs.map(({ key }) => key)).toEqual(["a", "b"]);
+  expect(timers.fire()).toEqual([2_000]);
+  runs[2]?.end();
+  await settle();
+  subject.add("a");
+  expect(runs.map(({ key }) => key)).toEqual(["a", "b", "a", "a"]);
+});
+
 test("stopped, nothing starts any more", async () => {
   const { subject, runs } = queue(1);
   subject.add("a");

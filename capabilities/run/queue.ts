@@ -18,6 +18,8 @@ import { Lane, namespaceOf } from "./lane";
 /** What a run answers: undefined or {} = done until somebody adds the key. */
 export interface RunResult {
   readonly requeueAfterMs?: number;
+  /** And no sooner, whoever adds the key. */
+  readonly isPause?: true;
 }
 
 export interface QueueOptions {
@@ -63,6 +65,7 @@ interface Entry {
   again?: { readonly lane: LaneName; readonly sinceMs: number };
   failures: number;
   timer?: unknown;
+  isPaused?: boolean;
 }
 
 export class WorkQueue {
@@ -102,6 +105,7 @@ export class WorkQueue {
   add(key: string, lane: LaneName = "news"): void {
     if (this.stopped) return;
     const entry = this.entries.get(key) ?? { running: false, failures: 0 };
+    if (entry.isPaused === true) return;
     this.entries.set(key, entry);
     this.disarm(entry);
     if (entry.running) {
@@ -171,6 +175,7 @@ export class WorkQueue {
       const result = await this.hooks.run(key);
       entry.failures = 0;
       waitMs = result?.requeueAfterMs;
+      entry.isPaused = waitMs !== undefined && result?.isPause === true;
     } catch (error) {
       entry.failures += 1;
       waitMs = this.backoffMs(entry.failures);
@@ -185,12 +190,15 @@ export class WorkQueue {
 
   private settle(key: string, entry: Entry, waitMs: number | undefined): void {
     if (this.stopped) return;
-    if (entry.again !== undefined) {
-      const { lane, sinceMs } = entry.again;
-      entry.again = undefined;
-      this.enqueue(key, lane, sinceMs);
+    const { again } = entry;
+    entry.again = undefined;
+    if (again !== undefined && entry.isPaused !== true) {
+      this.enqueue(key, again.lane, again.sinceMs);
     } else if (waitMs !== undefined) {
-      entry.timer = this.timers.set(() => this.add(key), waitMs);
+      entry.timer = this.timers.set(() => {
+        entry.isPaused = false;
+        this.add(key);
+      }, waitMs);
     } else {
       this.entries.delete(key);
     }

@@ -27,7 +27,7 @@ import { blind, missing, pause, refuse, remove } from "./heldCluster";
 import { inheriting } from "./inherited";
 import { keepingEngine, noteEngine } from "./keptEngine";
 import type { Observed } from "./observed";
-import { SOON_MS } from "./pace";
+import { HAND_OVER_MS, SOON_MS } from "./pace";
 import type { Ports } from "./ports";
 import type { RunResult } from "./queue";
 import { runConcerns, silentAgents } from "./runConcerns";
@@ -74,7 +74,8 @@ async function maintain(ports: Ports, stored: Cluster, files: FoundOptions): Pro
   if (identity.origin !== "known") await recordEvents(ports, cluster, [created(cluster, identity)], now());
   const { initialised, clusterId, formerClusterIds } = identity;
   const ids = { clusterId, formerClusterIds };
-  const { observed, failed } = await runAll(ports, cluster, { ...ids, initialised, secrets: byName });
+  const ran = await runAll(ports, cluster, { ...ids, initialised, secrets: byName });
+  const { observed, failed } = ran;
   // Nothing is known of the instances: the rest of the status would only lie.
   if (!observed.instances) return blind(ports, cluster, failed);
   const members = observed.instances.flatMap(({ member }) => (member ? [member] : []));
@@ -92,6 +93,7 @@ async function maintain(ports: Ports, stored: Cluster, files: FoundOptions): Pro
   await writeStatus(ports, cluster, { status, observed });
   await observed.operation?.end?.();
   if (failed.length > 0) throw new AggregateError(failed, messages(failed));
+  if (ran.isHandingOver) return { requeueAfterMs: HAND_OVER_MS, isPause: true };
   const requeueAfterMs = comeAgainMs(concerns, status, observed);
   return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
 }
@@ -101,7 +103,7 @@ async function runAll(
   ports: Ports,
   cluster: Cluster,
   known: Identity & { readonly secrets: Awaited<ReturnType<typeof readSecrets>> },
-): ReturnType<typeof runConcerns> {
+): Promise<Awaited<ReturnType<typeof runConcerns>> & { readonly isHandingOver: boolean }> {
   const { namespace, name } = cluster.metadata;
   let instances: readonly string[] | undefined;
   // Until they are known, every name may be an instance's.
@@ -116,7 +118,7 @@ async function runAll(
     },
   );
   ports.meter?.agents(`${namespace}/${name}`, silentAgents(result.observed));
-  return result;
+  return { ...result, isHandingOver: disruption.isHandingOver };
 }
 
 /** One of this cluster: what a foreign volume holds says nothing of ours. */
