@@ -93,8 +93,11 @@ async function maintain(ports: Ports, stored: Cluster, files: FoundOptions): Pro
   await writeStatus(ports, cluster, { status, observed });
   await observed.operation?.end?.();
   if (failed.length > 0) throw new AggregateError(failed, messages(failed));
-  if (ran.isHandingOver) return { requeueAfterMs: HAND_OVER_MS, isPause: true };
-  const requeueAfterMs = comeAgainMs(concerns, status, observed);
+  return nextRun(comeAgainMs(concerns, status, observed), ran.isHandingOver);
+}
+
+function nextRun(requeueAfterMs: number | undefined, isHandingOver: boolean): RunResult | undefined {
+  if (isHandingOver) return { requeueAfterMs: HAND_OVER_MS, isPause: true };
   return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
 }
 
