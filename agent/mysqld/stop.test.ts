@@ -25,13 +25,14 @@ interface Mysqld {
   readonly look?: () => Promise<object>;
   /** How long it takes to stop. */
   readonly stopMs?: number;
+  readonly stopApplying?: (did: string[]) => Promise<unknown>;
   readonly host?: typeof HOST;
   /** It has ended already. */
   readonly isGone?: true;
 }
 
 /** What was done to it, and what is on record afterwards. */
-async function stop({ look, stopMs = 0, host = HOST, isGone }: Mysqld, limitMs = 2_000) {
+async function stop({ look, stopMs = 0, host = HOST, isGone, stopApplying }: Mysqld, limitMs = 2_000) {
   const did: string[] = [];
   const ended: (() => void)[] = [];
   const end = (how: string): void => {
@@ -75,7 +76,12 @@ async function stop({ look, stopMs = 0, host = HOST, isGone }: Mysqld, limitMs =
     },
   };
   const endFollow = () => Promise.resolve();
-  const stopped = stopMysqld(server as unknown as Server, { clean: true, limitMs, endFollow });
+  const stopped = stopMysqld(server as unknown as Server, {
+    clean: true,
+    limitMs,
+    endFollow,
+    stopApplying: async () => void (await stopApplying?.(did)),
+  });
   return { did, end, stopped };
 }
 
@@ -85,6 +91,20 @@ test("a replica's data are on disk before its mysqld is asked to stop", async ()
   const { did, stopped } = await stop({});
   await stopped;
   expect(did).toEqual([...FLUSHES, "noted: running", "SIGTERM", "ended", "noted: -"]);
+});
+
+test.each([
+  ["does", () => Promise.resolve()],
+  ["fails", () => Promise.reject(new Error("lost"))],
+  ["hangs", () => new Promise(() => undefined)],
+])("its applier is to stop last, and %s: mysqld is asked", async (_, outcome) => {
+  const stopApplying = (did: string[]) => {
+    did.push("STOP REPLICA");
+    return outcome();
+  };
+  const { did, stopped } = await stop({ stopApplying }, 4_000);
+  await stopped;
+  expect(did).toEqual([...FLUSHES, "noted: running", "STOP REPLICA", "SIGTERM", "ended", "noted: -"]);
 });
 
 test("a former primary's are, without a word", async () => {

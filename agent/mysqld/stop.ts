@@ -27,6 +27,8 @@ const DURABLE_MS = 15_000;
  * service manager, which kills every process 90 s after it has asked (systemd's DefaultTimeoutStopSec).
  */
 const SIGNALLED_MS = 75_000;
+/** For the applier. One that takes longer undoes a large transaction, and mysqld's end waits for that, too. */
+const APPLIER_MS = 5_000;
 const LOOK_MS = 50;
 
 export interface StopOptions {
@@ -36,6 +38,11 @@ export interface StopOptions {
   readonly limitMs: number;
   /** Resolves when no `follow` is at work, which would have it flush lazily again. */
   readonly endFollow: () => Promise<void>;
+  /**
+   * A mysqld that ends cuts its receiver off wherever that is, and then waits a minute for the rest of the
+   * transaction (mysql.md, Half-received transactions).
+   */
+  readonly stopApplying: () => Promise<void>;
 }
 
 /** Resolves when mysqld has ended. Failures that only cost time later do not reject. */
@@ -83,7 +90,8 @@ interface Ending extends StopOptions {
 }
 
 /** Gives it the time that is left; then it is killed. */
-async function end(server: Server, { standing, killAt, exit, endFollow }: Ending): Promise<void> {
+async function end(server: Server, ending: Ending): Promise<void> {
+  const { standing, killAt, exit, endFollow, stopApplying } = ending;
   const startedAt = performance.now();
   const left = (): number => killAt - performance.now();
   const isDurable = standing === "closed" && (await makeDurable(server, { endFollow, limitMs: left() / 2 }));
@@ -93,6 +101,10 @@ async function end(server: Server, { standing, killAt, exit, endFollow }: Ending
     void server.kill();
   }, limitMs);
   if (standing === "closed") {
+    const late = (): Error => new Error("it takes long");
+    await withTimeout(stopApplying(), Math.min(APPLIER_MS, left() / 4), late).catch((error: unknown) =>
+      server.options.log("mysqld is stopped before its applier", { error: errorText(error) }),
+    );
     server.closeSessions();
     // Refused when it has ended meanwhile.
     await server.supervisor.request({ do: "signal", signal: "SIGTERM" }).catch(() => undefined);

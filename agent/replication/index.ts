@@ -22,6 +22,7 @@ import { Observer } from "./observer";
 import type { MysqlPort } from "./port";
 import { VerbRunner } from "./runner";
 import { OPEN_FOR_READERS } from "./verbs/follow";
+import { stopReplica } from "./verbs/stopReplica";
 
 export type { MysqlOptions, Secrets } from "../mysqld/options";
 export { cachedSecrets } from "../mysqld/secrets";
@@ -124,6 +125,10 @@ class RealMysql extends KeptMysqld implements Mysql {
 
   protected beforeStop(): Promise<void> {
     return this.runner.endFollow();
+  }
+
+  protected override stopApplying(): Promise<void> {
+    return stopReplica(this.server.session("stopReceiver"), this.server.session("stopper"));
   }
 
   setLeaderHolds(term: Term, held: string): void {

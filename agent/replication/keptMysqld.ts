@@ -112,7 +112,17 @@ export abstract class KeptMysqld implements MemberMysqld {
   }
 
   async stop({ clean, limitMs = this.leftMs() }: { clean: boolean; limitMs?: number }): Promise<void> {
-    await stopMysqld(this.server, { clean, limitMs, endFollow: () => this.beforeStop() });
+    await stopMysqld(this.server, {
+      clean,
+      limitMs,
+      endFollow: () => this.beforeStop(),
+      stopApplying: () => this.stopApplying(),
+    });
+  }
+
+  /** The last thing before mysqld is asked to stop. */
+  protected stopApplying(): Promise<void> {
+    return Promise.resolve();
   }
 
   private leftMs(): number {
