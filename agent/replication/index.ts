@@ -17,7 +17,7 @@ import { setDelay } from "./delay";
 import { lookEarly, rehearseArm } from "./verbs/arm";
 import { KeptMysqld } from "./keptMysqld";
 import { untilNobodyComes } from "./lateWriters";
-import { Monitor } from "./monitor";
+import { CLIENTS_MS, Monitor } from "./monitor";
 import { Observer } from "./observer";
 import type { MysqlPort } from "./port";
 import { VerbRunner } from "./runner";
@@ -31,9 +31,6 @@ export { cachedSecrets } from "../mysqld/secrets";
 export async function readBootId(): Promise<string> {
   return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
 }
-
-/** For the first commits of clients that have waited, before the looks at accounts and scheduled events. */
-const CLIENTS_MS = 150;
 
 export type Mysql = MysqlPort & MemberMysqld & DelayControl;
 
@@ -222,6 +219,7 @@ class RealMysql extends KeptMysqld implements Mysql {
   private expectClients(term: Term): void {
     this.expected = term;
     void rehearseArm(this.server);
+    void this.server.openSessions(["monitor"]).catch(() => undefined);
   }
 
   /** `follow` has done it where nobody comes for the former primary any more. */

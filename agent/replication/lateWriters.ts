@@ -15,7 +15,7 @@ export async function untilNobodyComes(server: Pick<Server, "lateMs" | "session"
   let last = { refused: NaN, since: 0 };
   while (server.lateMs > 0) {
     const row = await server
-      .session("lateWriters")
+      .session("observe") // It is open: writers wait for the successor just now.
       .row(REFUSED, QUIET_MS)
       .catch(() => undefined);
     const [refused, now] = [Number(row?.["Value"]), performance.now()];

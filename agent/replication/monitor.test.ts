@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { Monitor } from "./monitor";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { CLIENTS_MS, Monitor } from "./monitor";
 import type { Server } from "../mysqld/server";
 import type { Row } from "../mysqld/session";
 
@@ -75,6 +75,35 @@ test("a mysqld that answers nothing for long is told as stalled, once", async ()
   await new Promise((resolve) => setTimeout(resolve, 60));
   monitor.stop();
   expect(emit.mock.calls).toEqual([[{ type: "stalled", term: 3 }]]);
+});
+
+test.each([
+  { name: "no row of its own", clients: 1, early: [] },
+  { name: "a nudge for a replica that has come since the barrier", clients: 2, early: ["nudge0"] },
+])("while the first clients log in, a new primary writes $name", async ({ clients, early }) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const on = Object.entries({ status: "ON", clients }).map(([name, Value]) => ({
+    Variable_name: STATUS + name,
+    Value,
+  }));
+  const used = new Set<string>();
+  const server = {
+    ...{ armedWith: 1, barrierBegun: true, options: { log: () => undefined, paths: { datadir: "/" } } },
+    limits: { monitorMs: 50, nudgeMs: 75, probeMs: 5_000, stalledMs: 10_000, fullMs: 1_000 },
+    session(purpose: string) {
+      used.add(purpose);
+      return { query: async () => on, batch: async () => [], abort: () => undefined };
+    },
+  };
+  const monitor = new Monitor(server as unknown as Server, () => undefined);
+  monitor.start(3);
+  monitor.opened();
+  await vi.advanceTimersByTimeAsync(CLIENTS_MS - 1);
+  expect([...used]).toEqual(["monitor", ...early]);
+  await vi.advanceTimersByTimeAsync(50);
+  expect(used).toContain("probe");
+  monitor.stop();
 });
 
 describe("a lock keeps the primary's own row out", () => {

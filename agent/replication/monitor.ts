@@ -30,6 +30,8 @@ const LOOK_MS = 500;
 const LIMIT_MS = 2_000;
 /** Between two words that nothing goes on. */
 const AGAIN_MS = 10_000;
+/** For the logins and first commits of clients that have waited for a new primary, before work of its own. */
+export const CLIENTS_MS = 150;
 
 export class Monitor {
   private term: Term = 0;
@@ -42,8 +44,8 @@ export class Monitor {
   private silentAt: number | undefined;
   /** When it was told last that nothing goes on. */
   private toldAt = -Infinity;
-  /** No room on the volume, as last seen. */
-  private isFull = false;
+  /** Bytes on the volume, as last seen. */
+  private free = Infinity;
   private lookedAt = -Infinity;
   private log: string | undefined;
   private growth: LogGrowth | undefined;
@@ -56,6 +58,7 @@ export class Monitor {
   private timer: NodeJS.Timeout | undefined;
   private state: NudgeState = NO_NUDGE;
   private isOpen = false;
+  private openedAt = -Infinity;
   private busy = false;
   /** Nudges that have not committed yet, by slot. */
   private readonly hanging = new Set<number>();
@@ -87,6 +90,10 @@ export class Monitor {
     return this.isOpen && !this.server.quiesced ? this.term : undefined;
   }
 
+  private get isFull(): boolean {
+    return this.free < ROOM_BYTES;
+  }
+
   start(term: Term): void {
     this.term = term;
     this.toldAt = -Infinity;
@@ -94,11 +101,22 @@ export class Monitor {
     this.state = NO_NUDGE;
     this.probeAt = this.silentAt = this.lockedAt = this.log = this.growth = this.limit = undefined;
     this.timer = setInterval(() => void this.tick(), this.server.limits.monitorMs);
+    this.free = Infinity;
+    this.readFree().catch(() => undefined);
+  }
+
+  /** For the batch that opens: a session keeps the limit that it found at its first write. */
+  firstLimit(): string[] {
+    this.limit = this.limitAfter(undefined);
+    return this.limit === undefined ? [] : [setCommitLimit(this.limit)];
   }
 
   /** From here on semi-sync must be on, and a row must commit. */
   opened(): void {
     this.isOpen = true;
+    this.openedAt = performance.now();
+    // So many have acknowledged the barrier: they are heard without a nudge.
+    if (this.state === NO_NUDGE) this.state = { ...NO_NUDGE, clients: this.server.armedWith };
   }
 
   stop(): void {
@@ -167,7 +185,7 @@ export class Monitor {
     this.passed ||= state.acknowledged !== this.state.acknowledged;
     this.state = state;
     if (write && this.server.barrierBegun) this.nudge();
-    if (this.isOpen) {
+    if (this.isOpen && performance.now() - this.openedAt >= CLIENTS_MS) {
       this.lookAtDisk();
       this.probe();
       const { probeAt, lockedAt } = this;
@@ -187,14 +205,14 @@ export class Monitor {
     const now = performance.now();
     if (now - this.lookedAt < LOOK_MS) return;
     this.lookedAt = now;
-    const { datadir } = this.server.options.paths;
-    void freeBytes(datadir)
-      .then((free) => {
-        this.isFull = free < ROOM_BYTES;
-        return this.limitCommits(free);
-      })
+    void this.readFree()
+      .then(() => this.limitCommits())
       .catch(() => undefined);
-    this.lookAtLog(datadir).catch(() => undefined);
+    this.lookAtLog(this.server.options.paths.datadir).catch(() => undefined);
+  }
+
+  private async readFree(): Promise<void> {
+    this.free = await freeBytes(this.server.options.paths.datadir);
   }
 
   /** At rest the same file is looked at: a new one matters only once the probe waits, or has passed. */
@@ -209,10 +227,14 @@ export class Monitor {
   /**
    * Without replicas a transaction has to fit onto no other volume: then the user's own limit alone counts.
    */
-  private async limitCommits(free: number): Promise<void> {
+  private limitAfter(last: number | undefined): number | undefined {
     const { armedWith, askedCommitLimit: asked } = this.server;
-    const limit = commitLimit(armedWith > 0 ? free : Infinity, { last: this.limit, asked });
-    if (limit === undefined || armedWith < 0 || !this.isOpen || this.limiting) return;
+    return commitLimit(armedWith > 0 ? this.free : Infinity, { last, asked });
+  }
+
+  private async limitCommits(): Promise<void> {
+    const limit = this.limitAfter(this.limit);
+    if (limit === undefined || this.server.armedWith < 0 || !this.isOpen || this.limiting) return;
     this.limiting = true;
     this.limit = limit;
     try {
@@ -269,7 +291,7 @@ export class Monitor {
 
   private isStalled(now: number): boolean {
     const { stalledMs, fullMs } = this.server.limits;
-    const limitMs = this.isFull ? fullMs : stalledMs;
+    const limitMs = this.isOpen && this.isFull ? fullMs : stalledMs;
     const { movedAt } = this.blocks;
     // A large commit that is sent to replicas holds up the probe, too.
     const isLate = (since = Infinity, moreMs = 0): boolean =>

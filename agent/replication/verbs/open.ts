@@ -25,7 +25,8 @@ export const open: Handler<"open"> = async (context) => {
   const assured = server.armedWith > 0 ? [ASSERT_ACKNOWLEDGING] : []; // I5
   await server.logins.letIn((then) => {
     context.check();
-    return context.batch([...assured, readOnly, "SET GLOBAL offline_mode=OFF", ...then]).catch(withReason);
+    const opening = [...monitor.firstLimit(), readOnly, "SET GLOBAL offline_mode=OFF"];
+    return context.batch([...assured, ...opening, ...then]).catch(withReason);
   });
   server.openedReadOnly = isReadOnly;
   monitor.opened();

@@ -38,7 +38,7 @@ async function keepOpen({ directory }: Instance): Promise<void> {
 }
 
 /** A hand-over in which the leader's mysqld does not close, with a client that waits at the successor. */
-async function halfWay(): Promise<{ successor: Instance; first: Promise<string> }> {
+async function halfWay(ask = firstOf): Promise<{ successor: Instance; first: Promise<string> }> {
   for (let tries = 0; tries < 5; tries += 1) {
     const leader = await cluster.settled();
     const successor = cluster.instances.find((one) => one !== leader) as Instance;
@@ -50,7 +50,7 @@ async function halfWay(): Promise<{ successor: Instance; first: Promise<string> 
         ([row]) => row?.["held"] === 1,
         () => false,
       );
-      if (isHeld) return { successor, first: firstOf(await connectApp(successor.host)) };
+      if (isHeld) return { successor, first: ask(await connectApp(successor.host)) };
     }
     // On a busy machine the replicas may be too slow to turn.
     goOn();
@@ -67,6 +67,25 @@ test("the first statement of one that came early is that of a writer", async () 
   expect(await atLogin(successor)).toBe("");
   const applier = async () => (await successor.sql("SHOW REPLICA STATUS"))[0]?.["Replica_SQL_Running"];
   await waitUntil("its idle applier is stopped", async () => (await applier()) === "No");
+});
+
+test("one that came early has the limit for large commits, which a session keeps from its first write on", async () => {
+  await cluster.putIntent({ onlineConfig: { max_binlog_cache_size: String(2 ** 20) } });
+  const maker = await connectApp((await cluster.settled()).host);
+  await maker.query("CREATE TABLE app.large (v LONGTEXT)").finally(() => maker.destroy());
+  const { first } = await halfWay(async (connection) => {
+    const insert = (rows: number) =>
+      connection.query(`INSERT INTO app.large VALUES ${Array(rows).fill("(REPEAT('x', 7000))").join()}`);
+    await insert(1);
+    return insert(300)
+      .then(
+        () => "written",
+        (error) => `error ${error.errno}`,
+      )
+      .finally(() => connection.destroy());
+  });
+  goOn();
+  expect(await first).toBe("error 1197");
 });
 
 test.each(["SIGKILL", "SIGSTOP"])("an agent that gets %s meanwhile lets nobody in", async (signal) => {
