@@ -26,6 +26,12 @@ const IMPATIENT = {
 /** Of all clients together: more would measure their own use of the CPU. */
 const TRIES_PER_SECOND = 200;
 
+/**
+ * In the order of an OpenSSL that nobody has configured. Logins are most of a switchover, and on a machine
+ * that puts P-384 first they cost half as much again. CURVES=auto takes the machine's.
+ */
+const CURVES = "X25519:P-256:P-521:P-384";
+
 export class TrialClients {
   private errorText = "";
   private readonly totals: ClientTotals[] = [];
@@ -43,6 +49,7 @@ export class TrialClients {
       ...idle,
       hosts: [host],
       port: MYSQL_PORT,
+      curves: process.env["CURVES"] || CURVES,
       logsConnections: true,
       maxMs: DAY_MS,
     };

@@ -10,6 +10,7 @@
 import { appendFileSync } from "node:fs";
 import { connect as connectTcp, type Socket } from "node:net";
 import { createInterface } from "node:readline";
+import tls from "node:tls";
 import { createConnection, type Connection, type QueryError } from "mysql2";
 import { TABLE } from "./member";
 import { connectionLine, logLine, type ConnectionEvent, type Entry } from "./outage";
@@ -36,6 +37,8 @@ export interface ClientSettings extends Assignment {
   readonly database: string;
   /** PEM; the server's certificate must be signed by it. */
   readonly ca: string;
+  /** For TLS, in their order and with colons; default: as OpenSSL is configured on this machine. */
+  readonly curves?: string;
   /** Between two commits of a writer: think time, so that the machine is loaded and not overloaded. */
   readonly pauseMs: number;
   readonly connectTimeoutMs: number;
@@ -263,6 +266,7 @@ function main(): void {
   lines.on("line", (line) => {
     if (queue) return queue.begin(JSON.parse(line) as Assignment);
     const settings = JSON.parse(line) as ClientSettings;
+    if (settings.curves !== undefined) tls.DEFAULT_ECDH_CURVE = settings.curves; // mysql2 has no option.
     queue = new AssignmentQueue(settings);
     queue.begin(settings);
     setTimeout(end, settings.maxMs).unref();
