@@ -1,7 +1,13 @@
 /** Closes mysqld to clients: the common part of fence, drain and quiesce. */
 import type { Server } from "./server";
 import { killOther } from "./session";
-import { clientsIn, processlistRow, countWaitingForAcks, type ProcesslistRow } from "./processlist";
+import {
+  clientsIn,
+  processlistRow,
+  countWaitingForAcks,
+  NOT_CLIENTS,
+  type ProcesslistRow,
+} from "./processlist";
 import { usernamesOf } from "./sql";
 
 const LIST = "SHOW PROCESSLIST";
@@ -52,7 +58,13 @@ export async function isClosed(
 ): Promise<boolean> {
   const row = await server
     .session(purpose)
-    .row("SELECT @@global.super_read_only ro, @@global.offline_mode offline", limitMs);
+    .row(
+      "SELECT @@global.super_read_only ro, @@global.offline_mode offline, @@global.rpl_semi_sync_source_enabled semi",
+      limitMs,
+    );
   if (Number(row["ro"]) !== 1 || (gate && Number(row["offline"]) !== 1)) return false;
-  return countWaitingForAcks(await server.processlist(purpose, limitMs)) === 0;
+  const all = await server.processlist(purpose, limitMs);
+  // An applier that commits shows the state of one that waits; without semi-sync it waits for nobody.
+  const asked = Number(row["semi"]) === 0 ? all.filter(({ user }) => !NOT_CLIENTS.includes(user)) : all;
+  return countWaitingForAcks(asked) === 0;
 }

@@ -135,7 +135,7 @@ async function afterQuiesce({ ro, states }: { readonly ro: number; readonly stat
 
 test("after a quiesce nothing is done again, and no second is spent on semi-sync: there is no login and no change", async () => {
   expect(await afterQuiesce({ ro: 1, states: ["init"] })).toEqual([
-    "quiesce: SELECT @@global.super_read_only ro, @@global.offline_mode offline",
+    "quiesce: SELECT @@global.super_read_only ro, @@global.offline_mode offline, @@global.rpl_semi_sync_source_enabled semi",
   ]);
 });
 

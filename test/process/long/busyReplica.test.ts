@@ -1,0 +1,69 @@
+/** A replica's pod ends in the middle of a transaction: its mysqld ends by itself, and lacks nothing later. */
+import type { Connection } from "mysql2/promise";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { waitUntil } from "../../../testkit/waits";
+import { firstTerm, type Follow } from "../firstTerm";
+import { BOOT_MS, Lab, SECRETS, type Member } from "../mysqld";
+import { Wire } from "../wire";
+
+let lab: Lab;
+let a: Member;
+let b: Member;
+let wire: Wire;
+let app: Connection;
+let toFollow: Follow;
+
+beforeAll(async () => {
+  lab = await Lab.open();
+  a = await (await lab.member(1, { graceMs: 600_000 })).fromTemplate();
+  b = await (await lab.member(2)).fromTemplate();
+  wire = await Wire.open({ to: a, from: b.host });
+  lab.detours.set(a.id, wire.address);
+  toFollow = await firstTerm(a, [b]);
+  await a.run(1, { verb: "setAcks", k: 0 });
+  app = await a.connect(SECRETS.app);
+  await app.query("CREATE TABLE app.big (id INT PRIMARY KEY, v TEXT)");
+  await caughtUp();
+});
+afterAll(async () => {
+  await wire.close();
+  await lab.close();
+});
+
+const caughtUp = () => waitUntil("b has all", async () => (await b.executed()) === (await a.executed()));
+const untilFound = (what: string, sql: string) => waitUntil(what, async () => (await b.sql(sql)).length > 0);
+
+async function endsAndComesBack(): Promise<void> {
+  const pid = await b.pid();
+  await b.mysql.stop({ clean: true, limitMs: 50_000 });
+  const end = () => b.logged.find((line) => line.includes(`mysqld ${pid} ended`));
+  await waitUntil("its end", () => end() !== undefined);
+  expect(end()).toContain("code 0");
+  wire.allow(Infinity);
+  await b.run(1, { verb: "startMysqld" }, BOOT_MS);
+  await b.run(1, toFollow);
+  await caughtUp();
+  expect(await b.sql("CHECKSUM TABLE app.big")).toEqual(await a.sql("CHECKSUM TABLE app.big"));
+}
+
+test("one that it has received a part of, for whose rest MySQL would wait a minute", async () => {
+  wire.allow(3_000_000); // Of some 6 MB.
+  await app.query(
+    "INSERT INTO app.big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) SELECT i, REPEAT('x', 6000) FROM n",
+  );
+  await untilFound(
+    "a worker holds a part of it",
+    "SELECT 1 FROM performance_schema.data_locks WHERE object_name = 'big'",
+  );
+  await endsAndComesBack();
+});
+
+test("one that its applier commits, in the state of a client who waits for an acknowledgement", async () => {
+  await b.sql("SET GLOBAL binlog_group_commit_sync_delay=1000000");
+  for (const id of [-1, -2, -3]) await app.query("INSERT INTO app.big VALUES (?, '')", [id]);
+  await untilFound(
+    "a worker commits",
+    "SELECT 1 FROM performance_schema.processlist WHERE state = 'waiting for handler commit'",
+  );
+  await endsAndComesBack();
+});
