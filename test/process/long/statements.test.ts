@@ -125,8 +125,11 @@ test("a hand-over does not wait until a long statement that it cut off is undone
     () => "OK",
     () => "an error",
   );
-  const changed = async (): Promise<number> =>
-    Number((await a.sql("SELECT MAX(trx_rows_modified) n FROM information_schema.innodb_trx"))[0]?.["n"]);
+  const changed = async (): Promise<number> => {
+    await sleep(150); // MySQL renews that table only when nobody has read it for 0.1 s.
+    const [row] = await a.sql("SELECT MAX(trx_rows_modified) n FROM information_schema.innodb_trx");
+    return Number(row?.["n"]);
+  };
   await waitUntil("much to undo", async () => (await changed()) > 80_000, 60_000);
   expect((await a.mysql.unfinished())?.what).toMatch(
     /^what connection \d+ \(app from 127\.0\.0\.1\) has done in \d+ s, [\d,]+ rows changed$/,
