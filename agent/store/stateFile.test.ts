@@ -1,7 +1,7 @@
-import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { mkdtemp, open, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import type { Durable } from "../raft/types";
 import { formatRecord, newRecord, parseRecord, SECTOR, type StateRecord } from "./record";
 import { StateFile } from "./stateFile";
@@ -28,7 +28,9 @@ async function isInPlace(
 ): Promise<boolean> {
   const file = new StateFile(path(), () => Promise.resolve(free));
   await file.write(formatRecord(record()));
-  const before = await stat(path());
+  const first = await open(path()); // While it is open, no new file gets its inode.
+  onTestFinished(() => first.close());
+  const before = await first.stat();
   await between();
   await file.write(formatRecord(next));
   expect(parseRecord(await readFile(path(), "utf8"))).toEqual(next);

@@ -26,7 +26,7 @@ beforeAll(async () => {
   await caughtUp();
 });
 afterAll(async () => {
-  await wire.close();
+  wire.close();
   await lab.close();
 });
 
