@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { commitLimit } from "./commitLimit";
+import { commitLimit, setCommitLimit, UNLIMITED } from "./commitLimit";
 
 const GB = 2 ** 30;
 
@@ -23,3 +23,12 @@ test.each([
 ])("$name", ({ free, last, asked, limit }) => {
   expect(commitLimit(free, { last, asked })).toBe(limit);
 });
+
+test.each(["18446744073709551615", "no number"])(
+  "the user's limit %s keeps no primary from opening",
+  (text) => {
+    const asked = Number(text);
+    expect(setCommitLimit(commitLimit(Infinity, { asked })!)).toBe(UNLIMITED);
+    expect(commitLimit(2 ** 32, { asked })).toBe(2 ** 30);
+  },
+);

@@ -27,7 +27,8 @@ export function commitLimit(
   free: number,
   { last, asked }: { readonly last?: number; readonly asked?: number },
 ): number | undefined {
-  const most = Math.min(free / 4, asked ?? MOST);
+  // No primary opens with a value that MySQL refuses. NaN is not less, either.
+  const most = Math.min(free / 4, asked !== undefined && asked < MOST ? asked : MOST);
   const limit = Math.max(BLOCK_BYTES, Math.floor(most / BLOCK_BYTES) * BLOCK_BYTES);
   if (last === undefined) return limit;
   const isClose = most === asked ? limit === last : Math.abs(limit - last) <= last * CHANGE;
