@@ -20,6 +20,8 @@ export function processlistRow(row: Readonly<Record<string, unknown>>): Processl
 export const NOT_CLIENTS: readonly string[] = ["system user", "event_scheduler", "unauthenticated user"];
 const REPLICATION = new Set(["Binlog Dump", "Binlog Dump GTID"]);
 
+export const sendsLog = ({ command }: ProcesslistRow): boolean => REPLICATION.has(command);
+
 /**
  * All but the agents' own accounts, replication and the server's own threads: root stays through offline_mode
  * (mysql.md, Waiting commits). A session that has not logged in yet may be an agent; the fence looks again
@@ -27,7 +29,7 @@ const REPLICATION = new Set(["Binlog Dump", "Binlog Dump GTID"]);
  */
 export function clientsIn(sessions: readonly ProcesslistRow[], own: readonly string[]): ProcesslistRow[] {
   const spared = new Set([...own, ...NOT_CLIENTS]);
-  return sessions.filter(({ user, command }) => !spared.has(user) && !REPLICATION.has(command));
+  return sessions.filter((row) => !spared.has(row.user) && !sendsLog(row));
 }
 
 /** Only one session shows the first state, the others the second (mysql.md, Waiting commits): count both. */

@@ -49,6 +49,8 @@ export class Server {
   quiesced = false;
   /** The term in which it had executed all of a primary that closed for it: no transaction is half received. */
   wholeIn: number | undefined;
+  /** Members were told to turn to this one, and the leader has not handed over with them there. */
+  hasOpenTurn = false;
   /** What the receiver logs in with, also when its connection breaks. */
   receiverPassword: string | undefined;
   /** The replicas' password that this mysqld alone was given (accounts.ts). */

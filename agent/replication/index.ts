@@ -133,6 +133,7 @@ class RealMysql extends KeptMysqld implements Mysql {
   }
 
   expectReceivers(): void {
+    this.server.hasOpenTurn = true;
     this.observer.shortenLog();
   }
 

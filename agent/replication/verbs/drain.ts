@@ -7,6 +7,7 @@ import { READ_SETS, replicaStatus, setsOf, withoutValues } from "../../mysqld/se
 import { leftToApply } from "../gtidSets";
 import { START_APPLIER, untilExecuted } from "../../mysqld/sql";
 import { progressAfter, READ_WORK, type Progress } from "../applierProgress";
+import { endDumpThreads } from "./calledOffTurn";
 import type { Handler, VerbContext } from "./context";
 import { disarm } from "./disarm";
 import { closeGate } from "../../mysqld/gate";
@@ -19,6 +20,8 @@ export const drain: Handler<"drain"> = async (context) => {
   const { server, session, term } = context;
   // Its applier has nothing, and holds nothing: it is stopped when writers no longer wait (index.ts).
   if (server.wholeIn === term && server.logins.areHeld) return { type: "drained", term };
+  if (server.hasOpenTurn) await endDumpThreads(context);
+  server.hasOpenTurn = false;
   // The receiver was stopped for the vote: no more will come.
   const answers = await session.batch(READ_SETS);
   context.check();

@@ -18,6 +18,7 @@ export const stopReceiver: Handler<"stopReceiver"> = async (context, { awaits })
   const read = answers.slice(-READ_SETS.length);
   const sets = setsOf(read);
   const isWhole = awaits !== undefined && containsText(sets.executed, awaits) && !leftToApply(sets);
+  if (awaits !== undefined) context.server.hasOpenTurn = false;
   context.server.wholeIn = isWhole && !siteIn(read[0] ?? []) ? context.term : undefined;
   return { type: "receiverStopped", term: context.term, received: receivedOf(sets) };
 };

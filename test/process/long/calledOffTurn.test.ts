@@ -1,0 +1,50 @@
+/** What a successor does with the connections of members that have turned to it (verbs/calledOffTurn.ts). */
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { replicationAccount } from "../../../agent/mysqld/sql";
+import { firstTerm, type Follow } from "../firstTerm";
+import { CLUSTER, Lab, PATIENT_FENCE, SECRETS, type Member } from "../mysqld";
+
+let lab: Lab;
+let leader: Member;
+let successor: Member;
+let third: Member;
+let toFollow: Follow;
+
+beforeEach(async () => {
+  lab = await Lab.open();
+  const member = async (number: number) =>
+    (await lab.member(number, { graceMs: 600_000, limits: PATIENT_FENCE })).fromTemplate();
+  [leader, successor, third] = [await member(1), await member(2), await member(3)];
+  toFollow = await firstTerm(leader, [successor, third]);
+  await leader.run(1, { verb: "quiesce" });
+  await leader.run(1, { verb: "fence" });
+  await successor.sql(`DO WAIT_FOR_EXECUTED_GTID_SET('${await leader.executed()}')`);
+  successor.mysql.expectReceivers();
+  await third.run(1, { ...toFollow, via: successor.id });
+  await expect.poll(dumpThreads, { timeout: 20_000 }).toHaveLength(1);
+}, 300_000);
+afterEach(() => lab.close());
+
+const dumpThreads = () =>
+  successor.sql(`SELECT id FROM performance_schema.processlist
+    WHERE user = '${replicationAccount(SECRETS).username}' AND command IN ('Binlog Dump GTID', 'Killed')`);
+
+test("after a turn that was called off none is left when semi-sync goes on", async () => {
+  await successor.run(2, { verb: "stopReceiver" });
+  await third.run(2, { verb: "stopReceiver" });
+  await successor.run(2, { verb: "drain" });
+  expect(await dumpThreads()).toEqual([]);
+  await successor.run(2, { verb: "arm", k: 1 });
+  const elected = { leaderUuid: await successor.uuid(), electedSet: await successor.executed() };
+  await third.run(2, { ...toFollow, ...elected, leader: successor.id });
+  await successor.run(2, { verb: "barrier", clusterId: CLUSTER });
+});
+
+test("a turn that goes through keeps them", async () => {
+  const before = await dumpThreads();
+  await successor.run(2, { verb: "stopReceiver", awaits: await leader.executed() });
+  await successor.run(2, { verb: "drain" });
+  await successor.run(2, { verb: "arm", k: 1 });
+  await successor.run(2, { verb: "barrier", clusterId: CLUSTER });
+  expect(await dumpThreads()).toEqual(before);
+});
