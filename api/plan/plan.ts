@@ -21,7 +21,7 @@ type Spec = DefaultedMySQLClusterSpec;
  * docs/figures/failover.json, rounded; a test holds them together. On a machine with more work than cores it
  * is seconds.
  */
-export const SWITCHOVER_GAP_MS = { usual: 200, seldomOver: 1_400 } as const;
+export const SWITCHOVER_GAP_MS = { usual: 100, seldomOver: 300 } as const;
 
 /** One whose pod is to be made anew, and for what. */
 export interface Outdated {

@@ -35,7 +35,7 @@ describe("the plan", () => {
       expect(lines).toEqual([
         "plan: online: config.max_connections default -> 177 on 3 instances",
         `plan: restart: ${order.join(", ")} (config.innodb_page_cleaners)`,
-        "plan: write gap: about 0.2 s at the switchover, seldom over 1.4 s",
+        "plan: write gap: about 0.1 s at the switchover, seldom over 0.3 s",
       ]);
       expect((await readCluster(SHOP))?.metadata.generation).toBe(metadata?.generation);
       const at = Date.now();

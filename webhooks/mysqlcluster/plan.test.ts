@@ -8,7 +8,7 @@ import { planChange } from "./plan";
 import { shop } from "./sample";
 import { reviewChange } from "./validate";
 
-const GAP = "plan: write gap: about 0.2 s at the switchover, seldom over 1.4 s";
+const GAP = "plan: write gap: about 0.1 s at the switchover, seldom over 0.3 s";
 
 describe("the plan", () => {
   const status = { primary: "shop-1" };

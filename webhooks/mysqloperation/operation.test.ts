@@ -153,19 +153,19 @@ describe("accepted, with what will happen", () => {
       "switchover",
       { type: "switchover", switchover: { to: "shop-0" } },
       undefined,
-      ["plan: switchover: shop-1 -> shop-0, write gap about 0.2 s"],
+      ["plan: switchover: shop-1 -> shop-0, write gap about 0.1 s"],
     ],
     [
       "switchover to the best",
       { type: "switchover" },
       undefined,
-      ["plan: switchover: shop-1 -> the replica furthest ahead, write gap about 0.2 s"],
+      ["plan: switchover: shop-1 -> the replica furthest ahead, write gap about 0.1 s"],
     ],
     [
       "restart",
       { type: "restart" },
       undefined,
-      ["plan: restart: shop-2, shop-0, switchover, shop-1", "plan: write gap: about 0.2 s at the switchover"],
+      ["plan: restart: shop-2, shop-0, switchover, shop-1", "plan: write gap: about 0.1 s at the switchover"],
     ],
     [
       "restart of one",

@@ -26,7 +26,7 @@ test("the plan of the change, in whatever spelling", async () => {
   expect(await asked(setting({ "max-connections": 300, innodb_page_cleaners: 2 }), CONFIG)).toEqual([
     "plan: online: config.max_connections 200 -> 300 on 3 instances",
     "plan: restart: shop-2, shop-0, switchover, shop-1 (config.innodb_page_cleaners)",
-    "plan: write gap: about 0.2 s at the switchover, seldom over 1.4 s",
+    "plan: write gap: about 0.1 s at the switchover, seldom over 0.3 s",
   ]);
 });
 
