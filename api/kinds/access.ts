@@ -1,0 +1,125 @@
+/**
+ * Decides what an object may do with a cluster or a backup store in another namespace. Admission and the
+ * controller both ask here, and an action without a rule is denied (docs/security.md, Other namespaces). Pure.
+ */
+
+/**
+ * What the target's owner must have granted to the requesting namespace:
+ * - `allowed`: an entry in `allowedNamespaces` or `trustedNamespaces`.
+ * - `approved`: an entry in `trustedNamespaces`, or one in `allowedNamespaces` together with an Approval.
+ * - `trusted`: an entry in `trustedNamespaces`.
+ */
+export type AccessLevel = "allowed" | "approved" | "trusted";
+
+export const ACCESS_RULES = {
+  /** Naming the cluster at all, and learning anything about it. Every other action implies this one. */
+  reference: "allowed",
+  useStore: "allowed",
+  /** Following the cluster, receiving its logins, switching over with it and deposing it. */
+  replicate: "approved",
+  clone: "approved",
+  restore: "trusted",
+  adopt: "trusted",
+  grantRole: "trusted",
+  grantOnServer: "trusted",
+  chooseImage: "trusted",
+  acceptDataLoss: "trusted",
+  "operation:switchover": "allowed",
+  "operation:failover": "allowed",
+  "operation:restart": "allowed",
+  "operation:rebuild": "allowed",
+  "operation:stop": "allowed",
+  "operation:start": "allowed",
+  "operation:upgrade": "allowed",
+  "operation:rotate": "allowed",
+  "operation:fence": "allowed",
+  "operation:unfence": "allowed",
+  "operation:verify": "allowed",
+  /** Options such as init_connect run SQL as whoever logs in next. */
+  "operation:reconfigure": "trusted",
+  /** It rewrites the spec of a second cluster, which may not admit the requester at all. */
+  "operation:promote": "trusted",
+  checkPromotion: "allowed",
+} as const satisfies Record<string, AccessLevel>;
+
+export type Action = keyof typeof ACCESS_RULES;
+
+/** An entry of `status.access.approvals`, which only the controller writes. */
+export interface Approval {
+  readonly action: "replicate" | "clone";
+  /** The other cluster, as "namespace/name". */
+  readonly cluster: string;
+  /** The user who could edit both clusters. Absent if the relationship predates approvals. */
+  readonly approvedBy?: string;
+}
+
+/** The fields of a requester or target that the decision reads. */
+export interface Party {
+  readonly metadata: { readonly name?: string; readonly namespace?: string };
+  readonly status?: object & { readonly access?: { readonly approvals?: readonly Approval[] } };
+}
+
+export interface Target extends Party {
+  readonly spec?: {
+    readonly allowedNamespaces?: readonly string[];
+    readonly trustedNamespaces?: readonly string[];
+  };
+}
+
+export interface AccessDenial {
+  readonly reason: "NotAdmitted" | "NotTrusted" | "NoRule";
+  /** The cause without a full stop, such as "east/shop does not trust west". */
+  readonly cause: string;
+  /** A complete sentence. */
+  readonly remedy: string;
+  /** Cause and remedy as the end of a sentence that begins "It waits for". */
+  readonly waitsFor: string;
+}
+
+/** In a list of namespaces, this entry matches every namespace. */
+export const ALL = "*";
+
+export const qualifiedName = ({ metadata }: Pick<Party, "metadata">): string =>
+  `${metadata.namespace ?? ""}/${metadata.name ?? ""}`;
+
+/** Returns why `requester` may not perform `action` on `target`, or undefined if it may. */
+export function accessDenial(requester: Party, action: Action, target: Target): AccessDenial | undefined {
+  const { namespace = "" } = requester.metadata;
+  if (namespace === target.metadata.namespace) return undefined;
+  const name = qualifiedName(target);
+  if (!Object.hasOwn(ACCESS_RULES, action))
+    return {
+      reason: "NoRule",
+      cause: `${action} is not available to other namespaces`,
+      remedy: `Create this object in the namespace of ${name}.`,
+      waitsFor: `a request from the namespace of ${name}`,
+    };
+  const level = ACCESS_RULES[action];
+  const isIn = (list: readonly string[] = []) => list.includes(namespace) || list.includes(ALL);
+  if (isIn(target.spec?.trustedNamespaces)) return undefined;
+  const isAllowed = isIn(target.spec?.allowedNamespaces);
+  const needsTrust =
+    level === "trusted" || (level === "approved" && !findApproval(requester, action, target));
+  if (isAllowed && !needsTrust) return undefined;
+  const verb = isAllowed ? "trust" : "admit";
+  const list = needsTrust ? "trustedNamespaces" : "allowedNamespaces";
+  return {
+    reason: isAllowed ? "NotTrusted" : "NotAdmitted",
+    cause: `${name} does not ${verb} ${namespace}`,
+    remedy: `Add it to its ${list}.`,
+    waitsFor: `${name} to ${verb} ${namespace}: add it to its ${list}`,
+  };
+}
+
+/** A switchover reverses the direction of replication, so each cluster must be entitled to follow the other. */
+export const switchoverDenial = (one: Target, other: Target): AccessDenial | undefined =>
+  accessDenial(one, "replicate", other) ?? accessDenial(other, "replicate", one);
+
+/** An approval to replicate covers both directions, whichever cluster records it. One to clone does not. */
+export function findApproval(requester: Party, action: Action, target: Party): Approval | undefined {
+  const recorded = (holder: Party, other: Party) =>
+    holder.status?.access?.approvals?.find(
+      (one) => one.action === action && one.cluster === qualifiedName(other),
+    );
+  return recorded(requester, target) ?? (action === "replicate" ? recorded(target, requester) : undefined);
+}
