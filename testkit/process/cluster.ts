@@ -42,6 +42,8 @@ export interface ClusterOptions {
   readonly image?: string;
   /** Runs supervisors and agents; default the one of our images. */
   readonly node?: string;
+  /** Directory with the supervisor and agent that pods start with. Defaults to those of this checkout. */
+  readonly programs?: string;
   /** For an agent to start and take an intent; default a minute. */
   readonly intentLimitMs?: number;
   /** One more instance, a witness. */

@@ -38,6 +38,7 @@ export interface InstanceHost {
     readonly template?: boolean;
     readonly image?: string;
     readonly node?: string;
+    readonly programs?: string;
     readonly encryptionKey?: string;
     readonly env?: Readonly<Record<string, string>>;
   };
@@ -103,7 +104,7 @@ export class Instance {
   private async install(): Promise<void> {
     if ((await mkdir(this.bin, { recursive: true })) === undefined) return;
     for (const file of ["supervisor.js", "agent.js"])
-      await copyFile(path.join(BUNDLES, file), path.join(this.bin, file));
+      await copyFile(path.join(this.cluster.options.programs ?? BUNDLES, file), path.join(this.bin, file));
   }
 
   /** The volume is lost; the pod comes back on an empty one. */

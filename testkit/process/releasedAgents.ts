@@ -1,0 +1,66 @@
+/** Runs the agents of an earlier release, and replaces them in place as `spec.update.agent: now` does. */
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, readFile, rename, rm, symlink } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { shaOf } from "../../agent/http/renewal";
+import { waitUntil } from "../waits";
+import type { Cluster, Instance } from "./cluster";
+
+const ROOT = join(__dirname, "..", "..");
+const run = promisify(execFile);
+
+export const RELEASE_0_3_0 = "182b52a9";
+
+/**
+ * Builds the pod programs of a commit from the git history, once. Returns their directory, for the `programs`
+ * option of `Cluster.start`.
+ */
+export async function buildReleasedPrograms(commit: string): Promise<string> {
+  const parent = join(ROOT, "out/released-programs");
+  const programs = join(parent, commit);
+  if (existsSync(programs)) return programs;
+  await mkdir(parent, { recursive: true });
+  const source = await mkdtemp(join(parent, "source-"));
+  try {
+    await run("git", ["archive", `--output=${join(source, "source.tar")}`, commit], { cwd: ROOT });
+    await run("tar", ["xf", "source.tar"], { cwd: source });
+    await symlink(join(ROOT, "node_modules"), join(source, "node_modules"));
+    await run(process.execPath, ["--import", "tsx", "images/bundle.ts"], { cwd: source });
+    // Another test file may have built the same commit in the meantime.
+    if (!existsSync(programs)) await rename(join(source, "dist/agent"), programs);
+  } finally {
+    await rm(source, { recursive: true, force: true });
+  }
+  return programs;
+}
+
+/** Sends this checkout's agent to a running instance and waits until it answers. It may not be ready yet. */
+export async function replaceAgent(instance: Instance): Promise<void> {
+  const code = await readFile(join(ROOT, "dist/agent/agent.js"));
+  const sha256 = shaOf(code);
+  await waitUntil(`${instance.name} accepts the new agent`, async () => {
+    const { status, body } = await instance.renew(code.toString(), sha256);
+    if (status !== 200) throw new Error(`HTTP ${status}: ${body}`);
+    return true;
+  });
+  await waitUntil(
+    `${instance.name} runs the new agent`,
+    async () => (await instance.status()).bundle?.sha256 === sha256,
+  );
+}
+
+/**
+ * Replaces all agents in the controller's order: one at a time, the primary last, each once all instances are
+ * ready. Returns the primary afterwards.
+ */
+export async function replaceAgents(cluster: Cluster): Promise<Instance> {
+  const primary = await cluster.settled();
+  for (const replica of cluster.instances.filter((instance) => instance !== primary)) {
+    await replaceAgent(replica);
+    await cluster.settled();
+  }
+  await replaceAgent(primary);
+  return cluster.settled();
+}
