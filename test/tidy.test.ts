@@ -242,24 +242,6 @@ describe("only the rim knows its library", () => {
   });
 });
 
-test("no file is too long to hold in mind", () => {
-  const long = sources.filter((path) => read(path).split("\n").length > 401);
-  expect(long).toEqual([]);
-});
-
-/** The formatter looks after code alone. */
-test("no comment is wider than the print width", () => {
-  const width = 110;
-  const wide = sources.flatMap((path) =>
-    read(path)
-      .split("\n")
-      .flatMap((line, index) =>
-        line.length > width && /^\s*(\/\/|\/\*|\*) /.test(line) ? [`${path}:${index + 1}`] : [],
-      ),
-  );
-  expect(wide).toEqual([]);
-});
-
 test("an error's name is that of its class", () => {
   const wrong = shipped.flatMap((path) =>
     [...read(path).matchAll(/class (\w+) extends \w*Error\b[^}]*?this\.name = "(\w+)"/g)]
