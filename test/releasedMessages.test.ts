@@ -3,11 +3,11 @@
  * and what these send they understand. Their messages and their checks are in released/messages/testdata/,
  * made by `node --import tsx test/released/messages/record.ts COMMIT`.
  */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { parseMessage } from "../agent/raftTopology/messages";
 import { readStatus } from "../agentClient/agentAnswers";
 import { INTENT, INTENT_ANSWER } from "../api/wire/intent";
@@ -78,7 +78,7 @@ const WRITTEN: Readonly<Record<string, readonly object[]>> = {
   ],
 };
 
-describe.each(["23bafbb", "c43395c4"])("what %s sends is accepted", (commit) => {
+describe.each(["23bafbb", "c43395c4", "182b52a9"])("what %s sends is accepted", (commit) => {
   const sent = { ...WRITTEN, ...recorded(commit) };
 
   test("by members", () => {
@@ -162,3 +162,30 @@ test.each<[string, Schema]>([
     });
   },
 );
+
+describe.each(["182b52a9"])("the message schemas of %s", (commit) => {
+  const { messageIn: parseReleased, RAFT_MESSAGES: raft, ...others } = checksOf(commit);
+  const released = Object.entries({ ...raft, ...others }) as unknown as [string, Schema][];
+  const current: Record<string, Schema> = { ...RAFT_MESSAGES };
+  beforeAll(async () => {
+    const folder = join(__dirname, "../api/wire");
+    for (const file of readdirSync(folder).filter((name) => /^\w+\.ts$/.test(name)))
+      Object.assign(current, await import(join(folder, file)));
+  });
+
+  test.each(released)("%s: the current code reads every field that the release can send", (name, schema) => {
+    each(schema, (message) => {
+      // JSON has no Infinity, which the parser reads from null.
+      expect(JSON.parse(JSON.stringify(messageIn(current[name], message)))).toMatchObject(message as object);
+    });
+  });
+
+  test.each(released)("%s: the release accepts what the current code can send", (name, schema) => {
+    each(current[name], (message) => {
+      const parsed = parseReleased(schema, message);
+      expect(parsed, String(parsed)).toBeTypeOf("object");
+      // The release drops fields that were added later, and must read the others unchanged.
+      expect(message).toMatchObject(JSON.parse(JSON.stringify(parsed)));
+    });
+  });
+});

@@ -6,7 +6,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { PART_IMAGES } from "../api/mysql/images";
 import { appValues, rootValues, systemValues } from "../capabilities/credentials/secrets";
 import { connectionValues } from "../capabilities/users/connection";
@@ -22,15 +22,16 @@ const GONE: Readonly<Record<string, string>> = {
 /** The images' values are made of their table (scripts/chart.ts). */
 const imageValues = Object.values(PART_IMAGES).map(({ value }) => `values.${value}`);
 
-const today = wordsOf({
-  paths: execFileSync("git", ["ls-files", "-co", "--exclude-standard"], {
+let today: Words;
+beforeAll(async () => {
+  const files = execFileSync("git", ["ls-files", "-co", "--exclude-standard"], {
     cwd: ROOT,
     encoding: "utf8",
-  }).split("\n"),
-  read: (path) => readFileSync(join(ROOT, path), "utf8"),
-});
+  });
+  today = await wordsOf(ROOT, files.split("\n"));
+}, 300_000);
 
-test.each(["23bafbb", "c43395c4"])("every word of %s is there", (commit) => {
+test.each(["23bafbb", "c43395c4", "182b52a9"])("every word of %s is there", (commit) => {
   const file = join(__dirname, "released/words", `${commit}.json`);
   const released = JSON.parse(readFileSync(file, "utf8")) as Words;
   const gone = Object.entries(released).flatMap(([sort, words]) => {

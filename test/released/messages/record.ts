@@ -5,11 +5,11 @@
  * message for each form that occurred, and `<commit>.cjs`, its checks.
  */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
+import { checkout } from "../checkout";
 
-const ROOT = join(__dirname, "../../..");
 const SEEDS = 150;
 const AT = "2026-12-21T14:02:07Z";
 const CLUSTER = "11111111-1111-1111-1111-111111111111";
@@ -31,8 +31,10 @@ interface Layout {
   readonly defaults: string;
   readonly intent: string;
   readonly accounts?: string;
-  /** Module → its checks. */
-  readonly checks: Readonly<Record<string, readonly string[]>>;
+  /** The folder whose modules turn Raft's state into the input of `status`, in releases that have one. */
+  readonly topology?: string;
+  /** Module → its checks. Absent if the release validates every message with a schema in api/wire/. */
+  readonly checks?: Readonly<Record<string, readonly string[]>>;
 }
 
 const CHECKS = {
@@ -69,18 +71,16 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
       "capabilities/cluster/accountsReport": ["readAccountsReport"],
     },
   },
+  "182b52a9": {
+    history: "agent/topology/history",
+    status: "agent/http/status",
+    topology: "agent/raftTopology",
+    simulation: ["test/sim/simulation", "Simulation"],
+    defaults: "capabilities/cluster/cluster",
+    intent: "capabilities/cluster/intent",
+    accounts: "capabilities/users/document",
+  },
 };
-
-/** The whole checkout of a commit, in out/. */
-function checkout(commit: string): string {
-  const folder = join(ROOT, "out/released", commit);
-  if (existsSync(folder)) return folder;
-  mkdirSync(folder, { recursive: true });
-  const archive = execFileSync("git", ["archive", commit], { cwd: ROOT, maxBuffer: 1 << 30 });
-  execFileSync("tar", ["x", "-C", folder], { input: archive });
-  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
-  return folder;
-}
 
 /** Keeps a message only if it has a field, or a type of one, that none before it had. */
 class Forms {
@@ -121,7 +121,7 @@ const snapshot = {
 };
 
 /** Messages between members, and what each tells the controller of itself meanwhile. */
-function simulated(load: Load, { history, status, simulation: [module, name] }: Layout) {
+function simulated(load: Load, { history, status, topology, simulation: [module, name] }: Layout) {
   const [raft, statuses] = [new Map<string, Forms>(), new Forms()];
   const { emptyHistory } = load<{ emptyHistory: object }>(history);
   const { memberStatus } = load<{ memberStatus: Build }>(status);
@@ -136,6 +136,17 @@ function simulated(load: Load, { history, status, simulation: [module, name] }: 
     bundle: { sha256: "ab", refused: "it does not start" },
     history: { ...emptyHistory, lastFailover, discarded },
   };
+  const buildStatus = (input: {
+    instance: string;
+    state: object;
+    now: number;
+    gateOpen: boolean;
+  }): object => {
+    if (topology === undefined) return memberStatus(input);
+    const member = load<{ memberOf: Build }>(`${topology}/member`).memberOf(input.state);
+    const report = load<{ reportOf: Build }>(`${topology}/report`).reportOf(input);
+    return memberStatus({ ...input, member, report, ready: input.gateOpen });
+  };
   const { send } = prototype;
   prototype.send = function (from, to, message) {
     const forms = raft.get(message.type) ?? new Forms();
@@ -144,7 +155,7 @@ function simulated(load: Load, { history, status, simulation: [module, name] }: 
     const { agent, gateOpen } = this.member(from);
     if (agent)
       statuses.add(
-        memberStatus({ ...host, instance: from, state: agent.state, now: agent.localNow, gateOpen }),
+        buildStatus({ ...host, instance: from, state: agent.state, now: agent.localNow, gateOpen }),
       );
     send.call(this, from, to, message);
   };
@@ -154,13 +165,16 @@ function simulated(load: Load, { history, status, simulation: [module, name] }: 
 }
 
 /** What the controller tells agents. */
-function told(load: Load, { defaults, intent, accounts }: Layout) {
+function told(load: Load, { defaults, intent, accounts, topology }: Layout) {
   const { defaulted } = load<{ defaulted: Build }>(defaults);
   const { intentOf } = load<{ intentOf: Build }>(intent);
   const specs = [
     {},
     { stopped: true, failover: { onDivergence: "rebuild" }, rootAccess: "remote" },
     { readReplicas: [{ name: "reports", instances: 1, delay: "1h" }] },
+    ...(topology === undefined
+      ? []
+      : [{ topology: "async" }, { topology: "group", group: { multiPrimary: true } }]),
   ];
   const intents = specs.map((spec) => {
     const identity = { name: "shop", namespace: "retail", uid: CLUSTER, generation: 4 };
@@ -197,7 +211,7 @@ function told(load: Load, { defaults, intent, accounts }: Layout) {
 }
 
 /** One file without packages: what the checks do not need is left out. */
-async function bundleChecks(folder: string, { checks }: Layout, outfile: string): Promise<void> {
+async function bundleChecks(folder: string, { checks = {} }: Layout, outfile: string): Promise<void> {
   const entry = Object.entries(checks).map(
     ([module, names]) => `export { ${names.join(", ")} } from "./${module}";`,
   );
@@ -234,6 +248,30 @@ async function bundleChecks(folder: string, { checks }: Layout, outfile: string)
   });
 }
 
+/** Bundles every message schema of api/wire/ with `messageIn`, which validates a message against one. */
+async function bundleSchemas(folder: string, load: Load, outfile: string): Promise<void> {
+  const entry = readdirSync(join(folder, "api/wire"))
+    .filter((file) => /^\w+\.ts$/.test(file))
+    .flatMap((file) =>
+      Object.entries(load<Record<string, { kind?: string }>>(`api/wire/${file}`))
+        .filter(([name, value]) => /^[A-Z_]+$/.test(name) && value.kind === "schema")
+        .map(([name]) => `export { ${name} } from "./api/wire/${file}";`),
+    );
+  entry.push(
+    'export { RAFT_MESSAGES } from "./api/wire/raft";',
+    'export { messageIn } from "./api/wire/schema";',
+  );
+  await build({
+    stdin: { contents: entry.join("\n"), resolveDir: folder, loader: "ts" },
+    outfile,
+    absWorkingDir: folder,
+    bundle: true,
+    format: "cjs",
+    platform: "node",
+    external: ["valibot"],
+  });
+}
+
 async function main(commit = ""): Promise<void> {
   const layout = LAYOUTS[commit];
   if (layout === undefined) throw new Error(`usage: record.ts ${Object.keys(LAYOUTS).join("|")}`);
@@ -242,7 +280,8 @@ async function main(commit = ""): Promise<void> {
   const target = join(__dirname, "testdata", commit);
   const messages = { ...simulated(load, layout), ...told(load, layout) };
   writeFileSync(`${target}.json`, `${JSON.stringify(messages)}\n`);
-  await bundleChecks(folder, layout, `${target}.cjs`);
+  if (layout.checks) await bundleChecks(folder, layout, `${target}.cjs`);
+  else await bundleSchemas(folder, load, `${target}.cjs`);
 }
 
 void main(process.argv[2]);

@@ -2,14 +2,12 @@
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { checkout } from "../checkout";
 import { wordsOf } from "./words";
 
 const [, , commit = ""] = process.argv;
-const git = (...args: readonly string[]): string =>
-  execFileSync("git", args, { encoding: "utf8", maxBuffer: 64 * 1024 ** 2 });
+const paths = execFileSync("git", ["ls-tree", "-r", "--name-only", commit], { encoding: "utf8" }).split("\n");
 
-const words = wordsOf({
-  paths: git("ls-tree", "-r", "--name-only", commit).split("\n"),
-  read: (path) => git("show", `${commit}:${path}`),
-});
-writeFileSync(join(__dirname, `${commit}.json`), `${JSON.stringify(words, null, 1)}\n`);
+void wordsOf(checkout(commit), paths).then((words) =>
+  writeFileSync(join(__dirname, `${commit}.json`), `${JSON.stringify(words, null, 2)}\n`),
+);

@@ -3,16 +3,29 @@
  * values, variables, commands, labels, metrics, events and conditions. Of a tree of sources, by the same
  * rules for a released commit and for today's.
  */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { load } from "js-yaml";
+import { listCommandLines, listJsonKeys } from "./cli";
+import { listStepNames } from "./steps";
 
 /** Path → text, of a checkout or a commit. */
-export interface Sources {
+interface Sources {
   readonly paths: readonly string[];
   read(path: string): string;
 }
 
 export type Words = Readonly<Record<Sort, readonly string[]>>;
-type Sort = "fields" | "chartValues" | "names" | "reasons" | "commands";
+type Sort =
+  | "fields"
+  | "chartValues"
+  | "names"
+  | "reasons"
+  | "commands"
+  | "alerts"
+  | "steps"
+  | "cli"
+  | "jsonKeys";
 
 interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -61,21 +74,31 @@ const sorted = (words: readonly string[]): readonly string[] => [...new Set(word
 /** Metrics, labels and annotations, variables. Not those that only tests and measurements read. */
 const NAMES = /\bporpoise_[a-z][a-z_]+[a-z]\b|\bporpoise\.dev\/[a-z][\w-]+\b|\bPORPOISE_[A-Z_]+[A-Z]\b/g;
 
-export function wordsOf(sources: Sources): Words {
-  const { paths, read } = sources;
+/** The agent adds the prefix, and the suffix of counters, at run time. */
+const listAgentMetrics = (texts: readonly string[]): readonly string[] => [
+  ...all(texts, /\bgauge\(\s*"(\w+)"/g).map((name) => `porpoise_${name}`),
+  ...all(texts, /\bcounter\(\s*"(\w+)"/g).map((name) => `porpoise_${name}_total`),
+];
+
+/** `paths` lists the files of the checkout in `root`. */
+export async function wordsOf(root: string, paths: readonly string[]): Promise<Words> {
+  const read = (path: string): string => readFileSync(join(root, path), "utf8");
   const shipped = paths.filter(
     (path) =>
-      /^(agent|agentClient|api|backup|capabilities|kube|keyring|quickstart|webhooks|scripts|cli|pepr)\b.*\.ts$/.test(
+      /^(agent|agentClient|api|backup|capabilities|kube|keyring|metrics|proxy|quickstart|webhooks|scripts|cli|pepr)\b.*\.ts$/.test(
         path,
       ) && !/\.test\.ts$|generated\//.test(path),
   );
   const texts = shipped.map(read);
+  const readFolder = (folder: string): string[] =>
+    shipped.filter((path) => path.startsWith(folder)).map(read);
+  const examples = paths.filter((path) => /^examples\/.*\.yaml$/.test(path)).map(read);
   const told = shipped.filter((path) => /^api\/(kinds\/)?(events|conditions)\.ts$/.test(path));
   const chart = JSON.parse(read("charts/porpoise/values.schema.json")) as Schema;
   return {
-    fields: sorted(kindsFields(sources)),
+    fields: sorted(kindsFields({ paths, read })),
     chartValues: sorted(fieldsOf(chart, "values")),
-    names: sorted(all(texts, NAMES)),
+    names: sorted([...all(texts, NAMES), ...listAgentMetrics(readFolder("agent/"))]),
     // Keys of a table, words of a union or of a list.
     reasons: sorted(all(told.map(read), /\b([A-Z][a-z]+[A-Za-z]*)"?(?=: ["[]|"?,?$| \||, "|\])/gm)),
     commands: sorted([
@@ -84,5 +107,12 @@ export function wordsOf(sources: Sources): Words {
         (name) => `npm run ${name}`,
       ),
     ]),
+    alerts: sorted([
+      ...all(examples, /\balert: (\w+)/g),
+      ...all(readFolder("capabilities/monitoring/"), /"(Porpoise[A-Z]\w+)"/g),
+    ]),
+    steps: sorted(readFolder("capabilities/operations/").flatMap(listStepNames)),
+    cli: paths.includes("cli/plugin/verbs.ts") ? sorted(await listCommandLines(root)) : [],
+    jsonKeys: sorted(listJsonKeys(root, paths)),
   };
 }
