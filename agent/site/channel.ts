@@ -11,6 +11,10 @@ export interface Channel {
   /** A thread has ended, and does not try again by itself. */
   readonly isEnded: boolean;
   readonly problem?: string;
+  /** A transaction has failed and is not executed yet (progress.ts). */
+  readonly hasApplierError?: true;
+  /** Transactions that the source is known to have and that are not executed here (progress.ts). */
+  readonly missing?: GtidSet;
   /** The other's logs do not have what is missing here. */
   readonly isPurged?: true;
   /** What had come by this look. */
@@ -25,7 +29,7 @@ export interface Channel {
 }
 
 /** Between two looks something is always on its way. */
-const CURRENT_MS = 2_000;
+export const CURRENT_MS = 2_000;
 
 /** The row of that channel among all; undefined = there is none. */
 export const siteIn = (status: readonly Row[]): Row | undefined =>
@@ -94,9 +98,7 @@ function lagOf(row: Row, behindSince: number | undefined, now: number): number {
   return Math.max(Number(row["Seconds_Behind_Source"] ?? 0) * 1_000, Math.round(now - behindSince));
 }
 
-function problemIn(row: Row): Pick<Channel, "problem"> {
-  const errors = [row["Last_IO_Error"], row["Last_SQL_Error"]].filter(
-    (text) => typeof text === "string" && text !== "",
-  );
-  return errors.length === 0 ? {} : { problem: errors.map(withoutValues).join("; ") };
+/** The receiver's error. The applier's may contain data, and is described by applierError.ts. */
+function problemIn({ Last_IO_Error: error }: Row): Pick<Channel, "problem"> {
+  return typeof error === "string" && error !== "" ? { problem: withoutValues(error) } : {};
 }

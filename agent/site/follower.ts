@@ -1,19 +1,23 @@
 /** The channel of one leader to its cluster's link. */
+import { errorText } from "../../api/kinds/errorText";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { FEED, type Feed } from "../../api/wire/link";
 import { OUTSIDE_ID } from "../../api/wire/outside";
 import type { Server } from "../mysqld/server";
-import type { Session } from "../mysqld/session";
+import type { Row, Session } from "../mysqld/session";
 import { replicationAccount } from "../mysqld/sql";
+import { parseApplierError, type ApplierError } from "./applierError";
 import { askLink } from "./askLink";
 import { noteEmpty } from "./note";
 import { channelOf, heardAfter, siteIn, type Channel, type Heard } from "./channel";
+import { ReplicationProgress } from "./progress";
 import {
   delaySite,
   DOUBT_PASSWORDS,
   followSite,
   LEAVE_SITE,
   READ_CAME_AT,
+  READ_WORKER_ERROR,
   READ_WORKERS,
   SITE_SESSION,
 } from "./sql";
@@ -21,7 +25,8 @@ import {
 /** Of one look. */
 const NOTE_MS = 1_000;
 const LIMIT_MS = 10_000;
-const FEED_MS = 2_000;
+/** Intervals between probes of the source. Each probe opens a connection there. */
+const PROBE_MS = { current: 5_000, otherwise: 2_000 };
 
 export class Follower {
   /** As last seen; undefined = there is none. */
@@ -30,7 +35,9 @@ export class Follower {
   /** While the link reads the other's archive. */
   archive: Feed["archive"];
   private link: string | undefined;
-  private askAt = 0;
+  private progress: ReplicationProgress | undefined;
+  private probedAt = -Infinity;
+  private isProbing = false;
 
   constructor(private readonly server: Server) {}
 
@@ -44,8 +51,9 @@ export class Follower {
    * lead by now.
    */
   async keep(empty = ""): Promise<void> {
-    const channel = await this.look();
-    this.askForFeed();
+    const progress = (this.progress ??= new ReplicationProgress(performance.now()));
+    const channel = await this.look(progress);
+    void this.probeSource(progress);
     if (channel?.isPurged) await noteEmpty(this.session, parseGtidSet(empty), NOTE_MS);
     await this.mend(channel);
   }
@@ -59,7 +67,7 @@ export class Follower {
     // Nobody knows another link now: the one that there is goes on.
     if (host === undefined || port === undefined) return;
     const link = `${host}:${port}`;
-    if (channel && this.goesOn(channel, link)) return;
+    if (channel && (this.goesOn(channel, link) || !this.takeRetry())) return;
     if (channel) await session.batch(LEAVE_SITE, LIMIT_MS);
     await session.query(DOUBT_PASSWORDS, LIMIT_MS);
     this.link = link;
@@ -76,15 +84,22 @@ export class Follower {
     server.options.log("follows the other site", { link });
   }
 
-  /** Now and then; never waited for. */
-  private askForFeed(): void {
+  /** Runs in the background, so that an unreachable source does not delay a promotion. */
+  private async probeSource(progress: ReplicationProgress): Promise<void> {
     if (this.server.followedSite?.hasArchive !== true) this.archive = undefined;
-    else if (performance.now() >= this.askAt) {
-      this.askAt = performance.now() + FEED_MS;
-      void askLink(this.server, { about: "feed" }, FEED).then(
-        ({ archive }) => (this.archive = archive),
-        () => undefined, // The channel says so.
-      );
+    const intervalMs =
+      this.channel?.isCurrent === true && !this.archive ? PROBE_MS.current : PROBE_MS.otherwise;
+    if (this.isProbing || performance.now() - this.probedAt < intervalMs) return;
+    this.isProbing = true;
+    this.probedAt = performance.now();
+    try {
+      const { archive, source } = await askLink(this.server, { about: "feed", withSource: true }, FEED);
+      this.archive = archive;
+      progress.recordSource(source, performance.now());
+    } catch (error) {
+      progress.recordSource({ error: errorText(error) }, performance.now());
+    } finally {
+      this.isProbing = false;
     }
   }
 
@@ -93,26 +108,38 @@ export class Follower {
     return (this.link === link && !isEnded) || (backlog > 0 && delayMs === 0);
   }
 
+  private takeRetry(): boolean {
+    return this.progress?.takeRetry(performance.now()) ?? true;
+  }
+
   private async workers(): Promise<number> {
     return Number((await this.session.row(READ_WORKERS, LIMIT_MS))["workers"]);
   }
 
-  private async look(): Promise<Channel | undefined> {
+  private async look(progress: ReplicationProgress): Promise<Channel | undefined> {
     const [[came] = [], status = []] = await this.session.batch(
       [READ_CAME_AT, "SHOW REPLICA STATUS"],
       LIMIT_MS,
     );
     const now = performance.now();
-    this.channel = channelOf(status, this.channel, now);
+    const channel = channelOf(status, this.channel, now);
+    const error = await this.readApplierError(siteIn(status));
+    this.channel = channel && progress.assess(channel, error, now);
     if (this.channel)
       this.heard = heardAfter(this.heard, this.channel, 1_000 * Number(came?.["seconds"] ?? 0), now);
     return this.channel;
+  }
+
+  private async readApplierError(status: Row | undefined): Promise<ApplierError | undefined> {
+    if (!status || Number(status["Last_SQL_Errno"] ?? 0) === 0) return undefined;
+    const [worker] = await this.session.query(READ_WORKER_ERROR, LIMIT_MS);
+    return parseApplierError(status, worker);
   }
 
   async leave(): Promise<void> {
     const { session } = this;
     if (siteIn(await session.query("SHOW REPLICA STATUS", LIMIT_MS)))
       await session.batch(LEAVE_SITE, LIMIT_MS);
-    this.channel = this.link = undefined;
+    this.channel = this.link = this.progress = undefined;
   }
 }

@@ -55,6 +55,12 @@ const ON_CHANNEL = `FOR CHANNEL '${SITE_CHANNEL}'`;
 /** When the other site committed the last that has come; 0 = nothing has. */
 export const READ_CAME_AT = `SELECT UNIX_TIMESTAMP(last_queued_transaction_immediate_commit_timestamp) seconds FROM performance_schema.replication_connection_status WHERE channel_name = '${SITE_CHANNEL}'`;
 
+/** The first worker that failed: later ones only give up to preserve the commit order. */
+export const READ_WORKER_ERROR = `SELECT w.last_error_number errno, w.last_error_message message, e.error_name symbol
+  FROM performance_schema.replication_applier_status_by_worker w
+  LEFT JOIN performance_schema.events_errors_summary_global_by_error e ON e.error_number = w.last_error_number
+  WHERE w.channel_name = '${SITE_CHANNEL}' AND w.last_error_number <> 0 ORDER BY w.last_error_timestamp LIMIT 1`;
+
 /** Nothing is lost with its relay log: the link sends again what was not executed. */
 export const LEAVE_SITE = [`STOP REPLICA ${ON_CHANNEL}`, `RESET REPLICA ALL ${ON_CHANNEL}`] as const;
 

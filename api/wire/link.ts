@@ -54,7 +54,7 @@ export const LINK_QUESTION = variant("about", [
   /** OUTSIDE_ROWS, in one session that lasts as long as the connection to the link. */
   fields({ about: literal("rows"), statements: listOf(text) }),
   /** FEED */
-  fields({ about: literal("feed") }),
+  fields({ about: literal("feed"), withSource: maybe(flag) }),
   /** FAR_PRIMARY, once it has executed these or the time is up. */
   fields({ about: literal("far"), gtids, forMs: count }),
 ]);
@@ -64,6 +64,8 @@ export type LinkQuestion = MessageOf<typeof LINK_QUESTION>;
 export const OUTSIDE_ROWS = fields({ answers: listOf(listOf(mapOf(text))) });
 
 export const FEED = fields({
+  /** For `withSource`: the source's executed GTID set, or why it cannot be read. Absent for an archive. */
+  source: maybe(fields({ gtids: maybe(gtids), error: maybe(text) })),
   /** The archive is read. Absent: the other's primary, or nothing. */
   archive: maybe(
     fields({

@@ -1,11 +1,17 @@
 /** What the leader's agent asks over one connection: only the link reaches the other side. */
-import { ASK, LINK_QUESTION, type LinkConfig, type LinkQuestion } from "../../api/wire/link";
+import { errorText } from "../../api/kinds/errorText";
+import { formatGtidSet, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
+import { ASK, LINK_QUESTION, type Feed, type LinkConfig, type LinkQuestion } from "../../api/wire/link";
+import { READ_EXECUTED } from "../../api/wire/outside";
 import { messageInText } from "../../api/wire/schema";
+import { connect } from "../binlogs/source";
 import { OutsideReader } from "../outside/reader";
-import type { ReadCommitted } from "../outside/server";
+import { OutsideServer, type ReadCommitted } from "../outside/server";
 import { stateOf } from "../outside/state";
 import { readFarPrimary } from "./farPrimary";
 import type { SiteFeed } from "./siteFeed";
+
+const SOURCE_TIMEOUT_MS = 3_000;
 
 export class Questions {
   private reader: OutsideReader | undefined;
@@ -28,9 +34,32 @@ export class Questions {
     this.reader?.close();
   }
 
+  private async describeFeed(withSource: boolean): Promise<Feed> {
+    const state = this.feed?.state ?? {};
+    if (!withSource || state.archive) return state;
+    try {
+      const gtids = await this.readSourceGtids();
+      return gtids ? { source: { gtids: formatGtidSet(gtids) } } : state;
+    } catch (error) {
+      return { source: { error: errorText(error) } };
+    }
+  }
+
+  private async readSourceGtids(): Promise<GtidSet | undefined> {
+    const { config } = this;
+    if ("outside" in config) {
+      const server = await OutsideServer.first(config.outside, SOURCE_TIMEOUT_MS);
+      return this.committed(server).finally(() => server.close());
+    }
+    if (!config.live) return undefined;
+    const session = await connect({ ...config.live, connectMs: SOURCE_TIMEOUT_MS });
+    const { gtids } = await session.ask(READ_EXECUTED).finally(() => session.close());
+    return parseGtidSet(String(gtids));
+  }
+
   private async about(question: LinkQuestion): Promise<object> {
     const { config, committed } = this;
-    if (question.about === "feed") return this.feed?.state ?? {};
+    if (question.about === "feed") return this.describeFeed(question.withSource === true);
     if (question.about === "far") {
       if ("outside" in config || !config.live) throw new Error("the link reaches no cluster's primary");
       return readFarPrimary(config.live, question);
