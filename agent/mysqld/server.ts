@@ -75,6 +75,8 @@ export class Server {
   followedSite: FollowedSite | undefined;
   /** The latest word that the other has taken the writes by force; the rows say whether it still counts. */
   deposed: Deposed | undefined;
+  /** Site rows older than this epoch do not make this cluster the writer. Infinity if its role is unknown. */
+  minimumWriterEpoch = 0;
   /** Its rows, when this member opened last. */
   siteRows: readonly SiteRow[] = [];
   /** There is a table that says which of two clusters takes writes. */

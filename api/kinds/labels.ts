@@ -98,6 +98,10 @@ export const ANNOTATION = {
   fenced: "porpoise.dev/fenced",
   /** On a MySQLCluster whose writes another has taken by force, until it has returned (deposed.ts). */
   deposed: "porpoise.dev/deposed",
+  /** On a MySQLCluster promoted by force: the ID of the cluster that it replaced, and the epoch. */
+  tookOver: "porpoise.dev/took-over",
+  /** On a MySQLCluster with replicaOf: the lowest epoch in which it may be the writer, or "unknown". */
+  writerEpoch: "porpoise.dev/writer-epoch",
   /**
    * On a StatefulSet: the CPU and memory that its present pod gets in place (capabilities/cluster/sizing.ts).
    */
