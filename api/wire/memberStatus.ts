@@ -18,6 +18,16 @@ import {
 
 export type MysqldState = "initialising" | "down" | "starting" | "running" | "rewinding" | "cloning";
 
+const TABLESPACE_ENCRYPTION = fields({
+  /** The number of tablespaces that hold tables in plain text. */
+  plain: number,
+  /** The names of the first few. */
+  examples: listOf(text),
+  /** Why the agent could not encrypt one of them, if it tried. */
+  error: maybe(text),
+});
+export type TablespaceEncryption = MessageOf<typeof TABLESPACE_ENCRYPTION>;
+
 /** The master keys of a member's data, which the user's key closes. */
 const KEYRING_STATUS = fields({
   /** Short name of that key, the same on every member; absent = the keyring was not opened yet. */
@@ -28,6 +38,8 @@ const KEYRING_STATUS = fields({
   rotation: maybe(text),
   /** Why this member would not start again, though it runs. */
   problem: maybe(text),
+  /** Absent until the agent has checked them. Agents up to 0.3.0 never do. */
+  tablespaces: maybe(TABLESPACE_ENCRYPTION),
 });
 export type KeyringStatus = MessageOf<typeof KEYRING_STATUS>;
 
@@ -153,6 +165,8 @@ export const MEMBER_STATUS = fields({
   phase: text,
   /** What keeps it from serving, in MySQL's words; absent = nothing that MySQL has said. */
   cause: maybe(text),
+  /** Which startup step failed, and why. The member stays closed until a retry succeeds. */
+  startupFailure: maybe(text),
   /**
    * On the leader: why the primary's Service does not lead to it, in the API server's words; absent = it
    * does, or is about to.
