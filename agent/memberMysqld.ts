@@ -60,6 +60,10 @@ export async function mysqlOptions(
     isTaken: (member, address) => peers.isTaken(member, address),
     secrets: cachedSecrets(paths.secrets),
     encryption: encryptionOf(env, () => intents.current()?.keyRotation),
+    clusterUuids() {
+      const { clusterId, former, knownUuids, serverUuids } = store.durable;
+      return [...new Set([clusterId, ...former, ...knownUuids, ...serverUuids])];
+    },
     othersReadScrypt: () => othersReadScrypt(env.instance, intents, peers),
     ...{ host: store, holdClients },
     log: (text, fields) => log.info(fields ?? {}, text),

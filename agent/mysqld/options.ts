@@ -92,6 +92,8 @@ export interface MysqlOptions {
   readonly encryption?: Encryption & { readonly binlog: boolean };
   /** Whether all other members' agents read scrypt (accountDigests.ts); absent = there are no others. */
   othersReadScrypt?(): Promise<boolean>;
+  /** Every UUID under which this cluster's members, past and present, have committed transactions. */
+  readonly clusterUuids?: () => readonly string[];
   /** Proxies hold their clients, as far as they can; resolves soon. @returns whether there is one */
   holdClients?(): Promise<boolean>;
   readonly host: HostStore;
