@@ -1,4 +1,5 @@
 /** What the leader of one of two clusters says of it. Pure. */
+import { formatGtidSet } from "../../api/mysql/gtid";
 import type { SiteStatus } from "../../api/wire/site";
 import type { Server } from "../mysqld/server";
 import type { Channel, Heard } from "./channel";
@@ -48,11 +49,17 @@ function ofFollower(seen: Seen, { now, wall }: Clock): Partial<SiteStatus> {
     lagMs: archive ? hasUntil && Math.max(0, wall - hasUntil) : channel?.lagMs,
     backlog: channel?.backlog,
     problem: problem ?? channel?.problem,
+    ...(channel && describeGap(channel)),
     silentMs: Math.round(now - heard.at),
     hasUntil: until,
     ...(archive && { archive: { until } }),
   };
 }
+
+const describeGap = ({ hasApplierError, missing }: Channel): Partial<SiteStatus> => ({
+  hasApplierError,
+  missingGtids: missing?.size ? formatGtidSet(missing) : undefined,
+});
 
 /** What the link has passed on of an archive counts when all that came is executed. */
 function hasUntilOf({ channel, heard, archive }: Seen): number | undefined {

@@ -114,6 +114,10 @@ export const SITE_STATUS = fields({
   backlog: maybe(count),
   /** Why it does not follow, in a sentence. */
   problem: maybe(text),
+  /** The problem is a transaction that the applier cannot execute. */
+  hasApplierError: maybe(flag),
+  /** Transactions that the source is known to have and this cluster lacks. */
+  missingGtids: maybe(gtids),
   /** For how long nothing has come by the link, as far as this leader has looked. */
   silentMs: maybe(count),
   /** It has all that the other had committed by then (RFC 3339); absent = this leader has not seen it. */

@@ -82,7 +82,7 @@ const NAMED_MAX = 200;
 
 /** What this one lacks, and what the other's return will cost, as sentences. Pure. */
 export function lossOf(own: MemberStatus, { cluster, answers, far }: OtherNow, now: Date): string {
-  const { hasUntil } = own.site ?? {};
+  const { hasUntil, missingGtids } = own.site ?? {};
   const seconds = Math.max(0, Math.round((now.getTime() - Date.parse(hasUntil ?? "")) / 1_000));
   const since =
     hasUntil === undefined
@@ -90,15 +90,18 @@ export function lossOf(own: MemberStatus, { cluster, answers, far }: OtherNow, n
       : `whatever the other has committed after ${hasUntil}, which is ${seconds} s ago.`;
   const told = [...answers, ...(cluster?.status?.members ?? [])].map(({ executed = "" }) => executed);
   const missing = subtractGtid(
-    parseGtidSet([...told, far?.gtids].join(",")),
+    parseGtidSet([...told, far?.gtids, missingGtids].join(",")),
     parseGtidSet(own.executed ?? ""),
   );
   const text = formatGtidSet(missing);
   const named = text.length > NAMED_MAX ? `${text.slice(0, NAMED_MAX)}…` : text;
   const known =
     missing.size === 0 ? "" : ` Known to be missing: ${countGtid(missing)} transactions (${named}).`;
-  return `${since}${known}${(cluster ?? far) ? COST : ""}${far ? UNSEEN : ""}`;
+  return `${since}${known}${describeApplierError(own)}${(cluster ?? far) ? COST : ""}${far ? UNSEEN : ""}`;
 }
+
+const describeApplierError = ({ site }: MemberStatus): string =>
+  site?.hasApplierError === true ? ` Replication stopped because ${site.problem}.` : "";
 
 const COST =
   " When it returns it keeps them in a file and undoes them; if they change more than rows, it copies all data anew.";

@@ -5,7 +5,7 @@ import { siteDelayMs } from "../../api/kinds/siteDelay";
 import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import type { SiteStatus } from "../../api/wire/site";
 import { lagMaxMs } from "../cluster/cluster";
-import { bad, type Facts, type Finding, type Status } from "../run/status/facts";
+import { bad, stuck, type Facts, type Finding, type Status } from "../run/status/facts";
 import "./observed";
 
 type ReplicaOf = NonNullable<Status["replicaOf"]>;
@@ -119,9 +119,19 @@ export function conditions(facts: Facts): readonly Finding[] {
   if (own?.phase !== "follows" && own?.phase !== "returns") return [];
   const source = sourceOf(facts) ?? "the other cluster";
   if (own.problem !== undefined)
-    return [bad("Replicating", "Broken", `Does not follow ${source}: ${own.problem}.`)];
+    return [
+      bad("Replicating", "Broken", `Does not follow ${source}: ${own.problem}.`),
+      ...applierStalled(own, source),
+    ];
   const { lagMs = 0 } = own;
   return lagMs > lagMaxMs(facts.cluster) + siteDelayMs(facts.cluster.spec) + (own.archive ? ARCHIVE_MS : 0)
     ? [bad("Replicating", "Lagging", `Behind ${source} by ${Math.round(lagMs / 1_000)} s.`)]
     : [];
+}
+
+function applierStalled({ hasApplierError, problem }: SiteStatus, source: string): readonly Finding[] {
+  if (hasApplierError !== true) return [];
+  const remedy =
+    "The primary's log has the full error. Remove the cause (the transaction is retried at least once a minute), or create this cluster again from a new copy.";
+  return [stuck("Broken", `Replication from ${source} has stopped: ${problem}. ${remedy}`)];
 }
