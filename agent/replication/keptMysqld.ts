@@ -129,7 +129,7 @@ export abstract class KeptMysqld implements MemberMysqld {
     return this.endsAt === undefined ? STOP_LIMIT_MS : Math.max(0, this.endsAt - performance.now());
   }
 
-  gone(series: string): Promise<readonly string[]> {
+  gone(series: string): ReturnType<typeof lookForGone> {
     return lookForGone(this.server.session("look"), series);
   }
 

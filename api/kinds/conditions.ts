@@ -43,6 +43,7 @@ export const CONDITIONS = {
     "NameTaken",
     "ForeignVolumes",
     "DataLost",
+    "UpgradeBlocked",
     "Broken",
     "QuotaExceeded",
     "Forbidden",

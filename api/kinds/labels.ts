@@ -114,6 +114,8 @@ export const ANNOTATION = {
    * On a MySQLCluster: the image that it has taken from a catalog, or with a release (api/mysql/catalog.ts).
    */
   takenImage: "porpoise.dev/taken-image",
+  /** On a MySQLCluster: the MySQL series for which the upgrade check has passed, or is waived. */
+  upgradeChecked: "porpoise.dev/upgrade-checked",
   /** On a MySQLCluster that is deleted: the MySQLBackup that was made first; "none" where none can be. */
   finalBackup: "porpoise.dev/final-backup",
 } as const;

@@ -55,6 +55,7 @@ const ENDED_BY: Readonly<Record<ClusterReason, string>> = {
   BackupFailed: YOU,
   Refused: "you, by correcting the field",
   NameTaken: YOU,
+  UpgradeBlocked: YOU,
   ForeignVolumes: YOU,
   DataLost: "you, with a new cluster from a backup",
   QuotaExceeded: "whoever set the quota",
