@@ -3,7 +3,7 @@
  * reaches all members; each member ends the connections that its own mysqld has left.
  */
 import { errorText } from "../../api/kinds/errorText";
-import type { ProvisionedItem } from "./accountDigests";
+import type { ProvisionedItem } from "../mysqld/accountDigests";
 import type { Secrets } from "../mysqld/options";
 import { processlistRow } from "../mysqld/processlist";
 import {

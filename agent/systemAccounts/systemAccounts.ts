@@ -29,7 +29,7 @@ import {
   toScrypt,
   digestState,
   type ProvisionedItem,
-} from "./accountDigests";
+} from "../mysqld/accountDigests";
 import { syncSecret } from "../mysqld/secretSync";
 import type { Account, Secrets } from "../mysqld/options";
 import { killProcedures } from "./killProcedures";

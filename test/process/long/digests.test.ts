@@ -1,5 +1,5 @@
 /**
- * Real agents ask each other whether all of them read scrypt (systemAccounts/accountDigests.ts): a
+ * Real agents ask each other whether all of them read scrypt (mysqld/accountDigests.ts): a
  * cluster of theirs keeps no fast hash of a password.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { writeDigest, READ_SHA256_DIGESTS, toScrypt, digestState } from "./accountDigests";
-import type { Row } from "../mysqld/session";
+import type { Row } from "./session";
 
 const app = { name: "app:app", content: JSON.stringify(["hunter2", "app"]) };
 const sha256 = (salt: string, text: string) => createHash("sha256").update(salt).update(text).digest("hex");

@@ -10,7 +10,7 @@
 import { createHash, randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import { promisify } from "node:util";
 import { escape } from "mysql2";
-import type { Row } from "../mysqld/session";
+import type { Row } from "./session";
 
 /** An account or procedure, and all that is a reason to make it again when it changes. */
 export interface ProvisionedItem {
