@@ -105,6 +105,10 @@ const FAILOVER_RECORD = fields({
 });
 export type FailoverRecord = MessageOf<typeof FAILOVER_RECORD>;
 
+/** A client outside the cluster that was disconnected because it acknowledged commits. `at` is RFC 3339. */
+const EXTERNAL_ACKNOWLEDGER = fields({ user: text, host: text, at: text });
+export type ExternalAcknowledger = MessageOf<typeof EXTERNAL_ACKNOWLEDGER>;
+
 /** One instance, as its own agent sees it. */
 export const MEMBER_STATUS = fields({
   /** Instance name, e.g. "shop-0". */
@@ -204,6 +208,10 @@ export const MEMBER_STATUS = fields({
    * On a primary that is well: since when (RFC 3339) all writers wait, and for whom; absent = they do not.
    */
   writesBlocked: maybe(fields({ since: text, by: text })),
+  /** Semi-synchronous clients that this instance disconnected in the last hour, newest first. */
+  externalAcknowledgers: maybe(listOf(EXTERNAL_ACKNOWLEDGER)),
+  /** Which data-safety fixes the agent has (safetyFixes.ts). Absent before 0.4.0. */
+  safetyLevel: maybe(number),
   /** GTIDs that make this member diverged; empty when it is not. */
   errant: text,
   quorum: maybe(fields({ voters: number, needed: number, alive: number })),

@@ -1,0 +1,19 @@
+/**
+ * Data-safety fixes in the agent. Running pods keep their agent across an upgrade of Porpoise, so each agent
+ * reports the highest level it has. A release with such a fix adds it here under a new level. Pure.
+ */
+import type { MemberStatus } from "./memberStatus";
+
+const SAFETY_FIXES = [
+  { level: 1, risk: "an external semi-synchronous replica can cause the loss of acknowledged commits" },
+  {
+    level: 1,
+    risk: "a failed startup step is skipped, which can leave an encrypted cluster partly in plain text",
+  },
+] as const;
+
+export const SAFETY_LEVEL = Math.max(...SAFETY_FIXES.map(({ level }) => level));
+
+/** Describes what can go wrong under an agent because of the fixes that it lacks. */
+export const listUnfixedRisks = ({ safetyLevel = 0 }: Pick<MemberStatus, "safetyLevel">): string[] =>
+  SAFETY_FIXES.filter(({ level }) => level > safetyLevel).map(({ risk }) => risk);
