@@ -92,6 +92,7 @@ function addGauges(registry: Registry, source: MetricsSource): void {
   addOutages(registry, source);
   addWaits(registry, source);
   addRole(registry, source);
+  addExternalAcknowledgers(registry, source);
 }
 
 /** On the primary of a cluster that follows another one, or a server outside. */
@@ -184,6 +185,20 @@ function addRole(registry: Registry, source: MetricsSource): void {
     collect() {
       const role = source.status().role;
       for (const each of ROLES) this.set({ role: each }, Number(each === role));
+    },
+  });
+}
+
+function addExternalAcknowledgers(registry: Registry, source: MetricsSource): void {
+  new Gauge({
+    name: "porpoise_external_acknowledger",
+    help: "1 for each external semi-synchronous replica that was disconnected in the last hour",
+    labelNames: ["account", "address"],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const { user, host } of source.status().externalAcknowledgers ?? [])
+        this.set({ account: user, address: host }, 1);
     },
   });
 }

@@ -27,6 +27,7 @@ export interface MysqldSnapshot {
   readonly waits?: AcknowledgementWaits;
   /** On a primary: what all writers wait for, since when (ms since 1970). */
   readonly blocked?: { readonly by: string; readonly since: number };
+  readonly externalAcknowledgers?: MemberStatus["externalAcknowledgers"];
   /** Nobody may write, not even the agents: it is no leader. */
   readonly readOnly?: boolean;
   /** Whether clients may not write where this member is open; undefined = it is not. */

@@ -11,6 +11,7 @@ import type { VerifyReport, VerifyRequest } from "../../api/wire/verification";
 import type { WantedAccounts } from "../../api/wire/users";
 import type { Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
+import { SAFETY_LEVEL } from "../../api/wire/safetyFixes";
 import type { TransferAnswer } from "../../api/wire/transfer";
 import type { RestoreAnswer, RestoreRequest } from "../../api/wire/restore";
 import type { SiteAnswer, SiteRequest } from "../../api/wire/site";
@@ -89,6 +90,7 @@ export function member(name: string, values: Partial<MemberStatus> = {}): Member
     mysqld: "running",
     closed: false,
     errant: "",
+    safetyLevel: SAFETY_LEVEL,
     ...values,
   };
 }

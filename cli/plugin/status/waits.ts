@@ -36,6 +36,8 @@ const ENDED_BY: Readonly<Record<ClusterReason, string>> = {
   SharedNode: ADMINISTRATOR,
   SharedZone: ADMINISTRATOR,
   OneZone: ADMINISTRATOR,
+  ExternalAcknowledger: "you, by making the external replica asynchronous",
+  DataSafetyFixMissing: "you, with spec.update.agent: now",
   LossyAsync: "you, with spec.topology: raft",
   ReadOnly: "you, with spec.readOnly: false",
   Stopped: "you, with spec.stopped: false",
