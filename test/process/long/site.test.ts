@@ -1,6 +1,7 @@
 /**
  * Two clusters with the same data, by real agents, mysqlds and links: what one commits the other has, and the
- * writes go there and back under writers, through a failover on either side.
+ * writes go there and back under writers, through a restart of mysqld on either side. Each site has one member;
+ * siteFailover.test.ts covers a failover between members.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
