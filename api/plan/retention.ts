@@ -5,6 +5,7 @@
 import type { ArchiveGap } from "../wire/archiveState";
 import type { ArchiveReached } from "../wire/archive";
 import type { Retention } from "../wire/backups";
+import type { CommitStamp } from "../wire/timeline";
 import { containsGtid, parseGtidSet, type GtidText } from "../mysql/gtid";
 
 /** A backup that succeeded. */
@@ -74,13 +75,18 @@ export function expired(backups: readonly KeptBackup[], rules: Retention, now: D
 export interface Base {
   readonly path: string;
   readonly gtids: GtidText;
+  /** Defaults to `endedAt`. */
+  readonly begunAt?: string;
   readonly endedAt: string;
+  readonly lastTransaction?: CommitStamp;
 }
 
 /** What is archived, in short. */
 export interface Outline {
   /** All that was committed before the first piece that is there, or before the first one that will be. */
   readonly begins: GtidText;
+  /** When the timeline of the first piece started. Absent for timeline 1. */
+  readonly startedAt?: string;
   /** Oldest first. */
   readonly gaps: readonly ArchiveGap[];
   readonly reached?: ArchiveReached;
@@ -101,22 +107,38 @@ const holds = (base: Base, gtids: GtidText): boolean =>
 
 const time = (text: string): number => Date.parse(text);
 
+/** A backup that began before a timeline started does not belong to it, whatever GTIDs it has. */
+export const beganAfter = ({ begunAt, endedAt }: Base, startedAt: string | undefined): boolean =>
+  startedAt === undefined || time(begunAt ?? endedAt) >= time(startedAt);
+
 /**
  * Which moments can be restored, and by which backups. A moment needs a backup that ended before it, and all
  * pieces from there on: the newest backup that ended by `since` leads to every later moment, up to the next
  * gap. Behind a gap the oldest backup that holds what is lost leads on.
  */
-export function windowOf(bases: readonly Base[], { begins, gaps, reached }: Outline, since: Date): Window {
+export function windowOf(bases: readonly Base[], outline: Outline, since: Date): Window {
+  const { begins, gaps, reached } = outline;
   const byAge = [...bases].sort((a, b) => time(a.endedAt) - time(b.endedAt));
+  const forkBefore = (stretch: number): ArchiveGap | undefined =>
+    gaps
+      .slice(0, stretch)
+      .filter(({ fork }) => fork !== undefined)
+      .at(-1);
+  const basesOf = (stretch: number): readonly Base[] =>
+    byAge.filter((base) => beganAfter(base, forkBefore(stretch)?.until ?? outline.startedAt));
   const ends = [...gaps.map(({ after }) => after), reached?.at];
   const stretches = ends.map((to, at) => {
     const lost = gaps[at - 1]?.gtids ?? begins;
     const leads = (base: Base): boolean =>
       to !== undefined && time(base.endedAt) <= time(to) && holds(base, lost);
-    return { to, leading: byAge.filter(leads) };
+    return { to, leading: basesOf(at).filter(leads) };
   });
   const last = stretches.filter(({ leading }) => leading.length > 0).at(-1);
-  const open = gaps.filter(({ gtids }) => !bases.some((base) => holds(base, gtids))).at(-1);
+  // No new backup can close a gap in an earlier timeline.
+  const open = gaps
+    .filter(({ number }) => number >= (forkBefore(gaps.length)?.number ?? 0))
+    .filter(({ gtids }) => !basesOf(gaps.length).some((base) => holds(base, gtids)))
+    .at(-1);
   const needed = stretches
     .filter(({ to }, at) => at === gaps.length || (to !== undefined && time(to) >= since.getTime()))
     .flatMap(({ leading }) => {

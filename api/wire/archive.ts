@@ -6,9 +6,12 @@
  * It consists of pieces, numbered from 1 without a hole, in `<clusterId>/log/`. A piece is a binary log of
  * its own: its head, then whole transactions. Its data are stored first, then `<number>.json`, which nobody
  * replaces: of two writers one finds it there, and begins anew with what it says.
+ *
+ * When the history forks, the numbering continues and the pieces name a new timeline (docs/adr/0044).
  */
 import type { ArchiveGap } from "./archiveState";
 import type { Manifest, StoreConfig } from "./backups";
+import type { CommitStamp, Timeline } from "./timeline";
 import type { GtidText } from "../mysql/gtid";
 
 export const ARCHIVE_FOLDER = "log";
@@ -31,7 +34,7 @@ export interface ArchivedPiece {
   readonly iv?: string;
   /**
    * All that the archive knew of before this piece: what it began after, too. It is `before`, `lost` and
-   * `gtids` of the piece before it; less only where the history has begun anew, and then `lost` is there.
+   * `gtids` of the piece before it; less only in the first piece of a timeline, which has `lost`.
    */
   readonly before: GtidText;
   /** What it holds; "" only where there is nothing to tell but a hole. */
@@ -43,6 +46,10 @@ export interface ArchivedPiece {
   readonly lost?: GtidText;
   /** All holes up to here, this piece's own included, the oldest first. Absent = none. */
   readonly gaps?: readonly ArchiveGap[];
+  /** Absent in timeline 1. */
+  readonly timeline?: Timeline;
+  /** The last transaction of `before` and `lost`. Absent when it is unknown, and in pieces before 0.4.0. */
+  readonly previous?: CommitStamp;
   /**
    * When its first and last transaction were committed, as 2026-11-21T02:30:00.123456Z; without any, when it
    * was made.

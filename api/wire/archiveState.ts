@@ -1,6 +1,18 @@
 /** What the archive's pod says of itself, every interval, in an annotation of its own. */
 import { custom, fallback, pipe, transform } from "valibot";
-import { count, fields, listOf, mark, maybe, must, number, sentence, text, type MessageOf } from "./schema";
+import {
+  count,
+  fields,
+  listOf,
+  mark,
+  maybe,
+  must,
+  number,
+  oneOf,
+  sentence,
+  text,
+  type MessageOf,
+} from "./schema";
 
 export const ARCHIVE_ANNOTATION = "porpoise.dev/archive";
 
@@ -13,8 +25,15 @@ const moment = custom<string>(
 );
 
 /**
+ * `diverged`: the primary lacks archived transactions, or has used their GTIDs for others. `unverified`: no
+ * member has the binary log that would tell.
+ */
+const FORK_CAUSES = ["diverged", "unverified"] as const;
+export type ForkCause = (typeof FORK_CAUSES)[number];
+
+/**
  * Where the history has a hole: the members had purged these transactions before they were archived, or the
- * history itself has begun anew (after a recovery that gave up commits), or its key has changed. Only a
+ * history has forked, or its key has changed. Only a
  * backup that holds all of them leads across.
  */
 const ARCHIVE_GAP = fields({
@@ -29,6 +48,8 @@ const ARCHIVE_GAP = fields({
    * Nothing is missing: from here on the archive is encrypted with another key, or no longer, or only now.
    */
   isOtherKey: mark,
+  /** A new timeline starts at `until`. Only a backup that began after that closes the gap. */
+  fork: maybe(fields({ timeline: count, cause: oneOf(...FORK_CAUSES) })),
 });
 export type ArchiveGap = MessageOf<typeof ARCHIVE_GAP>;
 

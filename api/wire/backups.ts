@@ -3,6 +3,7 @@
  * the contract between `capabilities/backup`, `backup/` and the agent of a restored cluster.
  */
 import type { GtidText } from "../mysql/gtid";
+import type { CommitStamp } from "./timeline";
 
 /**
  * A place for backups, as the controller hands it to a Job: in a JSON file, with paths of the Job's pod.
@@ -72,6 +73,8 @@ export interface Manifest {
   readonly backup: string;
   /** All that it holds. */
   readonly gtids: GtidText;
+  /** Identifies its history. Absent before 0.4.0, and when the source's binary log could not be read. */
+  readonly lastTransaction?: CommitStamp;
   /** MySQL's, as 9.7.4. */
   readonly version: string;
   /** The instance that it was read from. */
@@ -373,6 +376,8 @@ export interface RestoredData {
   readonly restoredTo?: string;
   /** What its Job was asked for, as a text: one that is tried again finds it done. */
   readonly asked?: string;
+  /** The accounts in the data, as user@host, so that a repeated Job reports them too. */
+  readonly accounts?: readonly string[];
   readonly restoredAt: string;
 }
 

@@ -7,12 +7,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ArchiveConfig } from "../../api/wire/archive";
 import type { ArchiveState } from "../../api/wire/archiveState";
 import { errorText } from "../../api/kinds/errorText";
-import { countGtid, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { windowOf, type Base, type Window } from "../../api/plan/retention";
 import { readKey } from "../catalog/encryption";
+import { openArchive, type Archive } from "../replay/stored";
 import { openStore } from "../store/open";
 import type { Store } from "../store/store";
-import { beginningOf, knownAfter, type Beginning } from "./beginning";
+import type { Beginning } from "./beginning";
+import { Committed } from "./committed";
+import { ContinuityCheck } from "./continuity";
+import { ForeignBackups } from "./foreignBackups";
 import { OtherMembersLogs } from "./otherMembersLogs";
 import { Pieces } from "./pieces";
 import { Session } from "./session";
@@ -26,11 +29,6 @@ const LONGEST_PAUSE_MS = 30_000;
 /** New backups are looked for so often: they close gaps. */
 const BASES_MS = 60_000;
 const TIDY_MS = 3_600_000;
-/**
- * A primary without transactions that are archived may have been deposed and not know it yet: it closes
- * within seconds. One that stays has another history.
- */
-const UNDONE_MS = 60_000;
 
 export interface Around {
   /** The end of the program. */
@@ -55,13 +53,15 @@ class Archiver {
   private bases: readonly Base[] = [];
   private basesAt = -Infinity;
   private tidiedAt = -Infinity;
-  private undoneSince: number | undefined;
+  private readonly foreign = new ForeignBackups();
+  private readonly continuity: ContinuityCheck;
   private readonly elsewhere: OtherMembersLogs;
 
   constructor(
     private readonly config: ArchiveConfig,
     private readonly around: Around,
   ) {
+    this.continuity = new ContinuityCheck(config);
     this.elsewhere = new OtherMembersLogs(config);
   }
 
@@ -70,30 +70,42 @@ class Archiver {
     const { config, around } = this;
     let rounds = 0;
     let [session, spool, pieces]: [Session?, Spool?, Pieces?] = [];
+    let checked: Committed | undefined;
     try {
       const key = await readKey(config.key);
       const store = await openStore(config.store);
       pieces = new Pieces(store, config.clusterId, key);
       // Without a primary there is no reason to list a store with thousands of objects.
       await readCommitted(config);
-      let beginning = await this.begin(store, pieces);
       const common = { pieces, key, signal: around.signal };
-      if (await this.elsewhere.fill(common, this.standing, beginning))
-        beginning = await this.begin(store, pieces);
+      let beginning: Beginning;
+      do {
+        this.standing = await readArchiveProgress(pieces);
+        await this.readBases(store);
+        // The primary is asked after the store, because another archiver may have been writing until now.
+        checked?.close();
+        checked = await Committed.open(config);
+        beginning = await this.continuity.findBeginning(this.standing.last, this.bases);
+      } while (await this.elsewhere.fill(common, this.standing, beginning));
       spool = await Spool.open(config.scratch);
       session = await Session.begin({ ...common, where: config, spool }, this.standing, beginning);
+      // A connection that has lasted since the check proves that the session reads the server that was checked.
+      checked.assertSame(session.serverUuid);
+      await checked.ask();
+      checked.close();
       for (let isLast = false; !isLast; rounds += 1) {
         isLast = around.signal.aborted;
         // What has come together since the last attempt need not wait.
         await session.round(rounds === 0 ? 0 : config.intervalMs);
         this.standing = session.standing;
-        await this.lookAfter(store, pieces);
+        await this.lookAfter(store, pieces, key);
         session.standing = this.standing;
         await this.tell();
       }
     } catch (error) {
       await this.tell(errorText(error));
     } finally {
+      checked?.close();
       session?.close();
       // A store that is out of order has just said so.
       await pieces?.marks.settle().catch(() => undefined);
@@ -102,30 +114,11 @@ class Archiver {
     return rounds;
   }
 
-  private async begin(store: Store, pieces: Pieces): Promise<Beginning> {
-    this.standing = await readArchiveProgress(pieces);
-    await this.readBases(store);
-    const { last } = this.standing;
-    const held = this.bases.map(({ gtids }) => parseGtidSet(gtids));
-    // Asked after the store: another archive may have gone on until then.
-    const beginning = beginningOf(last && knownAfter(last), held, await readCommitted(this.config));
-    this.assertSettled(beginning);
-    return beginning;
-  }
-
-  /** @throws Error while it may be the primary that is behind, not its history that is another one */
-  private assertSettled({ undone, lost }: { readonly undone: GtidSet; readonly lost: GtidSet }): void {
-    const now = performance.now();
-    this.undoneSince = undone.size === 0 ? undefined : (this.undoneSince ?? now);
-    if (this.undoneSince === undefined || (lost.size > 0 && now - this.undoneSince > UNDONE_MS)) return;
-    throw new Error(
-      `the primary lacks ${countGtid(undone)} transactions that are archived: if it stays so, the archive begins anew with its next commit`,
-    );
-  }
-
-  private async lookAfter(store: Store, pieces: Pieces): Promise<void> {
+  private async lookAfter(store: Store, pieces: Pieces, key: Buffer | undefined): Promise<void> {
     const now = performance.now();
     if (now - this.basesAt > BASES_MS) await this.readBases(store);
+    const open = (): Promise<Archive> => openArchive(store, this.config.clusterId, key);
+    await this.foreign.check(this.bases, this.standing, this.keptSince(), open);
     if (now - this.tidiedAt < TIDY_MS) return;
     const oldest = this.window().needs[0];
     await tidyUp(
@@ -142,16 +135,27 @@ class Archiver {
     this.basesAt = performance.now();
   }
 
+  private keptSince(): Date {
+    return new Date(Date.now() - this.config.keepMs);
+  }
+
   private window(): Window {
-    const since = new Date(Date.now() - this.config.keepMs);
-    return windowOf(this.bases, outlineOf(this.standing), since);
+    return windowOf(
+      this.foreign.exclude(this.bases, this.standing),
+      outlineOf(this.standing),
+      this.keptSince(),
+    );
   }
 
   /** Never rejects: the archive goes on, whoever hears of it. */
   private async tell(problem?: string): Promise<void> {
     const { bytes, last } = this.standing;
+    // An empty window would tell the controller that there is no gap and that every backup may be deleted.
+    const hasReadStore = this.basesAt > -Infinity;
     const state = {
-      ...{ ...this.window(), at: new Date().toISOString(), bytes },
+      ...(hasReadStore && this.window()),
+      at: new Date().toISOString(),
+      bytes,
       ...(last && { lastCommit: last.lastCommit }),
       ...(problem && { problem }),
     };

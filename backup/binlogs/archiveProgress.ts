@@ -37,7 +37,7 @@ export const knownBefore = ({ before, lost = "" }: ArchivedPiece): GtidSet =>
 export function outlineOf({ first, last, reached }: ArchiveProgress): Outline {
   const gaps = last?.gaps?.filter(({ number }) => number > (first?.number ?? 0)) ?? [];
   const begins = first ? formatGtidSet(knownBefore(first)) : (reached?.gtids ?? "");
-  return { begins, gaps, reached };
+  return { begins, startedAt: first?.timeline?.startedAt, gaps, reached };
 }
 
 /** The last moment that is archived: what a hole begins after. */
@@ -73,7 +73,9 @@ export class Bases {
 async function readBase(store: Store, path: string): Promise<Base | undefined> {
   try {
     const manifest = await readManifest(store, path);
-    return manifest && { path, gtids: manifest.gtids, endedAt: manifest.endedAt };
+    if (manifest === undefined) return undefined;
+    const { gtids, begunAt, endedAt, lastTransaction } = manifest;
+    return { path, gtids, begunAt, endedAt, lastTransaction };
   } catch (error) {
     if (error instanceof BadManifest) return undefined;
     throw error;

@@ -1,5 +1,7 @@
 /** Where an archive begins, or goes on. Pure. */
 import type { ArchivedPiece } from "../../api/wire/archive";
+import type { ForkCause } from "../../api/wire/archiveState";
+import type { CommitStamp, Timeline } from "../../api/wire/timeline";
 import {
   containsGtid,
   EMPTY,
@@ -24,11 +26,14 @@ export interface Beginning {
   readonly before: GtidSet;
   /** A hole behind `before`: the next piece says it. */
   readonly lost: GtidSet;
-  /**
-   * What is archived and the primary does not have: its history has begun anew. Then `before` is what both
-   * have, and nothing leads across but a backup that is made from now on.
-   */
+  /** Archived transactions that the primary does not have. If there are any, the timeline cannot continue. */
   readonly undone: GtidSet;
+  /** The last archived transaction or, where a timeline starts, the last one before it. */
+  readonly previous?: CommitStamp;
+  /** No member could confirm the last archived transaction, so the gap after it must not be filled. */
+  readonly isUnverified?: boolean;
+  /** The next piece starts this timeline. */
+  readonly fork?: { readonly timeline: Timeline; readonly cause: ForkCause };
 }
 
 /**
@@ -44,8 +49,5 @@ export function beginningOf(
     const leadsOn = (base: GtidSet): boolean => containsGtid(base, purged) && containsGtid(executed, base);
     return { before: bases.find(leadsOn) ?? executed, lost: EMPTY, undone: EMPTY };
   }
-  const undone = subtractGtid(known, executed);
-  return undone.size === 0
-    ? { before: known, lost: subtractGtid(purged, known), undone }
-    : { before: subtractGtid(known, undone), lost: subtractGtid(executed, known), undone };
+  return { before: known, lost: subtractGtid(purged, known), undone: subtractGtid(known, executed) };
 }

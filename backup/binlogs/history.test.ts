@@ -47,9 +47,9 @@ describe("where it begins", () => {
       expected: { before: `${A}:1-5`, lost: `${A}:6-7` },
     },
     {
-      name: "anew, where the cluster has given up what is archived",
+      name: "reports archived transactions that the primary lacks",
       ...{ known: `${A}:1-5`, executed: `${A}:1-3,${B}:1-2`, purged: `${A}:1` },
-      expected: { before: `${A}:1-3`, lost: `${B}:1-2`, undone: `${A}:4-5` },
+      expected: { before: `${A}:1-5`, undone: `${A}:4-5` },
     },
   ];
   test.each(cases)("$name", ({ known, bases = [], executed, purged = "", expected }) => {

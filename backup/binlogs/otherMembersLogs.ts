@@ -4,7 +4,7 @@
  */
 import { lookup } from "node:dns/promises";
 import type { ArchiveConfig } from "../../api/wire/archive";
-import { countGtid, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
+import { containsGtid, countGtid, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
 import type { Beginning } from "./beginning";
 import { Session, type SessionOptions } from "./session";
 import { readServer, type Committed, type Where } from "./source";
@@ -14,7 +14,19 @@ import type { ArchiveProgress } from "./archiveProgress";
 export type Members = Where & Pick<ArchiveConfig, "members" | "scratch">;
 
 /** A member may be on its way back: it is awaited for so long before a hole is told. */
-const PATIENCE_MS = 300_000;
+export const MEMBER_WAIT_MS = 300_000;
+
+/** The address of every member whose name resolves. */
+export async function resolveMembers({ members = [], account, tls }: Members): Promise<readonly Where[]> {
+  const all = members.map(async ({ host, port }) =>
+    (await lookup(host, { all: true })).map(({ address }): Where => ({
+      account,
+      tls,
+      source: { host: address, port },
+    })),
+  );
+  return (await Promise.allSettled(all)).flatMap((one) => (one.status === "fulfilled" ? one.value : []));
+}
 
 /** Closes a hole, where a member can. */
 export class OtherMembersLogs {
@@ -35,11 +47,11 @@ export class OtherMembersLogs {
     const now = performance.now();
     const isHole = lost.size > 0 && undone.size === 0 && this.members.members !== undefined;
     this.since = isHole ? (this.since ?? now) : undefined;
-    if (this.since === undefined || now - this.since > PATIENCE_MS) return false;
+    if (this.since === undefined || now - this.since > MEMBER_WAIT_MS) return false;
     const holder = await this.find(lost);
-    if (!holder)
+    if (!holder || (beginning.isUnverified === true && containsGtid(holder.has, lost)))
       throw new Error(
-        `the primary does not have the binary logs of ${countGtid(lost)} transactions that are not archived: a member that has them is awaited for ${PATIENCE_MS / 60_000} minutes`,
+        `the primary does not have the binary logs of ${countGtid(lost)} transactions that are not archived: a member that has them is awaited for ${MEMBER_WAIT_MS / 60_000} minutes`,
       );
     await takeFrom(holder, { options, standing, beginning, scratch: this.members.scratch });
     return true;
@@ -47,15 +59,7 @@ export class OtherMembersLogs {
 
   /** The one that has the most of it. */
   private async find(lost: GtidSet): Promise<Holder | undefined> {
-    const { members = [], account, tls } = this.members;
-    const all = members.map(async ({ host, port }) =>
-      (await lookup(host, { all: true })).map(({ address }): Where => ({
-        ...{ account, tls, source: { host: address, port } },
-      })),
-    );
-    const places = (await Promise.allSettled(all)).flatMap((one) =>
-      one.status === "fulfilled" ? one.value : [],
-    );
+    const places = await resolveMembers(this.members);
     // A witness has no mysqld, and one that is down does not answer.
     const asked = await Promise.allSettled(places.map((where) => holderAt(where, lost)));
     const [best] = asked
@@ -87,9 +91,9 @@ interface Taking {
 
 async function takeFrom(
   { where, server, has }: Holder,
-  { options, standing, beginning: { before, lost }, scratch }: Taking,
+  { options, standing, beginning: { before, lost, previous }, scratch }: Taking,
 ): Promise<void> {
-  const rest = { before, lost: subtractGtid(lost, has), passed: subtractGtid(server.gtids, has) };
+  const rest = { before, previous, lost: subtractGtid(lost, has), passed: subtractGtid(server.gtids, has) };
   const spool = await Spool.open(scratch);
   let session: Session | undefined;
   try {

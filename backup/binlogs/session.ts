@@ -5,6 +5,7 @@
  */
 import type { ArchivedPiece } from "../../api/wire/archive";
 import type { ArchiveGap } from "../../api/wire/archiveState";
+import type { CommitStamp } from "../../api/wire/timeline";
 import {
   containsGtid,
   countGtid,
@@ -41,27 +42,40 @@ export interface SessionOptions {
   readonly signal: AbortSignal;
 }
 
+type SessionStart = Pick<Beginning, "before" | "lost" | "previous" | "fork">;
+
 export class Session {
   /** All that is archived. */
   private before: GtidSet;
   /** The hole behind it, until a piece has told it. */
   private lost: GtidSet;
+  /** The last transaction before the next piece. */
+  private previous: CommitStamp | undefined;
+  /** Set until the first piece of a new timeline is stored. */
+  private fork: Beginning["fork"];
 
   private constructor(
     private readonly options: SessionOptions,
     private readonly dump: Dump,
     public standing: ArchiveProgress,
-    { before, lost }: Pick<Beginning, "before" | "lost">,
+    { before, lost, previous, fork }: SessionStart,
   ) {
     this.before = before;
     this.lost = lost;
+    this.previous = lost.size === 0 || fork ? previous : undefined;
+    this.fork = fork;
+  }
+
+  /** The UUID of the server whose binary log is read. */
+  get serverUuid(): string {
+    return this.dump.uuid;
   }
 
   /** `passed`: what need not come though it is not archived. */
   static async begin(
     options: SessionOptions,
     standing: ArchiveProgress,
-    beginning: Pick<Beginning, "before" | "lost"> & { readonly passed?: GtidSet },
+    beginning: SessionStart & { readonly passed?: GtidSet },
   ): Promise<Session> {
     const { before, lost, passed = EMPTY } = beginning;
     const dump = await Dump.begin(options.where, [before, lost, passed].reduce(unionGtid));
@@ -84,8 +98,12 @@ export class Session {
   async round(waitMs: number): Promise<void> {
     const { spool, where } = this.options;
     await this.gather(waitMs, () => spool.wholeBytes >= PIECE_BYTES);
+    // A gap is stored in the first round, and even a piece without transactions needs the format description.
+    if (this.lost.size > 0) await this.gather(STUCK_MS, () => spool.description !== undefined);
     const committed = await readCommitted(where);
     if (committed.uuid !== this.dump.uuid) throw new Error("another server has become the primary");
+    if (!containsGtid(committed.gtids, this.before))
+      throw new Error("the primary no longer has all transactions that are archived");
     await this.catchUp(committed.gtids);
     const piece = await this.store(pieceOf(spool.transactions, committed.gtids), committed);
     if (this.lost.size === 0 && containsGtid(this.before, committed.gtids))
@@ -143,6 +161,7 @@ export class Session {
       yield* spool.read(last?.end ?? 0);
     };
     const facts: PieceFacts = {
+      ...this.lineage(),
       before: formatGtidSet(this.before),
       gtids: formatGtidSet(gtidsOf(transactions)),
       ...this.holes({ until: firstCommit, number }),
@@ -154,8 +173,16 @@ export class Session {
     await spool.drop(transactions.length);
     this.before = knownAfter(piece);
     this.lost = EMPTY;
+    this.fork = undefined;
+    if (last) this.previous = { gtid: last.gtid, committedAt: piece.lastCommit };
     this.standing = withPiece(this.standing, piece);
     return piece;
+  }
+
+  private lineage(): Pick<PieceFacts, "timeline" | "previous"> {
+    const { previous } = this;
+    const timeline = this.fork?.timeline ?? this.standing.last?.timeline;
+    return { ...(timeline && { timeline }), ...(previous && { previous }) };
   }
 
   private holes(behind: Pick<ArchiveGap, "until" | "number">): Pick<PieceFacts, "lost" | "gaps"> {
@@ -164,7 +191,12 @@ export class Session {
     const about = { ...(after !== undefined && { after }), ...behind };
     if (this.lost.size > 0) {
       const lost = formatGtidSet(this.lost);
-      return { lost, gaps: [...gaps, { gtids: lost, ...about }] };
+      const { fork } = this;
+      const forked = fork && {
+        until: fork.timeline.startedAt,
+        fork: { timeline: fork.timeline.id, cause: fork.cause },
+      };
+      return { lost, gaps: [...gaps, { gtids: lost, ...about, ...forked }] };
     }
     // One key does not open both sides.
     if (this.hasOtherKey())

@@ -1,7 +1,7 @@
 /** Takes away what no moment of the window needs, and what killed writers have left. */
 import { pieceNumber, type ArchivedPiece } from "../../api/wire/archive";
 import { containsGtid, parseGtidSet } from "../../api/mysql/gtid";
-import type { Base } from "../../api/plan/retention";
+import { beganAfter, type Base } from "../../api/plan/retention";
 import type { StoredObject } from "../store/store";
 import { numbersIn, type Pieces } from "./pieces";
 import { knownBefore, outlineOf, type ArchiveProgress } from "./archiveProgress";
@@ -37,9 +37,13 @@ export async function firstNeeded(
   base: Base,
 ): Promise<number> {
   const have = parseGtidSet(base.gtids);
-  const passed = outlineOf(standing).gaps.filter(({ gtids }) => containsGtid(have, parseGtidSet(gtids)));
+  const { gaps } = outlineOf(standing);
+  // A later timeline reuses GTIDs, so the search ends where the backup's timeline does.
+  const nextFork = gaps.find(({ fork, until }) => fork !== undefined && !beganAfter(base, until));
+  const end = nextFork ? nextFork.number - 1 : (standing.last?.number ?? 0);
+  const passed = gaps.filter(({ gtids, number }) => number <= end && containsGtid(have, parseGtidSet(gtids)));
   let from = passed.at(-1)?.number ?? standing.first?.number ?? 0;
-  for (let to = standing.last?.number ?? 0; from < to;) {
+  for (let to = end; from < to;) {
     const middle = Math.ceil((from + to) / 2);
     const piece = await read(middle);
     if (piece && containsGtid(have, knownBefore(piece))) from = middle;

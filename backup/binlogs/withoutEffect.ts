@@ -59,7 +59,7 @@ export async function beforeLastLog(logs: Logs, held: GtidSet): Promise<GtidSet>
 }
 
 /** One of them is the last in the order of the log. */
-const lastOfEach = (set: GtidSet): GtidSet =>
+export const lastOfEach = (set: GtidSet): GtidSet =>
   new Map(
     [...set].map(([source, intervals]) => [source, intervals.slice(-1).map(([, last]) => [last, last])]),
   );
@@ -68,7 +68,7 @@ const LOOK_MS = 500;
 const SILENT_MS = 60_000;
 
 /** Their bytes alone. */
-async function* transactionsFrom(dump: Dump): AsyncGenerator<Buffer> {
+export async function* transactionsFrom(dump: Dump): AsyncGenerator<Buffer> {
   for (let since = performance.now(); ;) {
     const sent = await dump.read(LOOK_MS);
     for (const one of sent)

@@ -100,6 +100,10 @@ export function isEncryption(value: unknown): boolean {
 
 export const isPath = (value: unknown): boolean => value === undefined || isText(value);
 
+export const isCommitStamp = (value: unknown): boolean =>
+  value === undefined ||
+  (isFields(value) && isText(value["gtid"]) && isGtids(value["gtid"]) && isTime(value["committedAt"]));
+
 const isClosedBy = (value: unknown): boolean =>
   value === undefined || (isFields(value) && isHex(value["salt"], 32) && isHex(value["keyId"], 16));
 
@@ -113,6 +117,7 @@ const FIELDS: readonly (readonly [
   ["namespace", isText, "a text"],
   ["backup", isText, "a text"],
   ["gtids", isGtids, "a GTID set"],
+  ["lastTransaction", isCommitStamp, "gtid and committedAt"],
   ["version", isVersion, "a version such as 9.7.4"],
   ["source", isText, "a text"],
   ["begunAt", isTime, "a time"],

@@ -1,7 +1,7 @@
 /** `<number>.json` and `reached.json` as the archive has them. Pure. */
 import { pieceNumber, type ArchivedPiece, type ArchiveReached } from "../../api/wire/archive";
 import { isGtids } from "../../api/mysql/gtid";
-import { isEncryption, isFields, isPart, isPath, isTime, jsonIn, NO_JSON } from "./manifest";
+import { isCommitStamp, isEncryption, isFields, isPart, isPath, isTime, jsonIn, NO_JSON } from "./manifest";
 
 type Check = readonly [name: string, is: (value: unknown) => boolean];
 
@@ -9,6 +9,9 @@ const SEAL: readonly Check[] = [
   ["encrypted", isEncryption],
   ["path", isPath],
 ];
+
+const isTimeline = (value: unknown): boolean =>
+  value === undefined || (isFields(value) && Number.isSafeInteger(value["id"]) && isTime(value["startedAt"]));
 
 /** @param name of the object, for the message. @throws Error naming what is wrong */
 export function parsePiece(name: string, text: string): ArchivedPiece {
@@ -18,6 +21,8 @@ export function parsePiece(name: string, text: string): ArchivedPiece {
     ["lost", (value) => value === undefined || isGtids(value)],
     ...["firstCommit", "lastCommit"].map((field): Check => [field, isTime]),
     ["version", (value) => typeof value === "string"],
+    ["timeline", isTimeline],
+    ["previous", isCommitStamp],
     ...SEAL,
   ]);
   if (!isPart({ ...fields, name: fields["data"] }))

@@ -17,12 +17,14 @@ import {
 } from "../../api/mysql/gtid";
 import type { ArchivedPiece } from "../../api/wire/archive";
 import type { FromCluster } from "../../api/wire/link";
+import { timelineIdOf } from "../../api/wire/timeline";
 import { knownAfter } from "../binlogs/beginning";
 import { ByteReader } from "../binlogs/byteReader";
 import { Pieces } from "../binlogs/pieces";
 import { readKey } from "../catalog/encryption";
-import { firstPlace } from "../replay/history";
+import { firstPlace, type History } from "../replay/history";
 import { openArchive, type Archive } from "../replay/stored";
+import { followsCurrentTimeline, timelinesOf } from "../replay/timelines";
 import { openStore } from "../store/open";
 import { forOthers, LOOKED_AT_BYTES } from "./ownRows";
 import { HEARTBEAT_MS, type Sender } from "./sender";
@@ -47,6 +49,11 @@ const QUIET_LOOKS = 5;
 /** A larger piece is fetched twice: nothing is passed on before its digest is checked. */
 const HELD_BYTES = 32 * 2 ** 20;
 const CHUNK_BYTES = 2 ** 20;
+
+const forkError = (timeline: number): Error =>
+  new Error(
+    `the source's history has forked, and this cluster is not known to follow timeline ${timeline} of its archive. Make a new backup of the source and restore this cluster from it`,
+  );
 
 export class ArchiveFeed {
   private known: GtidSet;
@@ -76,11 +83,15 @@ export class ArchiveFeed {
     const pieces = new Pieces(store, config.clusterId, key);
     if (archive.numbers.length === 0 && archive.reached === undefined)
       throw new Error(`the store has no archive of cluster ${config.clusterId}`);
-    let last = await this.lastKnown(archive);
-    let number = last?.number ?? (archive.numbers[0] ?? 1) - 1;
+    const timelines = await timelinesOf(archive);
+    const [current] = timelines;
+    if (!followsCurrentTimeline(timelines, this.known)) throw forkError(current.id);
+    let last = await this.lastKnown(current);
+    let number = last?.number ?? (current.numbers[0] ?? 1) - 1;
     for (let quiet = 0; !isOver(this.known);) {
       const piece = await pieces.read(number + 1);
       if (piece) {
+        if (timelineIdOf(piece) !== current.id) throw forkError(timelineIdOf(piece));
         await this.take(archive, piece);
         [last, number, quiet] = [piece, piece.number, 0];
         reached(piece.lastCommit);
@@ -92,7 +103,7 @@ export class ArchiveFeed {
   }
 
   /** The last piece of which the receiver has everything; undefined = none. */
-  private async lastKnown(archive: Archive): Promise<ArchivedPiece | undefined> {
+  private async lastKnown(archive: History): Promise<ArchivedPiece | undefined> {
     const lacks = (piece: ArchivedPiece): boolean => !containsGtid(this.known, knownAfter(piece));
     const place = await firstPlace(archive, [0, archive.numbers.length], lacks);
     return place === 0 ? undefined : archive.piece(place - 1);

@@ -5,6 +5,7 @@
  */
 import type { ArchivedPiece } from "../../api/wire/archive";
 import type { RestoreTarget } from "../../api/wire/backups";
+import { errorText } from "../../api/kinds/errorText";
 import {
   containsGtid,
   countGtid,
@@ -21,6 +22,7 @@ import { firstPlace, stretchesOf, type History } from "./history";
 import { assertWhole } from "./holes";
 import { parseMoment } from "./moment";
 import { findTarget, knownTransactions, type Target } from "./target";
+import { describeFork, isOfTimeline, selectTimeline, timelinesOf, type TimelineHistory } from "./timelines";
 
 export interface Plan {
   readonly base: FoundBackup;
@@ -56,11 +58,21 @@ export interface Unusable {
 
 /** @throws Error saying why it cannot be done, and what is possible */
 export async function planRestore(history: History, shelf: Shelf, wish: Wish): Promise<Plan> {
+  const timelines = await timelinesOf(history);
+  try {
+    return await planWithin(selectTimeline(timelines, wish.to), shelf, wish);
+  } catch (cause) {
+    const fork = describeFork(timelines);
+    throw fork === undefined ? cause : new Error(`${errorText(cause)}. ${fork}`, { cause });
+  }
+}
+
+async function planWithin(history: TimelineHistory, shelf: Shelf, wish: Wish): Promise<Plan> {
   const target = await findTarget(history, wish.to);
   const unknown = subtractGtid(wish.skip, await knownTransactions(history));
   if (unknown.size > 0)
     throw new Error(`the archive does not know ${formatGtidSet(unknown)}, which are to be left out`);
-  const base = await chooseBase(shelf, { ...wish, target });
+  const base = await chooseBase(history, shelf, { ...wish, target });
   return planFrom(history, base, { ...wish, target });
 }
 
@@ -69,11 +81,14 @@ interface Aim extends Wish {
 }
 
 /** The newest that leads to the target: the least is replayed then. */
-async function chooseBase({ paths, read }: Shelf, aim: Aim): Promise<FoundBackup> {
+async function chooseBase(timeline: TimelineHistory, { paths, read }: Shelf, aim: Aim): Promise<FoundBackup> {
   const refused: Unusable[] = [];
   for (const path of [...paths].reverse()) {
     const found = await read(path);
-    const problem = "problem" in found ? found.problem : unfit(found, aim);
+    const problem =
+      "problem" in found
+        ? found.problem
+        : (unfit(found, aim) ?? (await historyMismatch(timeline, found, aim)));
     if (!("problem" in found) && problem === undefined) return found;
     refused.push({ path, problem: problem ?? "" });
   }
@@ -84,6 +99,25 @@ async function chooseBase({ paths, read }: Shelf, aim: Aim): Promise<FoundBackup
   throw new Error(
     `no backup leads there: ${[oldest, ...others.slice(0, SHOWN)].join("; ")}. Name a later moment or transaction${refused.length === 1 ? ", or another backup" : ""}`,
   );
+}
+
+/** @throws Error when the backup shows that the archive does not end with the latest state of the cluster */
+async function historyMismatch(
+  timeline: TimelineHistory,
+  { path, manifest }: FoundBackup,
+  { to, target }: Aim,
+): Promise<string | undefined> {
+  if (await isOfTimeline(timeline, manifest)) return undefined;
+  const { lastTransaction, endedAt } = manifest;
+  if (
+    to.latest === true &&
+    lastTransaction &&
+    parseMoment(lastTransaction.committedAt) > (target.lastCommit ?? Infinity)
+  )
+    throw new Error(
+      `${path} is newer than the archive and belongs to a different history: the cluster was rolled back after the last archived transaction. Restore that backup without a target, or name a time`,
+    );
+  return `of ${endedAt} does not belong to timeline ${timeline.id}`;
 }
 
 const SHOWN = 3;

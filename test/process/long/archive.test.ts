@@ -327,19 +327,16 @@ describe("a primary and its replica, verb by verb", () => {
     expect(formatGtidSet(subtractGtid(tail, all))).toBe(formatGtidSet(tail));
   });
 
-  test("a primary that lacks what is archived is given a minute; then the archive begins anew behind a gap", async () => {
-    const { leader, replica } = pair;
-    const [before, given] = [archived(archive.pieces), await setOf(replica)];
+  test("a primary that lacks what is archived is given a minute; then the archive starts a new timeline", async () => {
+    const { leader } = pair;
     await open(leader, 3);
     await archive.says("what is missing", ({ problem }) => /lacks \d+ transactions/.test(problem ?? ""));
     await leader.sql("INSERT INTO app.t VALUES (300)");
     await archive.says("that it goes on", ({ problem }) => problem === undefined, 240_000);
     await waitUntil("the rows of this primary", () => isArchived(leader));
-    const anew = archive.pieces.find(({ gaps }) => gaps?.length === 2);
-    expect(containsGtid(parseGtidSet(anew?.before ?? ""), before)).toBe(false);
-    expect(formatGtidSet(parseGtidSet(anew?.lost ?? ""))).toBe(
-      formatGtidSet(subtractGtid(parseGtidSet(anew?.lost ?? ""), given)),
-    );
+    const first = archive.pieces.find(({ timeline }) => timeline !== undefined);
+    expect(first).toMatchObject({ before: "", timeline: { id: 2 } });
+    expect(first?.gaps?.at(-1)?.fork).toEqual({ timeline: 2, cause: "diverged" });
     expect(archive.reached?.gtids).toBe(formatGtidSet(await setOf(leader)));
   });
 });

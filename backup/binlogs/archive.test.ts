@@ -1,0 +1,23 @@
+/** What the archiver reports when it cannot start. */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import type { ArchiveConfig } from "../../api/wire/archive";
+import type { ArchiveState } from "../../api/wire/archiveState";
+import { keepArchive } from "./archive";
+
+test("does not release any backup for deletion before it has read the store", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "porpoise-archiver-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const ending = new AbortController();
+  const states: ArchiveState[] = [];
+  await keepArchive({ key: join(directory, "missing"), keepMs: 0 } as ArchiveConfig, {
+    signal: ending.signal,
+    async tell(state) {
+      states.push(state);
+      ending.abort();
+    },
+  });
+  expect(states).toEqual([{ at: expect.any(String), bytes: 0, problem: expect.stringContaining("ENOENT") }]);
+});
