@@ -25,7 +25,11 @@ export const electAgain: Procedure<object, SetAuto> = {
     if (writer) {
       const to = operation.spec.failover?.to ?? writer.name;
       const hint = `For ${to}: kubectl porpoise switchover ${cluster.metadata.name} --to=${to}`;
-      const result = `${writer.name} leads ${inTerm(writer)}; nothing was lost.`;
+      const loss =
+        cluster.spec.topology === "async"
+          ? "commits that it had not received are lost, because replication is asynchronous"
+          : "nothing was lost";
+      const result = `${writer.name} leads ${inTerm(writer)}; ${loss}.`;
       const end = succeeded(writer.name === to ? result : `${result} ${hint}`);
       return { steps: [{ name: ELECT, phase: "Succeeded" }], end, ...asBefore(situation) };
     }

@@ -149,9 +149,16 @@ function nextUnfence(situation: Situation): Decision<WriteFences> {
     phase: why === undefined ? "Succeeded" : "Running",
   }));
   const waitsFor = states.find(({ why }) => why !== undefined)?.why;
-  return waitsFor === undefined
-    ? { steps, end: succeeded(`${names.join(", ")} ${names.length === 1 ? "serves" : "serve"} again.`) }
-    : { steps, waitsFor };
+  if (waitsFor !== undefined) return { steps, waitsFor };
+  const serving = names.filter((name) => find(situation, name) !== undefined);
+  const gone = names.filter((name) => !serving.includes(name));
+  const sentences = [
+    ...(serving.length > 0
+      ? [`${serving.join(", ")} ${serving.length === 1 ? "serves" : "serve"} again.`]
+      : []),
+    ...(gone.length > 0 ? [`No longer in the cluster: ${gone.join(", ")}.`] : []),
+  ];
+  return { steps, end: succeeded(sentences.join(" ")) };
 }
 
 /** One that has left the cluster lacks nothing. */

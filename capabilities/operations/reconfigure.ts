@@ -114,10 +114,17 @@ function inForce(situation: Known): Decision<WriteConfig> {
   const each = Object.entries(wanted(situation)).map(
     ([key, value]) => `${key} ${textOf(formerOf(situation, key))} -> ${value}`,
   );
+  const silent = situation.members.all.filter(
+    ({ kind, member }) => kind !== "witness" && member === undefined,
+  );
+  const unconfirmed =
+    silent.length === 0
+      ? ""
+      : ` Not confirmed on ${silent.map(({ name }) => name).join(", ")}, which did not answer.`;
   const how = hadRestarts ? "after a rolling restart" : "without a restart";
   return {
     steps: steps("Succeeded", "Succeeded", hadRestarts ? "Succeeded" : "Skipped"),
-    end: succeeded(`In force ${how}: ${each.join(", ")}.`),
+    end: succeeded(`In force ${how}: ${each.join(", ")}.${unconfirmed}`),
   };
 }
 

@@ -75,8 +75,11 @@ function decide(situation: Situation): Decision<never> {
   });
   const inOrder = steps.flatMap(({ name: step }) => states.get(step) ?? []);
   if (isDone) {
-    const names = inOrder.map(({ name }) => name).join(", ");
-    return { steps, end: succeeded(`Restarted ${names}.`) };
+    const namesIn = (wanted: StepNow["phase"]): string =>
+      inOrder.flatMap(({ name, phase }) => (phase === wanted ? [name] : [])).join(", ");
+    const skipped = namesIn("Skipped");
+    const rest = skipped === "" ? "" : ` No longer in the cluster: ${skipped}.`;
+    return { steps, end: succeeded(`Restarted ${namesIn("Succeeded") || "no instance"}.${rest}`) };
   }
   const open = inOrder.filter(({ phase }) => phase === "Pending").map(({ name }) => name);
   const running = inOrder.find(({ phase }) => phase === "Running");

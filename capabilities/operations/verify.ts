@@ -56,7 +56,7 @@ async function ask(context: Context, situation: Situation): Promise<Decision<Ask
   try {
     const answer = await context.agents.verify(address, credentials, requestOf(situation));
     if ("refused" in answer) return { steps: step("Running"), waitsFor: answer.refused };
-    return decide(answer);
+    return decide(answer, situation.operation.spec.verify?.databases);
   } catch (error) {
     if (!(error instanceof OldAgent)) return { steps: step("Running"), waitsFor: errorText(error) };
     const remedy = "Set spec.update.agent: now, and ask again when it is renewed.";
@@ -71,8 +71,8 @@ function requestOf({ operation: { metadata, spec }, cluster, members }: Situatio
   return { id: metadata.uid ?? metadata.name, ...(databases && { databases }), ...(outside && { outside }) };
 }
 
-/** Pure. */
-export function decide(report: VerifyReport): Decision<Ask> {
+/** Pure. `databases` are those that the operation names. */
+export function decide(report: VerifyReport, databases?: readonly string[]): Decision<Ask> {
   const { failure, done, different, skipped, instances, tables, tablesDone, rows, at } = report;
   const amount = `${tablesDone} of ${tables} tables, ${rows} rows`;
   if (different.length > 0 && (done || failure !== undefined)) {
@@ -89,9 +89,24 @@ export function decide(report: VerifyReport): Decision<Ask> {
       waitsFor: `${instances[0] ?? "the primary"} to compare ${message}`,
     };
   }
+  const nothing = whyNothingCompared(report, databases);
+  if (nothing !== undefined)
+    return { steps: step("Failed", amount), end: failed(`Nothing was compared: ${nothing}.`) };
   const left = skipped.length === 0 ? "" : ` Not compared: ${listed(skipped)}.`;
   const result = `Equal on ${instances.join(", ")}: ${tables} tables, ${rows} rows.${left}`;
   return { steps: step("Succeeded", amount), end: succeeded(result) };
+}
+
+function whyNothingCompared(
+  { tables, rows, skipped }: VerifyReport,
+  databases: readonly string[] = [],
+): string | undefined {
+  if (tables === 0)
+    return databases.length === 0
+      ? undefined
+      : `there are no InnoDB tables in ${databases.join(", ")}. Check spec.verify.databases`;
+  const skippedTables = new Set(skipped.map(({ table }) => table));
+  return rows === 0 && skippedTables.size === tables ? listed(skipped) : undefined;
 }
 
 function listed(findings: readonly VerifyFinding[]): string {

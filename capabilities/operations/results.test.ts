@@ -1,0 +1,64 @@
+/** The result of an operation claims only what was observed. Whole runs of the controller. */
+import { beforeEach, expect, test } from "vitest";
+import type { VerifyReport } from "../../api/wire/verification";
+import { VOTERS } from "../../testkit/controller/playedCluster";
+import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { restart } from "./restart";
+
+let w: PlayedOperations;
+beforeEach(() => {
+  w = new PlayedOperations();
+});
+
+const SKIPPED = { table: "app.log", part: "the whole table", what: "has no primary key" };
+
+test.each<[string, Partial<VerifyReport>, RegExp]>([
+  [
+    "the named database has no tables",
+    { tables: 0 },
+    /^Nothing was compared: there are no InnoDB tables in app/,
+  ],
+  ["every table was skipped", { tables: 1, skipped: [SKIPPED] }, /^Nothing was compared: app.log/],
+])("verify fails when %s", async (_, report, result) => {
+  await w.ready();
+  w.agents.compared = { ...(w.agents.compared as VerifyReport), rows: 0, done: true, ...report };
+  w.ask("act", { type: "verify", verify: { databases: ["app"] } });
+  await w.run();
+  expect(w.status("act")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
+});
+
+test("failover does not claim that an asynchronous cluster lost nothing", async () => {
+  await w.ready({ topology: "async", failover: { auto: false } });
+  w.agents.members.delete("shop-0");
+  w.ask("act", { type: "failover", failover: { to: "shop-1" } });
+  await w.run();
+  w.lead("shop-1", 2);
+  await w.run();
+  expect(w.status("act").result).toMatch(
+    /^shop-1 leads in term 2; commits that it had not received are lost/,
+  );
+});
+
+test("reconfigure names an instance that has not confirmed the change", async () => {
+  await w.ready();
+  w.ask("act", { type: "reconfigure", reconfigure: { config: { max_connections: 300 } } });
+  await w.run();
+  w.change(w.cluster().spec);
+  w.serve(VOTERS);
+  w.agents.members.delete("shop-2");
+  await w.run();
+  expect(w.status("act").result).toMatch(/Not confirmed on shop-2, which did not answer\.$/);
+});
+
+test("unfence does not claim that a removed instance serves", async () => {
+  await w.ready();
+  w.ask("act", { type: "unfence", unfence: { instances: ["shop-2", "shop-3"] } });
+  await w.run();
+  expect(w.status("act").result).toBe("shop-2 serves again. No longer in the cluster: shop-3.");
+});
+
+test("restart does not claim to have restarted a removed instance", () => {
+  const status = { before: { "shop-3": "pod-uid" }, steps: [{ name: "restart shop-3", phase: "Pending" }] };
+  const { end } = restart.next({ operation: { status }, instances: [] } as never);
+  expect(end?.result).toBe("Restarted no instance. No longer in the cluster: shop-3.");
+});
