@@ -72,7 +72,7 @@ describe.each(kills)("killed $when change $at", ({ at, when }) => {
     await orderSwap(paths, { take, clusterId: NEXT });
     let ends = 0;
     const endMysqld = async (): Promise<void> => void (ends += 1);
-    await expect(finishSwap(paths, endMysqld, dyingAt(at, when))).rejects.toThrow("killed");
+    await expect(finishSwap(paths, endMysqld, { files: dyingAt(at, when) })).rejects.toThrow("killed");
     // After its last change there is nothing left to do.
     const isOver = at === CHANGES && when === "after";
     expect(await finishSwap(paths, endMysqld)).toEqual(
@@ -99,8 +99,25 @@ test("there are no more changes than the table kills", async () => {
   put(paths.datadir, "current");
   put(paths.prepared, "wanted");
   await orderSwap(paths, { take: "prepared", clusterId: NEXT });
-  await finishSwap(paths, async () => undefined, dyingAt(CHANGES + 1, "before"));
+  await finishSwap(paths, async () => undefined, { files: dyingAt(CHANGES + 1, "before") });
   expect(whose(paths.datadir)).toBe("wanted");
+});
+
+test("repeats the step after the move when it was interrupted", async () => {
+  put(paths.datadir, "current");
+  put(paths.prepared, "wanted");
+  await orderSwap(paths, { take: "prepared", clusterId: NEXT });
+  const seen: (string | undefined)[] = [];
+  const afterMove = async (): Promise<void> => {
+    if (seen.push(whose(paths.datadir)) === 1) throw new Error("killed");
+  };
+  await expect(finishSwap(paths, async () => undefined, { afterMove })).rejects.toThrow("killed");
+  await finishSwap(paths, async () => undefined, { afterMove });
+  expect(seen).toEqual(["wanted", "wanted"]);
+});
+
+test("refuses to begin a cluster without a data directory", () => {
+  expect(() => nextStep({ source: false, current: false, aside: true })).toThrow(/both missing/);
 });
 
 test("three data directories are nobody's doing: nothing is guessed", () => {

@@ -47,6 +47,8 @@ export type SwapStep = "setAside" | "moveIn" | "begin";
 
 /** The next of three steps. Pure. @throws Error where no order leaves it so */
 export function nextStep({ source, current, aside }: Places): SwapStep {
+  if (!source && !current)
+    throw new Error("a restore is under way, but its data and the data directory are both missing");
   if (!source) return "begin";
   if (!current) return "moveIn";
   if (!aside) return "setAside";
@@ -98,13 +100,18 @@ export async function orderSwap(
 }
 
 /**
- * Carries out what was ordered. `endMysqld`: resolves when none runs on the volume. @returns the order;
- * undefined = there was none @throws Error of the file system: then nothing else of the volume may be used
+ * Carries out what was ordered. `endMysqld` resolves when no mysqld runs on the volume. `afterMove` runs before
+ * the order is removed, so an interruption repeats it.
+ * @returns the order; undefined = there was none
+ * @throws Error of the file system: then nothing else of the volume may be used
  */
 export async function finishSwap(
   paths: RestorePaths,
   endMysqld: () => Promise<void>,
-  files: SwapFiles = swapFiles,
+  {
+    files = swapFiles,
+    afterMove,
+  }: { readonly files?: SwapFiles; readonly afterMove?: (order: SwapOrder) => Promise<void> } = {},
 ): Promise<SwapOrder | undefined> {
   const { order, undone } = ownPaths(paths);
   if (!existsSync(order)) return undefined;
@@ -126,6 +133,7 @@ export async function finishSwap(
       await files.move(source, datadir);
     }
   }
+  await afterMove?.(wanted);
   await files.begin(agentState, clusterId);
   await files.remove(preparedNote);
   await files.remove(order);

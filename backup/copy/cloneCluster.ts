@@ -34,7 +34,7 @@ export async function cloneCluster(
   const target = targetOf(config);
   if (beside) await emptyBeside(target);
   const done = await noteOn(target);
-  if (done?.path === path) return { path, gtids: done.gtids, accounts: [] };
+  if (done?.path === path) return { path, gtids: done.gtids, accounts: done.accounts ?? [] };
   if (!beside) await assertEmpty(data);
   const partial = partialOf(target);
   const scratch = `${partial}.scratch`;
@@ -51,7 +51,7 @@ export async function cloneCluster(
     progress.phase("checking");
     const { gtids, accounts } = await openData(program, partial, donor.options);
     await assertCommitted(config, gtids, around.signal);
-    await conclude(target, { path, clusterId, gtids });
+    await conclude(target, { path, clusterId, gtids, accounts });
     return { path, gtids, accounts };
   } finally {
     await clear();

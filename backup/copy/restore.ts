@@ -32,7 +32,7 @@ export interface Restored extends FoundBackup {
   readonly gtids: GtidText;
   /** Of a restore beyond the backup: when its last transaction was committed. */
   readonly restoredTo?: string;
-  /** Of people, as user@host; absent where an attempt before this one has restored them. */
+  /** Of people, as user@host. */
   readonly accounts?: readonly string[];
 }
 
@@ -52,7 +52,7 @@ export async function restore(config: RestoreConfig, around: Surroundings): Prom
   const note = await noteOn(target);
   if (note?.asked !== undefined && note.asked === askedBy(config)) return doneBefore(note, around);
   const goal = await findGoal(config, { around, key });
-  if (note?.path === goal.path && config.to === undefined) return goal;
+  if (note?.path === goal.path && config.to === undefined) return { ...goal, accounts: note.accounts };
   const partial = partialOf(target);
   if (!isThere(config)) await clear(partial, config);
   const program = programOf(config, around.signal);
@@ -62,7 +62,7 @@ export async function restore(config: RestoreConfig, around: Surroundings): Prom
     const accounts = await fill(partial, goal, { config, around, key, program });
     const { path, manifest, gtids, restoredTo } = goal;
     const { clusterId } = manifest;
-    await conclude(target, { path, clusterId, gtids, restoredTo, asked: askedBy(config) });
+    await conclude(target, { path, clusterId, gtids, restoredTo, accounts, asked: askedBy(config) });
     return { ...goal, accounts };
   } catch (error) {
     around.signal.throwIfAborted();
@@ -128,10 +128,10 @@ const askedBy = ({ path, clusterId, to, skipGtids }: RestoreConfig): string | un
   to && JSON.stringify({ path, clusterId, to, skipGtids });
 
 async function doneBefore(note: RestoredData, { store }: Surroundings): Promise<Restored> {
-  const { path, gtids, restoredTo } = note;
+  const { path, gtids, restoredTo, accounts } = note;
   const manifest = await readManifest(store, path);
   if (manifest === undefined) throw new Error(`the data are restored, and backup ${path} was deleted since`);
-  return { path, manifest, gtids, ...(restoredTo !== undefined && { restoredTo }) };
+  return { path, manifest, gtids, accounts, ...(restoredTo !== undefined && { restoredTo }) };
 }
 
 async function findGoal(config: RestoreConfig, { around, key }: Access): Promise<Goal> {

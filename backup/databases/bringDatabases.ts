@@ -17,7 +17,7 @@ import { dumpOf } from "../dump/read";
 import { findDump, restoreDump } from "../dump/restore";
 import { assertClosed, assertOurs, assertRoom, assertWritable } from "./checks";
 import { discard } from "./exchange";
-import { isOfFailover, onPrimary, readLogin, type Address } from "./primary";
+import { isOfFailover, onPrimary, readLogin, type Address, type Ask } from "./primary";
 import { beginRecord, readRecord } from "./record";
 import { setApart } from "./setApart";
 
@@ -82,18 +82,20 @@ async function loadBeside(server: Mysqld, address: Address, { config, around }: 
       yield chunk;
     }
   };
+  const isRecorded = async (ask: Ask): Promise<boolean> => (await readRecord(ask, id)) !== undefined;
   for (let tries = 1; ; tries += 1) {
     progress.phase("loading", bytes);
     try {
       // After a failover there is none for a while, and all tries would be over at once.
-      await onPrimary(address, (ask) => ask("DO 0"));
+      // The record says that the load is complete, so nothing may be loaded again or dropped once it exists.
+      if (await onPrimary(address, isRecorded)) return;
       await load(address, statements());
       return await onPrimary(address, (ask) => beginRecord(ask, id, record));
     } catch (error) {
       if (!signal.aborted && tries < TRIES && isOfFailover(error)) continue;
-      await onPrimary({ ...address, signal: AbortSignal.timeout(CLEAR_MS) }, (ask) => discard(ask, id)).catch(
-        () => undefined,
-      );
+      await onPrimary({ ...address, signal: AbortSignal.timeout(CLEAR_MS) }, async (ask) => {
+        if (!(await isRecorded(ask))) await discard(ask, id);
+      }).catch(() => undefined);
       signal.throwIfAborted();
       throw error;
     }

@@ -4,7 +4,7 @@
  */
 import type { ExchangeConfig } from "../../api/wire/backups";
 import { errorText } from "../../api/kinds/errorText";
-import { discard, exchange } from "./exchange";
+import { abandonExchange, discard, exchange } from "./exchange";
 import { isOfFailover, onPrimary, readLogin, type Ask } from "./primary";
 import { readRecord } from "./record";
 
@@ -35,7 +35,7 @@ async function alone(ask: Ask, id: string, step: ExchangeConfig["step"]): Promis
 
 type Step = (ask: Ask, id: string) => Promise<readonly string[]>;
 
-const STEPS: Readonly<Record<ExchangeConfig["step"], Step>> = {
+export const STEPS: Readonly<Record<ExchangeConfig["step"], Step>> = {
   take: (ask, id) => exchange(ask, { id, take: "restored" }),
   async revert(ask, id) {
     // It may have ended here, and not been heard.
@@ -52,7 +52,7 @@ const STEPS: Readonly<Record<ExchangeConfig["step"], Step>> = {
     if (found?.standing === "served")
       throw new Error("the restored databases are in use already: accept or revert them");
     // An exchange was cut off before its tables had moved: triggers may be missing.
-    if (found?.record.unsettled) await exchange(ask, { id, take: "former" });
+    if (found?.record.unsettled) await abandonExchange(ask, id, found);
     await discard(ask, id);
     return [];
   },

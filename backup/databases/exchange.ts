@@ -4,11 +4,20 @@
  * killed Job leaves is finished by the next.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { asideName } from "../../api/wire/setAside";
+import { asideName, type Aside } from "../../api/wire/setAside";
 import { assertClosed } from "./checks";
 import { movesOf, otherOf, tablesIn, type Exchange } from "./moves";
 import type { Ask } from "./primary";
-import { isRefusal, makePrograms, named, programsIn, removalOf, SESSION, type Program } from "./programs";
+import {
+  isRefusal,
+  isServerError,
+  makePrograms,
+  named,
+  programsIn,
+  removalOf,
+  SESSION,
+  type Program,
+} from "./programs";
 import {
   readRecord,
   recordTable,
@@ -37,7 +46,13 @@ export async function exchange(ask: Ask, wanted: Exchange): Promise<readonly str
   const found = await recordOf(ask, id);
   if (found.standing !== to) await moveWhenFree(ask, wanted, found.record.names);
   const now = await recordOf(ask, id);
-  return now.record.unsettled ? settle(ask, wanted, now) : [];
+  return now.record.unsettled ? settle(ask, wanted, now, otherOf(take)) : (now.record.refused ?? []);
+}
+
+/** Repairs the databases in use after an exchange that was interrupted before their tables moved. */
+export async function abandonExchange(ask: Ask, id: string, found: FoundRecord): Promise<void> {
+  await ask(SESSION);
+  await settle(ask, { id, take: "former" }, found, "former");
 }
 
 async function recordOf(ask: Ask, id: string): Promise<FoundRecord> {
@@ -72,6 +87,7 @@ async function move(ask: Ask, wanted: Exchange, { standing, record }: FoundRecor
   ];
   const triggers = current.programs.filter(isTrigger);
   let areDropped = false;
+  let areMoved = false;
   try {
     await ask(`SET SESSION lock_wait_timeout=${LOCK_S}`);
     await ask(`LOCK TABLES ${[...locks, own].map((at) => `${at} WRITE`).join(", ")}`);
@@ -85,10 +101,11 @@ async function move(ask: Ask, wanted: Exchange, { standing, record }: FoundRecor
     areDropped = true;
     for (const program of triggers) await ask(removalOf(program));
     await ask(`RENAME TABLE ${[...renames, `${own} TO ${other}`].join(", ")}`);
+    areMoved = true;
     await makePrograms(ask, record[take]?.programs.filter(isTrigger) ?? []);
     return true;
   } catch (error) {
-    if (!isRefusal(error)) throw error;
+    if (areMoved || !isServerError(error)) throw error;
     // Clients go on with the tables as they are.
     if (areDropped) await makePrograms(ask, triggers);
     if (error.errno === LOCK_WAIT_TIMEOUT) return false;
@@ -120,6 +137,7 @@ async function settle(
   ask: Ask,
   { id, take }: Exchange,
   { standing, record }: FoundRecord,
+  lastInUse: Aside,
 ): Promise<string[]> {
   const { names } = record;
   const wanted = record[take] ?? { programs: [], grants: [], databases: [] };
@@ -138,13 +156,13 @@ async function settle(
   );
   const refused = await makePrograms(ask, missing);
   // Some may be of a routine or an account that is not there now.
-  for (const grant of record[otherOf(take)]?.grants ?? []) await unlessRefused(ask(grant));
+  for (const grant of record[lastInUse]?.grants ?? []) await unlessRefused(ask(grant));
   await dropEmpty(
     ask,
     names.filter((name) => !wanted.databases.some((one) => one.name === name)),
   );
   const { unsettled: _, ...settled } = record;
-  await writeRecord(ask, id, { standing, record: settled });
+  await writeRecord(ask, id, { standing, record: { ...settled, refused } });
   return refused;
 }
 

@@ -73,7 +73,8 @@ async function connected({ host, port, user, password, ca, signal }: Address): P
 
 /** Whether it came of a primary that died or handed over: then the next one may be asked. */
 export function isOfFailover(error: unknown): boolean {
-  const text = errorText(error);
+  // The mysql client prints the error number, whereas the driver keeps it out of the message.
+  const text = `${error instanceof Error && "errno" in error ? String(error.errno) : ""} ${errorText(error)}`;
   // Lost connection, server has gone away, shutdown, read-only, connection killed.
   return /\b(2002|2003|2006|2013|1053|1290|1836|3032|1927)\b|ECONN|EPIPE|PROTOCOL_CONNECTION_LOST|Connection lost|closed state/.test(
     text,

@@ -33,6 +33,8 @@ export interface BroughtDatabases {
   readonly former?: SchemaObjects;
   /** Programs of the data in use are being made. */
   readonly unsettled?: true;
+  /** What MySQL refused in the last exchange. A repeated Job reports it again. */
+  readonly refused?: readonly string[];
 }
 
 export interface FoundRecord {

@@ -39,6 +39,8 @@ export interface Making extends Beginning {
   /** For the note. */
   readonly path: string;
   readonly clusterId: string;
+  /** Called after `fill`, for the note. */
+  readonly listAccounts?: () => readonly string[];
 }
 
 /**
@@ -47,7 +49,7 @@ export interface Making extends Beginning {
  */
 export async function makeData(
   target: Target,
-  { path, clusterId, ...beginning }: Making,
+  { path, clusterId, listAccounts, ...beginning }: Making,
   fill: (server: Mysqld) => Promise<void>,
 ): Promise<GtidText> {
   const partial = partialOf(target);
@@ -62,7 +64,7 @@ export async function makeData(
     await removeFrom(partial, (name) => !isOfData(name));
     for (const { name } of await entriesOf(partial)) await syncPath(join(partial, name));
     await syncPath(partial);
-    await conclude(target, { path, clusterId, gtids });
+    await conclude(target, { path, clusterId, gtids, accounts: listAccounts?.() });
     return gtids;
   } finally {
     await rm(partial, { recursive: true, force: true });

@@ -57,7 +57,7 @@ export async function restoreDump(
   assertKey(path, manifest, key);
   const target = targetOf(config);
   const done = await noteOn(target);
-  if (done?.path === path) return { gtids: done.gtids };
+  if (done?.path === path) return { gtids: done.gtids, accounts: done.accounts };
   await assertEmpty(config.data);
   const missing = missingOf(path, manifest, await objectsIn(around.store, path));
   if (missing.length > 0) throw new Error(`${path} cannot be restored: ${missing.join("; ")}`);
@@ -66,7 +66,8 @@ export async function restoreDump(
   const { clusterId } = manifest;
   around.progress.phase("loading", manifest.storedBytes);
   let accounts: readonly string[] = [];
-  const gtids = await makeData(target, { program, options, path, clusterId }, async (server) => {
+  const making = { program, options, path, clusterId, listAccounts: () => accounts };
+  const gtids = await makeData(target, making, async (server) => {
     const { signal } = around;
     const reached: Reached = { socket: server.socket, user: LOADER, signal, clients: config.clients };
     const loadAll = async (...holds: readonly DumpFile["holds"][]): Promise<void> => {

@@ -135,6 +135,14 @@ function withoutJob({ doing }: Filling, error: unknown): Awaited<ReturnType<type
   return { is: "under way", message: `${doing}: waits for ${why}.`, isHindered: true };
 }
 
+/** Recovers `status.restored` when the first primary opened before the controller could write it. */
+export async function readUnrecordedRestore(context: Context): Promise<FirstVolumeFacts> {
+  const { restored, phase } = context.cluster.status ?? {};
+  if (restored !== undefined || (phase !== "Restoring" && phase !== "Creating")) return {};
+  const claim = await context.kube.get<KubeObject>(volumeRef(context, firstOf(context)));
+  return restoredIn(claim?.metadata.annotations?.[ANNOTATION.restoredData]);
+}
+
 /** Told until the cluster has a primary: its status keeps it from then on. */
 const restoredIn = (note: string | undefined): FirstVolumeFacts =>
   note === undefined ? {} : { restored: JSON.parse(note) as Observed["restored"] };

@@ -23,7 +23,15 @@ import type { Concern } from "../run/concern";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { findClone, findCopied, forgetAccess } from "./clone";
-import { fillFirstVolume, halfFilled, repeated, standing, type Filling, type Sought } from "./firstVolume";
+import {
+  fillFirstVolume,
+  halfFilled,
+  readUnrecordedRestore,
+  repeated,
+  standing,
+  type Filling,
+  type Sought,
+} from "./firstVolume";
 import { ofSql } from "./sqlOptions";
 
 /** Comes before instances: while it goes on none is made. */
@@ -41,6 +49,7 @@ export const restore: Concern = {
 export async function reconcileRestore(context: Context): Promise<Partial<Observed>> {
   const { cluster, initialised } = context;
   const wanted = cluster.spec.bootstrap?.restore;
+  if (initialised && wanted) return readUnrecordedRestore(context);
   if (initialised || beginsWithSql(cluster.spec) || beginsOutside(cluster.spec)) return {};
   if (beginsAsCopy(cluster.spec)) return fillWithCopy(context);
   const { dataSource } = cluster.spec.storage;

@@ -5,6 +5,7 @@
 import type { Status } from "../../run/status/facts";
 import type { FoundArchive } from "./observed";
 import { reachedMs } from "./lag";
+import { withWindow } from "./state";
 
 interface Entry {
   readonly fromMs?: number;
@@ -34,7 +35,10 @@ export class ArchiveBook {
   note(cluster: string, archive: FoundArchive | undefined, before: Status["backup"]): void {
     if (!archive) return void this.entries.delete(cluster);
     const needs = archive.state?.needs ?? this.entries.get(cluster)?.needs;
-    const { from, to } = archive.state ?? { from: before?.restorableFrom, to: before?.restorableTo };
+    const { from, to } = withWindow(archive.state) ?? {
+      from: before?.restorableFrom,
+      to: before?.restorableTo,
+    };
     this.entries.set(cluster, {
       ...(from !== undefined && { fromMs: Date.parse(from) }),
       ...(to !== undefined && { toMs: Date.parse(to) }),

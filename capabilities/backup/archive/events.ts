@@ -3,6 +3,7 @@ import type { ClusterEvent } from "../../../api/kinds/events";
 import type { Change } from "../../run/concern";
 import { conditionIn } from "../../run/status/facts";
 import type { Observed } from "../../run/observed";
+import { isArchiving } from "./state";
 
 export const events = (change: Change): readonly ClusterEvent[] => [
   ...gapEvents(change),
@@ -15,7 +16,8 @@ function gapEvents({ before, after, observed }: Change): readonly ClusterEvent[]
     return found?.reason === "ArchiveGap" ? found.message : undefined;
   });
   if (is !== undefined) return is === was ? [] : [{ reason: "ArchiveGap", message: is }];
-  const isOver = was !== undefined && observed.archive?.state !== undefined && !observed.archive.state.gap;
+  const { state } = observed.archive ?? {};
+  const isOver = was !== undefined && isArchiving(state) && !state?.gap;
   const message = "A backup leads across the gap in the archive: every moment after it can be restored.";
   return isOver ? [{ reason: "ArchiveWhole", message }] : [];
 }

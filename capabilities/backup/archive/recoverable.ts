@@ -1,12 +1,21 @@
 /** The archive's part of condition Recoverable. Pure. */
 import { names } from "../../../api/kinds/names";
+import type { ForkCause } from "../../../api/wire/archiveState";
 import { rfc3339 } from "../../../kube/time";
-import { bad, type Facts, type Finding, type Status } from "../../run/status/facts";
+import { bad, conditionIn, type Facts, type Finding, type Status } from "../../run/status/facts";
 import type { FoundArchive } from "./observed";
 import { isLate, reachedMs } from "./lag";
+import { isArchiving } from "./state";
 
 /** The archive looks for new backups once a minute. */
 const SEEN_MS = 300_000;
+
+const FORK_TEXT: Readonly<Record<ForkCause, string>> = {
+  diverged:
+    "The primary's history differs from the archived one, for example because a volume was restored from an older copy.",
+  unverified:
+    "No member has the binary log that would confirm that the primary continues the archived history.",
+};
 
 /** Only what is bad: that it can be restored at all, the backups say. */
 export function recoverable({ cluster, observed: { archive }, now }: Facts): readonly Finding[] {
@@ -14,7 +23,11 @@ export function recoverable({ cluster, observed: { archive }, now }: Facts): rea
   const { backup } = cluster.status ?? {};
   const gap = gapText(archive, backup, now);
   if (gap !== undefined) return [bad("Recoverable", "ArchiveGap", gap)];
-  if (!isLate(archive, backup, now)) return [];
+  // Only a successful round clears an error. A pod that is new, silent or failing proves nothing.
+  const unresolved = isArchiving(archive.state) ? undefined : conditionIn(cluster.status, "Recoverable");
+  if (unresolved?.reason === "ArchiveGap") return [bad("Recoverable", "ArchiveGap", unresolved.message)];
+  const isStillBehind = unresolved?.reason === "ArchiveBehind" && archive.rests !== true;
+  if (!isStillBehind && !isLate(archive, backup, now)) return [];
   const reached = reachedMs(archive, backup);
   const since =
     reached === undefined
@@ -26,11 +39,16 @@ export function recoverable({ cluster, observed: { archive }, now }: Facts): rea
 /** What lies between a backup and the archive; undefined = one leads on to the other. */
 function gapText({ state }: FoundArchive, backup: Status["backup"], now: Date): string | undefined {
   const remedy = "from its end on every moment can be restored";
-  if (state?.gap?.isOtherKey)
-    return `Since ${state.gap.until} the archive has another key than the backups: no later moment can be restored. Make a MySQLBackup: ${remedy} again. Keep the former key for earlier moments.`;
-  if (state?.gap) {
-    const since = state.gap.after === undefined ? "" : `from ${state.gap.after} `;
-    const what = `Binary logs ${since}to ${state.gap.until} were deleted before they were archived`;
+  const gap = state?.gap;
+  if (gap?.fork) {
+    const { fork, until } = gap;
+    return `${FORK_TEXT[fork.cause]} The archive started timeline ${fork.timeline} at ${until}, and no earlier backup belongs to it. Make a MySQLBackup: ${remedy} again.`;
+  }
+  if (gap?.isOtherKey)
+    return `Since ${gap.until} the archive has another key than the backups: no later moment can be restored. Make a MySQLBackup: ${remedy} again. Keep the former key for earlier moments.`;
+  if (gap) {
+    const since = gap.after === undefined ? "" : `from ${gap.after} `;
+    const what = `Binary logs ${since}to ${gap.until} were deleted before they were archived`;
     return `${what}: no moment between can be restored. Make a MySQLBackup: ${remedy} again.`;
   }
   const isAlone = state && state.from === undefined && state.problem === undefined;

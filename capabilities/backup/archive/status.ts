@@ -2,6 +2,7 @@
 import type { Facts, Status } from "../../run/status/facts";
 import type { FoundArchive } from "./observed";
 import { lagMs, reachedMs } from "./lag";
+import { withWindow } from "./state";
 import { rfc3339 } from "../../../kube/time";
 
 type BackupStatus = NonNullable<Status["backup"]>;
@@ -23,7 +24,7 @@ export function status({ cluster, observed, now }: Facts): Partial<Status> {
 function momentsOf(archive: FoundArchive, before: BackupStatus, now: Date): BackupStatus {
   const { state } = archive;
   // While nobody tells, what was archived is still there.
-  const { from = undefined, to = undefined } = state ?? {
+  const { from = undefined, to = undefined } = withWindow(state) ?? {
     from: before.restorableFrom,
     to: before.restorableTo,
   };

@@ -13,6 +13,7 @@ import { formatQuantity } from "../../../api/kinds/quantity";
 import type { NamedStore } from "../../../api/kinds/storePlace";
 import { shownProgress, type GoodResult } from "../jobs/progress";
 import { rfc3339 } from "../../../kube/time";
+import { attemptError, lastErrorIn } from "../jobs/lastError";
 
 /** The schema's bounds. */
 const MESSAGE_MAX = 4_000;
@@ -179,12 +180,13 @@ export function toRetry(backup: MySQLBackup, message: string, now: Date): MySQLB
   const before = backup.status ?? {};
   const { progress, path, location, source, store, snapshot, startTime, failures = 0, ...status } = before;
   const retryAt = rfc3339(new Date(now.getTime() + Math.min(PAUSE_MAX_MS, PAUSE_MS * 2 ** failures)));
-  const said = `Try ${failures + 1} failed: ${message} Is tried again at ${retryAt}.`;
+  const error = `Try ${failures + 1} failed: ${message}`;
+  const queued = under(status, { reason: "Queued", message: `${error} Is tried again at ${retryAt}.` }, now);
   return {
     ...status,
     ...{ phase: "Pending", failures: failures + 1, retryAt },
     observedGeneration: backup.metadata.generation,
-    conditions: under(status, { reason: "Queued", message: said }, now),
+    conditions: said({ conditions: queued }, [attemptError(error)], now),
   };
 }
 
@@ -207,9 +209,10 @@ function under(
     status,
     [
       { type: "Complete", status: "False", reason, message },
-      reason === "Running"
-        ? { type: "Failed", status: "False", reason: GOOD, message: "Nothing has gone wrong." }
-        : { type: "Failed", status: "False", reason, message },
+      lastErrorIn(status) ??
+        (reason === "Running"
+          ? { type: "Failed", status: "False", reason: GOOD, message: "Nothing has gone wrong." }
+          : { type: "Failed", status: "False", reason, message }),
     ],
     now,
   );

@@ -12,7 +12,7 @@ import { ensureJob } from "../jobs/launch";
 import { findScratchClass, scratchVolume } from "../jobs/scratch";
 import { recordEvent, writeRecord } from "../../records/store";
 import type { Context } from "../../run/context";
-import { exchangeStep, seeStep } from "./exchangeJob";
+import { exchangeStep, removeStepJob, seeStep } from "./exchangeJob";
 import { close, formerOf, keepWaiting, noteWay, release } from "./follow";
 import type { RestoreStore } from "./kind";
 import { ensureLogin, loginSecret, removeLogin } from "./login";
@@ -25,7 +25,7 @@ import {
   snapshotOfSource,
   type Beginning,
 } from "./prepare";
-import { awaitingDatabases, begunDatabases, givenUp, prepared, sentence } from "./record";
+import { awaitingDatabases, begunDatabases, givenUp, prepared, retrying, sentence } from "./record";
 import { LOST_MS } from "./swap";
 
 interface Work {
@@ -115,7 +115,8 @@ async function takeIntoUse(work: Work, restore: MySQLRestore): Promise<void> {
   const { context, store } = work;
   const way = await exchangeStep(context, restore, "take");
   if (way.is === "under way") return keepWaiting(store, restore, way.waitsFor);
-  if (way.is === "failed") return keepWaiting(store, restore, `another try: ${way.why}`);
+  if (way.is === "failed")
+    return void (await writeRecord(store, restore, retrying(restore, way.why, context.now)));
   await taken(work, restore, way.refused);
 }
 
@@ -128,10 +129,12 @@ async function taken(
   const { restoredTo = "" } = restore.status ?? {};
   const origin = await originOf(context, restore);
   const about = { databases: listOf(restore), former: formerOf(restore).join(", "), refused, origin };
-  const written = await writeRecord(store, restore, awaitingDatabases(restore, about, context.now));
+  // The account goes first, because nothing returns to this step once the phase has changed.
   await removeLogin(context, restore);
+  const written = await writeRecord(store, restore, awaitingDatabases(restore, about, context.now));
   const message = `Exchanged: ${about.databases}${origin} as of ${restoredTo} in use. Those from before stay until spec.conclude is set.`;
   await recordEvent(store, written, "Succeeded", message);
+  await removeStepJob(context, restore, "take");
   return written;
 }
 
@@ -140,7 +143,8 @@ async function concludeDatabases({ context, store }: Work, restore: MySQLRestore
   if (conclude === undefined) return;
   const way = await exchangeStep(context, restore, conclude);
   if (way.is === "under way") return keepWaiting(store, restore, way.waitsFor);
-  if (way.is === "failed") return keepWaiting(store, restore, `another try: ${way.why}`);
+  if (way.is === "failed")
+    return void (await writeRecord(store, restore, retrying(restore, way.why, context.now)));
   await removeLogin(context, restore);
   const refused = way.refused.length === 0 ? "" : ` MySQL refuses: ${way.refused.join("; ")}.`;
   const message =
@@ -148,6 +152,7 @@ async function concludeDatabases({ context, store }: Work, restore: MySQLRestore
       ? `${listOf(restore)} from before is deleted.`
       : `${listOf(restore)} is as it was before the restore.${refused}`;
   await close(store, restore, { phase: conclude === "accept" ? "Accepted" : "Reverted", message });
+  await removeStepJob(context, restore, conclude);
 }
 
 /** A Job that was killed may have left what it had loaded. */
@@ -159,6 +164,7 @@ async function giveUp({ context, store }: Work, restore: MySQLRestore, failure: 
   const left = way.is === "done" ? "" : ` ${leftovers(restore)}`;
   const message = `${listOf(restore)} was not restored: ${sentence(failure)} Nothing has changed.${left}`;
   await close(store, restore, { phase: "Failed", message });
+  if (way.is === "done") await removeStepJob(context, restore, "giveUp");
 }
 
 const leftovers = ({ metadata }: MySQLRestore): string =>
@@ -180,7 +186,8 @@ export async function tidyUpDatabases(work: Work, restore: MySQLRestore): Promis
   if (taking?.is === "under way" && !isOver) return;
   const way = await exchangeStep(context, restore, "giveUp");
   if (way.is !== "done" && !isOver) return;
-  if (way.is !== "done") await recordEvent(store, restore, "Failed", leftovers(restore));
+  if (way.is === "done") await removeStepJob(context, restore, "giveUp");
+  else await recordEvent(store, restore, "Failed", leftovers(restore));
   await letGo(work, restore);
 }
 

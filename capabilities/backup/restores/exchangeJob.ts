@@ -62,6 +62,10 @@ async function makeStep(context: Context, restore: MySQLRestore, step: Step): Pr
   return { is: "under way", waitsFor: `Job ${at.name} to ${TITLES[step]}` };
 }
 
+/** Call this only after the result is recorded: until then the Job is the only place that has it. */
+export const removeStepJob = (context: Context, restore: MySQLRestore, step: Step): Promise<void> =>
+  removeJob(context.kube, jobOf(context, restore, step));
+
 /** @returns undefined where there is no such Job */
 export async function seeStep(
   context: Context,
@@ -73,10 +77,7 @@ export async function seeStep(
   const job = await readJob(kube, at);
   if (!job) return undefined;
   const { seen } = await lookAtJob<Exclude<ExchangeResult, { error: string }>>(kube, job, { at, now });
-  if (seen.is === "done") {
-    await removeJob(kube, at);
-    return { is: "done", refused: seen.result.refused };
-  }
+  if (seen.is === "done") return { is: "done", refused: seen.result.refused };
   if (seen.is === "failed") {
     const madeMs = Date.parse(job.metadata.creationTimestamp ?? "") || 0;
     if (now.getTime() - madeMs > PAUSE_MS) await removeJob(kube, at);

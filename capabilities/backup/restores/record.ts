@@ -8,6 +8,7 @@ import {
 } from "../../../api/kinds/conditions";
 import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlrestore";
 import { rfc3339 } from "../../../kube/time";
+import { attemptError, lastErrorIn } from "../jobs/lastError";
 
 /** The schema's bound. */
 const MESSAGE_MAX = 4_000;
@@ -15,6 +16,18 @@ const MESSAGE_MAX = 4_000;
 export const sentence = (text: string): string => (text.endsWith(".") ? text : `${text}.`);
 
 export type FailedWhy = "Refused" | "ClusterMissing" | "Error";
+
+const NO_ERROR: Observed = {
+  type: "Failed",
+  status: "False",
+  reason: GOOD,
+  message: "Nothing has gone wrong.",
+};
+
+const withCondition = (status: MySQLRestoreStatus, condition: Observed, now: Date): MySQLRestoreStatus => ({
+  ...status,
+  conditions: said(status, [condition], now),
+});
 
 /**
  * It waits, or something is under way. `message`: a sentence. `isHeldUp`: then nobody may read that all is
@@ -29,10 +42,9 @@ export function told(
   }: { readonly reason: Reason; readonly message: string; readonly isHeldUp?: boolean },
   now: Date,
 ): MySQLRestoreStatus {
-  const failed = isHeldUp ? message : "Nothing has gone wrong.";
   const all: readonly Observed[] = [
     { type: "Complete", status: "False", reason, message },
-    { type: "Failed", status: "False", reason: GOOD, message: failed },
+    lastErrorIn(status) ?? (isHeldUp ? { ...NO_ERROR, message } : NO_ERROR),
   ];
   return { ...status, observedGeneration: metadata.generation, conditions: said(status, all, now) };
 }
@@ -42,6 +54,10 @@ export function waiting(restore: MySQLRestore, waitsFor: string, now: Date): MyS
   const status = told(restore, { reason, message: `Waits for ${waitsFor}.`, isHeldUp: true }, now);
   return { ...status, phase: status.phase ?? "Pending" };
 }
+
+/** A step has failed and will be retried. Its error stays visible until the step succeeds. */
+export const retrying = (restore: MySQLRestore, why: string, now: Date): MySQLRestoreStatus =>
+  withCondition(waiting(restore, `another try: ${why}`, now), attemptError(sentence(why)), now);
 
 /** Written before its Job is made. */
 export function begun(
@@ -70,7 +86,11 @@ export function closed(
   const message = `The data are exchanged; the cluster is closed meanwhile.${why}`;
   const status = told(restore, { reason: "Running", message }, now);
   const swap = { clusterId, closedTime: rfc3339(now), ...(failure !== undefined && { failure }) };
-  return { ...status, phase: "Swapping", swap };
+  return {
+    ...(failure === undefined ? status : withCondition(status, attemptError(sentence(failure)), now)),
+    phase: "Swapping",
+    swap,
+  };
 }
 
 /** Before the order is sent: whoever goes on must know that it may have arrived. */
@@ -86,7 +106,11 @@ export function reopened(restore: MySQLRestore, why: string, now: Date): MySQLRe
   const status = told(restore, { reason: isBack ? "AwaitingConclusion" : "Running", message }, now);
   const { closedTime } = status.swap ?? {};
   const swap = closedTime === undefined ? {} : { closedTime };
-  return { ...status, phase: isBack ? "AwaitingConclusion" : "Preparing", swap };
+  return {
+    ...withCondition(status, attemptError(`Not exchanged: ${sentence(why)}`), now),
+    phase: isBack ? "AwaitingConclusion" : "Preparing",
+    swap,
+  };
 }
 
 /** What a person is to do now. */
@@ -98,7 +122,7 @@ export function awaiting(restore: MySQLRestore, origin: string, now: Date): MySQ
     `The cluster serves the data${origin} as of ${restoredTo}. Look at them, then set spec.conclude: accept deletes the data from ` +
     `before, which ${instance} keeps${back}.`;
   const status = told(restore, { reason: "AwaitingConclusion", message }, now);
-  return { ...status, phase: "AwaitingConclusion" };
+  return { ...withCondition(status, NO_ERROR, now), phase: "AwaitingConclusion" };
 }
 
 /** Of single databases: before anything is made for it. */
@@ -111,7 +135,7 @@ export function begunDatabases(restore: MySQLRestore, now: Date): MySQLRestoreSt
 export function givenUp(restore: MySQLRestore, failure: string, now: Date): MySQLRestoreStatus {
   const status = told(restore, { reason: "Running", message: `Not restored: ${sentence(failure)}` }, now);
   return {
-    ...status,
+    ...withCondition(status, attemptError(sentence(failure)), now),
     phase: "Preparing",
     swap: { failure: failure.slice(0, MESSAGE_MAX), closedTime: rfc3339(now) },
   };
@@ -136,7 +160,7 @@ export function awaitingDatabases(
     `As of ${restore.status?.restoredTo ?? ""}: ${databases}${origin}. Look at the data, then set spec.conclude: accept deletes those from ` +
     `before, which are in ${former}; revert brings them back, and what was written to ${databases} since is lost.${broken}`;
   const status = told(restore, { reason: "AwaitingConclusion", message }, now);
-  return { ...status, phase: "AwaitingConclusion" };
+  return { ...withCondition(status, NO_ERROR, now), phase: "AwaitingConclusion" };
 }
 
 export interface End {

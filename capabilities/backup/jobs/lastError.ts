@@ -1,0 +1,25 @@
+/**
+ * Keeps the error of a failed attempt visible while a backup or restore is retried: condition Failed stays
+ * False, with the reason Error and that attempt's message. Pure.
+ */
+import type { Observed } from "../../../api/kinds/conditions";
+
+interface WithConditions {
+  readonly conditions?: readonly Readonly<
+    Partial<Record<"type" | "status" | "reason" | "message", string>>
+  >[];
+}
+
+export const attemptError = (message: string): Observed => ({
+  type: "Failed",
+  status: "False",
+  reason: "Error",
+  message,
+});
+
+export function lastErrorIn({ conditions = [] }: WithConditions): Observed | undefined {
+  const found = conditions.find(
+    ({ type, status, reason }) => type === "Failed" && status === "False" && reason === "Error",
+  );
+  return found && attemptError(found.message ?? "");
+}

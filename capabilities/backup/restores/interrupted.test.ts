@@ -1,0 +1,166 @@
+/**
+ * Every write of the controller during a restore fails once, before or after it has taken effect. The restore
+ * must end as an undisturbed one does. Whole runs of the controller.
+ */
+import { expect, test } from "vitest";
+import { GOOD } from "../../../api/kinds/conditions";
+import type { KubeObject } from "../../../kube/objects";
+import { GOOD_RESULT, STORES } from "../../../testkit/controller/playedBackups";
+import { PlayedRestores } from "../../../testkit/controller/playedRestores";
+import { sample } from "../../../testkit/controller/fakes";
+import { VOTERS } from "../../../testkit/controller/playedCluster";
+
+const RUNS_MAX = 40;
+
+class InterruptedRestores extends PlayedRestores {
+  writes = 0;
+  /** The answer of the next Job that ends. */
+  answer: object = { ...GOOD_RESULT, refused: ["view shop.broken"] };
+
+  failWrite(number: number, when: "before" | "after"): void {
+    const wrap = (target: object, method: string): void => {
+      const original = Reflect.get(target, method).bind(target);
+      Reflect.set(target, method, async (...parameters: unknown[]) => {
+        const fails = ++this.writes === number;
+        if (fails && when === "before") throw new Error("injected");
+        const result = await original(...parameters);
+        if (fails) throw new Error("injected");
+        return result;
+      });
+    };
+    for (const method of ["create", "apply", "patch", "delete"]) wrap(this.kube, method);
+    for (const method of ["restore", "transfer"]) wrap(this.agents, method);
+  }
+
+  /** Runs the controller, and plays Kubernetes and the Jobs between the runs. */
+  async runUntil(isDone: () => boolean, playAgents?: () => void): Promise<void> {
+    for (let run = 0; run < RUNS_MAX; run += 1) {
+      await this.run().catch((error: Error) => expect(error.message).toContain("injected"));
+      if (isDone()) return;
+      const conditions = [{ type: "Ready", status: "True", reason: GOOD, message: "" }];
+      for (const user of this.kube.all("MySQLUser"))
+        this.kube.put({ ...user, status: { conditions } } as KubeObject);
+      this.startJobs();
+      for (const { metadata } of this.jobs()) this.end(metadata.name, this.answer);
+      playAgents?.();
+    }
+    throw new Error(`not done after ${RUNS_MAX} runs: ${String(isDone)}`);
+  }
+
+  isIn(...phases: string[]): boolean {
+    return phases.includes(this.stored("back").status?.phase ?? "");
+  }
+}
+
+type Conclusion = "accept" | "revert";
+/** Calls `arm` where the failures are to begin. @returns what must not depend on them */
+type Scenario = (w: InterruptedRestores, arm: () => void) => Promise<unknown>;
+
+const newCluster: Scenario = async (w, arm) => {
+  w.kube.put(sample({ backup: STORES, bootstrap: { restore: { store: "main", path: "5e0c/base/x" } } }));
+  w.answer = { ...GOOD_RESULT, accounts: ["joe@%"] };
+  arm();
+  let hasJobEnded = false;
+  await w.runUntil(
+    () => w.cluster().status?.phase === "Ready",
+    () => {
+      if (!hasJobEnded) expect(w.sets(), "no instance starts before its data are restored").toEqual([]);
+      hasJobEnded ||= w.jobs().length > 0;
+      w.kubernetes();
+      if (w.sets().length > 0) w.serve(VOTERS);
+    },
+  );
+  expect(w.cluster().status?.restored?.accounts).toEqual(["joe@%"]);
+  return Object.keys(w.cluster().status?.restored ?? {}).sort();
+};
+
+const inPlace =
+  (conclude: Conclusion): Scenario =>
+  async (w, arm) => {
+    await w.ready({ backup: STORES });
+    const effects: string[] = [];
+    let handled = 0;
+    const playAgents = (): void => {
+      const { members } = w.agents;
+      const isSwapped = (): boolean =>
+        members.get("shop-1")?.clusterId === w.stored("back").status?.swap?.clusterId;
+      for (const order of w.orders.slice(handled)) {
+        if (order.startsWith("transfer")) w.openMembers("shop-1");
+        else if (order.startsWith("swap") && !isSwapped()) {
+          expect([...members.values()].filter(({ role }) => role === "primary")).toEqual([]);
+          w.exchanged("shop-1");
+          effects.push(order);
+        } else if (effects.at(-1) !== order) effects.push(order);
+      }
+      handled = w.orders.length;
+      if (w.isClosed() && !isSwapped()) w.closeMembers();
+    };
+    w.restore("back");
+    arm();
+    await w.runUntil(() => w.isIn("AwaitingConclusion"), playAgents);
+    w.changeRestore("back", { conclude });
+    await w.runUntil(() => w.isIn("Accepted", "Reverted") && !w.isClosed(), playAgents);
+    playAgents();
+    expect(effects).toEqual([
+      "swap prepared of shop-1",
+      ...(conclude === "revert" ? ["swap former of shop-1"] : []),
+      "discard former of shop-1",
+    ]);
+    return w.told("back");
+  };
+
+const singleDatabases =
+  (conclude: Conclusion): Scenario =>
+  async (w, arm) => {
+    await w.ready({ backup: STORES });
+    w.restore("back", { databases: ["shop"] });
+    arm();
+    await w.runUntil(() => w.isIn("AwaitingConclusion"));
+    await w.runUntil(() => w.kube.all("MySQLUser").length === 0);
+    expect(w.told("back")).toContain("view shop.broken");
+    w.changeRestore("back", { conclude });
+    await w.runUntil(() => w.isIn("Accepted", "Reverted"));
+    expect(w.kube.all("MySQLUser")).toEqual([]);
+    return w.told("back");
+  };
+
+test.each<[string, Scenario]>([
+  ["into a new cluster", newCluster],
+  ["in place that is accepted", inPlace("accept")],
+  ["in place that is reverted", inPlace("revert")],
+  ["of single databases that is accepted", singleDatabases("accept")],
+  ["of single databases that is reverted", singleDatabases("revert")],
+])(
+  "a restore %s completes whichever write fails",
+  async (_, scenario) => {
+    const undisturbed = new InterruptedRestores();
+    const expected = await scenario(undisturbed, () => undisturbed.failWrite(0, "before"));
+    expect(undisturbed.writes).toBeGreaterThan(10);
+    for (let number = 1; number <= undisturbed.writes; number += 1)
+      for (const when of ["before", "after"] as const) {
+        const w = new InterruptedRestores();
+        await expect(
+          scenario(w, () => w.failWrite(number, when)),
+          `failure ${when} write ${number}`,
+        ).resolves.toEqual(expected);
+      }
+  },
+  300_000,
+);
+
+test("keeps the error of a failed exchange visible until a retry succeeds", async () => {
+  const w = new InterruptedRestores();
+  const failed = () => w.stored("back").status?.conditions?.find(({ type }) => type === "Failed");
+  const isTaking = (): boolean => w.told("back").includes("Waits for Job take-");
+  await w.ready({ backup: STORES });
+  w.restore("back", { databases: ["shop"] });
+  await w.runUntil(isTaking);
+  w.answer = { error: "The tables are locked." };
+  await w.runUntil(() => !isTaking());
+  w.nowMs += 61_000;
+  await w.runUntil(isTaking);
+  expect(failed()).toMatchObject({ status: "False", reason: "Error", message: "The tables are locked." });
+  w.answer = { refused: [] };
+  await w.runUntil(() => w.isIn("AwaitingConclusion"));
+  expect(failed()?.reason).toBe(GOOD);
+});
