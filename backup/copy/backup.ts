@@ -7,6 +7,8 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { BackupConfig, BackupPart, DumpManifest, Manifest } from "../../api/wire/backups";
+import { parseGtidSet } from "../../api/mysql/gtid";
+import { readBackupStamp } from "../binlogs/commitStamps";
 import { readKey, sealed } from "../catalog/encryption";
 import { keyOf, MANIFEST, missingOf } from "../catalog/layout";
 import { formatManifest } from "../catalog/manifest";
@@ -119,6 +121,7 @@ async function copyAndStore(work: Work): Promise<Manifest> {
   const whose = await closedBy(data);
   const entries = await entriesOf(data);
   const dataBytes = entries.reduce((sum, { bytes }) => sum + bytes, 0);
+  const lastTransaction = await readBackupStamp(config, parseGtidSet(gtids), begunAt);
   progress.phase("storing", dataBytes);
   const parts = await storeStream(archive(data, entries), { config, around, key });
   const { clusterId, cluster, namespace, backup, source } = config;
@@ -127,6 +130,7 @@ async function copyAndStore(work: Work): Promise<Manifest> {
     ...{ version, source: source.instance, begunAt, endedAt: new Date().toISOString() },
     ...{ dataBytes, storedBytes: parts.reduce((sum, { bytes }) => sum + bytes, 0), parts },
     ...{ options, ...(whose && { closedBy: whose }) },
+    ...(lastTransaction && { lastTransaction }),
   };
   return conclude(manifest, { config, around, key });
 }

@@ -19,6 +19,7 @@ import {
 import { POD_PATHS } from "../../api/wire/paths";
 import type { Manifest } from "../../api/wire/backups";
 import type { SnapshotConfig } from "../../api/wire/snapshots";
+import { readBackupStamp } from "../binlogs/commitStamps";
 import { withIneffective } from "../binlogs/withoutEffect";
 import { entriesOf, isOfData } from "./archive";
 import { conclude, madeOnce, type Surroundings, type Work } from "./backup";
@@ -84,11 +85,13 @@ async function prove({ config, around, account, key }: Work<SnapshotConfig>): Pr
   const gtids = formatGtidSet(await withIneffective(config, parseGtidSet(opened.gtids)));
   const whose = await closedBy(datadir);
   const dataBytes = (await entriesOf(datadir)).reduce((sum, { bytes }) => sum + bytes, 0);
+  const lastTransaction = await readBackupStamp(config, parseGtidSet(gtids), begunAt);
   const { clusterId, cluster, namespace, backup, snapshot, takenOf } = config;
   const manifest: Manifest = {
     ...{ format: 3, snapshot, clusterId, cluster, namespace, backup, gtids },
     ...{ version, source: takenOf, begunAt, endedAt: new Date().toISOString() },
     ...{ dataBytes, storedBytes: 0, parts: [], options, ...(whose && { closedBy: whose }) },
+    ...(lastTransaction && { lastTransaction }),
   };
   return conclude(manifest, { config, around, key });
 }
