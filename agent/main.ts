@@ -80,11 +80,10 @@ async function main(): Promise<void> {
   };
   process.on("uncaughtException", fatal);
   process.on("unhandledRejection", fatal);
-  const exchanged = await finishSwap(env.paths, () => endMysqld(env.paths.supervisorSocket));
-  if (exchanged) {
-    log.warn(exchanged, "restore in place: the data were exchanged");
-    await keepLogKeys(env, exchanged, log);
-  }
+  const exchanged = await finishSwap(env.paths, () => endMysqld(env.paths.supervisorSocket), {
+    afterMove: (order) => keepLogKeys(env, order, log),
+  });
+  if (exchanged) log.warn(exchanged, "restore in place: the data were exchanged");
   const store = await openStore(env.paths.agentState, env.instance);
   const intents = await openIntentStore(env.paths.agentState, () => store.durable.clusterId);
   const certificates = await watchCertificates(env.paths.agentTls, log);
