@@ -187,6 +187,12 @@ spec:
                   minLength: 1
                   maxLength: 512
                   description: Engine image to run instead of the one that belongs to the version. A change restarts the instances one by one, the primary last.
+                imageCatalogScope:
+                  type: string
+                  enum: [installation, namespace]
+                  description: >-
+                    Where imageCatalog is read: in Porpoise's namespace or in this one. When absent, a cluster keeps the catalog
+                    that it uses, and a new cluster prefers the installation's. Whoever can write that ConfigMap chooses the image.
                 imageCatalog:
                   type: string
                   minLength: 1
@@ -1773,7 +1779,7 @@ spec:
                             minLength: 1,
                             maxLength: 63,
                             x-kubernetes-validations: *objectName,
-                            description: "Its namespace, where it is another; its allowedNamespaces must name this one.",
+                            description: "Namespace of that cluster, if different. Its trustedNamespaces must list this one; allowedNamespaces is enough if you may edit that cluster.",
                           }
                         endpoints: &sourceEndpoints
                           type: array
@@ -2585,7 +2591,8 @@ spec:
                   maxItems: 256
                   description: >-
                     Other namespaces whose objects may do all that those of this one may; "*" is all. Besides what allowedNamespaces
-                    gives: accounts on the whole server and with roles, adopt, and restores.
+                    gives: accounts on the whole server and with roles, adopt, restores, replica clusters and clones, and operations that
+                    choose an image, reconfigure, promote or accept data loss.
                   x-kubernetes-list-type: set
                   items: { type: string, minLength: 1, maxLength: 63 }
                 inheritedMetadata:
@@ -2967,6 +2974,30 @@ spec:
                   properties:
                     issuer: { type: string, maxLength: 512, description: Who signed it. }
                     notAfter: { type: string, format: date-time, description: When it expires. }
+                access:
+                  type: object
+                  description: Access to clusters in other namespaces.
+                  properties:
+                    approvals:
+                      type: array
+                      maxItems: 32
+                      description: Clusters that this one may follow or clone while their allowedNamespaces lists this namespace.
+                      items:
+                        type: object
+                        required: [action, cluster]
+                        properties:
+                          action:
+                            type: string
+                            enum: [replicate, clone]
+                            description: What was approved. Replication is approved in both directions.
+                          cluster:
+                            type: string
+                            maxLength: 128
+                            description: Namespace and name of the other cluster, such as east/shop.
+                          approvedBy:
+                            type: string
+                            maxLength: 256
+                            description: The user who could edit both clusters. Absent if the relationship predates release 0.4.0.
                 replicaOf:
                   type: object
                   description: The cluster that this one follows, or is about to.

@@ -1212,7 +1212,7 @@ export interface MySQLClusterSpecBootstrapCloneTls {
 export interface MySQLClusterSpecBootstrapClone {
   /** A MySQLCluster. */
   readonly cluster?: string;
-  /** Its namespace, where it is another; its allowedNamespaces must name this one. */
+  /** Namespace of that cluster, if different. Its trustedNamespaces must list this one; allowedNamespaces is enough if you may edit that cluster. */
   readonly namespace?: string;
   /** Servers elsewhere, instead of cluster. */
   readonly endpoints?: readonly MySQLClusterSpecBootstrapCloneEndpointsItem[];
@@ -1259,7 +1259,7 @@ export interface MySQLClusterSpecReplicaOfTls {
 export interface MySQLClusterSpecReplicaOf {
   /** A MySQLCluster. */
   readonly cluster?: string;
-  /** Its namespace, where it is another; its allowedNamespaces must name this one. */
+  /** Namespace of that cluster, if different. Its trustedNamespaces must list this one; allowedNamespaces is enough if you may edit that cluster. */
   readonly namespace?: string;
   /** Servers elsewhere, instead of cluster. */
   readonly endpoints?: readonly MySQLClusterSpecReplicaOfEndpointsItem[];
@@ -1778,6 +1778,8 @@ export interface MySQLClusterSpec {
   readonly version?: number | string;
   /** Engine image to run instead of the one that belongs to the version. A change restarts the instances one by one, the primary last. */
   readonly image?: string;
+  /** Where imageCatalog is read: in Porpoise's namespace or in this one. When absent, a cluster keeps the catalog that it uses, and a new cluster prefers the installation's. Whoever can write that ConfigMap chooses the image. */
+  readonly imageCatalogScope?: "installation" | "namespace";
   /** ConfigMap that says which image belongs to which version, in this namespace or, for the whole installation, in Porpoise's. When an entry changes, its clusters follow one after the other. */
   readonly imageCatalog?: string;
   /** When the nodes pull the image; Kubernetes' default when absent. */
@@ -1846,7 +1848,7 @@ export interface MySQLClusterSpec {
   readonly paused?: boolean;
   /** Other namespaces whose objects may name this cluster; "*" is all. They can operate it, back it up, make databases, and have accounts on databases that they name, but no more (docs/security.md, Other namespaces). */
   readonly allowedNamespaces?: readonly string[];
-  /** Other namespaces whose objects may do all that those of this one may; "*" is all. Besides what allowedNamespaces gives: accounts on the whole server and with roles, adopt, and restores. */
+  /** Other namespaces whose objects may do all that those of this one may; "*" is all. Besides what allowedNamespaces gives: accounts on the whole server and with roles, adopt, restores, replica clusters and clones, and operations that choose an image, reconfigure, promote or accept data loss. */
   readonly trustedNamespaces?: readonly string[];
   /** Labels and annotations on all objects that Porpoise creates for this cluster, including its pods, which a change restarts. Secrets and volumes get them only when they are created. */
   readonly inheritedMetadata?: MySQLClusterSpecInheritedMetadata;
@@ -2051,6 +2053,21 @@ export interface MySQLClusterStatusTls {
   readonly notAfter?: string;
 }
 
+export interface MySQLClusterStatusAccessApprovalsItem {
+  /** What was approved. Replication is approved in both directions. */
+  readonly action: "replicate" | "clone";
+  /** Namespace and name of the other cluster, such as east/shop. */
+  readonly cluster: string;
+  /** The user who could edit both clusters. Absent if the relationship predates release 0.4.0. */
+  readonly approvedBy?: string;
+}
+
+/** Access to clusters in other namespaces. */
+export interface MySQLClusterStatusAccess {
+  /** Clusters that this one may follow or clone while their allowedNamespaces lists this namespace. */
+  readonly approvals?: readonly MySQLClusterStatusAccessApprovalsItem[];
+}
+
 /** The cluster that this one follows, or is about to. */
 export interface MySQLClusterStatusReplicaOf {
   /** Waiting, CatchingUp, Following, Stalled; HandingOver, while the writer changes; Writing, until this one has given the writes away; Returning, after the other has taken them by force. */
@@ -2133,6 +2150,8 @@ export interface MySQLClusterStatus {
   readonly restored?: MySQLClusterStatusRestored;
   /** The certificate that MySQL presents. */
   readonly tls?: MySQLClusterStatusTls;
+  /** Access to clusters in other namespaces. */
+  readonly access?: MySQLClusterStatusAccess;
   /** The cluster that this one follows, or is about to. */
   readonly replicaOf?: MySQLClusterStatusReplicaOf;
   /** Options of [mysqld] as computed, those of config included. */
