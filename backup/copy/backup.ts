@@ -19,10 +19,10 @@ import { closedBy } from "./closedBy";
 import { connectDonor, readAccount, type Donor } from "./donor";
 import { deleteBackup, objectsIn, readManifest } from "./storedBackups";
 import { PASSING, programOf, type Program } from "./mysqld";
-import { openData } from "./opened";
 import { paceOf } from "./pace";
 import { storeParts, type PartsOptions } from "./parts";
 import type { Progress } from "./progress";
+import { verifyCopy } from "./verify";
 import { AS_IT_IS, compressed } from "./zstd";
 
 export interface Surroundings {
@@ -117,7 +117,8 @@ async function copyAndStore(work: Work): Promise<Manifest> {
   const { config, around, key, data } = work;
   const { progress } = around;
   const { program, begunAt, version, options } = await copySource(work);
-  const { gtids } = await openData(program, data, { ...options, ...PASSING });
+  const copy = { program, datadir: data, options: { ...options, ...PASSING } };
+  const { gtids } = await verifyCopy(copy, config.source.instance);
   const whose = await closedBy(data);
   const entries = await entriesOf(data);
   const dataBytes = entries.reduce((sum, { bytes }) => sum + bytes, 0);

@@ -26,7 +26,8 @@ import { conclude, madeOnce, type Surroundings, type Work } from "./backup";
 import { closedBy } from "./closedBy";
 import { connectDonor } from "./donor";
 import { FOREIGN_DATA, Mysqld, PASSING, programOf, type Options, type Program } from "./mysqld";
-import { openData, removeFrom } from "./opened";
+import { removeFrom } from "./opened";
+import { verifyCopy } from "./verify";
 import type { Progress } from "./progress";
 import { readManifest } from "./storedBackups";
 
@@ -81,7 +82,7 @@ async function prove({ config, around, account, key }: Work<SnapshotConfig>): Pr
   const program = programOf(config, signal);
   const datadir = datadirOn(config.scratch);
   await recover(program, datadir, { options });
-  const opened = await openData(program, datadir, { ...options, ...PASSING });
+  const opened = await verifyCopy({ program, datadir, options: { ...options, ...PASSING } }, config.takenOf);
   const gtids = formatGtidSet(await withIneffective(config, parseGtidSet(opened.gtids)));
   const whose = await closedBy(datadir);
   const dataBytes = (await entriesOf(datadir)).reduce((sum, { bytes }) => sum + bytes, 0);

@@ -37,6 +37,7 @@ import type { Random } from "../../testkit/random";
 import { following, input as now, K, leading, member } from "../samples/raft";
 import { mutated, mutatedJson } from "./mutate";
 import * as samples from "./samples";
+import { checkSpoiltTablespace, spoilTablespace } from "./tablespaces";
 
 export interface Target {
   readonly name: string;
@@ -264,6 +265,7 @@ export const TARGETS: readonly Target[] = [
     spoil: bytes(samples.SQL_FILES),
     read: (file) => whateverTheChunks((size) => textOf(sqlText(inPieces(file, size)))),
   },
+  { name: "tablespaces", spoil: spoilTablespace, read: checkSpoiltTablespace },
   { name: "mysql-logs", spoil: bytes(samples.MYSQL_LOGS), read: mysqlLogs },
 ];
 

@@ -1,0 +1,176 @@
+/** Checks the pages of one InnoDB tablespace, given as a stream of bytes. It does no I/O of its own. */
+import { createDecipheriv } from "node:crypto";
+import { crc32c, verifyChecksum, verifyCompressedChecksum } from "./checksums";
+import { decodePage, isEncryptedPage } from "./decodePage";
+
+/** Returns the master key with this name from the keyring. */
+export type MasterKeys = (name: string) => Buffer | undefined;
+
+export interface CorruptPage {
+  readonly page: number;
+  readonly fault: "checksum" | "misplaced" | "zeroed" | "truncated" | "header" | "key";
+  /** The index that the page claims to belong to. */
+  readonly indexId?: bigint;
+}
+
+export interface TablespaceResult {
+  readonly verified: number;
+  /** Pages written with innodb_checksum_algorithm=none. */
+  readonly withoutChecksum: number;
+  /** The check stops at the first corrupt page. */
+  readonly corrupt?: CorruptPage;
+}
+
+/** Offsets in a page. The fields from `spaceId` to `flags` exist in page 0 only. */
+const AT = {
+  number: 4,
+  type: 24,
+  pageSpaceId: 34,
+  spaceId: 38,
+  freeLimit: 50,
+  flags: 54,
+  indexId: 66,
+  extents: 150,
+};
+/** Offsets in an extent descriptor. The bitmap has two bits per page, and the lower one means "free". */
+const EXTENT_AT = { state: 20, bitmap: 24 };
+const INDEX_PAGE_TYPES = [17854, 17855];
+/** Undo tablespaces take their IDs from the top of the range. The `mysql` tablespace is above them. */
+const UNDO_IDS = { first: 0xf000_0000, last: 0xffff_ffef };
+const ZEROS = Buffer.alloc(65_536);
+
+interface Layout {
+  readonly spaceId: number;
+  /** The size of a page in the file. */
+  readonly pageBytes: number;
+  /** ROW_FORMAT=COMPRESSED. */
+  readonly isCompressed: boolean;
+  readonly extentPages: number;
+  readonly descriptorBytes: number;
+  /** No page from this number on has been allocated. */
+  readonly freeLimit: number;
+}
+
+function parseLayout(header: Buffer): Layout | undefined {
+  const flags = header.readUInt32BE(AT.flags);
+  const [compressedShift, shift] = [(flags >> 1) & 15, (flags >> 6) & 15 || 5];
+  if (shift < 3 || shift > 7 || compressedShift > Math.min(shift, 5)) return undefined;
+  const extentPages = Math.max(64, 2 ** 20 / (512 << shift));
+  return {
+    spaceId: header.readUInt32BE(AT.spaceId),
+    pageBytes: 512 << (compressedShift || shift),
+    isCompressed: compressedShift > 0,
+    extentPages,
+    descriptorBytes: EXTENT_AT.bitmap + extentPages / 4,
+    freeLimit: header.readUInt32BE(AT.freeLimit),
+  };
+}
+
+/**
+ * Page 0 holds, after its extent descriptors: a marker (3 bytes), the master key's number (4) and server
+ * UUID (36), the encrypted tablespace key and IV (64), and their checksum (4).
+ */
+function unwrapKey(firstPage: Buffer, layout: Layout, masterKeys: MasterKeys): Buffer | undefined {
+  const info = firstPage.subarray(
+    AT.extents + (layout.descriptorBytes * layout.pageBytes) / layout.extentPages,
+  );
+  if (info.toString("latin1", 0, 3) !== "lCC") return undefined;
+  const master = masterKeys(`INNODBKey-${info.toString("latin1", 7, 43)}-${info.readUInt32BE(3)}`);
+  if (master?.length !== 32) return undefined;
+  const key = createDecipheriv("aes-256-ecb", master, null)
+    .setAutoPadding(false)
+    .update(info.subarray(43, 107));
+  return crc32c(key) === info.readUInt32BE(107) ? key : undefined;
+}
+
+class PageScanner {
+  readonly counts = { verified: 0, withoutChecksum: 0 };
+  /** The number of the next page. */
+  position = 0;
+  private key: Buffer | undefined;
+  /** The page with the extent descriptors for the current position. */
+  private descriptors: Buffer = ZEROS;
+
+  constructor(
+    readonly layout: Layout,
+    private readonly masterKeys: MasterKeys,
+  ) {}
+
+  check(stored: Buffer): CorruptPage | undefined {
+    const { spaceId, pageBytes, extentPages } = this.layout;
+    const page = this.position++;
+    // Before MySQL 8.0.20 these two extents were the doublewrite buffer, with copies of other files' pages.
+    if (spaceId === 0 && page >= extentPages && page < 3 * extentPages) return undefined;
+    if (stored.equals(ZEROS.subarray(0, pageBytes)))
+      return this.mustExist(page) ? { page, fault: "zeroed" } : undefined;
+    if (isEncryptedPage(stored) && this.key === undefined) return { page, fault: "key" };
+    const decoded = decodePage(stored, this.key);
+    return decoded === undefined ? { page, fault: "checksum" } : this.checkDecoded(page, decoded);
+  }
+
+  private checkDecoded(page: number, decoded: Buffer): CorruptPage | undefined {
+    const { spaceId, pageBytes, isCompressed } = this.layout;
+    const result = (isCompressed ? verifyCompressedChecksum : verifyChecksum)(decoded);
+    if (result === "invalid") {
+      const isIndexPage = INDEX_PAGE_TYPES.includes(decoded.readUInt16BE(AT.type));
+      return {
+        page,
+        fault: "checksum",
+        ...(isIndexPage && { indexId: decoded.readBigUInt64BE(AT.indexId) }),
+      };
+    }
+    const isInPlace =
+      decoded.readUInt32BE(AT.number) === page && decoded.readUInt32BE(AT.pageSpaceId) === spaceId;
+    if (!isInPlace && this.mustExist(page)) return { page, fault: "misplaced" };
+    if (page === 0) this.key = unwrapKey(decoded, this.layout, this.masterKeys);
+    if (page % pageBytes === 0) this.descriptors = decoded;
+    this.counts[result === "valid" ? "verified" : "withoutChecksum"] += 1;
+    return undefined;
+  }
+
+  /** Whether the page is allocated. The system and undo tablespaces may allocate pages without writing them. */
+  mustExist(page: number): boolean {
+    const { spaceId, pageBytes, extentPages, descriptorBytes, freeLimit } = this.layout;
+    if (page === 0) return true;
+    if (page >= freeLimit || spaceId === 0 || (spaceId >= UNDO_IDS.first && spaceId <= UNDO_IDS.last))
+      return false;
+    // One descriptor page describes as many pages as a page has bytes.
+    const index = page % pageBytes;
+    if (index === 0) return true;
+    const extent = this.descriptors.subarray(AT.extents + descriptorBytes * Math.floor(index / extentPages));
+    const bit = 2 * (index % extentPages);
+    const isFree = ((extent.readUInt8(EXTENT_AT.bitmap + (bit >> 3)) >> (bit & 7)) & 1) === 1;
+    return extent.readUInt32BE(EXTENT_AT.state) !== 0 && !isFree;
+  }
+}
+
+/** The tablespace must need no crash recovery. Chunks may have any size. @throws only what `chunks` throws */
+export async function checkTablespace(
+  chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
+  masterKeys: MasterKeys,
+): Promise<TablespaceResult> {
+  let scanner: PageScanner | undefined;
+  let rest: Buffer = Buffer.alloc(0);
+  for await (const chunk of chunks) {
+    rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
+    if (scanner === undefined) {
+      if (rest.length < AT.extents) continue;
+      const layout = parseLayout(rest);
+      if (layout === undefined) break;
+      scanner = new PageScanner(layout, masterKeys);
+    }
+    const { pageBytes } = scanner.layout;
+    for (; rest.length >= pageBytes; rest = rest.subarray(pageBytes)) {
+      const corrupt = scanner.check(rest.subarray(0, pageBytes));
+      if (corrupt) return { ...scanner.counts, corrupt };
+    }
+  }
+  if (scanner === undefined)
+    return { verified: 0, withoutChecksum: 0, corrupt: { page: 0, fault: "header" } };
+  // At the latest, this loop ends at the next descriptor page.
+  for (let page = scanner.position; page < Math.max(1, scanner.layout.freeLimit); page += 1) {
+    if (scanner.mustExist(page)) return { ...scanner.counts, corrupt: { page, fault: "truncated" } };
+    if (page % scanner.layout.pageBytes === 0) break;
+  }
+  return scanner.counts;
+}
