@@ -2,6 +2,7 @@
 import * as path from "node:path";
 import { instanceOfMember } from "../api/kinds/names";
 import { readsScrypt } from "../api/wire/earlierReleases";
+import { POD_PATHS } from "../api/wire/paths";
 import { encryptionOf, hostOf, type AgentEnv } from "./env";
 import type { IntentStore } from "./http/intent";
 import type { Log } from "./log";
@@ -46,6 +47,7 @@ export async function mysqlOptions(
       agentTls: paths.agentTls,
     },
     command: env.mysqld,
+    isOutsidePod: paths.config !== POD_PATHS.config,
     serverId: env.serverId,
     port: env.mysqlPort,
     bindAddress: env.listen ?? "*",

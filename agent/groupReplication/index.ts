@@ -2,12 +2,14 @@
 import { rm } from "node:fs/promises";
 import { errorText } from "../../api/kinds/errorText";
 import { parseGtidSet } from "../../api/mysql/gtid";
-import { boot, bootForClone, openFenceSessions, removeDoublewriteFiles, unlogged } from "../mysqld/boot";
+import { boot, bootForClone, openFenceSessions, removeDoublewriteFiles } from "../mysqld/boot";
 import { closeGate } from "../mysqld/gate";
 import type { MysqlOptions } from "../mysqld/options";
 import type { Session } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { refuseWrites, replicationAccount, setGlobals } from "../mysqld/sql";
+import { isStartupUnfinished, reapplyStartupSettings, resumeStartup } from "../mysqld/startupSteps";
+import { unlogged } from "../mysqld/unlogged";
 import { Counts } from "../replication/counts";
 import { KeptMysqld } from "../replication/keptMysqld";
 import { afterLook, UNKNOWN_LAG } from "../replication/lag";
@@ -87,10 +89,17 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     if (state.kind !== "serve") return false;
     await this.server.endPreviousAgent();
     await openFenceSessions(this.server);
+    if (await isStartupUnfinished(this.server)) return false; // `start` completes it.
+    reapplyStartupSettings(this.server);
     return true;
   }
 
   async start({ isGivenUp }: { readonly isGivenUp: boolean }): Promise<{ readonly copied: boolean }> {
+    if ((await this.server.state()).kind === "serve") {
+      await this.server.withoutExitReports(() => resumeStartup(this.server, () => this.stopGroup()));
+      this.keeper.set();
+      return { copied: false };
+    }
     await this.server.gone();
     const copied = (await this.server.state()).lastExit?.code === STARTS_AGAIN;
     await this.server.withoutExitReports(async () => {
@@ -99,6 +108,11 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     });
     this.keeper.set();
     return { copied };
+  }
+
+  private async stopGroup(): Promise<void> {
+    await this.leaveSite();
+    await this.server.session("group").query(STOP_GROUP, START_MS);
   }
 
   async empty(): Promise<void> {

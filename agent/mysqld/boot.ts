@@ -4,23 +4,15 @@ import { dirname, join } from "node:path";
 import { errorText } from "../../api/kinds/errorText";
 import { syncPath } from "../../api/wire/syncPath";
 import { dataOptions, initialiseArguments } from "./config";
-import { exemptFromPolicies, readNotExempt } from "./accountPolicies";
 import type { Secrets } from "./options";
-import { changedOptions, saveLastGood, readLastGood } from "./lastGoodOptions";
-import { encryptData } from "./encryptData";
+import { changedOptions, readLastGood } from "./lastGoodOptions";
 import { KeyringClosed } from "../../keyring/sealed";
 import type { Server } from "./server";
-import type { Row } from "./session";
-import { tellSeriesOptions } from "./ofSeries";
-import { firstBoot, ownAccounts } from "./sql";
-import { presentAccounts, READ_FORMER } from "./restoredAccounts";
-import { readsBothKinds } from "./redoChecksums";
+import { firstBoot } from "./sql";
 import { EndedEarly, serve, whyEnded } from "./serve";
+import { abortStartup, completeStartup, markStartupPending, StartupStepFailed } from "./startupSteps";
 import { timeZoneStatements } from "../../api/mysql/timeZones";
-import { setTimeZone } from "./timeZones";
-import { forgetAccounts, keptAccounts } from "./keptAccounts";
 import { withTimeout } from "../timeout";
-import { userOption } from "./userOption";
 
 /** MySQL's own tables: no server starts without them. */
 const DICTIONARY = "mysql.ibd";
@@ -45,7 +37,8 @@ export async function assertData({ options }: Server): Promise<void> {
 
 /**
  * Starts mysqld, and makes its data directory first when there is none. If it does not start with its
- * options, it gets the previous ones (lastGoodOptions.ts). @throws Error when mysqld ends instead; DataLost
+ * options, it gets the previous ones (lastGoodOptions.ts). @throws Error when mysqld ends instead; DataLost;
+ * StartupStepFailed
  */
 export async function boot(server: Server): Promise<void> {
   const { datadir } = server.options.paths;
@@ -72,74 +65,12 @@ async function bootWith(server: Server, userConfig: string): Promise<void> {
   await server.writeConfig(userConfig);
   // Before mysqld can write anything: a power cut from here on is one of a running server.
   await options.host.saveHost({ ...options.host.host, bootId: options.bootId, running: true });
-  await serve(server);
-  await assertClosed(server);
-  await encryptData(server, (statements) => unlogged(server, statements));
-  if (options.host.restored || options.host.host.oldAccounts) await takeOverAccounts(server);
-  await settle(server, userConfig);
-  await server.readMembersPort("control");
-  await saveProven(options.paths.datadir, userConfig).catch(() => undefined); // On a full disk say.
-  await server.openSessions(["control", "fence", "nudge0"]);
-  server.keepSessions("replica");
-}
-
-/** A redo log without checksums needs the options before until its pages are written (redoChecksums.ts). */
-async function saveProven(datadir: string, userConfig: string): Promise<void> {
-  if (readsBothKinds(await readLastGood(datadir)).length === 0) await saveLastGood(datadir, userConfig);
-}
-
-/**
- * Gives the accounts of a backup the passwords of this cluster, before any client is let in. The other
- * members copy them with the data.
- */
-async function takeOverAccounts(server: Server): Promise<void> {
-  const { secrets, rootHosts, paths } = server.options;
-  await bringKept(server);
-  const former = await server.session("control").query(READ_FORMER);
-  await unlogged(server, presentAccounts(await secrets(), rootHosts, former));
-  server.options.log("the data of the backup has the accounts of this cluster", { former });
-  const { oldAccounts, ...host } = server.options.host.host;
-  if (oldAccounts) await server.options.host.saveHost(host);
-  await forgetAccounts(paths);
-}
-
-/**
- * After a restore in place. Without them the cluster serves all the same, with the accounts of the backup.
- */
-async function bringKept(server: Server): Promise<void> {
-  const { secrets, paths, log } = server.options;
-  const query = (statement: string) => server.session("control").query(statement);
-  try {
-    const place = { query, secrets: await secrets(), datadir: paths.datadir };
-    const statements = await keptAccounts(place);
-    if (statements.length > 0) await unlogged(server, statements);
-  } catch (error) {
-    log("the accounts are those of the other data", { error: errorText(error) });
-  }
-}
-
-/** Settings of this mysqld alone, while it lets no client in. */
-async function settle(server: Server, userConfig: string): Promise<void> {
-  const session = server.session("control");
-  const own = ownAccounts(await server.options.secrets());
-  const bound = await session.query(readNotExempt(own));
-  if (bound.length > 0) await unlogged(server, [exemptFromPolicies(own, bound)]);
-  await tellSeriesOptions(server, userConfig);
-  const zone = userOption(userConfig, "default_time_zone");
-  if (zone === undefined) return;
-  const refused = await setTimeZone(session, zone, (statements) => unlogged(server, statements));
-  if (refused !== undefined) server.refusedOptions = { ...server.refusedOptions, default_time_zone: refused };
-}
-
-/** Writes without the binary log. However it ends, this server stays closed. @throws the server's error */
-export async function unlogged(server: Server, statements: readonly string[]): Promise<void> {
-  const session = server.session("control");
-  await session.batch(["SET GLOBAL super_read_only=OFF", "SET SESSION sql_log_bin=0"]);
-  try {
-    for (const statement of statements) await session.query(statement);
-  } finally {
-    await session.batch(["ROLLBACK", "SET SESSION sql_log_bin=1", "SET GLOBAL super_read_only=ON"]);
-  }
+  await markStartupPending(server);
+  await serve(server).catch(async (error: unknown) => {
+    if (server.runningPid === undefined) throw error;
+    await abortStartup(server, "logging in to mysqld", error);
+  });
+  await completeStartup(server, userConfig);
 }
 
 /**
@@ -164,7 +95,8 @@ export async function bootForClone(server: Server): Promise<boolean> {
   const aside = `${datadir}.old`;
   const booted = boot(server).then(() => true);
   const whole = await booted.catch(async (error: unknown) => {
-    if ((await server.state()).pid !== undefined) throw error; // It runs, and does not let the agent in.
+    // mysqld can read these data, so they are kept until a donor has answered.
+    if (error instanceof StartupStepFailed || (await server.state()).pid !== undefined) throw error;
     if (error instanceof KeyringClosed) throw error; // The data are good: they only lack the user's key.
     server.options.log("mysqld does not start on data that are given up: it begins anew", {
       error: errorText(error),
@@ -222,23 +154,6 @@ async function initialise(server: Server): Promise<void> {
   await rm(join(temporary, "auto.cnf"), { force: true });
   await rename(temporary, datadir); // Replaces an empty directory.
   await syncPath(dirname(datadir)); // Before the record says that there are data.
-}
-
-const CLOSED =
-  "SELECT @@global.super_read_only super_read_only, @@global.offline_mode offline_mode, 1 - @@global.rpl_semi_sync_source_enabled no_semi_sync, @@global.gtid_mode = 'ON' gtid_mode, 1 - @@global.persisted_globals_load no_persisted";
-
-/** A mysqld that booted open, for whatever reason, is killed at once. @throws Error naming what was open. */
-async function assertClosed(server: Server): Promise<void> {
-  const open = openSettings(await server.session("control").row(CLOSED));
-  if (open.length === 0) return;
-  await server.kill();
-  throw new Error(`mysqld booted open and was killed: ${open.join(", ")}`);
-}
-
-export function openSettings(row: Row): string[] {
-  return Object.entries(row)
-    .filter(([, value]) => Number(value) !== 1)
-    .map(([name]) => name);
 }
 
 /** The server's identity, whether it runs or not. */

@@ -10,6 +10,7 @@ import { bareOption } from "../../api/mysql/options";
 import { DISABLED_ENGINES, SQL_MODE } from "../../api/mysql/ownData";
 import { parseMysqlSize } from "../../api/kinds/quantity";
 import { entranceOptions, tlsFiles } from "./entrance";
+import { filterUserConfig } from "./filterUserConfig";
 import { connectionOptions } from "./ownConnections";
 import type { MysqlOptions, MysqlPaths } from "./options";
 import { userOption } from "./userOption";
@@ -78,6 +79,7 @@ export type ConfigInput = Pick<
   | "address"
   | "durability"
   | "config"
+  | "isOutsidePod"
 >;
 
 function ownOptions(input: ConfigInput): Readonly<Record<string, string>> {
@@ -176,8 +178,9 @@ export const stackOption = (asked: string | undefined): Readonly<Record<string, 
     ? { thread_stack: String(STACK) }
     : {};
 
-/** The whole file. `user` is my.cnf text, with or without section headers. */
-export function renderConfig(user: string, input: ConfigInput): string {
+/** The whole file. `userConfig` is my.cnf text, with or without section headers. */
+export function renderConfig(userConfig: string, input: ConfigInput): string {
+  const user = filterUserConfig(userConfig, input).text;
   return [
     "# Made by the Porpoise agent at each start of mysqld; changes are lost.",
     "[mysqld]",

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { encrypting } from "./encryptData";
 
-test("what would refuse a change gives way for as long as it takes, and MySQL's own tables come last", () => {
+test("moves tables out of the system tablespace, and encrypts the mysql tablespace last", () => {
   const statements = encrypting({
     readOnly: [{ name: "closed" }],
     databases: [{ name: "closed" }, { name: "a-b" }],
@@ -13,16 +13,13 @@ test("what would refuse a change gives way for as long as it takes, and MySQL's 
     ],
     shared: [{ name: "a@002db/gr@1i@1je" }],
   });
-  expect(statements.slice(1, -1)).toEqual([
-    "ALTER DATABASE `closed` READ ONLY=0",
+  expect(statements).toEqual([
     "ALTER DATABASE `closed` ENCRYPTION='Y'",
     "ALTER DATABASE `a-b` ENCRYPTION='Y'",
     "ALTER TABLESPACE `together` ENCRYPTION='Y'",
     "ALTER TABLE `closed`.`t` ENCRYPTION='Y'",
     "ALTER TABLE `a-b`.`größe` TABLESPACE=innodb_file_per_table ENCRYPTION='Y'",
     "ALTER TABLE `a-b`.```odd``` ENCRYPTION='Y'",
-    "ALTER DATABASE `closed` READ ONLY=1",
-    "DROP TABLE porpoise.read_only_database",
     "ALTER TABLESPACE mysql ENCRYPTION='Y'",
   ]);
 });

@@ -3,32 +3,45 @@
  * before it lets any client in. Data that mysqld has just made are not: it makes them without a keyring.
  * Those of a backup may be people's.
  */
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { escapeId } from "mysql2";
-import type { Server } from "./server";
-import type { Session } from "./session";
+import { errorText } from "../../api/kinds/errorText";
+import { SET_SESSION_OPTIONS } from "./connect";
+import { withoutValues, type Server } from "./server";
+import { isRejection, type Session } from "./session";
+import { readTablespaces } from "./tablespaces";
+import { unlogged, withoutBinlog } from "./unlogged";
 
-/** Runs statements that concern this server alone. */
-type Unlogged = (statements: readonly string[]) => Promise<void>;
-
-/** MySQL's own tables come last: once they are encrypted, all is. */
 const IS_PLAIN =
   "SELECT 1 FROM information_schema.innodb_tablespaces WHERE name = 'mysql' AND encryption = 'N'";
 
+/** Every release encrypts the `mysql` tablespace after the tables. */
+export const isDictionaryPlain = async (session: Session): Promise<boolean> =>
+  (await session.query(IS_PLAIN)).length > 0;
+
 /**
- * Databases that take no changes, for as long as they have to: if this is cut off, the next start knows them.
+ * This table exists until all data are encrypted. Its rows name the read-only databases that are writable
+ * meanwhile, so that a retry makes them read-only again.
  */
 const NOTE = "porpoise.read_only_database";
-const WRITE_NOTE = `CREATE TABLE IF NOT EXISTS ${NOTE} (name VARCHAR(64) PRIMARY KEY) SELECT schema_name name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%'`;
+const HAS_NOTE =
+  "SELECT 1 FROM information_schema.tables WHERE table_schema = 'porpoise' AND table_name = 'read_only_database'";
+const WRITE_NOTE = [
+  `CREATE TABLE IF NOT EXISTS ${NOTE} (name VARCHAR(64) COLLATE utf8mb4_bin PRIMARY KEY)`,
+  `INSERT IGNORE INTO ${NOTE} SELECT schema_name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%'`,
+];
 
 /** One column each: `name`, and of a table `db`. */
 const PLAIN = {
-  readOnly: `SELECT name name FROM ${NOTE}`,
+  readOnly: `SELECT name name FROM ${NOTE} WHERE CAST(name AS BINARY) IN (SELECT CAST(schema_name AS BINARY) FROM information_schema.schemata)`,
   databases:
     "SELECT schema_name name FROM information_schema.schemata WHERE default_encryption = 'NO' AND schema_name NOT IN ('mysql', 'information_schema', 'performance_schema')",
   tablespaces:
     "SELECT name name FROM information_schema.innodb_tablespaces WHERE space_type = 'General' AND encryption = 'N' AND name <> 'mysql'",
   tables:
-    "SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND engine = 'InnoDB' AND table_schema <> 'mysql' AND create_options NOT LIKE '%ENCRYPTION=''Y''%'",
+    "SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND engine = 'InnoDB' AND (table_schema <> 'mysql' OR CAST(CONCAT('mysql/', table_name) AS BINARY) IN (SELECT CAST(name AS BINARY) FROM information_schema.innodb_tablespaces)) AND create_options NOT LIKE '%ENCRYPTION=''Y''%'",
   /** In the system tablespace, which cannot be encrypted: as files are named. */
   shared:
     "SELECT name name FROM information_schema.innodb_tables WHERE space_type = 'System' AND name LIKE '%/%'",
@@ -42,21 +55,62 @@ interface PlainObject {
 
 export type PlainData = Readonly<Record<keyof typeof PLAIN, readonly PlainObject[]>>;
 
-const ROTATE = "ALTER INSTANCE ROTATE INNODB MASTER KEY";
-
-/** @throws the server's error; KeyringClosed */
-export async function encryptData(server: Server, unlogged: Unlogged): Promise<void> {
-  const { keyring } = server;
-  if (keyring === undefined) return;
+/**
+ * Encrypts everything that MySQL can encrypt, and checks the result in the tablespaces. After one complete
+ * run it does nothing, so a table that root later creates with ENCRYPTION='N' stays as it is.
+ *
+ * @param hasServed the cluster already serves these data. A table that cannot be encrypted is then reported
+ * and does not keep the member closed, because only an open cluster lets the user correct it.
+ * @throws Error naming what is still in plain text; the server's error
+ */
+export async function encryptData(server: Server, hasServed: boolean): Promise<void> {
   const session = server.session("control");
-  if ((await session.query(IS_PLAIN)).length > 0) {
-    await unlogged([WRITE_NOTE]);
-    const statements = encrypting(await plainData(session));
-    server.options.log("the data are being encrypted", { statements: statements.length });
-    await unlogged(statements);
-  }
-  if (!(await keyring.isToRotate())) return;
-  await unlogged([ROTATE]);
+  if (!(await isDictionaryPlain(session)) && (await session.query(HAS_NOTE)).length === 0) return;
+  const [rejected] = await withoutBinlog(server, () => alterPlainData(server, session));
+  server.encryptionError = rejected;
+  server.tablespaces = await readTablespaces(session);
+  const { plain, examples } = server.tablespaces;
+  if (plain === 0 && rejected === undefined) return unlogged(server, [`DROP TABLE ${NOTE}`]);
+  const problem = rejected ?? `${examples.join(", ")} stayed in plain text`;
+  const override = join(dirname(server.options.paths.datadir), "allow-plain-tables");
+  if (!hasServed && !existsSync(override))
+    throw new Error(
+      `${problem}. Remove the cause, or create the file ${override} in the pod to start with tables in plain text`,
+    );
+  await rm(override, { force: true });
+  server.options.log("some data could not be encrypted; the next start tries again", { plain, problem });
+}
+
+/** @returns the statements that MySQL rejected, each with its error */
+async function alterPlainData(server: Server, session: Session): Promise<string[]> {
+  await session.batch([...RELAX_CHECKS, ...WRITE_NOTE]);
+  const data = await plainData(session);
+  const setReadOnly = async (value: 0 | 1): Promise<void> => {
+    for (const database of data.readOnly)
+      await session.query(`ALTER DATABASE ${at(database)} READ ONLY=${value}`);
+  };
+  const statements = encrypting(data);
+  server.options.log("the data are being encrypted", { statements: statements.length });
+  const rejected: string[] = [];
+  await setReadOnly(0);
+  for (const statement of statements)
+    // The session may have reconnected after an error, and a logged statement would be an errant transaction.
+    await session.batch(["SET SESSION sql_log_bin=0", statement]).catch((error: unknown) => {
+      const text = `${statement}: ${withoutValues(errorText(error))}`;
+      if (!isRejection(error)) throw new Error(text, { cause: error });
+      rejected.push(text);
+    });
+  await session.query("SET SESSION sql_log_bin=0");
+  await setReadOnly(1);
+  await session.batch([`DELETE FROM ${NOTE}`, ...RESTORE_CHECKS]);
+  return rejected;
+}
+
+/** Switches to the master key that the keyring prepared before the launch. @throws KeyringClosed */
+export async function rotateMasterKey(server: Server): Promise<void> {
+  const { keyring } = server;
+  if (keyring === undefined || !(await keyring.isToRotate())) return;
+  await unlogged(server, ["ALTER INSTANCE ROTATE INNODB MASTER KEY"]);
   await keyring.rotated();
   server.options.log("mysqld uses new master keys", { ...keyring.state });
 }
@@ -73,13 +127,18 @@ async function plainData(session: Session): Promise<PlainData> {
 }
 
 /**
- * Tables are written anew, and some that people have could not be made today: without a primary key, with
- * zero dates, with rows that are too long.
+ * Encryption rebuilds a table, and MySQL would refuse to create some existing tables today: those without a
+ * primary key, with zero dates, with rows that are too long, or with a foreign key to a non-unique index.
+ * A prepared XA transaction holds its locks for as long as the member is closed, hence the timeout.
  */
-const AS_IT_IS =
-  "SET SESSION sql_mode='', sql_require_primary_key=OFF, innodb_strict_mode=OFF, foreign_key_checks=OFF";
-const AS_BEFORE =
-  "SET SESSION sql_mode=DEFAULT, sql_require_primary_key=DEFAULT, innodb_strict_mode=DEFAULT, foreign_key_checks=DEFAULT";
+const RELAX_CHECKS = [
+  "SET SESSION sql_mode='', sql_require_primary_key=OFF, innodb_strict_mode=OFF, foreign_key_checks=OFF",
+  "SET SESSION lock_wait_timeout=60 /*!80400 , restrict_fk_on_non_standard_key=OFF */",
+];
+const RESTORE_CHECKS = [
+  "SET SESSION sql_require_primary_key=DEFAULT, innodb_strict_mode=DEFAULT, foreign_key_checks=DEFAULT /*!80400 , restrict_fk_on_non_standard_key=DEFAULT */",
+  SET_SESSION_OPTIONS,
+];
 
 const at = ({ db, name }: PlainObject): string =>
   [db, name].flatMap((one) => (one === undefined ? [] : escapeId(one, true))).join(".");
@@ -94,18 +153,13 @@ function fileOf({ db = "", name }: PlainObject): RegExp {
 }
 
 /** Pure. */
-export function encrypting({ readOnly, databases, tablespaces, tables, shared }: PlainData): string[] {
+export function encrypting({ databases, tablespaces, tables, shared }: PlainData): string[] {
   const own = (table: PlainObject): string =>
     shared.some(({ name }) => fileOf(table).test(name)) ? " TABLESPACE=innodb_file_per_table" : "";
   return [
-    AS_IT_IS,
-    ...readOnly.map((one) => `ALTER DATABASE ${at(one)} READ ONLY=0`),
     ...databases.map((one) => `ALTER DATABASE ${at(one)} ENCRYPTION='Y'`),
     ...tablespaces.map((one) => `ALTER TABLESPACE ${at(one)} ENCRYPTION='Y'`),
     ...tables.map((one) => `ALTER TABLE ${at(one)}${own(one)} ENCRYPTION='Y'`),
-    ...readOnly.map((one) => `ALTER DATABASE ${at(one)} READ ONLY=1`),
-    `DROP TABLE ${NOTE}`,
     "ALTER TABLESPACE mysql ENCRYPTION='Y'",
-    AS_BEFORE,
   ];
 }

@@ -5,6 +5,7 @@
  * hashes of passwords, and the volume may not be encrypted.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { escape, escapeId } from "mysql2";
@@ -44,7 +45,7 @@ export interface AccountsServer {
   readonly datadir: string;
 }
 
-const fileOf = ({ datadir }: Pick<AccountsServer, "datadir">): string =>
+export const keptAccountsFile = ({ datadir }: Pick<AccountsServer, "datadir">): string =>
   join(dirname(datadir), "restore/accounts");
 
 export interface MemberPaths {
@@ -65,7 +66,7 @@ export async function keepOwnAccounts({ datadir, mysqlSocket, secrets: folder }:
 
 /** Before the exchange. @throws the server's error, or that of the file system */
 export async function keepAccounts(place: AccountsServer): Promise<void> {
-  const file = fileOf(place);
+  const file = keptAccountsFile(place);
   const text = JSON.stringify(await readAccounts(place));
   await mkdir(dirname(file), { recursive: true, mode: 0o750 });
   await writeFile(file, sealed(text, place.secrets.system.password), { mode: 0o600 });
@@ -74,8 +75,8 @@ export async function keepAccounts(place: AccountsServer): Promise<void> {
 
 /** @returns statements for the data that are in use now; none where nothing was noted. @throws as above */
 export async function keptAccounts(place: AccountsServer): Promise<readonly string[]> {
-  const note = await readFile(fileOf(place)).catch(() => undefined);
-  if (note === undefined) return [];
+  if (!existsSync(keptAccountsFile(place))) return [];
+  const note = await readFile(keptAccountsFile(place));
   const { password, previousPassword } = place.secrets.system;
   const kept = JSON.parse(opened(note, [password, previousPassword ?? password])) as KeptAccounts;
   const definers = await place.query(DEFINERS);
@@ -86,7 +87,7 @@ export async function keptAccounts(place: AccountsServer): Promise<readonly stri
 }
 
 export const forgetAccounts = (place: Pick<AccountsServer, "datadir">): Promise<void> =>
-  rm(fileOf(place), { force: true });
+  rm(keptAccountsFile(place), { force: true });
 
 const DEFINERS = ["views", "routines", "triggers", "events"]
   .map((kind) => `SELECT definer definer FROM information_schema.${kind} WHERE definer NOT LIKE 'mysql.%'`)

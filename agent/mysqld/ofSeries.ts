@@ -2,6 +2,7 @@
 import { errorText } from "../../api/kinds/errorText";
 import { abilitiesOf } from "../../api/mysql/series";
 import type { Server } from "./server";
+import { isRejection } from "./session";
 import { setGlobals } from "./sql";
 import { userOption } from "./userOption";
 
@@ -12,6 +13,7 @@ export async function tellSeriesOptions(server: Server, userConfig: string): Pro
   const statements = setGlobals(seriesOptions(String(version), userConfig));
   if (statements.length === 0) return;
   await session.batch(statements).catch((error: unknown) => {
+    if (!isRejection(error)) throw error;
     server.options.log("an option of this series is not taken", { error: errorText(error) });
   });
 }

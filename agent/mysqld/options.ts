@@ -30,6 +30,7 @@ export interface Secrets {
 /** The host part of `state.json` (agent/store). */
 export interface HostStore {
   readonly host: HostRecord;
+  readonly durable: { readonly clusterId: string };
   /** Whether an empty data directory is a loss. */
   readonly mustHaveData: boolean;
   /** The data directory comes from a backup, and the member has not joined a cluster yet. */
@@ -75,6 +76,8 @@ export interface MysqlOptions {
   readonly durability: "process" | "disk";
   /** More of our own options, after ours. */
   readonly config?: Readonly<Record<string, string>>;
+  /** The user's my.cnf is a local file, not a ConfigMap, and may say where MySQL is installed. */
+  readonly isOutsidePod?: boolean;
   /** More of mysqld's environment. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Hosts root may come from. */
@@ -129,7 +132,7 @@ export interface Limits {
   readonly logTransactions: number;
   /** How often files that the kubelet changes in place are looked at: certificates and passwords. */
   readonly filesMs: number;
-  /** How often declared accounts and databases are compared with mysqld. */
+  /** How often declared accounts and databases are compared with mysqld, and tablespaces are checked. */
   readonly declaredMs: number;
   /**
    * How long the nodes' proxies may lead clients to a former primary, at most. It answers that it is offline,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { presentAccounts } from "./restoredAccounts";
+import { presentAccounts, repairAccounts } from "./restoredAccounts";
 
 const secrets = {
   system: { username: "porpoise", password: "new" },
@@ -39,4 +39,21 @@ test("a Secret that names an account of the agents gets nothing", () => {
   const app = { username: "porpoise_repl", password: "x", database: "mysql" };
   const text = presentAccounts({ ...secrets, app }, ["localhost"], []).join(";");
   expect(text).not.toMatch(/GRANT ALL ON `mysql`|CREATE DATABASE/);
+});
+
+test("a repair changes no replicated row, and resets passwords only if no primary has done so", () => {
+  const secrets = {
+    system: { username: "porpoise", password: "a" },
+    root: { username: "root", password: "b" },
+  };
+  const former = [
+    { user: "root", host: "%", remote: 1 },
+    { user: "admin", host: "localhost", remote: 0 },
+  ];
+  const repair = (isProvisioned: boolean) =>
+    repairAccounts(secrets, ["localhost"], { former, isProvisioned });
+  expect(repair(true)).toEqual(["ALTER USER 'admin'@'localhost' ACCOUNT LOCK"]);
+  expect(repair(false)).toContain("ALTER USER 'root'@'%', 'admin'@'localhost' ACCOUNT LOCK");
+  expect(repair(false).join()).toContain("'porpoise_repl'@'%' DISCARD OLD PASSWORD");
+  expect(repair(false).join()).not.toContain("porpoise.account");
 });

@@ -23,10 +23,35 @@ export function presentAccounts(
   rootHosts: readonly string[],
   former: readonly Row[],
 ): string[] {
+  // Without the digests the primary provisions all accounts again.
+  return [...resetAccounts(secrets, rootHosts, former), "DELETE FROM porpoise.account"];
+}
+
+/**
+ * The part of `presentAccounts` that one member of a running cluster can do alone. It changes no replicated
+ * row. Once a primary has provisioned the accounts, their passwords and remote root are already correct.
+ */
+export function repairAccounts(
+  secrets: Secrets,
+  rootHosts: readonly string[],
+  { former, isProvisioned }: { readonly former: readonly Row[]; readonly isProvisioned: boolean },
+): string[] {
+  if (!isProvisioned) return resetAccounts(secrets, rootHosts, former);
+  return lockAccounts(former.filter((account) => !isInSecrets(account, secrets)));
+}
+
+function isInSecrets({ user }: Row, secrets: Secrets): boolean {
   const { root, app } = without(secrets, reservedNames(secrets));
-  const present = [...usernamesOf(secrets), root?.username, app?.username];
+  return [...usernamesOf(secrets), root?.username, app?.username].includes(String(user));
+}
+
+const lockAccounts = (accounts: readonly Row[]): string[] =>
+  accounts.length === 0 ? [] : [`ALTER USER ${namesOf(accounts)} ACCOUNT LOCK`];
+
+function resetAccounts(secrets: Secrets, rootHosts: readonly string[], former: readonly Row[]): string[] {
+  const { root, app } = without(secrets, reservedNames(secrets));
   // Where root may log in from the network here, too, the primary opens its account again.
-  const gone = former.filter(({ user, remote }) => Number(remote) === 1 || !present.includes(String(user)));
+  const gone = former.filter((account) => Number(account["remote"]) === 1 || !isInSecrets(account, secrets));
   const own = ownAccounts(secrets).accounts.map(
     ({ username, host }) => `${escape(username)}@${escape(host)} DISCARD OLD PASSWORD`,
   );
@@ -34,10 +59,8 @@ export function presentAccounts(
     setPassword(secrets.system, "localhost"),
     setPassword(replicationAccount(secrets), "%"),
     `ALTER USER ${own.join(", ")}`,
-    ...(gone.length === 0 ? [] : [`ALTER USER ${namesOf(gone)} ACCOUNT LOCK`]),
+    ...lockAccounts(gone),
     ...(root === undefined ? [] : rootAccount(root, rootHosts)),
     ...(app === undefined ? [] : appAccount(app)),
-    // The primary then provisions all accounts again, and notes their digests.
-    "DELETE FROM porpoise.account",
   ];
 }

@@ -8,6 +8,8 @@ import type { MemberId } from "../topology/member";
 import type { Exit, SupervisorState } from "../supervisor/protocol";
 import { BorrowedLogins } from "./borrowed";
 import { renderConfig, temporaryDirectory } from "./config";
+import { filterUserConfig } from "./filterUserConfig";
+import type { TablespaceEncryption } from "../../api/wire/memberStatus";
 import { HeldLogins } from "./heldLogins";
 import { IDLE_MS, KEPT_SESSIONS } from "./ownConnections";
 import { KilledConnections } from "./kills";
@@ -57,6 +59,14 @@ export class Server {
   admitted: string | undefined;
   /** This mysqld has let the agent in. */
   hasServed = false;
+  /** This agent has run every startup step on the current mysqld (startupSteps.ts). */
+  isStartupComplete = false;
+  /** Why a startup step failed. It stays set until a startup succeeds. */
+  startupFailure: string | undefined;
+  /** The last observation on an encrypted member (tablespaces.ts). */
+  tablespaces: TablespaceEncryption | undefined;
+  /** The first statement that MySQL rejected when the data were last encrypted, and its error. */
+  encryptionError: string | undefined;
   /** Options that this mysqld was not started with, by name: why. */
   refusedOptions: Readonly<Record<string, string>> = {};
   /** Reserved names in people's Secrets, when this member last led: nothing is made of them. */
@@ -217,6 +227,11 @@ export class Server {
   async writeConfig(userConfig: string): Promise<void> {
     await mkdir(this.options.paths.run, { recursive: true });
     await mkdir(temporaryDirectory(this.options.paths), { recursive: true });
+    const { droppedLines } = filterUserConfig(userConfig, this.options);
+    if (droppedLines.length > 0)
+      this.options.log("ignoring reserved options and directives in my.cnf of the ConfigMap", {
+        droppedLines,
+      });
     await writeFile(this.configFile, renderConfig(userConfig, this.options), { mode: 0o600 });
   }
 
@@ -226,7 +241,7 @@ export class Server {
     const [command = "", ...leading] = words;
     const { socket } = this.options.paths;
     this.armedWith = -1;
-    this.quiesced = this.hasServed = false;
+    this.quiesced = this.hasServed = this.isStartupComplete = false;
     this.certificates = {};
     this.certificateEndsAt = undefined;
     const remove = [socket, `${socket}.lock`];

@@ -189,6 +189,15 @@ export function errorNumber(error: unknown): number | undefined {
   return typeof error.errno === "number" && error.errno > 0 ? error.errno : undefined;
 }
 
+/** Server shutdown, query interrupted, session killed, and disconnected for inactivity. */
+const INTERRUPTIONS = [1053, 1317, 3169, 4031];
+
+/** Whether the server rejected the statement itself, as opposed to an interruption or a lost connection. */
+export function isRejection(error: unknown): boolean {
+  const number = errorNumber(error);
+  return number !== undefined && !INTERRUPTIONS.includes(number);
+}
+
 /** For another password, too. */
 export const ACCESS_DENIED = 1045;
 /** Of a row or of a table, or the global one. */

@@ -41,6 +41,7 @@ export interface MysqldSnapshot {
   readonly dirtyBytes?: number;
   readonly options?: OnlineOptions;
   readonly keyring?: KeyringStatus;
+  readonly startupFailure?: string;
   readonly lastEnd?: MemberStatus["lastEnd"];
   readonly certificates?: Omit<NonNullable<MemberStatus["certificates"]>, "agent">;
   /** Of the one that it shows to clients, ms since 1970. */

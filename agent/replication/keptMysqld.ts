@@ -19,6 +19,7 @@ import type { Session } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { limitTemporaryFiles } from "../mysqld/spill";
 import { stopMysqld } from "../mysqld/stop";
+import { watchTablespaces } from "../mysqld/tablespaces";
 import { BACKUP_LOCKS, TRANSACTIONS, unfinished, type Unfinished } from "../mysqld/unfinished";
 import { LinkSession } from "../site/askLink";
 import { SiteKeeper } from "../site/keeper";
@@ -96,6 +97,7 @@ export abstract class KeptMysqld implements MemberMysqld {
     limitTemporaryFiles(this.server);
     const { keyring, limits } = this.server;
     if (keyring) setInterval(() => void keyring.followSecret(), limits.filesMs).unref();
+    if (keyring) watchTablespaces(this.server, answers);
   }
 
   /** The term in which accounts are made here: another site may have the writes. */
@@ -142,6 +144,7 @@ export abstract class KeptMysqld implements MemberMysqld {
 
   snapshot(): MysqldSnapshot {
     const { runningPid: pid, membersPort, certificates, certificateEndsAt, lastEnd } = this.server;
+    const { keyring, tablespaces, encryptionError, startupFailure } = this.server;
     const openTerm = this.openTerm();
     const names = this.server.reservedNames.map(({ secret, key }) => `${secret}/${key}`);
     return {
@@ -151,7 +154,11 @@ export abstract class KeptMysqld implements MemberMysqld {
       refusesWrites: openTerm === undefined ? undefined : this.server.openedReadOnly,
       accountsDue: (this.writesTerm() !== undefined && !this.server.hasProvisioned) || undefined,
       isRootTaken: (openTerm !== undefined && this.server.isRootTaken) || undefined,
-      keyring: this.server.keyring?.state,
+      keyring: keyring && {
+        ...keyring.state,
+        tablespaces: tablespaces && { ...tablespaces, error: encryptionError },
+      },
+      startupFailure,
       site: this.site.status,
       reservedNames: openTerm === undefined || names.length === 0 ? undefined : names,
     };

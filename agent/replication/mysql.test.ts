@@ -1,7 +1,7 @@
 /** The pure parts: what is sent to mysqld as text, and what is decided about it. */
 import { expect, test } from "vitest";
 import { configInput } from "../../test/samples/config";
-import { openSettings } from "../mysqld/boot";
+import { openSettings } from "../mysqld/startupSteps";
 import { cloneLimits } from "./cloneLimits";
 import { dataOptions, renderConfig } from "../mysqld/config";
 import { NO_NUDGE, onStatus, type NudgeState, type SemiSyncStatus } from "./nudge";

@@ -71,6 +71,8 @@ const ENDED_BY: Readonly<Record<ClusterReason, string>> = {
   AgentUnreachable: ADMINISTRATOR,
   RestoreFailed: YOU,
   InitFailed: YOU,
+  StartupFailed: YOU,
+  PlainTablespaces: YOU,
   FinalBackup: YOU,
   VersionEnding: "you, with spec.version",
   VersionEnded: "you, with spec.version",

@@ -1,0 +1,43 @@
+/** Observes which tablespaces of an encrypted member are stored in plain text. */
+import { errorText } from "../../api/kinds/errorText";
+import type { TablespaceEncryption } from "../../api/wire/memberStatus";
+import type { Server } from "./server";
+import type { Session } from "./session";
+
+const EXAMPLES = 5;
+const TIMEOUT_MS = 120_000;
+/** The query visits every data file, so the pause after it is at least this multiple of its duration. */
+const PAUSE_FACTOR = 50;
+
+/**
+ * MySQL cannot encrypt the system and temporary tablespaces, so a table in the system tablespace is listed
+ * under its own name. Undo tablespaces follow innodb_undo_log_encrypt, which is on the command line.
+ */
+const PLAIN_TABLESPACES = `SELECT name name FROM information_schema.innodb_tablespaces WHERE encryption = 'N' AND space_type IN ('General', 'Single')
+  UNION ALL SELECT name FROM information_schema.innodb_tables WHERE space_type = 'System' AND name LIKE '%/%'`;
+
+/** @throws the server's error */
+export async function readTablespaces(session: Session, timeoutMs?: number): Promise<TablespaceEncryption> {
+  const names = (await session.query(PLAIN_TABLESPACES, timeoutMs)).map(({ name }) => String(name));
+  return { plain: names.length, examples: names.sort().slice(0, EXAMPLES) };
+}
+
+/** Keeps `server.tablespaces` current for as long as the agent runs. */
+export function watchTablespaces(server: Server, isAnswering: () => boolean): void {
+  const poll = async (): Promise<void> => {
+    const startedAt = performance.now();
+    try {
+      if (isAnswering())
+        server.tablespaces = await readTablespaces(server.session("tablespaces"), TIMEOUT_MS);
+      if (server.tablespaces?.plain === 0) server.encryptionError = undefined;
+    } catch (error) {
+      // A finding stays until it is disproved, but a good result is no longer known to hold.
+      if (server.tablespaces?.plain === 0) server.tablespaces = undefined;
+      server.options.log("the encryption of the tablespaces could not be read", { error: errorText(error) });
+    }
+    const { filesMs, declaredMs } = server.limits;
+    const pauseMs = server.tablespaces === undefined ? filesMs : declaredMs;
+    setTimeout(() => void poll(), Math.max(pauseMs, PAUSE_FACTOR * (performance.now() - startedAt))).unref();
+  };
+  setTimeout(() => void poll(), server.limits.filesMs).unref();
+}

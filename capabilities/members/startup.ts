@@ -1,0 +1,47 @@
+/** Conditions from what the members observe of their startup and their tablespaces. Pure. */
+import { GOOD } from "../../api/kinds/conditions";
+import type { MemberStatus } from "../../api/wire/memberStatus";
+import {
+  bad,
+  conditionIn,
+  good,
+  namesOf,
+  stuck,
+  whileRunning,
+  type Facts,
+  type Finding,
+} from "../run/status/facts";
+
+export function startupFindings(facts: Facts): readonly Finding[] {
+  const failures = facts.members.answers.flatMap(({ name, startupFailure }) =>
+    startupFailure === undefined ? [] : `${name} stays closed and retries, because its ${startupFailure}.`,
+  );
+  return [
+    ...(failures.length > 0 ? [stuck("StartupFailed", failures.join(" "))] : []),
+    ...(facts.cluster.spec.encryption ? [whileRunning("Encrypted", facts, () => encrypted(facts))] : []),
+  ];
+}
+
+function encrypted({ members, cluster }: Facts): Finding {
+  const findings = members.answers.flatMap(describePlainTablespaces);
+  if (findings.length > 0) {
+    const remedy = "Run ALTER TABLE or ALTER TABLESPACE with ENCRYPTION='Y' on the primary.";
+    return bad("Encrypted", "PlainTablespaces", `${findings.join(" ")} ${remedy}`);
+  }
+  const withData = members.all.filter(({ kind }) => kind !== "witness");
+  const silent = withData.filter(({ member }) => member?.keyring?.tablespaces === undefined);
+  if (withData.length > 0 && silent.length === 0)
+    return good("Encrypted", "Every table is in an encrypted tablespace on every instance.");
+  // The instance that reported plain text may be the one that does not answer.
+  const before = conditionIn(cluster.status, "Encrypted");
+  if (before?.status === "False") return bad("Encrypted", "PlainTablespaces", before.message ?? "");
+  const message = `The tablespaces of ${namesOf(silent) || "the instances"} have not been checked yet. Agents older than 0.4.0 do not check them: set spec.update.agent: now to replace those.`;
+  return { type: "Encrypted", status: "Unknown", reason: GOOD, message };
+}
+
+function describePlainTablespaces({ name, keyring }: MemberStatus): string[] {
+  const { plain = 0, examples = [], error } = keyring?.tablespaces ?? {};
+  if (plain === 0) return [];
+  const more = plain > examples.length ? ` and ${plain - examples.length} more` : "";
+  return [`${name} stores ${examples.join(", ")}${more} in plain text${error ? ` (${error})` : ""}.`];
+}

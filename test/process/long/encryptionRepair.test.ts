@@ -1,0 +1,74 @@
+/** Replacing the agent of release 0.3.0 repairs a partly encrypted instance without restarting mysqld. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { createConnection } from "mysql2/promise";
+import { expect, onTestFinished, test } from "vitest";
+import { ADMIN_PORT } from "../../../api/wire/agent";
+import { POD_ENV } from "../../../api/wire/paths";
+import { ACCOUNTS, Cluster } from "../../../testkit/process/cluster";
+import { PATIENT } from "../../../testkit/process/options";
+import { buildReleasedPrograms, RELEASE_0_3_0, replaceAgent } from "../../../testkit/process/releasedAgents";
+import { waitUntil } from "../../../testkit/waits";
+import { AWKWARD_DATA, expectStartupComplete, PLAIN_TEXT, STARTUP_RESULTS } from "../startupFixture";
+import { textIn } from "../textIn";
+
+const KEY = "a key that is long enough";
+const limitMs = 120_000;
+
+test.each([
+  { name: "a single instance", members: 1, isGroup: false },
+  { name: "a replica", members: 2, isGroup: false },
+  { name: "a group member", members: 1, isGroup: true },
+])("repairs $name in place", async ({ members, isGroup }) => {
+  const cluster = await Cluster.start({
+    ...PATIENT,
+    // Group Replication accepts only an address that an interface has: here, 127.0.0.1.
+    net: isGroup ? 0 : 242,
+    template: true,
+    members,
+    programs: await buildReleasedPrograms(RELEASE_0_3_0),
+    env: { ...PATIENT.env, ...(isGroup && { [POD_ENV.topology]: "group" }) },
+    config: { default_time_zone: "+02:00", ...(isGroup && { admin_port: String(ADMIN_PORT) }) },
+  });
+  onTestFinished(() => cluster.close());
+  const primary = await cluster.settled({ limitMs });
+  await cluster.putIntent({ initialised: true });
+  await waitUntil("the accounts", async () => !(await primary.status()).accountsDue);
+  const { username: user, password } = ACCOUNTS.system;
+  const session = await createConnection({
+    socketPath: join(primary.directory, "run/mysqld.sock"),
+    user,
+    password,
+  });
+  for (const statement of AWKWARD_DATA) await session.query(statement);
+  await session.end();
+  const instance = cluster.instances.find((one) => one !== primary) ?? primary;
+  await waitUntil("the data", async () => (await instance.sql(STARTUP_RESULTS))[0]?.["lifetime"] === null);
+
+  // As after a restore, the released agent starts an encrypted instance on plain data.
+  await instance.terminate();
+  cluster.options.encryptionKey = KEY;
+  await cluster.writeKey({ current: KEY });
+  await instance.start();
+  const hasFailed = async () => (await readFile(instance.logFile, "utf8")).includes("foreign key constraint");
+  await waitUntil("the failure of the released agent", hasFailed, limitMs);
+  // In a group, the released agent skips the remaining steps only after it has been restarted.
+  if (isGroup) process.kill(await instance.agentPid(), "SIGKILL");
+  await cluster.settled({ limitMs });
+  const readable = () => textIn(join(instance.directory, "data/mysql/shop"), PLAIN_TEXT);
+  expect(await readable()).not.toEqual([]);
+  expect(await instance.sql(STARTUP_RESULTS)).toMatchObject([{ zone: "SYSTEM", frozen: "", locked: "N" }]);
+  const pid = await instance.mysqldPid();
+
+  await replaceAgent(instance);
+  const writer = await cluster.settled({ limitMs });
+  await expectStartupComplete(instance);
+  expect(await readable()).toEqual([]);
+  await writer.sql("INSERT INTO shop.child VALUES (1, 1)");
+  await waitUntil("the new row", async () => (await instance.sql("SELECT * FROM shop.child")).length === 1);
+  expect(await instance.status()).toMatchObject({
+    pid: { mysqld: pid },
+    errant: "",
+    keyring: { tablespaces: { plain: 0 } },
+  });
+});
