@@ -54,6 +54,7 @@ export function memberStatus(input: StatusInput): MemberStatus {
     phase: input.foreign ?? report.phase,
     crowd: snapshot.crowd,
     cause: report.cause,
+    startupFailure: snapshot.startupFailure,
     unpublished: input.unpublished,
     mysqld: report.mysqld,
     mysqlVersion: snapshot.version,

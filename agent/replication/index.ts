@@ -15,6 +15,7 @@ import type { Epoch } from "../topology/member";
 import type { DelayControl, MemberMysqld } from "./control";
 import { setDelay } from "./delay";
 import { lookEarly, rehearseArm } from "./verbs/arm";
+import { fenceIfStartupUnfinished } from "./inheritedMysqld";
 import { KeptMysqld } from "./keptMysqld";
 import { untilNobodyComes } from "./lateWriters";
 import { CLIENTS_MS, Monitor } from "./monitor";
@@ -87,10 +88,11 @@ class RealMysql extends KeptMysqld implements Mysql {
   async inspect(): Promise<{ mysqld: "running" | "down"; writable: boolean; unsafeData: boolean }> {
     const state = await this.server.state();
     if (state.kind === "initialise") await this.server.kill(); // Of an agent that died; begun again.
-    const running = state.kind === "serve";
-    if (running) await this.takeOver();
+    if (state.kind === "serve") await this.takeOver();
+    const isFenced = state.kind === "serve" && (await fenceIfStartupUnfinished(this.server, this.monitor));
+    const running = isFenced ? this.server.runningPid !== undefined : state.kind === "serve";
     const unsafeData = dataUnsafe(this.options.host.host, this.options.bootId);
-    const writable = running && (state.armed || (await this.mayWrite()));
+    const writable = running && !isFenced && (state.armed || (await this.mayWrite()));
     // A mysqld that is fenced while it runs, not started again, is watched all the same.
     if (running) this.observer.start();
     // `started` must be the first event the core sees.

@@ -14,6 +14,7 @@ import { emptied, isEmptied, lacksVolumes } from "./emptied";
 import { lossyCommits } from "./lossy";
 import { lostAdvice } from "./lost";
 import { sharedPlace } from "./shared";
+import { startupFindings } from "./startup";
 import { inOneZone, waitingForZone } from "./zones";
 
 export function conditions(facts: Facts): readonly Finding[] {
@@ -24,6 +25,7 @@ export function conditions(facts: Facts): readonly Finding[] {
     ...unreachable(facts),
     ...emptied(facts),
     ...keyringFindings(facts),
+    ...startupFindings(facts),
   ];
 }
 
