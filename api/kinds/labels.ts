@@ -116,6 +116,10 @@ export const ANNOTATION = {
   takenImage: "porpoise.dev/taken-image",
   /** On a MySQLCluster: the MySQL series for which the upgrade check has passed, or is waived. */
   upgradeChecked: "porpoise.dev/upgrade-checked",
+  /** On a MySQLCluster: the image catalog that it uses, as "namespace/name". */
+  imageCatalog: "porpoise.dev/image-catalog",
+  /** On a MySQLCluster: signed approvals on their way from admission to `status.access`. */
+  approval: "porpoise.dev/approval",
   /** On a MySQLCluster that is deleted: the MySQLBackup that was made first; "none" where none can be. */
   finalBackup: "porpoise.dev/final-backup",
 } as const;

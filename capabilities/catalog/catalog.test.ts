@@ -45,16 +45,60 @@ test("a new cluster has the catalog's image from its first pod on, and follows w
   expect(w.deleted("Pod")).toHaveLength(1);
 });
 
-test("Porpoise's own namespace has those for all; one in the cluster's comes first", async () => {
-  catalog({ "9.7": "all/mysql:9.7.4" }, "pepr-system");
-  w.kube.put(sample({ imageCatalog: "mysql" }));
-  await w.run();
-  await w.run();
-  expect(images()).toEqual(["all/mysql:9.7.4"]);
-  await runs(3);
-  catalog({ "9.7": "own/mysql:9.7.4" });
-  await runs(2);
-  expect(images()).toEqual(["own/mysql:9.7.4"]);
+describe("catalogs of the same name in both namespaces", () => {
+  const [SHARED, LOCAL] = ["all/mysql:9.7.4", "own/mysql:9.7.4"];
+  const start = async (...args: Parameters<typeof sample>) => {
+    w.kube.put(sample(...args));
+    await w.run();
+    await runs(4);
+  };
+  /** The annotation that release 0.3.0 wrote. */
+  const tookEarlier = (image: string) => ({
+    annotations: {
+      "porpoise.dev/taken-image": JSON.stringify({
+        source: "catalog mysql 9.7",
+        image,
+        at: "2026-01-01T00:00:00Z",
+      }),
+    },
+  });
+
+  beforeEach(() => catalog({ "9.7": SHARED }, "pepr-system"));
+
+  test.each([
+    [undefined, SHARED],
+    ["installation", SHARED],
+    ["namespace", LOCAL],
+  ] as const)("a new cluster with scope %s runs %s", async (imageCatalogScope, image) => {
+    catalog({ "9.7": LOCAL });
+    await start({ imageCatalog: "mysql", imageCatalogScope });
+    expect(images()).toEqual([image]);
+  });
+
+  test.each([
+    ["a new", {}],
+    ["an existing", tookEarlier(SHARED)],
+  ])(
+    "%s cluster ignores a local catalog that appears later, even without the shared one",
+    async (_, metadata) => {
+      await start({ imageCatalog: "mysql" }, metadata);
+      catalog({ "9.7": LOCAL });
+      await runs(2);
+      await w.kube.delete({ apiVersion: "v1", kind: "ConfigMap", namespace: "pepr-system", name: "mysql" });
+      await runs(2);
+      expect(images()).toEqual([SHARED]);
+    },
+  );
+
+  test("an existing cluster keeps following its local catalog", async () => {
+    catalog({ "9.7": LOCAL });
+    await start({ imageCatalog: "mysql" }, tookEarlier(LOCAL));
+    expect(images()).toEqual([LOCAL]);
+    expect(w.deleted("Pod")).toEqual([]);
+    catalog({ "9.7": "own/mysql:9.7.5" });
+    await runs(3);
+    expect(images()).toEqual(["own/mysql:9.7.5"]);
+  });
 });
 
 test.each([

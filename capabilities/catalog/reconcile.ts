@@ -1,13 +1,14 @@
 /** Finds the image that a cluster is to have, and writes down the one that it takes. */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { API_VERSION, CONTROLLER } from "../../api/kinds/names";
-import { noteOf, sourceOf, takenImage, type Catalog, type Taken } from "../../api/mysql/catalog";
-import { refOf, type KubeObject } from "../../kube/objects";
+import { API_VERSION } from "../../api/kinds/names";
+import { noteOf, sourceOf, takenImage, type Taken } from "../../api/mysql/catalog";
+import { refOf } from "../../kube/objects";
 import { rfc3339 } from "../../kube/time";
 import { closedWindow } from "../cluster/closedWindow";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
+import { findCatalog } from "./findCatalog";
 import "./observed";
 import { turnOf, type Peer } from "./turn";
 import { fromCatalog, fromRelease, type Wanted } from "./wanted";
@@ -18,28 +19,28 @@ export async function reconcileCatalog(context: Context): Promise<Partial<Observ
   const { image, imageCatalog } = cluster.spec;
   if (image !== undefined) return {};
   const taken = takenImage(cluster);
+  const { location, images } = await findCatalog(context);
+  const resourceVersion = await recordCatalog(context, location);
   const wanted =
     imageCatalog === undefined
       ? fromRelease(cluster, settings.engineRepository ?? settings.images.engine)
-      : fromCatalog(cluster, await readCatalog(context, imageCatalog));
+      : fromCatalog(cluster, images);
   // Without an image of its own there is nothing that a pod could be made of.
   const blocked = imageCatalog !== undefined && taken === undefined && { prerequisitesUnknown: true };
   if (wanted === undefined || ("image" in wanted && wanted.image === taken)) return {};
   if ("fault" in wanted) return { catalog: { fault: wanted.fault }, ...blocked };
   const held = taken === undefined && imageCatalog !== undefined ? undefined : await heldUp(context, wanted);
   if (held) return { catalog: { next: { image: wanted.image, ...held } } };
-  await take(context, wanted.image);
+  await take(context, wanted.image, resourceVersion);
   return blocked ? blocked : {};
 }
 
-/** The cluster's own namespace comes first: what stands in Porpoise's is for the whole installation. */
-async function readCatalog({ kube, namespace }: Context, name: string): Promise<Catalog | undefined> {
-  for (const place of new Set([namespace, CONTROLLER.namespace])) {
-    const ref = { apiVersion: "v1", kind: "ConfigMap", namespace: place, name };
-    const found = await kube.get<KubeObject & { readonly data?: Catalog }>(ref);
-    if (found) return found.data ?? {};
-  }
-  return undefined;
+/** Records which catalog the cluster uses, and returns the object's resource version afterwards. */
+async function recordCatalog({ kube, cluster }: Context, location?: string): Promise<string | undefined> {
+  const { resourceVersion, annotations } = cluster.metadata;
+  if (location === undefined || location === annotations?.[ANNOTATION.imageCatalog]) return resourceVersion;
+  const metadata = { resourceVersion, annotations: { [ANNOTATION.imageCatalog]: location } };
+  return (await kube.patch(refOf(cluster), { metadata })).metadata.resourceVersion;
 }
 
 type Held = { readonly waitsFor: string; readonly isWindow?: true };
@@ -75,9 +76,8 @@ function peerOf({ metadata, spec, status }: MySQLCluster, source: string, namesp
   ];
 }
 
-async function take({ kube, cluster, now }: Context, image: string): Promise<void> {
+async function take({ kube, cluster, now }: Context, image: string, resourceVersion?: string): Promise<void> {
   const note: Taken = { source: sourceOf(cluster.spec), image, at: rfc3339(now) };
-  const { resourceVersion } = cluster.metadata;
   const annotations = { [ANNOTATION.takenImage]: JSON.stringify(note) };
   await kube.patch(refOf(cluster), { metadata: { resourceVersion, annotations } });
 }

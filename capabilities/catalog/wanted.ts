@@ -2,6 +2,7 @@
 import { faultOfImage, imageIn, takenImage, type Catalog } from "../../api/mysql/catalog";
 import { parseVersion, patchOf, seriesOf, shippedPatch } from "../../api/mysql/versions";
 import type { Cluster } from "../cluster/cluster";
+import { catalogNamespaces } from "./findCatalog";
 
 export type Wanted =
   | { readonly image: string }
@@ -9,11 +10,13 @@ export type Wanted =
   | { readonly fault: string };
 
 /** @param catalog the ConfigMap's data; undefined = there is none */
-export function fromCatalog({ spec }: Cluster, catalog: Catalog | undefined): Wanted {
-  const { imageCatalog = "", version } = spec;
+export function fromCatalog(cluster: Cluster, catalog: Catalog | undefined): Wanted {
+  const { imageCatalog = "", version } = cluster.spec;
   const at = `spec.imageCatalog: ${imageCatalog}`;
   if (!catalog)
-    return { fault: `${at} does not exist. Make a ConfigMap of that name, here or in Porpoise's namespace.` };
+    return {
+      fault: `${at} does not exist. Make a ConfigMap of that name in namespace ${catalogNamespaces(cluster).join(" or ")}.`,
+    };
   const image = imageIn(catalog, version)?.trim();
   if (image === undefined || image === "")
     return { fault: `${at} has no image of MySQL ${version}. Add the key "${seriesOf(version)}".` };

@@ -335,5 +335,5 @@ export const ELSEWHERE: readonly string[] = [
     "bootstrap",
     "replicaOf",
   ],
-  ...["tls.issuer", "tls.secretName", "configFrom", "serverIdBase", "imageCatalog"],
+  ...["tls.issuer", "tls.secretName", "configFrom", "serverIdBase", "imageCatalog", "imageCatalogScope"],
 ];

@@ -5,6 +5,12 @@ import type { Windows } from "../../api/plan/windows";
 import type { Change } from "./rule";
 
 export function validateCatalog({ next: { spec } }: Change): Problem[] {
+  if (spec.imageCatalog === undefined && spec.imageCatalogScope !== undefined)
+    return [
+      refuse(["spec", "imageCatalogScope"], "requires spec.imageCatalog", {
+        remedy: "Name a catalog, or remove it.",
+      }),
+    ];
   if (spec.imageCatalog === undefined || spec.image === undefined) return [];
   const remedy = "Remove one of them.";
   return [
