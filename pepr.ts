@@ -3,7 +3,7 @@
  * which both say how they are. No logic.
  */
 import { hears, serving, watches } from "./runtime-patches"; // First: it repairs what the other imports load.
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { Log, PeprModule } from "pepr";
 import { controllerCapability } from "./capabilities";
 import { untilAnswered } from "./capabilities/installation/apiServerAnswers";
@@ -48,8 +48,10 @@ const rules = {
   restore: (one: MySQLRestore, cluster: MySQLCluster) => validateRestore(one, cluster),
   declared: { user: validateUser, database: validateDatabase },
 };
-facts.source = sourceOf(() => HttpKube.fromEnvironment());
-const capabilities = [admission, controllerCapability(rules, { monitor, watches })];
+/** Admission and the controller both mount the webhooks' private key, and no tenant can read it. */
+const approvalKey = () => readFileSync(filesOf(process.env).key, "utf8");
+facts.source = { ...sourceOf(() => HttpKube.fromEnvironment()), approvalKey };
+const capabilities = [admission, controllerCapability(rules, { monitor, watches, approvalKey })];
 /** It asks for its store as soon as it is made. */
 const makePepr = () => new PeprModule(config, capabilities, { deferStart: true });
 if (process.env["PEPR_MODE"] === "build") makePepr();

@@ -54,6 +54,7 @@ import { keepCache } from "./watching";
 export interface ProcessState {
   readonly monitor: Monitor;
   readonly watches: WatchBoard;
+  readonly approvalKey?: Ports["approvalKey"];
 }
 
 /** The webhooks' own, run again on every object. */
@@ -85,7 +86,7 @@ export function controllerCapability(rules: AllRules, state: ProcessState): Capa
   return capability;
 }
 
-function startController(rules: AllRules, { monitor, watches }: ProcessState): Controller {
+function startController(rules: AllRules, { monitor, watches, approvalKey }: ProcessState): Controller {
   const secrecy = new Secrecy();
   const log = discreet(Log.child({ component: "controller" }), secrecy);
   const namespaces = watchedNamespaces(process.env);
@@ -130,7 +131,7 @@ function startController(rules: AllRules, { monitor, watches }: ProcessState): C
   const deadEndpoints = new DeadEndpoints({ cache, kube, log });
   const operations = { open, rules: rules.operation, procedures: PROCEDURES };
   const known = { operations, backups, archives, restores, places: declared.places, pools };
-  const ports = portsOf({ kube, cache, agents, log, metrics }, rules.cluster, known);
+  const ports = { ...portsOf({ kube, cache, agents, log, metrics }, rules.cluster, known), approvalKey };
   const run: typeof reconcile = (own, key) => {
     // No event tells of a pod that went before this process began, or while there is no watch.
     void deadEndpoints.look(key);

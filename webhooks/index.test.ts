@@ -30,9 +30,9 @@ function request(
 const { MySQLCluster, MySQLBackup } = ADMISSIONS;
 const review = (asked: Admission) => reviewRequest(MySQLCluster)(new PeprValidateRequest(asked));
 const create = (spec: MySQLClusterSpec) => review(request("CREATE", shop(spec)));
-const mutated = (rules: (typeof ADMISSIONS)[keyof typeof ADMISSIONS], asked: Admission) => {
+const mutated = async (rules: (typeof ADMISSIONS)[keyof typeof ADMISSIONS], asked: Admission) => {
   const mutation = new PeprMutateRequest(asked);
-  setDefaults(rules)(mutation);
+  await setDefaults(rules)(mutation);
   return mutation.Raw.metadata;
 };
 const nightly = (annotations: Record<string, string> = {}): ApiObject => ({
@@ -42,25 +42,25 @@ const nightly = (annotations: Record<string, string> = {}): ApiObject => ({
   spec: { cluster: "shop" },
 });
 
-test("creation: finalizer and label are set", () => {
-  expect(mutated(MySQLCluster, request("CREATE", shop()))).toMatchObject({
+test("creation: finalizer and label are set", async () => {
+  expect(await mutated(MySQLCluster, request("CREATE", shop()))).toMatchObject({
     finalizers: ["porpoise.dev/cleanup"],
     labels: { "porpoise.dev/cluster": "shop" },
   });
 });
 
-test("creation of an act: also who asked for it, whatever he says himself", () => {
+test("creation of an act: also who asked for it, whatever he says himself", async () => {
   const forged = nightly({ "porpoise.dev/requested-by": "bob" });
-  expect(mutated(MySQLBackup, request("CREATE", forged))).toMatchObject({
+  expect(await mutated(MySQLBackup, request("CREATE", forged))).toMatchObject({
     finalizers: ["porpoise.dev/cleanup"],
     labels: { "porpoise.dev/cluster": "shop" },
     annotations: { "porpoise.dev/requested-by": "ada" },
   });
 });
 
-test("update of an act: who asked for it stays, and what a user took away is not put back", () => {
+test("update of an act: who asked for it stays, and what a user took away is not put back", async () => {
   const [before, after] = [nightly({ "porpoise.dev/requested-by": "bob" }), nightly({ note: "x" })];
-  const metadata = mutated(MySQLBackup, request("UPDATE", after, before));
+  const metadata = await mutated(MySQLBackup, request("UPDATE", after, before));
   expect(metadata?.annotations).toEqual({ note: "x", "porpoise.dev/requested-by": "bob" });
   expect(metadata?.finalizers).toEqual([]);
 });
@@ -116,7 +116,7 @@ test("bindings: defaults, review of every change and of deletion, on our kinds o
     ["DELETE", kind, "review"],
   ];
   expect(bound).toEqual([
-    ...of("MySQLCluster", "CREATE"),
+    ...of("MySQLCluster", "CREATEORUPDATE"),
     ...of("MySQLUser", "CREATE"),
     ...of("MySQLDatabase", "CREATE"),
     ...of("MySQLBackup", "CREATEORUPDATE"),

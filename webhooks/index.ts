@@ -56,8 +56,11 @@ for (const name of Object.keys(ADMISSIONS) as KindName[]) {
 }
 
 /** Finalizer, label, and who asks for an act. */
-export function setDefaults({ defaults }: Admission): (request: PeprMutateRequest<a.GenericKind>) => void {
-  return (request) => {
+export function setDefaults({
+  defaults,
+  annotate,
+}: Admission): (request: PeprMutateRequest<a.GenericKind>) => Promise<void> {
+  return async (request) => {
     const metadata = (request.Raw.metadata ??= {});
     const object = request.Raw as unknown as ApiObject<string, ClusterRef>;
     const previous = previousOf(request);
@@ -66,6 +69,13 @@ export function setDefaults({ defaults }: Admission): (request: PeprMutateReques
     if (wanted.finalizers !== undefined) metadata.finalizers = [...wanted.finalizers];
     if (wanted.labels !== undefined) metadata.labels = { ...wanted.labels };
     if (wanted.annotations !== undefined) metadata.annotations = { ...wanted.annotations };
+    if (annotate)
+      metadata.annotations = await annotate(
+        object,
+        previous,
+        request.Request.userInfo,
+        limitedReader(facts.source),
+      );
   };
 }
 

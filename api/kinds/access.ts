@@ -2,6 +2,7 @@
  * Decides what an object may do with a cluster or a backup store in another namespace. Admission and the
  * controller both ask here, and an action without a rule is denied (docs/security.md, Other namespaces). Pure.
  */
+import type { MySQLCluster } from "./mysqlcluster";
 
 /**
  * What the target's owner must have granted to the requesting namespace:
@@ -56,7 +57,7 @@ export interface Approval {
 /** The fields of a requester or target that the decision reads. */
 export interface Party {
   readonly metadata: { readonly name?: string; readonly namespace?: string };
-  readonly status?: object & { readonly access?: { readonly approvals?: readonly Approval[] } };
+  readonly status?: object;
 }
 
 export interface Target extends Party {
@@ -117,7 +118,7 @@ export const switchoverDenial = (one: Target, other: Target): AccessDenial | und
 
 /** An approval to replicate covers both directions, whichever cluster records it. One to clone does not. */
 export function findApproval(requester: Party, action: Action, target: Party): Approval | undefined {
-  const recorded = (holder: Party, other: Party) =>
+  const recorded = (holder: Pick<MySQLCluster, "status">, other: Party) =>
     holder.status?.access?.approvals?.find(
       (one) => one.action === action && one.cluster === qualifiedName(other),
     );

@@ -1,24 +1,11 @@
 /**
  * Whose objects may name a cluster, and what the others are told: by admission, and by the controller. Pure.
  */
+import { accessDenial, type Target } from "./access";
 import { clusterNamespaceOf, type ApiObject, type ClusterRef } from "./object";
 import { refuse, type Problem } from "./problem";
 
-/** What decides it. */
-export interface Admitting {
-  readonly metadata: { readonly namespace?: string };
-  readonly spec?: {
-    readonly allowedNamespaces?: readonly string[];
-    /** Admitted as well, and to more (guests.ts). */
-    readonly trustedNamespaces?: readonly string[];
-  };
-}
-
-/** In a list of namespaces: every one. */
-export const ALL = "*";
-
-export const listed = (namespaces: readonly string[] = [], namespace: string): boolean =>
-  namespaces.includes(namespace) || namespaces.includes(ALL);
+export type Admitting = Target;
 
 /** All other namespaces that may name the cluster, ALL among them where it stands there. */
 export const admittedBy = ({ spec = {} }: Pick<Admitting, "spec">): readonly string[] => [
@@ -26,11 +13,9 @@ export const admittedBy = ({ spec = {} }: Pick<Admitting, "spec">): readonly str
   ...(spec.trustedNamespaces ?? []),
 ];
 
-/**
- * A cluster is its namespace's own; who else may name it stands in its spec, not in that of the one who does.
- */
+/** Whether objects in the namespace may name the cluster at all. Anything more needs its own action (access.ts). */
 export const admits = (cluster: Admitting, namespace: string): boolean =>
-  cluster.metadata.namespace === namespace || listed(admittedBy(cluster), namespace);
+  accessDenial({ metadata: { namespace } }, "reference", cluster) === undefined;
 
 /**
  * What is wrong with an object about a cluster of another namespace; undefined where that admits it.

@@ -3,15 +3,20 @@
  * nothing that opens, takes over or replaces what is not theirs, unless the cluster trusts their namespace.
  * Pure.
  */
-import { listed, type Admitting } from "../kinds/allowedNamespaces";
+import { accessDenial, type Action } from "../kinds/access";
+import type { Admitting } from "../kinds/allowedNamespaces";
+import type { MySQLCluster } from "../kinds/mysqlcluster";
 import type { MySQLDatabase } from "../kinds/mysqldatabase";
+import type { MySQLOperation } from "../kinds/mysqloperation";
 import type { MySQLUser, MySQLUserSpec } from "../kinds/mysqluser";
 import { clusterNamespaceOf, type ApiObject, type ClusterRef } from "../kinds/object";
+import { movesIn } from "../kinds/outside";
 import { refuse, type Path, type Problem } from "../kinds/problem";
 import { OF_ACCOUNTS, reaches, SERVER } from "./scopes";
 
-/** Something that only a trusted namespace gets. */
+/** An action that an object asks for, and the field that asks for it. */
 export interface Favour {
+  readonly action: Action;
   readonly path: Path;
   readonly got: unknown;
   /** All that is asked for, where `got` is a part of it. */
@@ -36,12 +41,12 @@ export function tooMuch(object: AboutCluster, asked: readonly Favour[], known: G
   const { cluster, had = [], isNew } = known;
   const own = object.metadata.namespace;
   const namespace = clusterNamespaceOf(object);
-  const isOpen = cluster ? listed(cluster.spec?.trustedNamespaces, own) : isNew;
-  if (namespace === own || isOpen) return [];
+  if (namespace === own || (!cluster && isNew)) return [];
   const before = new Set(had.map(keyOf));
   const name = `${namespace}/${object.spec.cluster}`;
   return asked
     .filter((one) => !before.has(keyOf(one)))
+    .filter(({ action }) => !cluster || accessDenial(object, action, cluster) !== undefined)
     .map(({ path, got, instead }) =>
       refuse(path, "not for other namespaces", {
         got,
@@ -64,6 +69,7 @@ export const favoursOfUser = ({ spec }: MySQLUser): Favour[] => [
       ? []
       : [
           {
+            action: "grantOnServer" as const,
             path: ["spec", "grants", i, "scope"],
             got: grant.scope,
             whole: [grant.scope, grant.preset, namesOf(grant).sort(), grant.grantOption === true],
@@ -72,7 +78,10 @@ export const favoursOfUser = ({ spec }: MySQLUser): Favour[] => [
         ],
   ),
   ...(spec.roles ?? []).map((got, i) => ({
-    ...{ path: ["spec", "roles", i], got, instead: "Write its grants here" },
+    action: "grantRole" as const,
+    path: ["spec", "roles", i],
+    got,
+    instead: "Write its grants here",
   })),
   ...adoption(spec.adopt),
 ];
@@ -81,11 +90,42 @@ export const favoursOfDatabase = ({ spec }: MySQLDatabase): Favour[] => adoption
 
 /** It replaces data, whoever wrote them. */
 export const favoursOfRestore = ({ spec }: AboutCluster): Favour[] => [
-  { path: ["spec", "clusterNamespace"], got: spec.clusterNamespace, instead: "Make it there" },
+  {
+    action: "restore",
+    path: ["spec", "clusterNamespace"],
+    got: spec.clusterNamespace,
+    instead: "Make it there",
+  },
 ];
 
+/** What a cluster that admits the operation's namespace still refuses it. */
+export function operationDenials(operation: MySQLOperation, cluster: MySQLCluster): Problem[] {
+  const { type, upgrade, failover, rebuild, promote } = operation.spec;
+  const isCheck = type === "promote" && promote?.checkOnly === true && movesIn(cluster.spec);
+  const instead = "Create it in the cluster's namespace";
+  const fields: Favour[] = [
+    { action: isCheck ? "checkPromotion" : `operation:${type}`, path: ["spec", "type"], got: type, instead },
+    { action: "chooseImage", path: ["spec", "upgrade", "image"], got: upgrade?.image, instead },
+    {
+      action: "acceptDataLoss",
+      path: ["spec", "failover", "acceptDataLoss"],
+      got: failover?.acceptDataLoss,
+      instead,
+    },
+    { action: "acceptDataLoss", path: ["spec", "rebuild", "acceptLoss"], got: rebuild?.acceptLoss, instead },
+    {
+      action: "acceptDataLoss",
+      path: ["spec", "promote", "acceptDataLoss"],
+      got: promote?.acceptDataLoss,
+      instead,
+    },
+  ];
+  const asked = fields.filter(({ got }) => got !== undefined && got !== false);
+  return tooMuch(operation, asked, { cluster, isNew: true });
+}
+
 const adoption = (adopt = false): Favour[] =>
-  adopt ? [{ path: ["spec", "adopt"], got: true, instead: "Remove it" }] : [];
+  adopt ? [{ action: "adopt", path: ["spec", "adopt"], got: true, instead: "Remove it" }] : [];
 
 /** What exporters read (preset monitor). */
 const STATE = /^(USAGE|PROCESS|REPLICATION CLIENT|SHOW DATABASES)$/;

@@ -8,12 +8,15 @@ import { repeated, type Sought } from "./firstVolume";
 
 export function findCopied(context: Context): Promise<SoughtSite> {
   const place = placeNamed(context.cluster, context.cluster.spec.bootstrap?.clone);
-  return place ? findNear(context, place) : findFollowed(context);
+  return place ? findNear(context, place, "clone") : findFollowed(context);
 }
 
 export async function findClone(context: Context): Promise<Sought> {
   const site = await findCopied(context);
-  if ("waitsFor" in site) return site;
+  if ("waitsFor" in site) {
+    if (site.denial) await forgetAccess(context);
+    return site;
+  }
   const cloning = cloningOf(context.cluster, site);
   if (!("config" in cloning)) return cloning;
   // A follower has it for its link.

@@ -10,8 +10,8 @@ let w: PlayedOperations;
 
 const app = (): Secret => w.kube.find<Secret>("Secret retail/shop-app")!;
 
-async function as(phase: string, allowedNamespaces = ["retail"]): Promise<void> {
-  const { spec, metadata } = sample({ allowedNamespaces }, { namespace: "east", uid: "east" });
+async function as(phase: string, grant: object = { trustedNamespaces: ["retail"] }): Promise<void> {
+  const { spec, metadata } = sample(grant, { namespace: "east", uid: "east" });
   w.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata, spec } as MySQLCluster);
   const site = { phase, epoch: 0, writer: "a", isCurrent: true };
   w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site });
@@ -39,7 +39,12 @@ test("are the writer's, in the addresses too", async () => {
 
 test("stay its own while it takes the writes, and where the other does not admit it", async () => {
   await as("writes");
-  await as("follows", []);
+  await as("follows", {});
+  expect(valueOf(app(), "password")).not.toBe("theirs");
+});
+
+test("a namespace that is only allowed does not receive the source's logins", async () => {
+  await as("follows", { allowedNamespaces: ["retail"] });
   expect(valueOf(app(), "password")).not.toBe("theirs");
 });
 

@@ -2,7 +2,7 @@
  * A follower's `<c>-app` and `<c>-root` have the logins of the cluster that it follows: so an application
  * needs no other password after a promotion.
  */
-import { admits } from "../../api/kinds/allowedNamespaces";
+import { accessDenial } from "../../api/kinds/access";
 import { LABEL } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
@@ -39,7 +39,7 @@ export async function readFollowedLogins({ cluster, kube, initialised }: Context
   const place = placeNamed(cluster, spec.replicaOf);
   if (!place || (initialised && !FOLLOWS.includes(status?.replicaOf?.state ?? ""))) return NONE;
   const other = await kube.get<MySQLCluster>(clusterRef(place));
-  if (!other || !admits(other, metadata.namespace)) return NONE;
+  if (!other || accessDenial(cluster, "replicate", other)) return NONE;
   const [app, root] = await Promise.all(
     [names.appSecret, names.rootSecret].map((of) => readSecret(kube, place.namespace, of(place.name))),
   );

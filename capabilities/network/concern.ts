@@ -1,4 +1,5 @@
 /** `spec.networkPolicy`: only where it is written (docs/adr/0013-network-policies-are-asked-for.md). */
+import { admittedBy } from "../../api/kinds/allowedNamespaces";
 import { names } from "../../api/kinds/names";
 import { KEEP } from "../../api/kinds/rights";
 import type { Concern } from "../run/concern";
@@ -22,13 +23,13 @@ export const network: Concern = {
 };
 
 async function reconcile(context: Context): Promise<Partial<Observed>> {
-  const { networkPolicy: wanted, allowedNamespaces } = context.cluster.spec;
+  const { networkPolicy: wanted } = context.cluster.spec;
   const place = placeOf(context);
   const isWanted = wanted !== undefined && wanted.enabled !== false;
   const proxies = isWanted && (await areThere(context)) ? [proxyPolicy(place, wanted)] : [];
   if (proxies.length === 0) await remove(context, names.proxy(context.name));
   if (!isWanted) await remove(context, names.networkPolicy(context.name));
-  const policies = isWanted ? [networkPolicy(place, wanted, allowedNamespaces), ...proxies] : [];
+  const policies = isWanted ? [networkPolicy(place, wanted, admittedBy(context.cluster)), ...proxies] : [];
   return policies.length === 0 ? {} : withForeign(context, await context.applier.all(policies));
 }
 

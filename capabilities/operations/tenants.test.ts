@@ -67,6 +67,15 @@ describe("an act of another namespace", () => {
     expect(w.status("act", "sales")).toMatchObject({ phase: "Failed", result: NOT_ADMITTED });
   });
 
+  test("cannot choose the image without trust, even if its status says that it is running", async () => {
+    admit("sales");
+    w.ask("act", { type: "upgrade", upgrade: { version: "9.7.5", image: "sales/mysql:9.7.5" } }, "sales");
+    w.forge("act", { phase: "Running" }, "sales");
+    await w.run();
+    expect(w.status("act", "sales").result).toContain("add sales to trustedNamespaces of retail/shop");
+    expect(w.cluster().spec.image).toBeUndefined();
+  });
+
   test("costs the cluster nothing, however many there are, and its own acts do not wait for them", async () => {
     await w.run(); // It has other volumes since it was ready.
     calls = [];

@@ -1,5 +1,5 @@
 /** The cluster whose data this one copies or follows, here or in another Kubernetes, and the way to it. */
-import { admits } from "../../api/kinds/allowedNamespaces";
+import { accessDenial, type AccessDenial, type Approval } from "../../api/kinds/access";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
@@ -30,7 +30,7 @@ export interface FoundSite {
 }
 
 /** `waitsFor`: the end of a sentence. */
-export type SoughtSite = FoundSite | { readonly waitsFor: string };
+export type SoughtSite = FoundSite | { readonly waitsFor: string; readonly denial?: AccessDenial };
 
 type Asking = Pick<Context, "kube" | "cluster">;
 
@@ -48,17 +48,27 @@ export function placeNamed(
   return name === undefined ? undefined : { name, namespace };
 }
 
-export async function findNear(asking: Asking, { name, namespace }: Place): Promise<SoughtSite> {
+export async function findNear(
+  asking: Asking,
+  { name, namespace }: Place,
+  action: Approval["action"] = "replicate",
+): Promise<SoughtSite> {
   const own = asking.cluster;
   const where = `${namespace}/${name}`;
   const cluster = await asking.kube.get<MySQLCluster>(clusterRef({ name, namespace }));
   if (!cluster) return { waitsFor: `cluster ${where}, which does not exist` };
-  if (!admits(cluster, own.metadata.namespace))
-    return { waitsFor: `${where} to admit ${own.metadata.namespace}: add it to its allowedNamespaces` };
+  const denial = accessDenial(own, action, cluster);
+  if (denial) return { waitsFor: denial.waitsFor, denial };
   const [theirs, ours] = [cluster.spec.version ?? own.spec.version, own.spec.version].map(abilitiesOf);
   // A former writer may follow its successor of a later series, as far as MySQL lets it.
   if (theirs && ours && SERIES.indexOf(theirs) > SERIES.indexOf(ours) && !own.status?.term)
     return { waitsFor: `MySQL ${theirs.name} here, which ${where} runs: set spec.version` };
+  return readNearSite(asking, cluster);
+}
+
+async function readNearSite(asking: Asking, cluster: MySQLCluster): Promise<SoughtSite> {
+  const { name, namespace } = cluster.metadata;
+  const where = `${namespace}/${name}`;
   const clusterId = cluster.metadata.annotations?.[ANNOTATION.clusterId];
   const [system, agent, tls] = await Promise.all(
     [names.systemSecret, names.agentSecret, names.tlsSecret].map((of) =>

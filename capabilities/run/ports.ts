@@ -1,6 +1,7 @@
 /** All that a run is given from outside. */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Problem } from "../../api/kinds/problem";
+import type { ApprovalKey } from "../../api/wire/signedApprovals";
 import type { AgentBundle, Agents } from "../../agentClient/agents";
 import type { Settings } from "../cluster/settings";
 import type { Applier } from "../../kube/apply";
@@ -21,6 +22,8 @@ export interface Ports {
   readonly applier: Applier;
   readonly settings: Settings;
   readonly rules: Rules;
+  /** Verifies what admission has approved. Without it, no new approval is accepted. */
+  readonly approvalKey?: ApprovalKey;
   /** The features, in the order in which they run (capabilities/concerns.ts). */
   readonly concerns: readonly Concern[];
   /** Last intent of each agent, by pod UID. */

@@ -4,6 +4,7 @@ import { deletionBlockedEvents } from "../cluster/protection";
 import { recordEvents } from "../../kube/events";
 import { refOf } from "../../kube/objects";
 import { mergePatch } from "../../kube/patch";
+import { withApprovals } from "./approvals";
 import type { Observed } from "./observed";
 import type { Ports } from "./ports";
 import { dampStatus } from "./status/damped";
@@ -16,7 +17,10 @@ export async function writeStatus(
   { status, observed }: { readonly status: Status; readonly observed: Partial<Observed> },
 ): Promise<void> {
   const { uid } = cluster.metadata;
-  const patch = mergePatch(cluster.status, dampStatus(cluster.status, status, { now: now(), uid }));
+  const patch = mergePatch(
+    cluster.status,
+    dampStatus(cluster.status, withApprovals(cluster, status), { now: now(), uid }),
+  );
   if (patch) await kube.patchStatus(refOf(cluster), patch);
   const changes = eventsOf(concerns, { before: cluster.status, after: status, observed });
   await recordEvents({ kube, log }, cluster, [...deletionBlockedEvents(cluster), ...changes], now());

@@ -35,6 +35,8 @@ export const HELD: Readonly<Record<string, string>> = {
   "porpoise.dev/mysqlreadpools/status patch": "the same",
   "pods/resize patch": "asked for where a kubelet says what a container has: there is none here",
   "batch/jobs list": "where no image has the programs: whether a Job still runs on a ConfigMap with them",
+  "authorization.k8s.io/localsubjectaccessreviews create":
+    "for a replica cluster or a clone in another namespace (access.test.ts)",
   "resourcequotas list": "before a volume grows",
   "events get": "an event that was told within the hour is counted up",
   "events list": "where Kubernetes makes no pod of a StatefulSet, nothing else says why",

@@ -261,7 +261,10 @@ describe("admission", () => {
 
   test("may change nothing of anybody's", () => {
     const { cluster, watched } = scopesOf(config.pepr.rbacAdmission);
-    const verbs = [...cluster, ...watched].flatMap((rule) => rule.verbs);
+    // An access review is a question: the API server stores nothing.
+    const verbs = [...cluster, ...watched]
+      .filter(({ resources }) => resources.join() !== "localsubjectaccessreviews")
+      .flatMap((rule) => rule.verbs);
     expect(verbs.filter((verb) => !["get", "list", "watch"].includes(verb))).toEqual([]);
   });
 });

@@ -4,7 +4,7 @@ import type { ApiObject, ClusterRef } from "../../api/kinds/object";
 import type { Problem } from "../../api/kinds/problem";
 import { sortedJson } from "../../api/kinds/sortedJson";
 import { adviseManagers } from "./managers";
-import type { Reader } from "./reader";
+import type { Reader, UserInfo } from "./reader";
 
 /** A request as the rules see it. `previous` is absent at creation and in the controller's re-check. */
 export interface Change<T, F> {
@@ -22,6 +22,13 @@ export interface Admission {
   readonly guardsMetadata: boolean;
   /** What admission writes into the object's metadata. */
   readonly defaults: (object: ApiObject<string, ClusterRef>, request: RequestInfo) => MetadataDefaults;
+  /** The annotations to store, for a kind where they depend on the author's rights. */
+  readonly annotate?: (
+    next: ApiObject,
+    previous: ApiObject | undefined,
+    user: UserInfo,
+    reader: Reader,
+  ) => Promise<Record<string, string>>;
   /** Everything about a creation or an update. */
   readonly review: (
     next: ApiObject,

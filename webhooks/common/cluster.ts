@@ -2,7 +2,8 @@
  * What every kind asks of the cluster it is about: whether it exists, and whether it admits the object's
  * namespace.
  */
-import { admits, admittedBy, ALL, notAdmitted } from "../../api/kinds/allowedNamespaces";
+import { ALL } from "../../api/kinds/access";
+import { admits, admittedBy, notAdmitted } from "../../api/kinds/allowedNamespaces";
 import { clusterNamespaceOf, type ApiObject, type ClusterRef } from "../../api/kinds/object";
 import { advise, type Path, type Problem } from "../../api/kinds/problem";
 import type { Change, KindRules } from "./admission";

@@ -3,6 +3,22 @@
  * is `undefined`, and an unknown fact never refuses (architecture.md, The API): the controller asks the rules
  * again.
  */
+import type { ApprovalKey } from "../../api/wire/signedApprovals";
+
+/** The author of a request, as the API server authenticated them. */
+export interface UserInfo {
+  readonly username?: string;
+  readonly uid?: string;
+  readonly groups?: readonly string[];
+  readonly extra?: Readonly<Record<string, readonly string[]>>;
+}
+
+/** What admission needs to approve a reference to a cluster in another namespace. */
+interface Approver {
+  /** Whether the user may patch that MySQLCluster, which need not exist. Undefined if unknown. */
+  mayEditCluster?(user: UserInfo, namespace: string, name: string): Promise<boolean | undefined>;
+  readonly approvalKey?: ApprovalKey;
+}
 
 /** What rules may ask for. */
 export type ReadableKind =
@@ -19,7 +35,7 @@ export type ReadableKind =
 /** null: there is none. undefined: not known. */
 export type Fact<T> = T | null | undefined;
 
-export interface Reader {
+export interface Reader extends Approver {
   /** One object by its name; `namespace` undefined for a kind without. */
   get<T>(kind: ReadableKind, namespace: string | undefined, name: string): Promise<Fact<T>>;
   /**
@@ -38,7 +54,7 @@ export interface KubernetesVersion {
 }
 
 /** The API server as index.ts has it. May reject, may take for ever. */
-export interface Source {
+export interface Source extends Approver {
   /** Null when there is none. */
   get(kind: ReadableKind, namespace: string | undefined, name: string): Promise<unknown>;
   list(kind: ReadableKind, namespace: string | undefined, cluster?: string): Promise<readonly unknown[]>;
@@ -68,5 +84,7 @@ export function limitedReader(source: Source, patienceMs = PATIENCE_MS): Reader 
     get: (kind, namespace, name) => inTime(() => source.get(kind, namespace, name)),
     list: (kind, namespace, ...cluster) => inTime(() => source.list(kind, namespace, ...cluster)),
     version: () => inTime(async () => source.version?.()),
+    mayEditCluster: (...question) => inTime(async () => source.mayEditCluster?.(...question)),
+    approvalKey: source.approvalKey,
   };
 }

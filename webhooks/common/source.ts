@@ -12,6 +12,8 @@ import type { Right } from "../../api/kinds/rights";
 import type { Source } from "./reader";
 import { WATCHED } from "./watched";
 
+const REVIEW = { apiVersion: "authorization.k8s.io/v1", kind: "LocalSubjectAccessReview" };
+
 export const ADMISSION_RIGHTS: readonly Right[] = [
   {
     apiVersion: API_VERSION,
@@ -37,6 +39,12 @@ export const ADMISSION_RIGHTS: readonly Right[] = [
     verbs: ["get", "list"],
     why: "finds out whether volumes of this class can grow",
   },
+  {
+    apiVersion: REVIEW.apiVersion,
+    kinds: [REVIEW.kind],
+    verbs: ["create"],
+    why: "asks whether the author of a replica cluster or a clone may edit its source in another namespace. Nothing is stored",
+  },
 ];
 
 interface KindLocation {
@@ -56,6 +64,7 @@ export interface Client {
       readonly mostBytes: number;
     },
   ): Promise<readonly unknown[]>;
+  create?(object: KindLocation & { readonly metadata: { readonly name: string } }): Promise<unknown>;
   /** What is no object of a kind. */
   read?(path: string): Promise<unknown>;
 }
@@ -82,5 +91,13 @@ export function sourceOf(client: () => Client): Source {
       return own().list({ ...placeOf(kind, namespace), ...labels, most: MOST, mostBytes: MOST_BYTES.list });
     },
     version: async () => own().read?.("/version"),
+    mayEditCluster: async ({ username: user, uid, groups, extra }, namespace, name) => {
+      const [group] = API_VERSION.split("/");
+      const resourceAttributes = { group, resource: "mysqlclusters", verb: "patch", namespace, name };
+      const spec = { user, uid, groups, extra, resourceAttributes };
+      const review = { ...REVIEW, metadata: { name: "", namespace }, spec };
+      const answer = (await own().create?.(review)) as { status?: { allowed?: boolean } } | undefined;
+      return answer?.status?.allowed;
+    },
   };
 }

@@ -1,4 +1,5 @@
 /** A MySQLCluster's admission in the shape of every kind's. */
+import { admittedBy } from "../../api/kinds/allowedNamespaces";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { keptEngine, PART_IMAGES } from "../../api/mysql/images";
 import type { Admission } from "../common/admission";
@@ -7,11 +8,14 @@ import { adviseManagers } from "../common/managers";
 import { metadataDefaults } from "./defaults";
 import { validateDeletion } from "./deletion";
 import { readFacts } from "./facts";
+import { protectAnnotations, validateSiteRole } from "./protectedAnnotations";
 import { reviewChange } from "./validate";
 
 export const admission: Admission = {
-  guardsMetadata: false,
-  defaults: ({ metadata }) => metadataDefaults(metadata),
+  guardsMetadata: true,
+  defaults: ({ metadata }, { previous }) => (previous ? {} : metadataDefaults(metadata)),
+  annotate: (next, previous, user, reader) =>
+    protectAnnotations(next as MySQLCluster, previous as MySQLCluster | undefined, user, reader),
   review: async (next, previous, reader, isDryRun = false) => {
     const [after, before] = [next as MySQLCluster, previous as MySQLCluster | undefined];
     const engine = process.env[PART_IMAGES.engine.variable] ?? keptEngine(before ?? after);
@@ -19,11 +23,11 @@ export const admission: Admission = {
     const known = { isDryRun, now: new Date(), mysqlImage };
     const facts = { ...(await readFacts(after, before, reader)), ...known };
     const problems = reviewChange(after, before, facts);
-    return [...adviseManagers(after, before), ...problems];
+    return [...validateSiteRole(after, before), ...adviseManagers(after, before), ...problems];
   },
   reviewDeletion: async (object, reader) => {
     const cluster = object as MySQLCluster;
-    const namespaces = cluster.spec.allowedNamespaces ?? [];
+    const namespaces = admittedBy(cluster);
     const { found } = await readAbout("MySQLBackup", cluster.metadata, { namespaces, reader });
     return validateDeletion(cluster, found.length);
   },

@@ -63,8 +63,8 @@ test.each<[string, MySQLClusterSpec, string[]]>([
 
 test("whom another namespace's cluster admits", async () => {
   const spec = { replicaOf: { cluster: "main", namespace: "platform" } };
-  const { allowedNamespaces } = await readFacts(shop(spec), undefined, world().reader);
-  expect(allowedNamespaces).toEqual({ "platform/main": ["sales"] });
+  const { targets } = await readFacts(shop(spec), undefined, world().reader);
+  expect(targets).toEqual({ "MySQLCluster platform/main": { spec: { allowedNamespaces: ["sales"] } } });
 });
 
 test("nobody is asked for what no rule would use, and for nothing twice", async () => {

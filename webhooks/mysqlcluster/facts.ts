@@ -1,4 +1,6 @@
 /** Facts the rules need of the Kubernetes cluster, read only when a rule would use them. */
+import type { Target } from "../../api/kinds/access";
+import { readSignedApprovals } from "../../api/wire/signedApprovals";
 import { hasChanged } from "../../api/plan/diff";
 import { withDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Fact, Reader } from "../common/reader";
@@ -38,14 +40,18 @@ export async function readFacts(
     before !== undefined && isResized(before, after) ? readMinor(reader) : undefined,
   ]);
   const missing = found.filter(({ object }) => object === null).map(({ reference }) => reference);
-  const allowed = found.flatMap(({ reference, object }) => admittedBy(reference, object));
+  const targets = found.flatMap(({ reference: { kind, namespace, name }, object }) =>
+    namespace !== undefined && object ? [[`${kind} ${namespace}/${name}`, object as Target] as const] : [],
+  );
+  const approvals = readSignedApprovals(next, reader.approvalKey);
   return {
     ...(storageClass && { storageClass }),
     ...(neighbours.length > 0 && { neighbours }),
     ...(missing.length > 0 && { missing }),
     ...(backups.length > 0 && { backups }),
     ...(kubernetesMinor !== undefined && { kubernetesMinor }),
-    ...(allowed.length > 0 && { allowedNamespaces: Object.fromEntries(allowed) }),
+    ...(targets.length > 0 && { targets: Object.fromEntries(targets) }),
+    ...(approvals.length > 0 && { approvals }),
   };
 }
 
@@ -116,15 +122,4 @@ async function lookUp(next: MySQLCluster, reader: Reader): Promise<readonly Foun
       return { reference, object: await reader.get(kind, namespace, name) };
     }),
   );
-}
-
-function admittedBy(
-  { kind, namespace, name }: Reference,
-  object: Fact<unknown>,
-): [string, readonly string[]][] {
-  const isLimited = kind === "MySQLCluster" || kind === "MySQLBackupStore";
-  if (!isLimited || namespace === undefined || !object) return [];
-  const { spec } = object as Pick<MySQLCluster, "spec">;
-  const key = kind === "MySQLCluster" ? `${namespace}/${name}` : `${kind} ${namespace}/${name}`;
-  return [[key, spec.allowedNamespaces ?? []]];
 }

@@ -1,4 +1,6 @@
 /** What a MySQLCluster names besides itself, and the advice where one of them is not there. Pure. */
+import { accessDenial } from "../../api/kinds/access";
+import { addedSources } from "../../api/kinds/clusterSources";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { advise, refuse, type Path, type Problem } from "../../api/kinds/problem";
 import type { Change } from "./rule";
@@ -61,28 +63,26 @@ export function validateSources({ next }: Change): Problem[] {
   );
 }
 
-/** A cluster is its namespace's own: whoever copies or follows it must stand in its allowedNamespaces. */
-export function validateAdmitted({ next, facts }: Change): Problem[] {
-  return sourcesOf(next.spec).flatMap(({ source, path }) => {
-    const { cluster, namespace } = source;
-    const own = next.metadata.namespace;
-    if (cluster === undefined || namespace === undefined || namespace === own) return [];
-    const allowed = facts.allowedNamespaces?.[`${namespace}/${cluster}`];
-    if (allowed === undefined || allowed.includes(own) || allowed.includes("*")) return [];
-    const what = `${namespace}/${cluster} does not admit ${own}`;
-    return [refuse([...path, "namespace"], what, { remedy: "Add it to its allowedNamespaces." })];
+/** Only new references are checked, so a cluster stays editable after its source has withdrawn access. */
+export function validateAdmitted({ next, previous, facts }: Change): Problem[] {
+  const approvals = [...(facts.approvals ?? []), ...(previous?.status?.access?.approvals ?? [])];
+  const requester = { metadata: next.metadata, status: { access: { approvals } } };
+  return addedSources(next, previous).flatMap(({ action, cluster, path }) => {
+    const target = facts.targets?.[`MySQLCluster ${cluster}`];
+    const denial = target && accessDenial(requester, action, target);
+    if (!denial) return [];
+    const alternative =
+      denial.reason === "NotTrusted" ? ` Or apply this as a user who may edit ${cluster}.` : "";
+    return [refuse([...path, "namespace"], denial.cause, { remedy: denial.remedy + alternative })];
   });
 }
 
 /** A MySQLBackupStore of another namespace gives its credentials only to those that it names. */
 export function validateStoresAdmitted({ next, facts }: Change): Problem[] {
-  const own = next.metadata.namespace;
   return ofStores(next.spec).flatMap(({ path, name, namespace }) => {
-    const allowed = facts.allowedNamespaces?.[`${STORE} ${namespace ?? ""}/${name ?? ""}`];
-    if (namespace === own || allowed === undefined || allowed.includes(own) || allowed.includes("*"))
-      return [];
-    const what = `${STORE} ${namespace ?? ""}/${name ?? ""} does not admit ${own}`;
-    return [refuse(path, what, { remedy: "Add it to its allowedNamespaces." })];
+    const store = facts.targets?.[`${STORE} ${namespace ?? ""}/${name ?? ""}`];
+    const denial = store && accessDenial(next, "useStore", store);
+    return denial ? [refuse(path, `${STORE} ${denial.cause}`, { remedy: denial.remedy })] : [];
   });
 }
 

@@ -1,4 +1,5 @@
 /** What every rule sees, and what it answers. Rules are pure; facts are read by the rim beforehand. */
+import type { Approval, Target } from "../../api/kinds/access";
 import type { KnownBackup } from "../../api/plan/firstData";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Problem } from "../../api/kinds/problem";
@@ -18,11 +19,10 @@ export interface Facts {
   }[];
   /** Clusters of the same namespace that may have a Service of a name which the change brings. */
   readonly neighbours?: readonly Pick<MySQLCluster, "metadata" | "spec">[];
-  /**
-   * By "namespace/name" of another cluster that this one names, or "MySQLBackupStore namespace/name": who
-   * may.
-   */
-  readonly allowedNamespaces?: Readonly<Record<string, readonly string[]>>;
+  /** The clusters and stores that this one names with a namespace, by "kind namespace/name". */
+  readonly targets?: Readonly<Record<string, Target>>;
+  /** What the author of this request has approved. */
+  readonly approvals?: readonly Approval[];
   /** Of a new cluster that begins with one: that, and others which are newer perhaps. */
   readonly backups?: readonly KnownBackup[];
   /** When it is asked. */

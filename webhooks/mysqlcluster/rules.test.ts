@@ -189,7 +189,11 @@ describe("what the cluster names", () => {
     ],
   ])("a MySQLBackupStore of another namespace that %s", (_, allowed, says) => {
     const spec = { backup: { stores: [{ name: "main", ref: { name: "shared", namespace: "platform" } }] } };
-    const facts = allowed && { allowedNamespaces: { "MySQLBackupStore platform/shared": allowed } };
+    const store = {
+      metadata: { name: "shared", namespace: "platform" },
+      spec: { allowedNamespaces: allowed },
+    };
+    const facts = allowed && { targets: { "MySQLBackupStore platform/shared": store } };
     expect(by(validateStoresAdmitted)(spec, { ...(facts && { facts }) })).toEqual(says);
   });
 
@@ -200,13 +204,25 @@ describe("what the cluster names", () => {
     ]);
   });
 
+  const source = (spec: object): Facts => ({
+    targets: { "MySQLCluster platform/main": { metadata: { name: "main", namespace: "platform" }, spec } },
+  });
+  const approvals = [{ action: "replicate", cluster: "platform/main" }] as const;
+
   test.each<[string, Facts, string[]]>([
     ["not known", {}, []],
-    ["admitted by name", { allowedNamespaces: { "platform/main": ["retail"] } }, []],
-    ["all admitted", { allowedNamespaces: { "platform/main": ["*"] } }, []],
+    ["trusted", source({ trustedNamespaces: ["retail"] }), []],
+    ["allowed and approved", { ...source({ allowedNamespaces: ["*"] }), approvals }, []],
     [
-      "not admitted",
-      { allowedNamespaces: { "platform/main": ["sales"] } },
+      "only allowed",
+      source({ allowedNamespaces: ["retail"] }),
+      [
+        "spec.replicaOf.namespace: platform/main does not trust retail. Add it to its trustedNamespaces. Or apply this as a user who may edit platform/main.",
+      ],
+    ],
+    [
+      "approved but not admitted",
+      { ...source({ allowedNamespaces: ["sales"] }), approvals },
       ["spec.replicaOf.namespace: platform/main does not admit retail. Add it to its allowedNamespaces."],
     ],
   ])("another namespace's cluster: %s", (_, facts, says) =>

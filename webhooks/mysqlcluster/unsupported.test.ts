@@ -210,6 +210,7 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "update.canary": ["capabilities/rollout/pace.ts", "canary"],
   "update.settle": ["capabilities/rollout/reconcile.ts", "parseDurationMs(settle)"],
   "update.primary": ["capabilities/rollout/pace.ts", 'primary === "manual"'],
+  imageCatalogScope: ["capabilities/catalog/findCatalog.ts", "imageCatalogScope"],
   imageCatalog: ["capabilities/catalog/reconcile.ts", "imageCatalog"],
   "maintenance.windows[].schedule": ["api/kinds/clock.ts", "schedule"],
   "maintenance.windows[].duration": ["api/plan/windows.ts", "duration"],
@@ -226,8 +227,8 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "deletion.protect": ["webhooks/mysqlcluster/deletion.ts", "deletion.protect"],
   "deletion.volumes": ["capabilities/cluster/teardown.ts", "deletion.volumes"],
   paused: ["capabilities/run/reconcile.ts", "paused"],
-  allowedNamespaces: ["api/kinds/allowedNamespaces.ts", "allowedNamespaces"],
-  trustedNamespaces: ["api/mysql/guests.ts", "trustedNamespaces"],
+  allowedNamespaces: ["api/kinds/access.ts", "allowedNamespaces"],
+  trustedNamespaces: ["api/kinds/access.ts", "trustedNamespaces"],
 };
 const ADDITIONS = "capabilities/cluster/pods/additions.ts";
 const ADDED: Readonly<Record<string, readonly [file: string, word: string]>> = Object.fromEntries(

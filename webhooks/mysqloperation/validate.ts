@@ -3,6 +3,7 @@ import { notAdmitted } from "../../api/kinds/allowedNamespaces";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import type { Problem } from "../../api/kinds/problem";
 import { clusterNamespaceOf } from "../../api/kinds/object";
+import { operationDenials } from "../../api/mysql/guests";
 import { adviseCluster } from "../common/cluster";
 import { isNew, type OperationFacts, type OperationRule } from "./facts";
 import { planOperation } from "./plan";
@@ -25,7 +26,9 @@ const validateCluster: OperationRule = (change) => {
   const { next, facts } = change;
   if (!isNew(change)) return [];
   if (clusterNamespaceOf(next) === next.metadata.namespace) return adviseCluster(change);
-  return [notAdmitted(next, facts.cluster) ?? []].flat();
+  const refusal = notAdmitted(next, facts.cluster);
+  if (refusal) return [refusal];
+  return facts.cluster ? operationDenials(next, facts.cluster) : [];
 };
 
 export const RULES: readonly OperationRule[] = [

@@ -3,7 +3,7 @@
  * MySQLBackupStore.
  */
 import type { V1PersistentVolumeClaim, V1Volume } from "@kubernetes/client-node";
-import { admits } from "../../../api/kinds/allowedNamespaces";
+import { accessDenial } from "../../../api/kinds/access";
 import type { StoreConfig } from "../../../api/wire/backups";
 import { MYSQLBACKUPSTORE_KIND, type MySQLBackupStore } from "../../../api/kinds/mysqlbackupstore";
 import { API_VERSION } from "../../../api/kinds/names";
@@ -72,7 +72,7 @@ export async function findStore(
   const named = { apiVersion: API_VERSION, kind: MYSQLBACKUPSTORE_KIND, namespace: home, name: ref.name };
   const found = await kube.get<MySQLBackupStore>(named);
   if (!found) return { waitsFor: `${what}, which does not exist` };
-  if (!admits(found, namespace))
+  if (accessDenial({ metadata: { namespace } }, "useStore", found))
     return { waitsFor: `${what} to admit ${namespace} in its allowedNamespaces` };
   const { allowedNamespaces: _allowed, ...own } = found.spec;
   return { place: own, ...(home !== namespace && { home }) };
