@@ -4,6 +4,7 @@
  * one stopped, by the record.
  */
 import { formatDenial } from "../../api/kinds/problem";
+import { operationDenials } from "../../api/mysql/guests";
 import { closedWindow } from "../cluster/closedWindow";
 import { isStopped } from "../cluster/cluster";
 import type { ObservedInstance } from "../cluster/instance";
@@ -86,6 +87,12 @@ async function carryOn(work: Work, operation: Operation): Promise<Outcome | unde
   const procedure = known.procedures[type];
   if (!procedure) {
     await close(store, operation, failed(`spec.type: not supported yet; got ${type}.`, "Refused"));
+    return undefined;
+  }
+  // Checked at every step: trust may be withdrawn, and the status of a guest's object proves nothing.
+  const denied = formatDenial(operationDenials(operation, context.cluster));
+  if (denied !== undefined) {
+    await close(store, operation, failed(denied, "Refused"));
     return undefined;
   }
   const common = situationOf(context, operation);

@@ -22,6 +22,7 @@ import { readSecrets } from "../cluster/secrets";
 import { refusalOf } from "../../kube/errors";
 import { recordEvents } from "../../kube/events";
 import { refOf } from "../../kube/objects";
+import { recordApprovals } from "./approvals";
 import { DisruptionGuard, guardedPorts } from "./disruption";
 import { blind, missing, pause, refuse, remove } from "./heldCluster";
 import { inheriting } from "./inherited";
@@ -40,8 +41,9 @@ import { errorText } from "../../api/kinds/errorText";
 export async function reconcile(common: Ports, key: string): Promise<RunResult | undefined> {
   const [namespace = "", name = ""] = key.split("/");
   const ref = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace, name };
-  const stored = await common.kube.get<MySQLCluster>(ref);
-  if (!stored) return missing(common, key);
+  const found = await common.kube.get<MySQLCluster>(ref);
+  if (!found) return missing(common, key);
+  const stored = await recordApprovals(common, found);
   const cluster = defaulted(stored);
   const general = inheriting(common, cluster.spec.inheritedMetadata);
   const ports = await keepingEngine(general, cluster).catch((error: unknown) =>
