@@ -3,6 +3,8 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import type { Intent } from "../../api/wire/intent";
+import { ADMIN_PORT } from "../../api/wire/agent";
+import { POD_ENV } from "../../api/wire/paths";
 import { silentLog } from "../../agent/log";
 import { watchCertificates, type CertificateSource } from "../../agent/peers";
 import { createPeerClient } from "../../agent/peers/client";
@@ -31,11 +33,12 @@ export interface MemberOptions {
   readonly host: string;
   /** Of `spec.encryption`. */
   readonly encryptionKey?: string;
+  readonly topology?: "group";
 }
 
 export class ReleasedMember implements InstanceHost {
   readonly install = mysqlPackage();
-  private readonly instance: Instance;
+  readonly instance: Instance;
   private certificates: CertificateSource | undefined;
 
   private constructor(readonly options: MemberOptions & Pick<typeof PATIENT, "env">) {
@@ -58,7 +61,8 @@ export class ReleasedMember implements InstanceHost {
   /** Starts the stopped cluster, as the controller does when `spec.stopped` is taken back. */
   static async start(options: MemberOptions): Promise<ReleasedMember> {
     await bundle();
-    const member = new ReleasedMember({ ...options, env: PATIENT.env });
+    const env = { ...PATIENT.env, ...(options.topology && { [POD_ENV.topology]: options.topology }) };
+    const member = new ReleasedMember({ ...options, env });
     try {
       const volume = options.released.unpack(options.volume, join(member.instance.directory, "data"));
       await member.mount();
@@ -107,7 +111,7 @@ export class ReleasedMember implements InstanceHost {
 
   /** What the pod's volumes have. Certificates are new ones: those of the release end, and are renewed. */
   private async mount(): Promise<void> {
-    const { released, host, encryptionKey } = this.options;
+    const { released, host, encryptionKey, topology } = this.options;
     const authority = await testAuthority();
     for (const [folder, name] of Object.entries({ tls: this.name, "agent-tls": agentName(this.name) })) {
       const pair = await authority.issue([name], [host]);
@@ -117,7 +121,11 @@ export class ReleasedMember implements InstanceHost {
     for (const account of ["system", "root", "app"])
       this.write(join("secrets", account), released.secret(`${this.name}-${account}`));
     if (encryptionKey !== undefined) this.write("keyring", { current: encryptionKey });
-    const config = Object.entries({ ...SMALL, ...this.install.config });
+    const config = Object.entries({
+      ...SMALL,
+      ...this.install.config,
+      ...(topology && { admin_port: ADMIN_PORT }),
+    });
     const lines = config.map(([name, value]) => `${name}=${value}`);
     this.write("config", { "my.cnf": ["[mysqld]", ...lines, ""].join("\n") });
   }

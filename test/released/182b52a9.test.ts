@@ -1,0 +1,96 @@
+/** The backups and volumes that release 0.3.0 wrote open with the current code and contain the same rows. */
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeAll, beforeEach, expect, test } from "vitest";
+import { FOREIGN_DATA, Mysqld } from "../../backup/copy/mysqld";
+import { bundle } from "../../images/bundle";
+import { mysqldScript, restoreConfig, startJob } from "../../testkit/process/backupJob";
+import { mysqlPackage } from "../../testkit/process/mysqlPackage";
+import { clientPrograms } from "../dumps/clients";
+import { ReleasedMember, type Ask } from "./member";
+import { Released } from "./stored";
+
+const SOURCE_ID = "aaaaaaaa-0000-4000-8000-000000000001";
+const NOTES = ["first", "été 東京 😀", "before the snapshot", "only in the archive"];
+const INSERT = "INSERT INTO entry (note) VALUES ('new')";
+
+const released = new Released("182b52a9");
+const install = mysqlPackage();
+let directory = "";
+let member: ReleasedMember | undefined;
+
+beforeAll(async () => void (await bundle()));
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "porpoise-released-"));
+});
+afterEach(async () => {
+  await member?.end();
+  member = undefined;
+  rmSync(directory, { recursive: true, force: true });
+});
+
+const readNotes = async (query: Ask) =>
+  (await query("SELECT note FROM app.entry ORDER BY id")).map((row) => (row as { note: string }).note);
+
+test.each([
+  { title: "the clone backup and the archive", folder: "base", latest: true, rows: 4 },
+  { title: "the dump", folder: "dump", latest: false, rows: 2 },
+  // InnoDB had not written the third row's commit when the snapshot was taken, so that row is not in the
+  // backup's GTID set. It has to be rolled back here, and replayed exactly once from the archive below.
+  { title: "the snapshot backup", folder: "snapshot", latest: false, rows: 2 },
+  { title: "the snapshot backup and the archive", folder: "snapshot", latest: true, rows: 4 },
+])("restores $title", async ({ folder, latest, rows }) => {
+  const store = released.unpack("store", join(directory, "store"));
+  const [backup] = readdirSync(join(store, SOURCE_ID, folder));
+  const data = join(directory, "volume");
+  const config = restoreConfig(
+    { directory, install },
+    {
+      store: { kind: "directory", path: store },
+      path: join(SOURCE_ID, folder, backup),
+      data,
+      clients: await clientPrograms(),
+      ...(latest && { to: { latest } }),
+      ...(folder === "snapshot" && { snapshot: released.unpack("snapshot", data) }),
+    },
+  );
+  const { code, result } = await startJob(directory, "restore", config).ended;
+  expect(code, JSON.stringify(result)).toBe(0);
+  const program = { command: [mysqldScript(directory, install)], signal: new AbortController().signal };
+  const server = await Mysqld.start(program, join(data, "mysql"), FOREIGN_DATA);
+  const notes = await readNotes((statement) => server.query(statement)).finally(() => server.kill());
+  expect(notes).toEqual(NOTES.slice(0, rows));
+});
+
+test("a replica cluster starts on its volume, serves its rows and stays read-only", async () => {
+  member = await ReleasedMember.start({
+    released,
+    directory,
+    name: "shop",
+    volume: "volume-replica",
+    host: "127.0.183.1",
+  });
+  expect(await member.ask(readNotes)).toEqual(NOTES.slice(0, 2));
+  await expect(member.ask((query) => query(INSERT))).rejects.toMatchObject({
+    code: "ER_OPTION_PREVENTS_STATEMENT",
+  });
+  expect((await member.instance.status()).site).toMatchObject({ phase: "follows" });
+});
+
+test("a Group Replication member starts on its volume, serves its rows and accepts writes", async () => {
+  member = await ReleasedMember.start({
+    released,
+    directory,
+    name: "shop",
+    volume: "volume-group",
+    host: "127.0.0.1",
+    topology: "group",
+  });
+  await member.ask((query) => query(INSERT));
+  expect(await member.ask(readNotes)).toEqual([...NOTES.slice(0, 2), "new"]);
+  const states = await member.instance.sql(
+    "SELECT member_state state FROM performance_schema.replication_group_members",
+  );
+  expect(states).toEqual([{ state: "ONLINE" }]);
+});
