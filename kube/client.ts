@@ -103,6 +103,10 @@ export interface Manners {
   readonly timeoutMs?: number;
   /** Hears what admission says to a change that it lets pass. */
   readonly warned?: (text: string) => void;
+  /** Called with the method and path of each request. */
+  readonly onRequest?: (request: string) => void;
+  /** Called for each response, except those of watches and log streams. */
+  readonly onResponse?: (request: string, status: number, elapsedMs: number) => void;
 }
 
 export class HttpKube implements Kube, Watchable {
@@ -197,6 +201,11 @@ export class HttpKube implements Kube, Watchable {
   async delete(ref: Ref, uid?: string, graceSeconds?: number): Promise<void> {
     const grace = graceSeconds === undefined ? {} : { gracePeriodSeconds: graceSeconds };
     return this.remove(ref, uid, { propagationPolicy: "Background", ...grace });
+  }
+
+  /** Checks that the deletion would be authorised and admitted, without deleting anything. */
+  async tryDelete(ref: Ref): Promise<void> {
+    return this.remove(ref, undefined, { dryRun: ["All"] });
   }
 
   async release(ref: Ref, uid?: string): Promise<void> {
@@ -294,10 +303,12 @@ export class HttpKube implements Kube, Watchable {
   private async sendOnce(call: Call): Promise<Answer> {
     const { url, options, payload } = await this.prepare(call);
     const limits = { mostBytes: call.mostBytes, timeoutMs: call.timeoutMs ?? this.manners.timeoutMs };
+    const startMs = Date.now();
     const answer = await exchange(url, payload, options, limits).catch((cause: unknown) => {
       if (cause instanceof TooLong) throw new KubeError(TOO_LARGE, call.what, cause.message, { cause });
       throw new KubeError(0, call.what, `no answer: ${errorText(cause)}`, { cause });
     });
+    this.manners.onResponse?.(`${call.method} ${call.path}`, answer.status, Date.now() - startMs);
     if (answer.status >= 300) {
       const { retryAfterMs } = answer;
       throw new KubeError(answer.status, call.what, refusal(answer), { retryAfterMs });
@@ -309,6 +320,7 @@ export class HttpKube implements Kube, Watchable {
   private async prepare(call: Call): Promise<Prepared> {
     const { server, proxyUrl } = this.config.getCurrentCluster() ?? {};
     if (server === undefined) throw new KubeError(0, call.what, "no cluster in the Kubernetes configuration");
+    this.manners.onRequest?.(`${call.method} ${call.path}`);
     const isPlain = server.startsWith("http:");
     const credentials: https.RequestOptions = {};
     // As kubectl does: without TLS nobody is shown who asks.

@@ -94,6 +94,10 @@ export class PlayedApi extends FakeKube implements Api {
     return { ...(await super.get<T>(ref)), ...change } as T;
   }
 
+  async tryDelete(ref: Ref): Promise<void> {
+    this.allow("delete", ref);
+  }
+
   async page(query: Query): Promise<Page> {
     return { items: await this.list(query), resourceVersion: "1" };
   }
@@ -142,6 +146,8 @@ export class Person {
   readonly files = new Map<string, Buffer>();
   /** What he answers, in order. */
   answers: string[] = [];
+  /** Each question, preceded by everything that was printed before it. */
+  readonly prompts: string[] = [];
   /** The switches that the last connection was made with. */
   common: CommonSwitches | undefined;
   nowMs = Date.parse("2026-11-21T12:00:00Z");
@@ -177,7 +183,10 @@ export class Person {
         this.nowMs += ms;
         await this.meanwhile();
       },
-      ask: async () => this.answers.shift(),
+      ask: async (question) => {
+        this.prompts.push(out.text + err.text + question);
+        return this.answers.shift();
+      },
       run: async (...program) => {
         this.programs.push(program.flat());
         return 0;

@@ -23,13 +23,16 @@ export function switchesIn(line: readonly string[]): CommonSwitches {
   return {
     ...{ "as-group": [], "all-namespaces": false, help: false },
     ...(Object.fromEntries(texts) as Partial<CommonSwitches>),
-    ...{ "request-timeout": PATIENCE, output: undefined },
+    "request-timeout": PATIENCE,
+    output: undefined,
+    v: undefined,
   } as CommonSwitches;
 }
 
 const KINDS: Partial<Readonly<Record<Asked, string>>> = {
   CLUSTER: MYSQLCLUSTER_KIND,
   BACKUP: "MySQLBackup",
+  OPERATION: "MySQLOperation",
   USER: "MySQLUser",
 };
 

@@ -26,11 +26,13 @@ function behind(verb: Verb, others: readonly string[], verbs: readonly Verb[]): 
   const [, inline] = /^--([\w-]+)=/.exec(last) ?? [];
   if (inline !== undefined) return valuesOf(inline, switches[inline], `--${inline}=`);
   const before = switchNamed(others.at(-2) ?? "", switches);
-  if (before && before[1].type === "string") return valuesOf(...before, "");
+  if (before && takesNextWord(before[1])) return valuesOf(...before, "");
   if (last.startsWith("-"))
     return { words: Object.entries(switches).map(([one, { help }]) => [`--${one}`, help] as const) };
   return wordsOf(wordAt(verb, positionOf(others, switches)), verbs);
 }
+
+const takesNextWord = ({ type, optionalValue }: Switch): boolean => type === "string" && !optionalValue;
 
 const shown = (verbs: readonly Verb[]): Completion["words"] =>
   verbs.filter(({ hidden }) => !hidden).map(({ name, help }) => [name, help] as const);
@@ -61,7 +63,7 @@ function positionOf(words: readonly string[], switches: Switches): number {
   const finished = words.slice(0, -1);
   return finished.filter((word, at) => {
     const before = switchNamed(finished[at - 1] ?? "", switches);
-    return !word.startsWith("-") && before?.[1].type !== "string";
+    return !word.startsWith("-") && !(before && takesNextWord(before[1]));
   }).length;
 }
 

@@ -2,7 +2,7 @@
 import { instanceHost, names } from "../../../api/kinds/names";
 import { AGENT_PORT } from "../../../api/wire/agent";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { readKubectl, switchesFor } from "./kubectl";
+import { connectionFlags, readKubectl } from "./kubectl";
 import type { Call } from "./verb";
 
 /**
@@ -36,7 +36,7 @@ export interface Member {
 
 /** The agent's answer, a refusal too. @param body absent = it is only read @throws when nobody answers */
 export async function askAgent(
-  { world, common }: Pick<Call, "world" | "common">,
+  call: Pick<Call, "world" | "common" | "connect">,
   member: Member,
   { path, body }: { readonly path: string; readonly body?: object },
 ): Promise<unknown> {
@@ -44,8 +44,12 @@ export async function askAgent(
   const into = [`--namespace=${namespace}`, "--stdin", names.pod(instance), "--container=mysql", "--"];
   const script = askingAgent(POD_PATHS.agentTls, AGENT_PORT);
   const program = [`${POD_PATHS.bin}/node`, "-e", script, instanceHost(cluster, instance, namespace), path];
-  const words = ["exec", ...switchesFor(common), "--request-timeout=30s", ...into, ...program];
-  const { code, out, err } = await readKubectl(world, words, body === undefined ? "" : JSON.stringify(body));
+  const words = ["exec", ...(await connectionFlags(call)), "--request-timeout=30s", ...into, ...program];
+  const { code, out, err } = await readKubectl(
+    call.world,
+    words,
+    body === undefined ? "" : JSON.stringify(body),
+  );
   if (code !== 0 || out === "")
     throw new Error(err.trim().split("\n").at(-1) || `kubectl ended with ${code}`);
   return JSON.parse(out);

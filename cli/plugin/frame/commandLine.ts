@@ -55,17 +55,25 @@ function parsed(
   }
 }
 
-/** `--watch=false`, which kubectl understands: parseArgs knows no value of a boolean. */
+/** Rewrites forms that kubectl accepts and parseArgs does not: `--watch=false`, `-v=6`, a bare `--dry-run`. */
 function joined(switches: Switches, line: readonly string[]): string[] {
   return line.flatMap((word) => {
-    const [, name = "", value] = /^--([^=]+)=(true|false)$/.exec(word) ?? [];
-    if (switches[name]?.type !== "boolean") return [word];
-    return value === "true" ? [`--${name}`] : [];
+    const [, flag, value] = /^(-[^=]+)(?:=(.*))?$/s.exec(word) ?? [];
+    const found = Object.entries(switches).find(
+      ([name, { short }]) => flag === `--${name}` || (short !== undefined && flag === `-${short}`),
+    );
+    if (!found) return [word];
+    const [name, { type, optionalValue }] = found;
+    if (optionalValue) return value === "false" || value === "none" ? [] : [`--${name}=${value ?? "true"}`];
+    if (value === undefined) return [word];
+    if (type === "boolean" && value === "false") return [];
+    return [type === "boolean" && value === "true" ? `--${name}` : `--${name}=${value}`];
   });
 }
 
 function valueOf(name: string, one: Switch, value: Values[string]): unknown {
   if (one.type === "boolean") return value ?? false;
+  if (one.optionalValue && value === "true") return value;
   const each = value === undefined ? [] : [value].flat();
   const wrong = each.find((text) => one.choices && !one.choices.includes(String(text)));
   if (wrong !== undefined)

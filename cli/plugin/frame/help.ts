@@ -56,8 +56,11 @@ function switchLines(switches: Switches): string[] {
   );
 }
 
-const written = (name: string, { short, value }: Switch): string =>
-  `${short === undefined ? "    " : `-${short}, `}--${name}${value === undefined ? "" : `=${value}`}`;
+function written(name: string, { short, value, optionalValue }: Switch): string {
+  const flag = `${short === undefined ? "    " : `-${short}, `}--${name}`;
+  if (value === undefined) return flag;
+  return optionalValue ? `${flag}[=${value}]` : `${flag}=${value}`;
+}
 
 const meaning = ({ help, choices }: Switch): string =>
   choices === undefined ? help : `${help}: ${choices.join(", ")}`;

@@ -1,35 +1,20 @@
-/** The API server that the person's own kubeconfig names, asked with his own login. */
-import { existsSync } from "node:fs";
-import type { RequestOptions } from "node:https";
-import { KubeConfig } from "@kubernetes/client-node";
-import { errorText } from "../../../api/kinds/errorText";
-import { HttpKube } from "../../../kube/client";
+/** Connects to the API server that kubectl would use, with the same credentials. */
+import { HttpKube, type Manners } from "../../../kube/client";
 import { useProxy } from "../../../kube/connection";
+import { Credentials } from "../kubeconfig/credentials";
+import { resolveTarget, type Environment } from "../kubeconfig/resolve";
 import { readTime } from "./commandLine";
-import { Failure, misused } from "./failure";
+import { misused } from "./failure";
 import type { Program } from "./program";
 import type { CommonSwitches } from "./switches";
 import type { Connection } from "./verb";
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
-/** What client-node takes where there is no configuration at all. */
-const NOBODY = "http://localhost:8080";
-
-/** A kubeconfig that may act as somebody else: the library knows no groups. */
-class PersonsConfig extends KubeConfig {
-  constructor(private readonly headers: Readonly<Record<string, string | readonly string[]>>) {
-    super();
-  }
-
-  override async applyToHTTPSOptions(options: RequestOptions): Promise<void> {
-    await super.applyToHTTPSOptions(options);
-    options.headers = { ...options.headers, ...this.headers } as RequestOptions["headers"];
-  }
-}
-
-/** Who asks the API server, and hears what admission says to a change that it lets pass. */
+/** `warned` receives admission warnings and the output of -v. */
 type Caller = Pick<Program, "fieldManager"> & { readonly warned: (text: string) => void };
+
+/** The level from which kubectl logs requests, too. Headers and bodies are never logged here. */
+const REQUEST_LEVEL = 6;
+const UNAUTHORIZED = 401;
 
 /** @throws Failure that says what is wrong with the kubeconfig or the switches */
 export function connectionOf(
@@ -37,67 +22,27 @@ export function connectionOf(
   environment: Environment,
   { fieldManager, warned }: Caller,
 ): Connection {
-  const config = read(common);
-  choose(config, common);
-  const timeout = common["request-timeout"];
-  const manners = {
+  const { v: verbosity = "0", "request-timeout": timeout } = common;
+  if (!/^\d+$/.test(verbosity)) throw misused(`-v must be a number, such as 6; got ${verbosity}`);
+  const log = (level: number, text: string): void => {
+    if (Number(verbosity) >= level) warned(text);
+  };
+  const target = resolveTarget(common, environment);
+  const { namespace, contexts, files } = target;
+  const context = target.context || "(none)";
+  const { origin } = new URL(target.cluster.server);
+  for (const file of files) log(1, `Loaded kubeconfig ${file}`);
+  log(1, `Using context ${context}, server ${origin}, namespace ${namespace}`);
+  const credentials = new Credentials(target, environment);
+  useProxy(credentials, environment);
+  const manners: Manners = {
     warned,
     ...(timeout !== undefined && { timeoutMs: readTime("request-timeout", timeout) }),
+    onRequest: (request) => log(REQUEST_LEVEL, request),
+    onResponse: (request, status, elapsedMs) => {
+      log(REQUEST_LEVEL, `${request}: ${status} in ${elapsedMs} ms`);
+      if (status === UNAUTHORIZED) credentials.plugin?.invalidate();
+    },
   };
-  const context = config.getContextObject(config.getCurrentContext());
-  if (!context || !config.getCurrentCluster())
-    throw new Failure(
-      "the kubeconfig names no current context: choose one with --context, or by kubectl config",
-    );
-  if (common["as-group"].length > 0 && !common.as && !config.getCurrentUser()?.impersonateUser)
-    throw misused("--as-group needs --as");
-  useProxy(config, environment);
-  return {
-    api: new HttpKube(config, fieldManager, manners),
-    namespace: common.namespace ?? context.namespace ?? "default",
-    context: context.name,
-    contexts: namesOf(config.contexts),
-  };
+  return { api: new HttpKube(credentials, fieldManager, manners), namespace, context, contexts };
 }
-
-function read({ kubeconfig, as, "as-group": groups }: CommonSwitches): KubeConfig {
-  const config = new PersonsConfig({
-    ...(as !== undefined && { "Impersonate-User": as }),
-    ...(groups.length > 0 && { "Impersonate-Group": groups }),
-  });
-  if (kubeconfig !== undefined && !existsSync(kubeconfig))
-    throw misused(`--kubeconfig: there is no file ${kubeconfig}`);
-  try {
-    if (kubeconfig === undefined) config.loadFromDefault();
-    else config.loadFromFile(kubeconfig);
-  } catch (error) {
-    throw new Failure(`cannot read the kubeconfig: ${errorText(error)}`);
-  }
-  if (
-    config.getCurrentCluster()?.server === NOBODY &&
-    kubeconfig === undefined &&
-    config.clusters.length === 1
-  )
-    throw new Failure("there is no kubeconfig: name one with --kubeconfig or KUBECONFIG");
-  return config;
-}
-
-/** --context, --cluster and --user take the place of what the file says. */
-function choose(config: KubeConfig, { context, cluster, user }: CommonSwitches): void {
-  const known = (what: string, name: string, names: readonly string[]): void => {
-    if (!names.includes(name))
-      throw misused(`--${what}: the kubeconfig has ${names.join(", ")}; got ${name}`);
-  };
-  if (context !== undefined) {
-    known("context", context, namesOf(config.contexts));
-    config.setCurrentContext(context);
-  }
-  if (cluster !== undefined) known("cluster", cluster, namesOf(config.clusters));
-  if (user !== undefined) known("user", user, namesOf(config.users));
-  const current = config.getCurrentContext();
-  config.contexts = config.contexts.map((one) =>
-    one.name === current ? { ...one, cluster: cluster ?? one.cluster, user: user ?? one.user } : one,
-  );
-}
-
-const namesOf = (all: readonly { readonly name: string }[]): string[] => all.map(({ name }) => name);

@@ -1,15 +1,27 @@
 /** kubectl itself, where it does what is not worth doing again: terminals in pods. */
 import { EXIT, Failure } from "./failure";
 import type { CommonSwitches } from "./switches";
-import type { Answered, World } from "./verb";
+import type { Answered, Call, World } from "./verb";
 
 /** The switches that lead kubectl to the same API server, as the same person. Pure. */
 export function switchesFor(common: CommonSwitches): string[] {
-  const { kubeconfig, context, cluster, user, as, "as-group": groups } = common;
-  const named = Object.entries({ kubeconfig, context, cluster, user, as }).flatMap(([name, value]) =>
+  const { kubeconfig, context, cluster, user, as, v, "as-group": groups } = common;
+  const named = Object.entries({ kubeconfig, context, cluster, user, as, v }).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}=${value}`],
   );
   return [...named, ...groups.map((group) => `--as-group=${group}`)];
+}
+
+/**
+ * The same flags with the resolved context, so that kubectl acts on the same cluster even if the current
+ * context has changed since. A pod's service account has no context to pass on.
+ */
+export async function connectionFlags({
+  common,
+  connect,
+}: Pick<Call, "common" | "connect">): Promise<string[]> {
+  const { context, contexts } = await connect();
+  return switchesFor(contexts.includes(context) ? { ...common, context } : common);
 }
 
 /** @returns its exit code. @throws Failure when there is no kubectl */

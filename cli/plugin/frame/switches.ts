@@ -10,6 +10,8 @@ export interface Switch {
   readonly value?: string;
   /** Others are refused, and completion offers these. */
   readonly choices?: readonly string[];
+  /** The value is optional and follows `=`. The bare flag means "true"; "false" and "none" mean absent. */
+  readonly optionalValue?: true;
   /** May be given several times. */
   readonly multiple?: true;
 }
@@ -42,6 +44,12 @@ export const COMMON = {
     type: "string",
     value: "TIME",
     help: "longest wait for an answer, as 30s; 0 = no limit",
+  },
+  v: {
+    type: "string",
+    short: "v",
+    value: "LEVEL",
+    help: "log level: 1 prints the context, 6 also each request",
   },
   help: { type: "boolean", short: "h", help: "explain the verb" },
 } as const satisfies Switches;

@@ -16,6 +16,7 @@ export interface Word {
     | "SHELL"
     | "VERSION"
     | "BACKUP"
+    | "OPERATION"
     | "USER"
     | "ACTION";
   readonly optional?: true;
@@ -49,6 +50,8 @@ export interface Api extends Kube, Pick<Watchable, "page" | "watch"> {
   tryOut<T extends KubeObject>(object: T): Promise<T>;
   /** The same of `patch`. */
   tryPatch<T extends KubeObject>(ref: Ref, change: object): Promise<T>;
+  /** A server-side dry run of `delete`. */
+  tryDelete(ref: Ref): Promise<void>;
   log(pod: Ref, query: Readonly<Record<string, string>>, heard: TextListener): Promise<void>;
   /** What is no object of a kind, as /version. */
   read(path: string, timeoutMs?: number): Promise<unknown>;

@@ -7,10 +7,16 @@ import type { Answer } from "./plans";
 type Told = Partial<RecoverPlan & Recovered & { readonly reason: string }>;
 
 /** @throws when nobody answers */
-const tell = (call: Pick<Call, "world" | "common">, member: Member, body: RecoverRequest): Promise<Told> =>
-  askAgent(call, member, { path: "/v1/recover", body }) as Promise<Told>;
+const tell = (
+  call: Pick<Call, "world" | "common" | "connect">,
+  member: Member,
+  body: RecoverRequest,
+): Promise<Told> => askAgent(call, member, { path: "/v1/recover", body }) as Promise<Told>;
 
-export async function planOf(call: Pick<Call, "world" | "common">, member: Member): Promise<Answer> {
+export async function planOf(
+  call: Pick<Call, "world" | "common" | "connect">,
+  member: Member,
+): Promise<Answer> {
   const { instance } = member;
   try {
     const answer = await tell(call, member, { step: "plan" });
@@ -24,7 +30,7 @@ export async function planOf(call: Pick<Call, "world" | "common">, member: Membe
 
 /** @returns the id of the new cluster, or why it was not done */
 export async function execute(
-  call: Pick<Call, "world" | "common">,
+  call: Pick<Call, "world" | "common" | "connect">,
   member: Member,
   token: string,
 ): Promise<{ readonly clusterId: string } | { readonly refused: string }> {

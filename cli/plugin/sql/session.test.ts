@@ -40,7 +40,7 @@ describe("where it goes, and as whom", () => {
   ])("%j", async (switches, pod, secret, prompt) => {
     expect((await person.types("sql", "shop", ...switches)).err).toBe("");
     const { exec, client } = called();
-    expect(exec).toBe(`kubectl exec --namespace=retail --stdin ${pod} --container=mysql`);
+    expect(exec).toBe(`kubectl exec --context=test --namespace=retail --stdin ${pod} --container=mysql`);
     expect(client).toEqual([secret, prompt]);
   });
 

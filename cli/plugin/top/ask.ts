@@ -8,7 +8,7 @@ import { refusalIn } from "./page";
 
 /** @throws Failure, which says why there are none */
 export async function statementsOf(
-  call: Pick<Call, "world" | "common">,
+  call: Pick<Call, "world" | "common" | "connect">,
   member: Member,
 ): Promise<Statements> {
   const answer = await askAgent(call, member, { path: "/v1/statements" });

@@ -1,5 +1,5 @@
 import { clusterNamed } from "../frame/clusters";
-import { runKubectl, switchesFor } from "../frame/kubectl";
+import { connectionFlags, runKubectl } from "../frame/kubectl";
 import type { CommonSwitches, Switches } from "../frame/switches";
 import { verb, type Call } from "../frame/verb";
 import { ACCOUNTS, clientCommand, sessionOf, type Account } from "../sql/session";
@@ -35,7 +35,10 @@ kubectl porpoise sql shop < changes.sql
 With -o it prints the pod that it would use, and connects to nobody.`,
   async run(call) {
     const { account, common } = whoIs(call);
-    const cluster = await clusterNamed({ ...call, common, connect: connecting(call, common) }, call.words[0]);
+    // The API server must not take MySQL's account for a user of its own.
+    const connection = await call.world.connect(common, (text) => call.output.note(text));
+    const connected = { ...call, common, connect: async () => connection };
+    const cluster = await clusterNamed(connected, call.words[0]);
     const { replica, instance } = call.switches;
     const session = sessionOf(cluster, { account, replica, instance });
     const { namespace } = cluster.metadata;
@@ -45,7 +48,7 @@ With -o it prints the pod that it would use, and connects to nobody.`,
     }
     const terminal =
       call.world.inputIsTerminal && call.world.out.isTerminal ? ["--stdin", "--tty"] : ["--stdin"];
-    const exec = ["exec", ...switchesFor(common), `--namespace=${namespace}`, ...terminal];
+    const exec = ["exec", ...(await connectionFlags(connected)), `--namespace=${namespace}`, ...terminal];
     return runKubectl(call.world, [
       ...[...exec, session.pod, "--container=mysql", "--"],
       ...clientCommand(session, call.rest),
@@ -61,11 +64,4 @@ function whoIs({ switches, common }: Call<typeof SWITCHES>): {
   return isAccount(common.as)
     ? { account: common.as, common: { ...common, as: undefined } }
     : { account: "app", common };
-}
-
-/** The API server must not take MySQL's account for a user of its own. */
-function connecting(call: Call<typeof SWITCHES>, common: CommonSwitches): Call["connect"] {
-  return common === call.common
-    ? call.connect
-    : () => call.world.connect(common, (text) => call.output.note(text));
 }

@@ -19,9 +19,10 @@ test("a shell in a pod that is gone afterwards", async () => {
   person.isAtTerminal = true;
   const { code } = await person.types("toolbox", "shop");
   const pod = "shop-toolbox-20261121120000";
-  expect(person.programs[0]?.slice(0, 7)).toEqual([
+  expect(person.programs[0]?.slice(0, 8)).toEqual([
     "kubectl",
     "exec",
+    "--context=test",
     "--namespace=retail",
     "--stdin",
     "--tty",

@@ -5,7 +5,7 @@ import { follow } from "../acts/follow";
 import { deletion } from "../acts/names";
 import { clusterNamed } from "../frame/clusters";
 import { EXIT, failureOf } from "../frame/failure";
-import { runKubectl, switchesFor } from "../frame/kubectl";
+import { connectionFlags, runKubectl } from "../frame/kubectl";
 import { verb, type Call } from "../frame/verb";
 import { DEBIAN, toolboxPod } from "../toolbox/pod";
 import { toolboxProgress } from "../toolbox/progress";
@@ -54,10 +54,13 @@ Each tool is logged in, on the primary; -h $REPLICAS leads to the replicas. The 
   },
 });
 
-async function enter({ world, common, rest }: Call<typeof SWITCHES>, { metadata }: Pod): Promise<number> {
+async function enter(
+  { world, common, connect, rest }: Call<typeof SWITCHES>,
+  { metadata }: Pod,
+): Promise<number> {
   const isTerminal = world.inputIsTerminal && world.out.isTerminal;
   const terminal = isTerminal ? ["--stdin", "--tty"] : ["--stdin"];
   const into = [`--namespace=${metadata.namespace}`, ...terminal, metadata.name, "--container=toolbox", "--"];
   const command = rest.length > 0 ? rest : ["sh", "-c", "exec $(command -v bash || echo sh)"];
-  return runKubectl(world, ["exec", ...switchesFor(common), ...into, ...command]);
+  return runKubectl(world, ["exec", ...(await connectionFlags({ common, connect })), ...into, ...command]);
 }

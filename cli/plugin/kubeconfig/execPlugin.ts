@@ -1,0 +1,92 @@
+/** Runs a kubeconfig's credential plugin, such as kubelogin, on the user's terminal. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { isatty } from "node:tty";
+import { errorText } from "../../../api/kinds/errorText";
+import { Failure } from "../frame/failure";
+import type { ClusterEntry, ExecEntry } from "./file";
+import type { Environment } from "./resolve";
+
+/** The status of an ExecCredential. */
+interface Credential {
+  readonly token?: string;
+  readonly clientCertificateData?: string;
+  readonly clientKeyData?: string;
+  readonly expirationTimestamp?: string;
+}
+
+export class ExecPlugin {
+  private cached: Credential | undefined;
+  private running: Promise<Credential> | undefined;
+
+  constructor(
+    private readonly exec: ExecEntry,
+    private readonly cluster: ClusterEntry,
+    private readonly environment: Environment,
+  ) {}
+
+  /** Concurrent requests share one login. A credential is reused until it expires or is rejected. */
+  async getCredential(): Promise<Credential> {
+    const isExpired = Date.parse(this.cached?.expirationTimestamp ?? "") <= Date.now();
+    if (this.cached && !isExpired) return this.cached;
+    this.running ??= this.run()
+      .then((credential) => (this.cached = credential))
+      .finally(() => (this.running = undefined));
+    return this.running;
+  }
+
+  invalidate(): void {
+    this.cached = undefined;
+  }
+
+  private async run(): Promise<Credential> {
+    const { command, args = [], env = [], installHint = "", interactiveMode, provideClusterInfo } = this.exec;
+    const { apiVersion = "client.authentication.k8s.io/v1beta1" } = this.exec;
+    if (command === undefined)
+      throw new Failure("the kubeconfig's user has an exec section without a command");
+    const failure = (problem: string): Failure => new Failure(`the credential plugin ${command} ${problem}`);
+    const interactive = interactiveMode !== "Never" && isatty(0);
+    if (interactiveMode === "Always" && !interactive)
+      throw failure("has interactiveMode Always, but standard input is not a terminal");
+    const spec = { interactive, ...(provideClusterInfo && { cluster: describeCluster(this.cluster) }) };
+    const child = spawn(command, args, {
+      env: {
+        ...this.environment,
+        ...Object.fromEntries(env.map(({ name, value }) => [name, value])),
+        KUBERNETES_EXEC_INFO: JSON.stringify({ kind: "ExecCredential", apiVersion, spec }),
+      },
+      // Piped input is not the plugin's: it may be the SQL of `sql shop < changes.sql`.
+      stdio: [interactive ? "inherit" : "ignore", "pipe", "inherit"],
+    });
+    let output = "";
+    child.stdout.setEncoding("utf8").on("data", (text: string) => (output += text));
+    await once(child, "close").catch((error: unknown) => {
+      throw failure(`could not be started: ${errorText(error)}. ${installHint}`.trim());
+    });
+    if (child.exitCode !== 0)
+      throw failure(`failed with ${child.signalCode ?? `exit code ${child.exitCode}`}`);
+    const credential = parseCredential(output);
+    if (!credential)
+      throw failure("printed no ExecCredential with a token, or with a certificate and its key");
+    return credential;
+  }
+}
+
+function describeCluster({ "certificate-authority": caFile, extensions, ...cluster }: ClusterEntry): object {
+  return {
+    ...cluster,
+    ...(caFile && { "certificate-authority-data": readFileSync(caFile, "base64") }),
+    config: extensions?.find(({ name }) => name === "client.authentication.k8s.io/exec")?.extension ?? null,
+  };
+}
+
+/** The parser's error is dropped, because it would quote the plugin's output. */
+function parseCredential(output: string): Credential | undefined {
+  try {
+    const { status } = JSON.parse(output) as { readonly status: Credential };
+    return status.token || (status.clientCertificateData && status.clientKeyData) ? status : undefined;
+  } catch {
+    return undefined;
+  }
+}

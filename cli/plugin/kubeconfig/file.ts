@@ -1,0 +1,198 @@
+/** Parses one kubeconfig file. Pure. */
+import { dirname, resolve, sep } from "node:path";
+import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
+import { isMap } from "../../../api/kinds/isMap";
+import { Failure } from "../frame/failure";
+
+export interface ClusterEntry {
+  readonly server?: string;
+  readonly "certificate-authority"?: string;
+  readonly "certificate-authority-data"?: string;
+  readonly "insecure-skip-tls-verify"?: boolean;
+  readonly "tls-server-name"?: string;
+  readonly "proxy-url"?: string;
+  readonly extensions?: readonly { readonly name: string; readonly extension: unknown }[];
+}
+
+export interface ExecEntry {
+  readonly apiVersion?: string;
+  readonly command?: string;
+  readonly args?: readonly string[];
+  readonly env?: readonly { readonly name: string; readonly value: string }[];
+  readonly installHint?: string;
+  readonly interactiveMode?: string;
+  readonly provideClusterInfo?: boolean;
+}
+
+export interface UserEntry {
+  readonly "client-certificate"?: string;
+  readonly "client-certificate-data"?: string;
+  readonly "client-key"?: string;
+  readonly "client-key-data"?: string;
+  readonly token?: string;
+  readonly tokenFile?: string;
+  readonly username?: string;
+  readonly password?: string;
+  readonly as?: string;
+  readonly "as-uid"?: string;
+  readonly "as-groups"?: readonly string[];
+  readonly "as-user-extra"?: Readonly<Record<string, readonly string[]>>;
+  readonly "auth-provider"?: object;
+  readonly exec?: ExecEntry;
+}
+
+export interface ContextEntry {
+  readonly cluster?: string;
+  readonly user?: string;
+  readonly namespace?: string;
+}
+
+/** Empty values are omitted, and paths are absolute. */
+export interface Kubeconfig {
+  readonly currentContext?: string;
+  readonly clusters: ReadonlyMap<string, ClusterEntry>;
+  readonly users: ReadonlyMap<string, UserEntry>;
+  readonly contexts: ReadonlyMap<string, ContextEntry>;
+}
+
+const scalar = (tag: string, pattern: RegExp, construct: (text: string) => unknown): Type =>
+  new Type(`tag:yaml.org,2002:${tag}`, {
+    kind: "scalar",
+    resolve: (text: string | null) => pattern.test(text ?? ""),
+    construct,
+  });
+
+/** kubectl reads YAML 1.1, in which `yes` and `no` are booleans, but it leaves dates as strings. */
+const SCHEMA = FAILSAFE_SCHEMA.extend({
+  implicit: [
+    scalar("null", /^(~|[nN]ull|NULL|)$/, () => null),
+    scalar("bool", /^([yYnN]|[yY]es|YES|[nN]o|NO|[tT]rue|TRUE|[fF]alse|FALSE|[oO]n|ON|[oO]ff|OFF)$/, (text) =>
+      /^(y|t|on)/i.test(text),
+    ),
+    scalar("float", /^-?(0|[1-9]\d*)(\.\d+)?$/, Number),
+    scalar("merge", /^<<$/, String),
+  ],
+});
+
+type FieldType = "string" | "path" | "boolean" | "list" | "map";
+type Fields<Entry> = Readonly<Record<keyof Entry, FieldType>>;
+
+const FILE = {
+  "current-context": "string",
+  kind: "string",
+  clusters: "list",
+  users: "list",
+  contexts: "list",
+} as const;
+const CONTEXT: Fields<ContextEntry> = { cluster: "string", user: "string", namespace: "string" };
+const CLUSTER: Fields<ClusterEntry> = {
+  server: "string",
+  "certificate-authority": "path",
+  "certificate-authority-data": "string",
+  "insecure-skip-tls-verify": "boolean",
+  "tls-server-name": "string",
+  "proxy-url": "string",
+  extensions: "list",
+};
+const USER: Fields<UserEntry> = {
+  "client-certificate": "path",
+  "client-certificate-data": "string",
+  "client-key": "path",
+  "client-key-data": "string",
+  token: "string",
+  tokenFile: "path",
+  username: "string",
+  password: "string",
+  as: "string",
+  "as-uid": "string",
+  "as-groups": "list",
+  "as-user-extra": "map",
+  "auth-provider": "map",
+  exec: "map",
+};
+const EXEC: Fields<ExecEntry> = {
+  apiVersion: "string",
+  command: "string",
+  args: "list",
+  env: "list",
+  installHint: "string",
+  interactiveMode: "string",
+  provideClusterInfo: "boolean",
+};
+
+interface Document {
+  readonly "current-context"?: string;
+  readonly kind?: string;
+  readonly clusters?: readonly unknown[];
+  readonly users?: readonly unknown[];
+  readonly contexts?: readonly unknown[];
+}
+
+/** @throws Failure that names the file and the field, but no value that could be a credential */
+export function parseKubeconfig(file: string, content: Buffer): Kubeconfig {
+  const document = readFields<Document>(file, "", parseYaml(file, content), FILE);
+  if ((document.kind ?? "Config") !== "Config")
+    throw invalid(file, `kind must be Config; got ${document.kind}`);
+
+  function readList<Entry>(key: "cluster" | "user" | "context", fields: Fields<Entry>): Map<string, Entry> {
+    const entries = new Map<string, Entry>();
+    for (const [index, item] of (document[`${key}s`] ?? []).entries()) {
+      const path = `.${key}s[${index}]`;
+      const { name = "" } = readFields<{ name?: string }>(file, path, item, { name: "string" });
+      if (entries.has(name)) throw invalid(file, `two ${key}s are named "${name}". Rename or remove one`);
+      entries.set(name, readFields(file, `${path}.${key}`, isMap(item) ? item[key] : undefined, fields));
+    }
+    return entries;
+  }
+
+  const users = readList<UserEntry>("user", USER);
+  for (const [name, user] of users) {
+    if (user.exec === undefined) continue;
+    const exec = readFields<ExecEntry>(file, `.users[${name}].user.exec`, user.exec, EXEC);
+    // A command without a directory is looked up on the PATH.
+    const command = exec.command?.includes(sep) ? resolve(dirname(file), exec.command) : exec.command;
+    users.set(name, { ...user, exec: { ...exec, command } });
+  }
+  return {
+    currentContext: document["current-context"],
+    clusters: readList<ClusterEntry>("cluster", CLUSTER),
+    users,
+    contexts: readList<ContextEntry>("context", CONTEXT),
+  };
+}
+
+const invalid = (file: string, problem: string): Failure =>
+  new Failure(`cannot read the kubeconfig ${file}: ${problem}`);
+
+/** Windows PowerShell saves redirected output as UTF-16 with a byte order mark. */
+const ENCODINGS: Readonly<Record<string, string>> = { fffe: "utf-16le", feff: "utf-16be" };
+
+function parseYaml(file: string, content: Buffer): unknown {
+  const text = new TextDecoder(ENCODINGS[content.toString("hex", 0, 2)] ?? "utf-8").decode(content);
+  try {
+    // As in kubectl, only the first document counts, and the last value of a repeated key.
+    return loadAll(text, null, { schema: SCHEMA, json: true })[0];
+  } catch (error) {
+    if (!(error instanceof YAMLException)) throw error;
+    // The library's message quotes the surrounding lines, which may contain a token.
+    throw invalid(file, `invalid YAML at line ${error.mark.line + 1}, column ${error.mark.column + 1}`);
+  }
+}
+
+function readFields<Entry>(file: string, path: string, value: unknown, fields: Fields<Entry>): Entry {
+  const map = value ?? {};
+  if (!isMap(map)) throw invalid(file, `${path.slice(1) || "the document"} must be a map`);
+  const entries = Object.entries<FieldType>(fields).flatMap(([key, type]) => {
+    const field = map[key] ?? "";
+    if (field === "") return [];
+    const expected = type === "path" ? "string" : type;
+    const actual = Array.isArray(field) ? "list" : isMap(field) ? "map" : typeof field;
+    if (actual !== expected)
+      throw invalid(
+        file,
+        `${`${path}.${key}`.slice(1)} must be a ${expected}; got a ${actual}. Check its quotes and indentation`,
+      );
+    return [[key, type === "path" ? resolve(dirname(file), field as string) : field]];
+  });
+  return Object.fromEntries(entries) as Entry;
+}

@@ -1,0 +1,161 @@
+/**
+ * Chooses the API server, user and namespace by kubectl's rules. test/process/kubeconfig.test.ts compares the
+ * result with kubectl's own.
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { isIPv6 } from "node:net";
+import { delimiter, join } from "node:path";
+import { errorText } from "../../../api/kinds/errorText";
+import { Failure, misused } from "../frame/failure";
+import type { CommonSwitches } from "../frame/switches";
+import {
+  parseKubeconfig,
+  type ClusterEntry,
+  type ContextEntry,
+  type Kubeconfig,
+  type UserEntry,
+} from "./file";
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+export interface Target {
+  /** Empty if --cluster is used without any context. */
+  readonly context: string;
+  readonly contexts: readonly string[];
+  /** The files that were merged, in order. */
+  readonly files: readonly string[];
+  readonly namespace: string;
+  readonly clusterName: string;
+  readonly cluster: ClusterEntry & { readonly server: string };
+  readonly user: UserEntry;
+}
+
+const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
+
+/** An empty flag counts as absent, as it does for kubectl. @throws Failure */
+export function resolveTarget(
+  flags: CommonSwitches,
+  environment: Environment,
+  serviceAccount = SERVICE_ACCOUNT,
+): Target {
+  const loaded = listFiles(flags, environment).flatMap(loadFile);
+  const files = loaded.map(({ file }) => file);
+  const config = merge(loaded);
+  const contexts = [...config.contexts.keys()];
+  const { name: context, ...selected } = selectContext(config, flags);
+  const pod = readPodTarget(environment, serviceAccount);
+  const namespace = selected.namespace || pod?.namespace || "default";
+  const clusterName = selected.cluster;
+  if (clusterName !== undefined) {
+    const user = impersonate(config.users.get(selected.user ?? "") ?? {}, flags);
+    return {
+      context,
+      contexts,
+      files,
+      namespace,
+      clusterName,
+      cluster: findCluster(config, clusterName),
+      user,
+    };
+  }
+  if (context !== "") throw new Failure(`context ${context} names no cluster: choose one with --cluster`);
+  if (pod) return { ...pod, contexts, files, namespace, user: impersonate(pod.user, flags) };
+  if (files.length === 0)
+    throw new Failure("there is no kubeconfig: name one with --kubeconfig or KUBECONFIG");
+  throw new Failure(
+    "the kubeconfig names no current context: choose one with --context, or by kubectl config",
+  );
+}
+
+/** The current context, with the flags in place of its own values. */
+function selectContext(config: Kubeconfig, flags: CommonSwitches): ContextEntry & { readonly name: string } {
+  for (const flag of ["context", "cluster", "user"] as const) {
+    const [value, names] = [flags[flag], [...config[`${flag}s`].keys()]];
+    if (value && !names.includes(value))
+      throw misused(`--${flag}: the kubeconfig has ${names.join(", ") || "none"}; got ${value}`);
+  }
+  const name = flags.context || config.currentContext || "";
+  if (name !== "" && !config.contexts.has(name))
+    throw new Failure(`the current context ${name} is not in the kubeconfig: choose another with --context`);
+  const { cluster, user, namespace } = config.contexts.get(name) ?? {};
+  return {
+    name,
+    cluster: flags.cluster || cluster,
+    user: flags.user || user,
+    namespace: flags.namespace || namespace,
+  };
+}
+
+function findCluster(config: Kubeconfig, name: string): Target["cluster"] {
+  const cluster = config.clusters.get(name);
+  if (cluster?.server === undefined)
+    throw new Failure(
+      `the kubeconfig has no server for cluster ${name}: set one with kubectl config set-cluster`,
+    );
+  const server = cluster.server.includes("://") ? cluster.server : `http://${cluster.server}`;
+  if (!URL.canParse(server))
+    throw new Failure(`the server of cluster ${name} in the kubeconfig is not a URL`);
+  return { ...cluster, server };
+}
+
+function listFiles({ kubeconfig }: CommonSwitches, environment: Environment): string[] {
+  if (kubeconfig && !existsSync(kubeconfig)) throw misused(`--kubeconfig: there is no file ${kubeconfig}`);
+  if (kubeconfig) return [kubeconfig];
+  const { KUBECONFIG, HOME = "", HOMEDRIVE, HOMEPATH, USERPROFILE } = environment;
+  if (KUBECONFIG) return [...new Set(KUBECONFIG.split(delimiter))].filter((file) => file !== "");
+  if (process.platform !== "win32") return [join(HOME, ".kube", "config")];
+  return [HOME, HOMEDRIVE && HOMEPATH && HOMEDRIVE + HOMEPATH, USERPROFILE]
+    .flatMap((home) => (home ? [join(home, ".kube", "config")] : []))
+    .filter((file) => existsSync(file))
+    .slice(0, 1);
+}
+
+/** Only a missing file is skipped. Skipping an unreadable one would select the next file's context. */
+function loadFile(file: string): (Kubeconfig & { readonly file: string })[] {
+  let content: Buffer;
+  try {
+    content = readFileSync(file);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+    throw new Failure(`cannot read the kubeconfig ${file}: ${errorText(error)}`);
+  }
+  return [{ ...parseKubeconfig(file, content), file }];
+}
+
+/** The first file that sets the current context or defines a name wins. Entries are never combined. */
+function merge(configs: readonly Kubeconfig[]): Kubeconfig {
+  const lastToFirst = [...configs].reverse();
+  return {
+    currentContext: configs.find(({ currentContext }) => currentContext)?.currentContext,
+    clusters: new Map(lastToFirst.flatMap(({ clusters }) => [...clusters])),
+    users: new Map(lastToFirst.flatMap(({ users }) => [...users])),
+    contexts: new Map(lastToFirst.flatMap(({ contexts }) => [...contexts])),
+  };
+}
+
+function impersonate(user: UserEntry, { as, "as-group": groups }: CommonSwitches): UserEntry {
+  const result = { ...user, ...(as && { as }), ...(groups.length > 0 && { "as-groups": groups }) };
+  if (result.as === undefined && result["as-groups"]?.length) throw misused("--as-group needs --as");
+  return result;
+}
+
+/** The pod's own API server and service account, if this program runs in a pod. */
+function readPodTarget(
+  environment: Environment,
+  folder: string,
+): Omit<Target, "contexts" | "files"> | undefined {
+  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, POD_NAMESPACE } = environment;
+  const [tokenFile, namespaceFile] = [join(folder, "token"), join(folder, "namespace")];
+  if (!host || !port || !existsSync(tokenFile)) return undefined;
+  return {
+    context: "inClusterContext",
+    // kube/connection.ts recognises this name, and does not use HTTPS_PROXY for it.
+    clusterName: "inCluster",
+    namespace: POD_NAMESPACE || (existsSync(namespaceFile) ? readFileSync(namespaceFile, "utf8").trim() : ""),
+    cluster: {
+      server: `https://${isIPv6(host) ? `[${host}]` : host}:${port}`,
+      "certificate-authority": join(folder, "ca.crt"),
+    },
+    user: { tokenFile },
+  };
+}
