@@ -13,7 +13,7 @@
     FROM information_schema.columns c JOIN information_schema.tables t USING (table_schema, table_name)
     WHERE c.table_schema = DATABASE() AND t.table_type = "BASE TABLE"
     GROUP BY c.table_name HAVING SUM(c.data_type = "float") > 0'
-  mysql "$@" --batch --raw --skip-column-names --execute="$tables" "$database" |
+  mysql "$@" --default-character-set=utf8mb4 --batch --raw --skip-column-names --execute="$tables" "$database" |
     while IFS="$(printf '\t')" read -r table rows; do
       mysqldump "$@" --single-transaction --no-tablespaces --loose-set-gtid-purged=OFF --loose-skip-masking-policies \
         --where="$rows" "$database" "$table" || exit

@@ -22,7 +22,7 @@ async function main(): Promise<void> {
   const pod = pods.trim().split("\n")[0];
   if (!pod) throw new Error(`there is no pod of a cluster ${cluster} in namespace ${namespace}`);
   const host = names.service(cluster);
-  const client = `MYSQL_PWD="${secret("password")}" exec mysql -h ${host} -u "${secret("username")}" "${secret("database")}"`;
+  const client = `MYSQL_PWD="${secret("password")}" exec mysql --default-character-set=utf8mb4 -h ${host} -u "${secret("username")}" "${secret("database")}"`;
   const tty = process.stdin.isTTY ? ["-it"] : ["-i"];
   const args = ["-n", namespace, "exec", ...tty, pod, "-c", "mysql", "--", "sh", "-c", client];
   const env = { ...process.env, KUBECONFIG: admin().kubeconfig };

@@ -49,13 +49,14 @@ export function sessionOf(cluster: MySQLCluster, { account, replica, instance }:
 /**
  * Runs in the pod, with the directory of the account's Secret, the prompt and the client's own words. The
  * password goes through a pipe: arguments and environment are for everybody's eyes, and what was typed is
- * written down nowhere.
+ * written down nowhere. The official image has no locale, so the client would default to latin1.
  */
 export const CLIENT = `
 cd "$1" && export MYSQL_PS1="$2" MYSQL_HISTFILE=/dev/null && shift 2 || exit
 quoted() { printf '"%s"' "$(sed 's/[\\\\"]/\\\\&/g' "$1")"; }
 exec mysql --defaults-extra-file=/dev/fd/3 "$@" 3<<END
 [client]
+default-character-set=utf8mb4
 socket=${POD_PATHS.mysqlSocket}
 user=$(quoted username)
 password=$(quoted password)

@@ -40,6 +40,7 @@ export function toolboxPod({ cluster, secret, image }: Toolbox, nowMs: number): 
     command: ["/bin/sh", "-c", `${SETUP}${STAY}`],
     env: [
       { name: "HOME", value: HOME },
+      { name: "LANG", value: "C.UTF-8" },
       { name: "PATH", value: `${HOME}/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin` },
       { name: "PRIMARY", value: host(names.primaryService(name)) },
       { name: "REPLICAS", value: host(names.replicasService(name)) },

@@ -13,7 +13,8 @@ export const LOGIN = "/login";
  * In the environment: PRIMARY, the host. Tools on libmariadb encrypt only when told so, in a group that
  * MySQL's own do not read. sysbench reads no my.cnf, and some of Percona's take localhost unless their own
  * file names a host. To ask replicas for their lag, pt-online-schema-change would log in to each. mysqldump
- * with GTIDs wants rights that no application has.
+ * with GTIDs wants rights that no application has. The character set is not in [client], because
+ * mysqlbinlog rejects the option; MySQL's other clients take it from the locale of the pod.
  */
 export const SETUP = `set -e
 if [ "$(id -u)" = 0 ] && ! command -v mydumper > /dev/null && command -v apt-get > /dev/null; then
@@ -36,8 +37,12 @@ END
 database=$(cat ${LOGIN}/database 2> /dev/null || true)
 cat >> .my.cnf <<END
 [mysql]
+default-character-set=utf8mb4
 database=$database
+[mysqlimport]
+default-character-set=utf8mb4
 [mysqldump]
+default-character-set=utf8mb4
 single-transaction
 no-tablespaces
 set-gtid-purged=OFF
