@@ -1,6 +1,7 @@
 /** Every verb of the plugin, in the order of its help. */
 import type { Verb } from "./frame/verb";
 import { backup } from "./verbs/backup";
+import { cancel } from "./verbs/cancel";
 import { complete, completion } from "./verbs/completion";
 import { console } from "./verbs/console";
 import { create } from "./verbs/create";
@@ -47,6 +48,7 @@ const ACTING: readonly Verb[] = [
     recover,
     promote,
     link,
+    cancel,
   ],
   ...[backup, restore, users, toolbox],
 ];

@@ -58,6 +58,18 @@ test("install says what it does, and does it; again it changes nothing; uninstal
   ]);
 });
 
+test("uninstall at a terminal names the context, and removes nothing until it is confirmed", async () => {
+  const ann = new Administrator();
+  await ann.types("install");
+  ann.isAtTerminal = true;
+  ann.answers = ["no", "uninstall"];
+  const installed = ann.api.objects.size;
+  expect((await ann.types("uninstall", "--context=live")).code).toBe(1);
+  expect(ann.prompts).toEqual([expect.stringMatching(/context live\nType uninstall/)]);
+  expect(ann.api.objects.size).toBe(installed);
+  expect((await ann.types("uninstall")).out).toContain("Porpoise is not installed any more");
+});
+
 test("--dry-run asks no cluster, and prints what would be applied for the switches or the environment", async () => {
   const ann = new Administrator();
   ann.environment["PORPOISE_IMAGE"] = "r/porpoise:1";

@@ -21,6 +21,7 @@ export const ACT_LINES: readonly (readonly string[])[] = [
   ["stop", "shop"],
   ["start", "shop"],
   ["backup", "shop"],
+  ["backup", "shop", "--snapshot"],
   ["backup", "--database=orders", "--database=stock", "--store=second", "--expires=30d"],
   ["users", "create", "orders-api", "--database=orders"],
   ["users", "create", "dba", "--preset=owner", "--preset=monitor", "--database=orders", "--host=10.1.%"],

@@ -85,6 +85,11 @@ function Backup({ facts: { cluster } }: About): JSX.Element {
                 hint: "fast, of everything; any later moment can be reached",
               },
               { value: "dump", label: "A dump", hint: "SQL statements, for any MySQL" },
+              {
+                value: "snapshot",
+                label: "A volume snapshot",
+                hint: "needs a CSI driver that supports snapshots",
+              },
             ]}
           />
           {filled.fields["method"] === "dump" && (

@@ -5,7 +5,7 @@ import { MYSQLOPERATION_KIND } from "../../../api/kinds/mysqloperation";
 import { MYSQLRESTORE_KIND } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { KubeObject, Ref } from "../../../kube/objects";
-import { backupOf } from "../../plugin/acts/backups";
+import { backupOf, checkStore } from "../../plugin/acts/backups";
 import { operationOf } from "../../plugin/acts/operations";
 import { clusterOf, QUESTIONS, type Answers, type Question } from "../../plugin/create/cluster";
 import { misused } from "../../plugin/frame/failure";
@@ -50,7 +50,11 @@ export async function deedOf(room: Room, { task, namespace, name, fields }: Wish
     const to = given(fields, "to");
     return { object: operationOf(cluster, { type: "switchover", ...(to && { switchover: { to } }) }, nowMs) };
   }
-  if (task === "backup") return { object: backupOf(cluster, backupDetails(fields), nowMs) };
+  if (task === "backup") {
+    const problem = checkStore(cluster, given(fields, "store"));
+    if (problem !== undefined) throw misused(problem);
+    return { object: backupOf(cluster, backupDetails(fields), nowMs) };
+  }
   const origin = await originOf(room, cluster, fields);
   const into = given(fields, "into");
   if (fields["where"] !== "here") {
@@ -74,10 +78,13 @@ function answersIn(name: string, fields: Wish["fields"]): Answers {
 }
 
 function backupDetails(fields: Wish["fields"]) {
-  const databases = namesIn(fields["databases"]);
+  const isSnapshot = fields["method"] === "snapshot";
+  // The form keeps the hidden list of databases after the method is changed.
+  const databases = isSnapshot ? [] : namesIn(fields["databases"]);
   const [store, expires] = [given(fields, "store"), given(fields, "expires")];
   return {
     ...(store !== undefined && { store }),
+    ...(isSnapshot && { method: "snapshot" as const }),
     ...((fields["method"] === "dump" || databases.length > 0) && { method: "dump" as const }),
     ...(databases.length > 0 && { databases }),
     ...(expires !== undefined && { expires }),

@@ -2,6 +2,7 @@
 import { request, type IncomingHttpHeaders } from "node:http";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { sample } from "../../../testkit/controller/fakes";
+import { ACT_SPEC } from "../../../testkit/plugin/acts";
 import { PlayedApi } from "../../../testkit/plugin/person";
 import type { Overview, Dearest } from "../model/wire";
 import type { ActTold, Done, Trial, Wish } from "../model/wish";
@@ -130,12 +131,19 @@ describe("a wish", () => {
   test.each([
     ["change", {}, "Nothing is changed yet."],
     ["change", { config: "max_connections" }, "Write an option as name = value; got max_connections"],
+    ["backup", {}, "shop has no backup store"],
     ["restore", {}, "Choose a moment, or a backup."],
     ["restore", { backup: "b", where: "here", confirm: "sho" }, "Type shop to say"],
     ["restore", { time: "2026-11-20T00:00:00Z" }, "shop has no good backup"],
   ])("%s with %j lacks something", async (task, fields, lacks) => {
     const { text } = await post("api/try", wish(task, fields));
     expect(JSON.parse(text)).toMatchObject({ lacks: expect.stringContaining(lacks) as string, yaml: "" });
+  });
+
+  test("for a snapshot backup ignores the databases that were entered for a dump", async () => {
+    api.put(sample(ACT_SPEC));
+    await post("api/do", wish("backup", { method: "snapshot", databases: "orders" }));
+    expect(api.all("MySQLBackup")[0]).toHaveProperty("spec", { cluster: "shop", method: "snapshot" });
   });
 
   test("that is none", async () => {
@@ -153,7 +161,7 @@ describe("a wish", () => {
 
   test("without the right to it", async () => {
     api.mayDo = (verb) => verb !== "create";
-    const { status, text } = await post("api/do", wish("backup"));
+    const { status, text } = await post("api/do", wish("switchover"));
     expect([status, JSON.parse(text)]).toEqual([
       403,
       {

@@ -5,10 +5,17 @@ import { EXIT, Failure, failureOf, type ExitCode } from "../frame/failure";
 import { yamlOf } from "../frame/output";
 import type { Switches } from "../frame/switches";
 import type { Call } from "../frame/verb";
+import { announceContext } from "./confirm";
 import { follow, type Followed } from "./follow";
 
 export const DRY_RUN = {
-  "dry-run": { type: "boolean", help: "print the object and what it would do, and do nothing" },
+  "dry-run": {
+    type: "string",
+    value: "MODE",
+    optionalValue: true,
+    choices: ["client", "server", "none"],
+    help: "print the object and its plan, and change nothing",
+  },
 } as const satisfies Switches;
 
 export const ACT = {
@@ -27,6 +34,7 @@ export async function carryOut<T extends KubeObject>(call: Call<typeof ACT>, act
   const { switches, output } = call;
   if (switches["dry-run"]) return tryOut(call, act.object);
   const { api } = await call.connect();
+  await announceContext(call);
   const made = await api.create(act.object);
   const name = describeRef(refOf(act.object));
   if (!made) throw new Failure(`there is ${name} already; nothing was done`);
@@ -44,9 +52,16 @@ export async function carryOut<T extends KubeObject>(call: Call<typeof ACT>, act
   return EXIT.done;
 }
 
-/** The object on the standard output, as one would apply it; what admission says beside it. */
-export async function tryOut(call: Call, object: KubeObject): Promise<ExitCode> {
-  call.output.show(object, () => yamlOf(object).trimEnd().split("\n"));
+/**
+ * Prints the object on standard output, and admission's warnings on standard error. `--dry-run=server` needs
+ * the API server's approval, `--dry-run=client` does not ask for it, and a bare `--dry-run` asks if it can.
+ */
+export async function tryOut(call: Call<typeof DRY_RUN>, object: KubeObject): Promise<ExitCode> {
+  const mode = call.switches["dry-run"];
+  const shown =
+    mode === "server" ? withoutManagedFields(await (await call.connect()).api.tryOut(object)) : object;
+  call.output.show(shown, () => yamlOf(shown).trimEnd().split("\n"));
+  if (mode === "server" || mode === "client") return EXIT.done;
   try {
     await (await call.connect()).api.tryOut(object);
   } catch (error) {
@@ -56,6 +71,11 @@ export async function tryOut(call: Call, object: KubeObject): Promise<ExitCode> 
   }
   return EXIT.done;
 }
+
+const withoutManagedFields = (object: KubeObject): object => ({
+  ...object,
+  metadata: { ...object.metadata, managedFields: undefined },
+});
 
 /** No kubeconfig, or none that can be used. */
 const isUnconfigured = (error: unknown): boolean => error instanceof Failure && error.exit === EXIT.failed;

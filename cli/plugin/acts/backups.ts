@@ -18,6 +18,16 @@ export function backupOf(
   };
 }
 
+/** The controller would wait for a missing store indefinitely. Returns the problem, if there is one. */
+export function checkStore({ metadata, spec }: MySQLCluster, store: string | undefined): string | undefined {
+  const stores = (spec.backup?.stores ?? []).map(({ name }) => name);
+  if (stores.length === 0)
+    return `${metadata.name} has no backup store. Add one to spec.backup.stores (docs/backup.md).`;
+  if (store !== undefined && !stores.includes(store))
+    return `${metadata.name} has no backup store named ${store}. Its stores are: ${stores.join(", ")}.`;
+  return undefined;
+}
+
 export function backupProgress({ metadata: { name }, status = {} }: MySQLBackup): Progress {
   const { phase = "Pending", size = "size not known", location = "its store", progress = {} } = status;
   if (phase === "Succeeded") return good(`${name}: ${size}, in ${location}`);

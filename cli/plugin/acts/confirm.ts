@@ -1,14 +1,33 @@
 /** Before anything is replaced: a question, or --yes. */
 import { EXIT, Failure, misused } from "../frame/failure";
 import type { Switches } from "../frame/switches";
-import type { Call } from "../frame/verb";
+import type { Call, World } from "../frame/verb";
 
 export const YES = {
   yes: { type: "boolean", short: "y", help: "do not ask; for scripts" },
 } as const satisfies Switches;
 
+const announced = new WeakSet<Call["output"]>();
+
+/** Names the Kubernetes context on standard error, once per command, before a change or a question. */
+export async function announceContext({
+  common,
+  connect,
+  output,
+}: Pick<Call, "common" | "connect" | "output">): Promise<void> {
+  if (announced.has(output)) return;
+  announced.add(output);
+  const { context } = await connect();
+  output.note(`context ${context}${common.cluster ? `, cluster ${common.cluster}` : ""}`);
+}
+
+/** Commands that earlier releases ran without a question ask only here, so unattended scripts keep working. */
+export const isInteractive = ({ inputIsTerminal, out, err, environment }: World): boolean =>
+  inputIsTerminal && out.isTerminal && err.isTerminal && !environment["CI"];
+
 /** @throws Failure unless the person types `name`, or has said --yes */
 export async function confirm(call: Call<typeof YES>, name: string): Promise<void> {
+  await announceContext(call);
   if (call.switches.yes) return;
   const answer = await call.world.ask(`Type ${name} to go on: `);
   if (answer === undefined && !call.world.signal.aborted)

@@ -51,7 +51,11 @@ describe("operations", () => {
   test("a switchover", async () => {
     happens = [nothing, nothing, () => world.lead("shop-2", 2)];
     const { out, err, code } = await person.types("switchover", "shop", "--to=shop-2");
-    expect(err.trim().split("\n")).toEqual(["Queued", "Running 1/2: open: Waits for another to lead."]);
+    expect(err.trim().split("\n")).toEqual([
+      "context test",
+      "Queued",
+      "Running 1/2: open: Waits for another to lead.",
+    ]);
     expect(out).toBe("shop-0 -> shop-2 in term 2; open 0.21 s after the election began.\n");
     expect(code).toBe(0);
   });
@@ -116,7 +120,7 @@ test("a backup tells how far it is", async () => {
     if (job && looks > 3) world.end(job.metadata.name, GOOD_RESULT);
   };
   const { out, err, code } = await person.types("backup", "shop");
-  expect([err.split("\n")[0], code]).toEqual(["Pending", 0]);
+  expect([err.split("\n")[1], code]).toEqual(["Pending", 0]);
   expect(out).toMatch(/^shop-20261121120000: 1Gi, in s3:\/\/shop-mysql\/prod\//);
 });
 

@@ -39,6 +39,7 @@ test("a pipe gets the result alone, and each step once beside it", async () => {
   const { out, err, code } = await person.types("switchover", "shop");
   expect(out).toBe(`${RESULT}\n`);
   expect(err.split("\n")).toEqual([
+    "context test",
     "Queued",
     "Running 0/2: hand over: a transaction of 12 s",
     "Running 1/2: await writes",
@@ -55,10 +56,10 @@ test("a terminal has one line, which goes at the end", async () => {
   );
   const { err } = await person.types("switchover");
   const lines = err.split("\r\u001b[K");
-  expect(lines.slice(0, 2)).toEqual(["", "0:00  Queued"]);
+  expect(lines.slice(0, 2)).toEqual(["context test\n", "0:00  Queued"]);
   expect(lines[2]).toHaveLength(119);
   expect(lines.at(-1)).toBe("");
-  expect(err).not.toContain("\n");
+  expect(lines.slice(1).join("")).not.toContain("\n");
 });
 
 describe("how it ends", () => {
@@ -73,9 +74,7 @@ describe("how it ends", () => {
     person.meanwhile = () => person.stop();
     const { err, code } = await person.types("restart");
     expect(err).toContain("MySQLOperation retail/shop-restart-20261121120000 goes on in the cluster.");
-    expect(err).toContain(
-      `kubectl patch mysqloperation shop-restart-20261121120000 -n retail --type=merge -p '{"spec":{"cancel":true}}'`,
-    );
+    expect(err).toContain("kubectl porpoise cancel shop-restart-20261121120000 -n retail");
     expect(code).toBe(130);
   });
 
@@ -121,7 +120,7 @@ test("an API server that is away for a while is asked again; one that stays away
 test("what admission says is printed as it is", async () => {
   person.api.warnings = ["plan: restart shop-0, shop-2, then shop-1 after a switchover"];
   const { err } = await person.types("restart", "--no-wait");
-  expect(err).toBe("plan: restart shop-0, shop-2, then shop-1 after a switchover\n");
+  expect(err).toBe("context test\nplan: restart shop-0, shop-2, then shop-1 after a switchover\n");
   const said =
     'admission webhook "porpoise" denied the request: spec.switchover.to: is a witness; got shop-witness.';
   person.api.create = () => Promise.reject(new KubeError(400, "create MySQLOperation", said));
@@ -133,7 +132,7 @@ test("what admission says is printed as it is", async () => {
 test("a missing right is one line, with verb and resource", async () => {
   person.api.mayDo = (verb) => verb !== "create";
   const { err, code } = await person.types("switchover", "shop");
-  expect(err.trim().split("\n")).toHaveLength(1);
+  expect(err.trim().split("\n")).toEqual(["context test", expect.stringMatching(/^error: /)]);
   expect(err).toContain('cannot create resource "mysqloperations" in API group "porpoise.dev"');
   expect(code).toBe(3);
 });
@@ -142,7 +141,7 @@ test("who may make it, but not look, learns both", async () => {
   person.api.mayDo = (verb, resource) => verb !== "get" || resource !== "porpoise.dev/mysqloperations";
   const { err, code } = await person.types("switchover", "shop");
   expect(err).toMatch(
-    /^error: MySQLOperation .* is made and goes on, but you cannot get MySQLOperation.*forbidden/,
+    /^context test\nerror: MySQLOperation .* is made and goes on, but you cannot get MySQLOperation.*forbidden/,
   );
   expect(code).toBe(3);
 });

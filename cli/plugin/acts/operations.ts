@@ -6,14 +6,29 @@ import {
 } from "../../../api/kinds/mysqloperation";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { Switches } from "../frame/switches";
+import type { Switches, ValuesOf } from "../frame/switches";
 import type { Act } from "./act";
 import { stamp } from "./names";
 import { bad, goesOn, good, said, type Progress } from "./progress";
 
-export const TIMEOUT = {
+export const TIMING = {
+  at: {
+    type: "string",
+    value: "WHEN",
+    choices: ["now", "window"],
+    help: "start at once, or in the next maintenance window",
+  },
   timeout: { type: "string", value: "TIME", help: "longest time that it may take, as 12h; 1h if absent" },
 } as const satisfies Switches;
+
+/** The fields of an operation that --at and --timeout set. */
+export const readTiming = ({
+  at,
+  timeout,
+}: ValuesOf<typeof TIMING>): Pick<MySQLOperationSpec, "at" | "timeout"> => ({
+  ...(at === "window" && { at }),
+  timeout,
+});
 
 export function operationOf(
   { metadata: { name, namespace } }: Pick<MySQLCluster, "metadata">,
@@ -34,7 +49,7 @@ export function operationOf(
 
 export function operationAct(object: MySQLOperation): Act<MySQLOperation> {
   const { name, namespace } = object.metadata;
-  const cancel = `kubectl patch mysqloperation ${name} -n ${namespace} --type=merge -p '{"spec":{"cancel":true}}'`;
+  const cancel = `kubectl porpoise cancel ${name} -n ${namespace}`;
   return { object, cancel, progressOf: operationProgress };
 }
 

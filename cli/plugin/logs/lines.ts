@@ -1,6 +1,6 @@
 /** Lines of the members' logs: who said what, and when. Pure. */
 
-export const COMPONENTS = ["agent", "mysql", "all"] as const;
+export const COMPONENTS = ["agent", "mysql", "slow", "general", "audit", "all"] as const;
 export type Component = (typeof COMPONENTS)[number];
 
 export interface LogLine {
@@ -25,10 +25,21 @@ export function lineOf(instance: string, given: string): LogLine {
     : { instance, time, program, text: text ?? "" };
 }
 
-/** The supervisor starts and ends both; it speaks with the agent. */
-export function isWanted({ program }: LogLine, component: Component): boolean {
-  if (component === "all") return true;
-  return component === "mysql" ? program === "mysqld" : program === "agent" || program === "supervisor";
+/** The `log` key of the JSON format, or the prefix of a statement log in the text format. */
+const LOG_NAME = /^(?:\{"log":"(\w+)"|(slow|general|audit) \| )/;
+
+const LOGS: Readonly<Record<Exclude<Component, "all">, readonly string[]>> = {
+  agent: ["agent", "supervisor"],
+  mysql: ["mysqld", "error"],
+  slow: ["slow"],
+  general: ["general"],
+  audit: ["audit"],
+};
+
+export function isWanted({ program, text }: LogLine, component: Component): boolean {
+  // The supervisor of an earlier release prints statement logs with the agent's prefix.
+  const [, key, prefix] = (program === "mysqld" ? null : LOG_NAME.exec(text)) ?? [];
+  return component === "all" || LOGS[component].includes(key ?? prefix ?? program ?? "");
 }
 
 /** By time; what one member said at once stays in its order. */

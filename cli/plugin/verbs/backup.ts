@@ -1,8 +1,8 @@
 import { ACT, carryOut } from "../acts/act";
-import { backupOf, backupProgress } from "../acts/backups";
+import { backupOf, backupProgress, checkStore } from "../acts/backups";
 import { deletion } from "../acts/names";
 import { clusterNamed } from "../frame/clusters";
-import { misused } from "../frame/failure";
+import { Failure, misused } from "../frame/failure";
 import { verb } from "../frame/verb";
 
 export const backup = verb({
@@ -12,6 +12,7 @@ export const backup = verb({
   switches: {
     store: { type: "string", value: "NAME", help: "one of spec.backup.stores; the first if absent" },
     dump: { type: "boolean", help: "SQL statements, by database, instead of a copy of the files" },
+    snapshot: { type: "boolean", help: "a VolumeSnapshot instead of a copy of the files" },
     database: { type: "string", value: "NAME", multiple: true, help: "only this one; a dump" },
     expires: {
       type: "string",
@@ -23,14 +24,26 @@ export const backup = verb({
   },
   more: `
 kubectl porpoise backup shop
+kubectl porpoise backup shop --snapshot
 kubectl porpoise backup shop --database=orders --expires=30d`,
   async run(call) {
-    const { store, dump, database, expires, wait, "no-wait": noWait } = call.switches;
+    const { store, dump, snapshot, database, expires, wait, "no-wait": noWait } = call.switches;
     if (wait && noWait) throw misused("--wait and --no-wait exclude each other");
+    const isDump = dump || database.length > 0;
+    if (snapshot && isDump)
+      throw misused("--snapshot covers the whole volume, and excludes --dump and --database");
     const cluster = await clusterNamed(call, call.words[0]);
+    const problem = checkStore(cluster, store);
+    if (problem !== undefined) {
+      // A script may generate a manifest, or queue a backup with --no-wait, before it configures the store.
+      const dryRun = call.switches["dry-run"];
+      if (dryRun ? dryRun === "server" : !noWait) throw new Failure(problem);
+      call.output.note(`warning: ${problem}`);
+    }
     const details = {
       ...(store !== undefined && { store }),
-      ...((dump || database.length > 0) && { method: "dump" as const }),
+      ...(snapshot && { method: "snapshot" as const }),
+      ...(isDump && { method: "dump" as const }),
       ...(database.length > 0 && { databases: database }),
       ...(expires !== undefined && { expires }),
     };

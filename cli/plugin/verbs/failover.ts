@@ -1,6 +1,6 @@
 import { ACT, carryOut } from "../acts/act";
 import { clusterWith } from "../acts/instances";
-import { operationAct, operationOf, TIMEOUT } from "../acts/operations";
+import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
 import { verb } from "../frame/verb";
 
 export const failover = verb({
@@ -9,7 +9,7 @@ export const failover = verb({
   words: [{ name: "INSTANCE" }],
   switches: {
     "accept-data-loss": { type: "boolean", help: "give up commits that only missing members hold" },
-    ...TIMEOUT,
+    ...TIMING,
     ...ACT,
   },
   more: `
@@ -19,9 +19,9 @@ kubectl porpoise failover shop-1 --accept-data-loss
   async run(call) {
     const [to = ""] = call.words;
     const cluster = await clusterWith(call, [to]);
-    const { timeout, "accept-data-loss": acceptDataLoss } = call.switches;
+    const { "accept-data-loss": acceptDataLoss } = call.switches;
     const how = { to, ...(acceptDataLoss && { acceptDataLoss }) };
-    const details = { type: "failover", failover: how, timeout } as const;
+    const details = { type: "failover", failover: how, ...readTiming(call.switches) } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });

@@ -1,6 +1,6 @@
 import { ACT, carryOut } from "../acts/act";
 import { clusterWith } from "../acts/instances";
-import { operationAct, operationOf, TIMEOUT } from "../acts/operations";
+import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
 import { verb } from "../frame/verb";
 
 const INSTANCES = [{ name: "INSTANCE", many: true }] as const;
@@ -11,7 +11,7 @@ export const fence = verb({
   words: INSTANCES,
   switches: {
     force: { type: "boolean", help: "also if no majority remains and writes stop" },
-    ...TIMEOUT,
+    ...TIMING,
     ...ACT,
   },
   more: `
@@ -21,8 +21,8 @@ kubectl porpoise unfence shop-2`,
   async run(call) {
     const instances = [...call.words];
     const cluster = await clusterWith(call, instances);
-    const { force, timeout } = call.switches;
-    const details = { type: "fence", fence: { instances }, force, timeout } as const;
+    const { force } = call.switches;
+    const details = { type: "fence", fence: { instances }, force, ...readTiming(call.switches) } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });
@@ -31,11 +31,11 @@ export const unfence = verb({
   name: "unfence",
   help: "Start mysqld again where it was fenced",
   words: INSTANCES,
-  switches: { ...TIMEOUT, ...ACT },
+  switches: { ...TIMING, ...ACT },
   async run(call) {
     const instances = [...call.words];
     const cluster = await clusterWith(call, instances);
-    const details = { type: "unfence", unfence: { instances }, timeout: call.switches.timeout } as const;
+    const details = { type: "unfence", unfence: { instances }, ...readTiming(call.switches) } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });

@@ -1,3 +1,4 @@
+import { printedLogs } from "../../../api/plan/logs";
 import { clusterNamed } from "../frame/clusters";
 import { readTime } from "../frame/commandLine";
 import { misused } from "../frame/failure";
@@ -11,7 +12,7 @@ const SWITCHES = {
   previous: { type: "boolean", short: "p", help: "of the containers before their last restart" },
   since: { type: "string", value: "TIME", help: "no older than this, as 10m" },
   tail: { type: "string", value: "LINES", help: "the last so many of each member" },
-  component: { type: "string", value: "PROGRAM", choices: COMPONENTS, help: "who is heard; all if absent" },
+  component: { type: "string", value: "LOG", choices: COMPONENTS, help: "which log to show; all if absent" },
   instance: { type: "string", value: "INSTANCE", multiple: true, help: "only this one, as shop-2" },
 } as const satisfies Switches;
 
@@ -23,6 +24,7 @@ export const logs = verb({
   more: `
 kubectl porpoise logs shop -f
 kubectl porpoise logs shop --since=1h --component=mysql
+kubectl porpoise logs shop --component=slow
 kubectl porpoise logs shop --previous --instance=shop-2`,
   async run(call) {
     const { switches, output, world } = call;
@@ -36,6 +38,10 @@ kubectl porpoise logs shop --previous --instance=shop-2`,
     const instances = switches.instance.length > 0 ? switches.instance : known;
     const width = Math.max(...instances.map(({ length }) => length));
     const component = (switches.component ?? "all") as Component;
+    if (isStatementLog(component) && !printedLogs(cluster.spec)?.[component])
+      output.note(
+        `The ${component} log of ${cluster.metadata.name} is off. Enable it with spec.logs.${component}.`,
+      );
     const source = { api, namespace: cluster.metadata.namespace, query: queryOf(switches) };
 
     const { lines, missing } = await readLogs(source, instances);
@@ -49,6 +55,9 @@ kubectl porpoise logs shop --previous --instance=shop-2`,
     await followLogs(source, { world, last, heard: (line) => isWanted(line, component) && show(line) });
   },
 });
+
+const isStatementLog = (component: Component): component is "slow" | "general" | "audit" =>
+  ["slow", "general", "audit"].includes(component);
 
 function queryOf({ previous, since, tail }: ValuesOf<typeof SWITCHES>): Record<string, string> {
   if (tail !== undefined && !/^\d+$/.test(tail)) throw misused(`--tail is a number of lines; got ${tail}`);

@@ -1,5 +1,5 @@
 import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, TIMEOUT } from "../acts/operations";
+import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
 import { clusterNamed } from "../frame/clusters";
 import { verb } from "../frame/verb";
 
@@ -11,7 +11,7 @@ export const promote = verb({
     forced: { type: "boolean", help: "the cluster that it follows is lost" },
     "accept-data-loss": { type: "boolean", help: "with --forced: give up commits that have not arrived" },
     check: { type: "boolean", help: "of a server outside: say whether it could be done, and do nothing" },
-    ...TIMEOUT,
+    ...TIMING,
     ...ACT,
   },
   more: `
@@ -20,13 +20,13 @@ kubectl porpoise promote shop --forced                         says what may be 
 kubectl porpoise promote shop --forced --accept-data-loss`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);
-    const { timeout, forced, check, "accept-data-loss": acceptDataLoss } = call.switches;
+    const { forced, check, "accept-data-loss": acceptDataLoss } = call.switches;
     const how = {
       mode: forced ? "forced" : "planned",
       ...(acceptDataLoss && { acceptDataLoss }),
       ...(check && { checkOnly: true }),
     } as const;
-    const details = { type: "promote", promote: how, timeout } as const;
+    const details = { type: "promote", promote: how, ...readTiming(call.switches) } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });

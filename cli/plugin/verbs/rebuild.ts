@@ -1,6 +1,6 @@
 import { ACT, carryOut } from "../acts/act";
 import { clusterWith } from "../acts/instances";
-import { operationAct, operationOf, TIMEOUT } from "../acts/operations";
+import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
 import { verb } from "../frame/verb";
 
 export const rebuild = verb({
@@ -16,7 +16,7 @@ export const rebuild = verb({
     },
     "accept-loss": { type: "boolean", help: "also if nobody else has all of its data" },
     force: { type: "boolean", help: "also while others do not serve, as long as a majority remains" },
-    ...TIMEOUT,
+    ...TIMING,
     ...ACT,
   },
   more: `
@@ -25,9 +25,14 @@ kubectl porpoise rebuild shop-2 --from=backup --timeout=12h    spares the others
   async run(call) {
     const instances = [...call.words];
     const cluster = await clusterWith(call, instances);
-    const { from, force, timeout, "accept-loss": acceptLoss } = call.switches;
+    const { from, force, "accept-loss": acceptLoss } = call.switches;
     const how = { ...(from === "backup" && { from }), ...(acceptLoss && { acceptLoss }) } as const;
-    const details = { type: "rebuild", rebuild: { instances, ...how }, force, timeout } as const;
+    const details = {
+      type: "rebuild",
+      rebuild: { instances, ...how },
+      force,
+      ...readTiming(call.switches),
+    } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });

@@ -1,6 +1,6 @@
 import type { OptionValue } from "../../../api/kinds/mysqlcluster";
 import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, TIMEOUT } from "../acts/operations";
+import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
 import { clusterNamed } from "../frame/clusters";
 import { misused } from "../frame/failure";
 import { verb } from "../frame/verb";
@@ -10,7 +10,7 @@ export const reconfigure = verb({
   name: "reconfigure",
   help: "Set options of MySQL, and put them back if an instance refuses them",
   words: [{ name: "CLUSTER" }, { name: "OPTION", many: true }],
-  switches: { ...TIMEOUT, ...ACT },
+  switches: { ...TIMING, ...ACT },
   more: `
 kubectl porpoise reconfigure shop max_connections=800
 kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --dry-run    what it would do`,
@@ -18,7 +18,7 @@ kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --d
     const [name, ...options] = call.words;
     const config = Object.fromEntries(options.map(optionOf));
     const cluster = await clusterNamed(call, name);
-    const details = { type: "reconfigure", reconfigure: { config }, timeout: call.switches.timeout } as const;
+    const details = { type: "reconfigure", reconfigure: { config }, ...readTiming(call.switches) } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });

@@ -1,13 +1,13 @@
 import { ACT, carryOut } from "../acts/act";
 import { clusterWith } from "../acts/instances";
-import { operationAct, operationOf, TIMEOUT } from "../acts/operations";
+import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
 import { clusterNamed, clustersOf } from "../frame/clusters";
 import { verb, type Call } from "../frame/verb";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 
 const SWITCHES = {
   force: { type: "boolean", help: "also while others do not serve, as long as a majority remains" },
-  ...TIMEOUT,
+  ...TIMING,
   ...ACT,
 } as const;
 
@@ -24,9 +24,9 @@ kubectl porpoise restart shop             all pods, the primary's last, after a 
 kubectl porpoise restart shop-1 shop-2    these alone`,
   async run(call) {
     const { cluster, instances } = await meant(call);
-    const { force, timeout } = call.switches;
+    const { force } = call.switches;
     const some = instances.length > 0 && { restart: { instances } };
-    const details = { type: "restart", ...some, force, timeout } as const;
+    const details = { type: "restart", ...some, force, ...readTiming(call.switches) } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });

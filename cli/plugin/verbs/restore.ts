@@ -128,6 +128,7 @@ async function conclude(call: RestoreCall, cluster: MySQLCluster, how: Conclusio
   if (!waiting) throw new Failure(`no restore of ${name} waits for its conclusion`, EXIT.absent);
   const change = { spec: { conclude: how } };
   if (call.switches["dry-run"]) {
+    if (call.switches["dry-run"] === "server") await api.tryPatch(refOf(waiting), change);
     call.output.show({ ...waiting, spec: { ...waiting.spec, ...change.spec } }, () => [
       `would set spec.conclude: ${how} of MySQLRestore ${waiting.metadata.name}`,
     ]);

@@ -1,5 +1,5 @@
 import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, TIMEOUT } from "../acts/operations";
+import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
 import { clusterNamed } from "../frame/clusters";
 import { verb } from "../frame/verb";
 
@@ -7,10 +7,10 @@ export const start = verb({
   name: "start",
   help: "Bring a stopped cluster back",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: { ...TIMEOUT, ...ACT },
+  switches: { ...TIMING, ...ACT },
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);
-    const details = { type: "start", timeout: call.switches.timeout } as const;
+    const details = { type: "start", ...readTiming(call.switches) } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });

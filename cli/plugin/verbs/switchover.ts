@@ -1,5 +1,5 @@
 import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, TIMEOUT } from "../acts/operations";
+import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
 import { clusterNamed } from "../frame/clusters";
 import { verb } from "../frame/verb";
 
@@ -9,7 +9,7 @@ export const switchover = verb({
   words: [{ name: "CLUSTER", optional: true }],
   switches: {
     to: { type: "string", value: "INSTANCE", help: "the next primary; the one furthest ahead if absent" },
-    ...TIMEOUT,
+    ...TIMING,
     ...ACT,
   },
   more: `
@@ -17,8 +17,12 @@ kubectl porpoise switchover shop
 kubectl porpoise switchover shop --to=shop-2`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);
-    const { to, timeout } = call.switches;
-    const details = { type: "switchover", ...(to !== undefined && { switchover: { to } }), timeout } as const;
+    const { to } = call.switches;
+    const details = {
+      type: "switchover",
+      ...(to !== undefined && { switchover: { to } }),
+      ...readTiming(call.switches),
+    } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });

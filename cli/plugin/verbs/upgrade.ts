@@ -1,5 +1,5 @@
 import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, TIMEOUT } from "../acts/operations";
+import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
 import { clusterNamed } from "../frame/clusters";
 import { verb } from "../frame/verb";
 
@@ -14,7 +14,7 @@ export const upgrade = verb({
       value: "IMAGE",
       help: "of that version, for a cluster with an image of its own",
     },
-    ...TIMEOUT,
+    ...TIMING,
     ...ACT,
   },
   more: `
@@ -22,10 +22,10 @@ kubectl porpoise upgrade shop 9.7 --check
 kubectl porpoise upgrade shop 9.7.5 --image=registry.example.com/mysql:9.7.5`,
   async run(call) {
     const [name, version = ""] = call.words;
-    const { check, image, timeout } = call.switches;
+    const { check, image } = call.switches;
     const cluster = await clusterNamed(call, name);
     const how = { version, ...(image !== undefined && { image }), ...(check && { checkOnly: true }) };
-    const details = { type: "upgrade", upgrade: how, timeout } as const;
+    const details = { type: "upgrade", upgrade: how, ...readTiming(call.switches) } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });

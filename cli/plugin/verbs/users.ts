@@ -1,10 +1,11 @@
 import { MYSQLUSER_KIND, type MySQLUser } from "../../../api/kinds/mysqluser";
 import { API_VERSION, names } from "../../../api/kinds/names";
 import { ACT, carryOut } from "../acts/act";
+import { announceContext, confirm, isInteractive, YES } from "../acts/confirm";
 import { follow } from "../acts/follow";
 import { deletion } from "../acts/names";
 import { good } from "../acts/progress";
-import { operationAct, operationOf } from "../acts/operations";
+import { operationAct, operationOf, TIMING } from "../acts/operations";
 import { clusterNamed } from "../frame/clusters";
 import { EXIT, Failure, misused } from "../frame/failure";
 import { verb, type Call } from "../frame/verb";
@@ -29,6 +30,8 @@ const SWITCHES = {
     help: "create: what it may do; readWrite if absent",
   },
   host: { type: "string", value: "HOST", multiple: true, help: "create: where it may connect from" },
+  at: { ...TIMING.at, help: `rotate: ${TIMING.at.help}` },
+  ...YES,
   ...ACT,
 } as const;
 
@@ -56,18 +59,28 @@ const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promis
     const rotate = { what: "passwords", accounts: [user.spec.name ?? name] } as const;
     const details = {
       ...(namespace !== user.metadata.namespace && { clusterNamespace: namespace }),
-      ...({ type: "rotate", rotate } as const),
-    };
+      type: "rotate",
+      rotate,
+      ...(call.switches.at === "window" && { at: "window" as const }),
+    } as const;
     const metadata = { name: cluster, namespace: user.metadata.namespace };
     return carryOut(call, operationAct(operationOf({ metadata }, details, call.world.nowMs())));
   },
   drop: async (call, name) => {
     const user = await userNamed(call, name);
+    const { api } = await call.connect();
     if (call.switches["dry-run"]) {
+      if (call.switches["dry-run"] === "server") await api.tryDelete(refTo(user.metadata));
       call.output.lines([`would delete MySQLUser ${name}, and with it ${dropped(user)}`]);
       return EXIT.done;
     }
-    const { api } = await call.connect();
+    await announceContext(call);
+    if (isInteractive(call.world)) {
+      call.output.note(
+        `This deletes MySQLUser ${name} in ${user.metadata.namespace}, and with it ${dropped(user)}.`,
+      );
+      await confirm(call, name);
+    }
     await api.delete(refTo(user.metadata), user.metadata.uid);
     if (call.switches["no-wait"]) return EXIT.done;
     const cancel = "nothing can; create it again";
@@ -104,6 +117,8 @@ kubectl porpoise users secret orders-api      where name, password and addresses
 kubectl porpoise users drop orders-api`,
   async run(call) {
     const [action = "list", name] = call.words;
+    if (call.switches.at !== undefined && action !== "rotate")
+      throw misused("--at applies only to users rotate");
     if (action === "list") return list(call);
     const act = ACTIONS[action];
     if (!act)

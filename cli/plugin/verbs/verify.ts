@@ -1,5 +1,5 @@
 import { ACT, carryOut } from "../acts/act";
-import { operationAct, operationOf, TIMEOUT } from "../acts/operations";
+import { operationAct, operationOf, readTiming, TIMING } from "../acts/operations";
 import { clusterNamed } from "../frame/clusters";
 import { verb } from "../frame/verb";
 
@@ -9,7 +9,7 @@ export const verify = verb({
   words: [{ name: "CLUSTER", optional: true }],
   switches: {
     database: { type: "string", value: "NAME", multiple: true, help: "only this one; may be repeated" },
-    ...TIMEOUT,
+    ...TIMING,
     ...ACT,
   },
   more: `
@@ -17,9 +17,9 @@ kubectl porpoise verify shop --timeout=12h
 kubectl porpoise verify shop --database=orders`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);
-    const { database, timeout } = call.switches;
+    const { database } = call.switches;
     const some = database.length > 0 && { verify: { databases: [...database] } };
-    const details = { type: "verify", ...some, timeout } as const;
+    const details = { type: "verify", ...some, ...readTiming(call.switches) } as const;
     return carryOut(call, operationAct(operationOf(cluster, details, call.world.nowMs())));
   },
 });

@@ -1,3 +1,4 @@
+import { confirm, isInteractive, YES } from "../../plugin/acts/confirm";
 import { EXIT } from "../../plugin/frame/failure";
 import { verb, type Verb } from "../../plugin/frame/verb";
 import { look, refusal, report, uninstall as remove } from "../installation/uninstall";
@@ -8,8 +9,10 @@ export const uninstall = verb({
   switches: {
     "keep-clusters": { type: "boolean", help: "also while there are clusters, which then serve on alone" },
     "dry-run": { type: "boolean", help: "say what would go and what would stay" },
+    ...YES,
   },
-  async run({ connect, output, switches, world }) {
+  async run(call) {
+    const { connect, output, switches, world } = call;
     const { api, context } = await connect();
     const found = await look(api);
     output.lines([`context ${context}`, ...report(found)]);
@@ -19,6 +22,7 @@ export const uninstall = verb({
       output.note(refused);
       return EXIT.failed;
     }
+    if (isInteractive(world)) await confirm(call, "uninstall");
     await remove(api, found, (line) => output.lines([line]));
     output.lines(["Porpoise is not installed any more; the next installation takes up again what stayed"]);
     return EXIT.done;

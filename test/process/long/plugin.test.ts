@@ -76,3 +76,25 @@ test("a refusal is printed as it is", async () => {
   expect(err).toContain("spec.type: shop is not stopped; got start. Use restart to restart it.");
   expect(code).toBe(1);
 });
+
+const admin = (...args: string[]) => kubectl(api.kubeconfig, ["-n", "retail", ...args]);
+
+test("--dry-run=server prints the server's defaults, and neither creates nor deletes anything", async () => {
+  const { out, err } = await type("backup", "shop", "--snapshot", "-n", "retail", "--dry-run=server");
+  expect(out, err).toMatch(/deletionPolicy: .*method: snapshot/s);
+  expect(out).not.toContain("managedFields");
+  expect(await admin("get", "mysqlbackups", "-o=name")).not.toContain("/shop-");
+  const drop = await type("users", "drop", "web", "-n", "retail", "--dry-run=server", "-v=6");
+  expect(drop.err).toMatch(/DELETE \S+\/web: 200/);
+  expect(await admin("get", "mysqluser", "web", "-o=jsonpath={.metadata.deletionTimestamp}")).toBe("");
+});
+
+test("an operation is queued with --at=window and then cancelled", async () => {
+  const maintenance = { windows: [{ schedule: "0 3 * * 3", duration: "2h" }] };
+  await admin("patch", "mysql", "shop", "--type=merge", "-p", JSON.stringify({ spec: { maintenance } }));
+  const name = (
+    await type("restart", "shop", "-n", "retail", "--at=window", "--no-wait", "-o=name")
+  ).out.trim();
+  expect(await type("cancel", name, "-n", "retail", "--no-wait")).toMatchObject({ code: 0 });
+  expect(await admin("get", name, "-o=jsonpath={.spec.at} {.spec.cancel}")).toBe("window true");
+});
