@@ -144,7 +144,13 @@ test("quickstart installs, makes a cluster, takes its primary away twice, and fi
   expect(out).toMatch(/mysqld killed: shop-\d -> shop-\d, \d+ ms without an acknowledged write/);
   expect(out).toMatch(/all \d+ acknowledged rows are on all 1 instances/);
   expect([code, err]).toEqual([0, expect.not.stringContaining("error")]);
-  expect(ann.programs.at(-1)?.slice(0, 4)).toEqual(["kubectl", "-n", "porpoise-quickstart", "exec"]);
+  expect(ann.programs.at(-1)?.slice(0, 5)).toEqual([
+    "kubectl",
+    "--context=test",
+    "-n",
+    "porpoise-quickstart",
+    "exec",
+  ]);
   expect(ann.api.find("Pod porpoise-quickstart/quickstart-writers")).toBeUndefined();
 });
 

@@ -4,7 +4,7 @@ import type { CommonSwitches } from "./switches";
 import type { Answered, Call, World } from "./verb";
 
 /** The switches that lead kubectl to the same API server, as the same person. Pure. */
-export function switchesFor(common: CommonSwitches): string[] {
+function switchesFor(common: CommonSwitches): string[] {
   const { kubeconfig, context, cluster, user, as, v, "as-group": groups } = common;
   const named = Object.entries({ kubeconfig, context, cluster, user, as, v }).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}=${value}`],

@@ -3,7 +3,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { names } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { Failure } from "../../plugin/frame/failure";
-import { readKubectl, switchesFor } from "../../plugin/frame/kubectl";
+import { connectionFlags, readKubectl } from "../../plugin/frame/kubectl";
 import type { Call } from "../../plugin/frame/verb";
 import { NAMESPACE } from "./checks";
 import { acknowledgedIn, longestSilenceMs, type Acknowledged } from "./clients";
@@ -25,9 +25,10 @@ export interface Failed {
 type Fault = (call: Call, pod: string) => Promise<void>;
 
 /** As a crash does it; kubectl leads into the pod. */
-export const mysqldKilled: Fault = async ({ common, world }, pod) => {
+export const mysqldKilled: Fault = async (call, pod) => {
   const command = ["exec", pod, "-c", "mysql", "--", `${POD_PATHS.bin}/node`, "-e", KILL];
-  const { code, err } = await readKubectl(world, [...switchesFor(common), "-n", NAMESPACE, ...command], "");
+  const flags = await connectionFlags(call);
+  const { code, err } = await readKubectl(call.world, [...flags, "-n", NAMESPACE, ...command], "");
   if (code !== 0) throw new Failure(`mysqld was not killed: ${err.trim()}`);
 };
 
