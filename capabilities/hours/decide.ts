@@ -1,12 +1,12 @@
 /**
  * Stop and start by the clock: the cluster runs while one of its hours is open. It is acted upon when one
- * opens or the last closes, and never between: what a person does holds until then. So that is noted, and no
- * more: a controller that was away for a moment makes up for it. Pure.
+ * opens or the last closes, and never between. The schedule starts only a cluster that it has stopped: a user
+ * may have stopped a writer in order to promote another site. Pure.
  */
 import { isOpen, lastClosing, type Windows } from "../../api/plan/windows";
 
-/** What the clock said when it was last acted. */
-export type HoursState = "running" | "resting";
+/** Within the hours; outside them and stopped by the schedule; outside them and left to the user. */
+export type HoursState = "running" | "resting" | "manual";
 
 export type HoursStep =
   | { readonly do: "nothing" }
@@ -29,12 +29,20 @@ export interface HoursInput {
 
 export function decideHours({ hours, noted, isStopped, busy, now }: HoursInput): HoursStep {
   if (hours === undefined) return noted === undefined ? { do: "nothing" } : { do: "note", state: undefined };
-  const state = isOpen(hours, now) ? "running" : "resting";
-  if (noted === state) return { do: "nothing" };
-  // Hours that are new act from the next one on.
-  if (noted === undefined || isStopped === (state === "resting")) return { do: "note", state };
-  if (state === "running" || busy === undefined) return { do: "write", stopped: state === "resting", state };
+  const isStoppedBySchedule = isStopped && noted === "resting";
+  if (isOpen(hours, now)) {
+    if (isStoppedBySchedule) return { do: "write", stopped: false, state: "running" };
+    return noted === "running" ? { do: "nothing" } : { do: "note", state: "running" };
+  }
+  if (isStoppedBySchedule || noted === "manual") return { do: "nothing" };
+  // The hours are new, or a user has started or stopped the cluster.
+  if (noted !== "running" || isStopped) return { do: "note", state: "manual" };
+  return decideStop(hours, busy, now);
+}
+
+function decideStop(hours: Windows, busy: string | undefined, now: Date): HoursStep {
+  if (busy === undefined) return { do: "write", stopped: true, state: "resting" };
   const closedMs = lastClosing(hours, now)?.getTime() ?? now.getTime();
   if (now.getTime() - closedMs < PATIENCE_MS) return { do: "wait", waitsFor: busy };
-  return { do: "note", state, why: `waited two hours for ${busy}` };
+  return { do: "note", state: "manual", why: `waited two hours for ${busy}` };
 }

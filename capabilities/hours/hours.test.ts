@@ -12,16 +12,18 @@ const busy = "MySQLBackup nightly";
 test.each<[what: string, input: Partial<HoursInput>, step: HoursStep]>([
   ["no hours", { hours: undefined }, { do: "nothing" }],
   ["hours taken away", { hours: undefined, noted: "running" }, { do: "note", state: undefined }],
-  ["new ones stop nothing at once", { now: evening }, { do: "note", state: "resting" }],
+  ["new ones stop nothing at once", { now: evening }, { do: "note", state: "manual" }],
   ["in their midst", { noted: "running" }, { do: "nothing" }],
   ["the end", { noted: "running", now: evening }, { do: "write", stopped: true, state: "resting" }],
-  ["started by hand at night", { noted: "resting", now: evening }, { do: "nothing" }],
+  ["started by hand at night", { noted: "resting", now: evening }, { do: "note", state: "manual" }],
+  ["does not stop a cluster again that a user started", { noted: "manual", now: evening }, { do: "nothing" }],
+  ["remembers its own stop overnight", { noted: "resting", isStopped: true, now: night }, { do: "nothing" }],
   ["the morning", { noted: "resting", isStopped: true }, { do: "write", stopped: false, state: "running" }],
   ["stopped by hand at noon", { noted: "running", isStopped: true }, { do: "nothing" }],
   [
     "stopped by hand, and the end",
     { noted: "running", isStopped: true, now: evening },
-    { do: "note", state: "resting" },
+    { do: "note", state: "manual" },
   ],
   ["a backup runs", { noted: "running", now: evening, busy }, { do: "wait", waitsFor: busy }],
   [
@@ -32,7 +34,7 @@ test.each<[what: string, input: Partial<HoursInput>, step: HoursStep]>([
   [
     "for too long",
     { noted: "running", now: night, busy },
-    { do: "note", state: "resting", why: `waited two hours for ${busy}` },
+    { do: "note", state: "manual", why: `waited two hours for ${busy}` },
   ],
 ])("%s", (_, input, step) => {
   expect(
@@ -60,4 +62,16 @@ test("a cluster goes down in the evening, not while it is ill, and comes back in
   await played.run();
   expect(isStopped()).toBe(false);
   expect(played.cluster().apiVersion).toBe(API_VERSION);
+});
+
+test("does not start a cluster that a user has stopped", async () => {
+  const played = new PlayedCluster();
+  played.nowMs = noon.getTime();
+  await played.ready({ maintenance: { hours } });
+  played.change({ ...played.cluster().spec, stopped: true });
+  for (const time of [noon, evening, new Date("2026-11-24T07:00:00Z")]) {
+    played.nowMs = time.getTime();
+    await played.run();
+    expect(played.cluster().spec.stopped).toBe(true);
+  }
 });
