@@ -215,9 +215,16 @@ export class Orders {
         await mysqld.reopen(terms);
         this.desk.set({ admitted: { terms } });
       });
+    // Only a single primary can be kept read-only for another site.
+    if (isMulti && this.isClosedForOtherSite()) return;
     // MySQL refuses it while a member is on its way in, or out of reach.
     if (look?.isMulti !== isMulti && look?.members.every(({ state }) => state === "ONLINE"))
       this.attempt("switch mode", () => mysqld.switchMode(isMulti));
+  }
+
+  private isClosedForOtherSite(): boolean {
+    const { site } = this.desk.ports.mysqld.snapshot();
+    return site !== undefined && site.phase !== "writes";
   }
 
   private async lead(terms: Terms | undefined): Promise<void> {

@@ -258,3 +258,24 @@ test("several writers: each numbers its own rows, one leads, and the way back le
   intent = { ...intent, readOnly: false, writers: undefined };
   await waitUntil("one writer", () => members.every(({ terms }) => !terms) && writers().join() === "shop-0");
 });
+
+test("a group keeps a single primary for as long as it replicates from another site", async () => {
+  const members = await start();
+  await waitUntil("the group", whole(members), LIMIT_MS);
+  const { port } = members[0];
+  const site = { phase: "follows", epoch: 0 };
+  const { look, snapshot } = port as GroupPort;
+  let polls = 0;
+  Object.assign(port, {
+    snapshot: () => ({ ...snapshot(), site }),
+    look(...args: Parameters<typeof look>) {
+      polls += 1;
+      return look(...args);
+    },
+  });
+  intent = { ...intent, initialised: true, writers: "all" };
+  await waitUntil("twenty polls", () => polls >= 20, LIMIT_MS);
+  expect(members.filter(({ terms }) => terms).length).toBe(0);
+  site.phase = "writes";
+  await waitUntil("three writers", () => members.every(({ terms }) => terms), LIMIT_MS);
+});

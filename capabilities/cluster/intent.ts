@@ -135,7 +135,7 @@ function groupIn(
     ...(published !== undefined && { published }),
     ...(consistency && { consistency }),
     // Only a single primary can be closed for another site.
-    ...(multiPrimary && !depositionOf({ metadata }) && { writers }),
+    ...(multiPrimary && !depositionOf({ metadata }) && !status?.replicaOf && { writers }),
   };
 }
 
