@@ -121,7 +121,10 @@ async function main(): Promise<void> {
     topology: insides.topology,
     recall() {
       const held = intents.current();
-      if (held) insides.onIntent(held);
+      if (held) return insides.onIntent(held);
+      // Without its IDs a replica cluster would find no site row about itself, and would open for writes.
+      const { clusterId, former } = store.durable;
+      if (clusterId !== "") mysql.setSite({ clusterIds: [clusterId, ...former], follows: undefined });
     },
     listen() {
       peers.listen((body, caller) => insides.topology.hear(body, caller));

@@ -1,6 +1,7 @@
 /** What a leader makes of the primary of a cluster in another Kubernetes. */
 import { expect, test } from "vitest";
-import { depositionIn, farAnswer } from "./far";
+import { depositionIn } from "../../api/wire/site";
+import { farAnswer } from "./far";
 
 const [A, B] = ["aaaaaaaa-0000-4000-8000-000000000001", "bbbbbbbb-0000-4000-8000-000000000002"];
 const row = (epoch: number, writer: string, how = "given", gtids = "") => ({

@@ -6,7 +6,7 @@ import { escape } from "mysql2";
 import { errorText } from "../../api/kinds/errorText";
 import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import { FAR_PRIMARY, type FarPrimary } from "../../api/wire/link";
-import type { Deposed, SiteAnswer, SiteStatus } from "../../api/wire/site";
+import { depositionIn, type Deposed, type SiteAnswer, type SiteStatus } from "../../api/wire/site";
 import type { Server } from "../mysqld/server";
 import type { Session } from "../mysqld/session";
 import { replicationAccount } from "../mysqld/sql";
@@ -55,15 +55,6 @@ function toNoteOf(far: FarPrimary, rows: readonly SiteRow[], ids: readonly strin
   const ends = ({ epoch, how }: SiteRow): boolean =>
     epoch > undone.epoch || (epoch === undone.epoch && how === "taken");
   return rows.some(ends) ? undefined : [undone.gtids ?? "", far.gtids];
-}
-
-/** The other has taken the writes of this cluster by force, after all that this one knows. Pure. */
-export function depositionIn(
-  { epoch, writer, taken }: SiteStatus,
-  own: { readonly ids: readonly string[]; readonly epoch: number },
-): Deposed | undefined {
-  const isOfThis = taken?.epoch === epoch && own.ids.includes(taken.former);
-  return isOfThis && writer !== undefined && epoch > own.epoch ? { epoch, writer } : undefined;
 }
 
 /** Of one leadership. */

@@ -1,7 +1,8 @@
 /**
  * Two clusters, each with the real rules, through every order of events that can happen while the writer
  * changes there and back: writes, a link that is slow or cut, leaders that end at any step, a controller that
- * ends, repeats itself or comes too late.
+ * ends, repeats itself or comes too late. test/siteSwitchover.test.ts explores the real SiteKeeper, with
+ * forced promotions and re-created clusters.
  */
 import { describe, expect, test } from "vitest";
 import { isOver, onRows, phaseOf, whyNot, type Order, type Phase } from "./phase";

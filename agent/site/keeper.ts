@@ -19,9 +19,9 @@ import { oneAtATime } from "../oneAtATime";
 import { Follower } from "./follower";
 import { noteEmpty } from "./note";
 import { askOutside, CutOver } from "./outside";
-import { isOver, onRows, phaseOf, whyNot, type Phase } from "./phase";
+import { isOver, isReplica, onRows, phaseOf, whyNot, type Phase } from "./phase";
 import { Return } from "./return";
-import { isOneOfTwo, isToBegin, readSiteRows } from "./rows";
+import { isOneOfTwo, isToBegin, readDeposed, readSiteRows } from "./rows";
 import { noteWriter, READ_GTIDS, SITE_SESSION, SITE_TABLE } from "./sql";
 import { statusOf } from "./status";
 import {
@@ -103,7 +103,7 @@ export class SiteKeeper {
   }
 
   private byRows(): Phase {
-    return phaseOf(this.rows, this.server.clusterIds, this.server.deposed);
+    return phaseOf(this.rows, this.server.clusterIds, this.server);
   }
 
   /** This member has just opened: whether for clients was decided there (verbs/open.ts). */
@@ -138,6 +138,8 @@ export class SiteKeeper {
       this.phase ??= this.byRows();
       if (request.do === "want") return this.want(request.forMs);
       if (request.do === "take") return this.answer(await this.take(request.epoch));
+      if (request.do === "reopen" && request.confirmedEpoch !== undefined)
+        return this.confirm(request.confirmedEpoch);
       if (request.do === "note") return this.answer(await this.note(request.gtids, request.forMs));
       const reason = whyNot(this.phase, request.do);
       if (reason !== undefined) throw new Refused(reason);
@@ -154,7 +156,8 @@ export class SiteKeeper {
     // Not in the other session: a return may keep it for minutes.
     const { executed, purged } = await this.server.session("siteWait").row(READ_GTIDS, STEP_MS);
     const { gtids: base } = lastBy("taken", this.rows, this.server.clusterIds) ?? {};
-    return { status, gtids: clean(executed), purged: clean(purged), base, missing };
+    const clusterUuids = this.server.options.clusterUuids?.();
+    return { status, gtids: clean(executed), purged: clean(purged), base, missing, clusterUuids };
   }
 
   private get session(): Session {
@@ -184,15 +187,20 @@ export class SiteKeeper {
   /** Reads the rows, and does what they say. */
   private async look(): Promise<void> {
     const { server, events } = this;
+    if (this.phase && isReplica(this.phase)) await readDeposed(server);
     if (events.openTerm() === undefined) return;
     this.rows = await readSiteRows(this.session, LIMIT_MS);
-    const { clusterIds, deposed } = server;
-    const before = this.phase ?? this.byRows();
+    // A leader without a phase opened as a cluster on its own, so clients can write.
+    const before = this.phase ?? { is: "writes" };
     // What begins as a follower has no row yet that says so.
-    const phase = isToBegin(server, this.rows) ? before : onRows(before, this.rows, clusterIds, deposed);
+    const phase = isToBegin(server, this.rows)
+      ? before
+      : onRows(before, this.rows, server.clusterIds, server);
     if (phase.is !== "returns") this.returning = undefined;
-    const isNamed = (before.is === "follows" || before.is === "returns") && phase.is === "writes";
+    const isNamed = isReplica(before) && phase.is === "writes";
     if (isNamed || isOver(phase, performance.now())) return this.open();
+    // The phase changes afterwards, so that a failure to close is retried.
+    if (phase.is === "follows" && ["writes", "closed"].includes(before.is)) await this.shut();
     this.phase = phase;
     await this.actAs(phase);
     if (server.followedSite?.isFar === true) await this.far.letRead(this.session);
@@ -208,6 +216,13 @@ export class SiteKeeper {
     if (isToBegin(server, rows)) await this.begin();
     const last = lastOf(this.rows, server.clusterIds);
     if (last !== undefined) await this.follower.keep(last.how === undefined ? last.gtids : undefined);
+  }
+
+  private async confirm(epoch: number): Promise<SiteAnswer> {
+    await this.look();
+    const { status } = this;
+    if (status?.phase === "unconfirmed" && status.epoch === epoch) await this.open();
+    return this.answer();
   }
 
   private async want(forMs: number): Promise<SiteAnswer> {
@@ -332,7 +347,8 @@ export class SiteKeeper {
     await this.follower.leave();
     await events.prepare(session, true);
     this.assertLeads();
-    await session.query(refuseWrites(server.isReadOnly), LIMIT_MS);
+    // A `shut` that failed part of the way has left offline_mode on.
+    await session.batch([refuseWrites(server.isReadOnly), "SET GLOBAL offline_mode=OFF"], LIMIT_MS);
     this.phase = { is: "writes" };
     server.options.log("takes the writes of both sites", {});
     events.changed(true);

@@ -3,7 +3,7 @@
  * (writer.ts) whenever a leader opens, so that the end of a leader, at whatever moment, needs no repair.
  */
 import type { Deposed } from "../../api/wire/site";
-import { deposedBy, mayWrite, type SiteRow } from "./writer";
+import { deposedBy, lastOf, mayWrite, type SiteRow } from "./writer";
 
 export type Phase =
   | { readonly is: "writes" }
@@ -12,14 +12,26 @@ export type Phase =
   /** The row that names the other is being written: it may be there, so there is no way back. */
   | { readonly is: "gives" }
   | { readonly is: "follows" }
+  /** The rows name this cluster but may be outdated. It is read-only until the controller confirms its role. */
+  | { readonly is: "unconfirmed" }
   /** The other has taken the writes by force: it gives up what only it has, and follows then (return.ts). */
   | { readonly is: "returns" };
 
-/** Of a leader that has just opened. */
-export function phaseOf(rows: readonly SiteRow[], ids: readonly string[], told?: Deposed): Phase {
-  if (deposedBy(rows, ids, told)) return { is: "returns" };
-  return mayWrite(rows, ids) ? { is: "writes" } : { is: "follows" };
+/** What the controller knows beyond the rows. It can keep a cluster read-only, but never opens one. */
+interface RoleLimits {
+  readonly deposed?: Deposed | undefined;
+  readonly minimumWriterEpoch?: number;
 }
+
+/** Of a leader that has just opened. */
+export function phaseOf(rows: readonly SiteRow[], ids: readonly string[], limits: RoleLimits = {}): Phase {
+  const { deposed, minimumWriterEpoch = 0 } = limits;
+  if (deposedBy(rows, ids, deposed)) return { is: "returns" };
+  if (!mayWrite(rows, ids)) return { is: "follows" };
+  return (lastOf(rows, ids)?.epoch ?? 0) < minimumWriterEpoch ? { is: "unconfirmed" } : { is: "writes" };
+}
+
+export const isReplica = ({ is }: Phase): boolean => is === "follows" || is === "returns";
 
 export type Order = "close" | "reopen" | "give";
 
@@ -32,6 +44,7 @@ export function whyNot({ is }: Phase, order: Order): string | undefined {
     gives: "it is giving the writes away",
     follows: "it takes none",
     returns: "the other has taken them by force",
+    unconfirmed: "its role is not confirmed yet",
     closed: "",
   }[is];
 }
@@ -41,15 +54,14 @@ export const isOver = (phase: Phase, now: number): boolean => phase.is === "clos
 
 /**
  * After a look at the rows. They alone make a follower the writer, and a leader that gives a follower: one
- * whose row is not there yet may still see it come.
+ * whose row is not there yet may still see it come. Rows that name another cluster end every phase.
  */
 export function onRows(
   phase: Phase,
   rows: readonly SiteRow[],
   ids: readonly string[],
-  told?: Deposed,
+  limits?: RoleLimits,
 ): Phase {
-  const byRows = phaseOf(rows, ids, told);
-  if (byRows.is === "returns" || phase.is === "returns" || phase.is === "follows") return byRows;
-  return phase.is === "gives" && !mayWrite(rows, ids) ? { is: "follows" } : phase;
+  const byRows = phaseOf(rows, ids, limits);
+  return isReplica(byRows) || isReplica(phase) ? byRows : phase;
 }

@@ -1,5 +1,5 @@
 /** The rows that say which of two clusters takes writes, as a leader reads them. */
-import { deposedIn } from "../../api/wire/site";
+import { deposedIn, writerEpochIn } from "../../api/wire/site";
 import type { Server } from "../mysqld/server";
 import { errorNumber, type Session } from "../mysqld/session";
 import { phaseOf } from "./phase";
@@ -8,16 +8,17 @@ import { lastOf, newerOf, type SiteRow } from "./writer";
 
 const NO_SUCH_TABLE = 1146;
 
-type Known = Pick<Server, "followedSite" | "clusterIds" | "deposed">;
+type Known = Pick<Server, "followedSite" | "clusterIds" | "deposed" | "minimumWriterEpoch">;
 
 /** Most clusters are not, and no leader of theirs asks anything. */
-export const isOneOfTwo = ({ followedSite, hasSiteTable, deposed }: Server): boolean =>
-  hasSiteTable || followedSite !== undefined || deposed !== undefined;
+export const isOneOfTwo = ({ followedSite, hasSiteTable, deposed, minimumWriterEpoch }: Server): boolean =>
+  hasSiteTable || followedSite !== undefined || deposed !== undefined || minimumWriterEpoch > 0;
 
-/** A pod that was away has the word in its files before any intent has it. */
+/** Reads whether the cluster was deposed, or may have been. A new pod has my.cnf before it has an intent. */
 export async function readDeposed(server: Server): Promise<void> {
-  const written = deposedIn(await server.userConfig());
-  server.deposed = newerOf(server.deposed, written);
+  const myCnf = await server.userConfig();
+  server.deposed = newerOf(server.deposed, deposedIn(myCnf));
+  server.minimumWriterEpoch = writerEpochIn(myCnf);
 }
 
 /** @throws the server's error */
@@ -36,4 +37,4 @@ export const isToBegin = ({ followedSite, clusterIds }: Known, rows: readonly Si
 
 /** Whether a leader that opens must keep clients from writing. */
 export const takesNoWrites = (known: Known, rows: readonly SiteRow[]): boolean =>
-  isToBegin(known, rows) || phaseOf(rows, known.clusterIds, known.deposed).is !== "writes";
+  isToBegin(known, rows) || phaseOf(rows, known.clusterIds, known).is !== "writes";

@@ -4,7 +4,7 @@ import type { SiteStatus } from "../../api/wire/site";
 import type { Server } from "../mysqld/server";
 import type { Channel, Heard } from "./channel";
 import type { Phase } from "./phase";
-import { deposedBy, lastBy, lastOf, type SiteRow } from "./writer";
+import { deposedBy, lastBy, lastOf, successorOf, type SiteRow } from "./writer";
 
 interface Clock {
   /** Monotonic ms, and since 1970. */
@@ -31,8 +31,12 @@ export function statusOf(
   const { epoch = 0, writer } = deposedBy(rows, ids, deposed) ?? lastOf(rows, ids) ?? {};
   const taken = lastBy("taken", rows, ids);
   const undone = lastBy("undone", rows, ids);
+  const successor = successorOf(rows, ids);
   return {
-    ...{ phase: phase.is, epoch, writer },
+    phase: phase.is,
+    epoch,
+    writer,
+    ...(successor !== undefined && { successor }),
     ...(taken && { taken: { epoch: taken.epoch, former: taken.former } }),
     ...(undone?.epoch === epoch && ids.includes(undone.former) && { givenUp: undone.note }),
     ...((phase.is === "follows" || phase.is === "returns") && ofFollower(seen, clock)),

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { deposedBy, lastOf, mayWrite, rowThatGives, rowThatTakes, type SiteRow } from "./writer";
+import { deposedBy, lastOf, mayWrite, rowThatGives, rowThatTakes, successorOf, type SiteRow } from "./writer";
 
 const begun: SiteRow = { epoch: 0, writer: "a", former: "b" };
 const given: SiteRow = { epoch: 1, writer: "b", former: "a" };
@@ -56,4 +56,11 @@ test("the writes are taken from whoever was named last, and never in an epoch th
   expect(rowThatTakes([], ["a"], { epoch: 1, told: word })).toMatch(/changed meanwhile/);
   expect(rowThatTakes([begun, given, back], ["b"], { epoch: 1 })).toMatch(/changed meanwhile/);
   expect(rowThatTakes([], ["b"], { epoch: 1 })).toMatch(/never followed/);
+});
+
+test("a second replica cluster sees who has replaced its source, until the source is the writer again", () => {
+  const own: SiteRow = { epoch: 0, writer: "a", former: "c" };
+  expect(successorOf([own], ["c"])).toBeUndefined();
+  expect(successorOf([own, given], ["c"])).toBe("b");
+  expect(successorOf([own, given, back], ["c"])).toBeUndefined();
 });

@@ -26,6 +26,14 @@ export function mayWrite(rows: readonly SiteRow[], ids: readonly string[]): bool
   return last === undefined || ids.includes(last.writer);
 }
 
+/** Returns the third cluster that has replaced the writer which this cluster follows, if there is one. */
+export function successorOf(rows: readonly SiteRow[], ids: readonly string[]): string | undefined {
+  const own = lastOf(rows, ids);
+  if (own === undefined || ids.includes(own.writer)) return undefined;
+  const latest = lastOf(rows, [own.writer]);
+  return latest && latest.epoch > own.epoch && latest.writer !== own.writer ? latest.writer : undefined;
+}
+
 /** The row by which `from` gives the writes to `to`. Epochs only grow, whoever wrote the last one. */
 export const rowThatGives = (rows: readonly SiteRow[], from: string, to: string): SiteRow => ({
   epoch: highestEpoch(rows) + 1,

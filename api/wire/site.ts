@@ -2,6 +2,7 @@
  * Two clusters with the same data, of which one takes writes (docs/design/protocol.md, A second site).
  * POST /v1/site: what the controller asks of the leader of either while the writer changes.
  */
+import { formatWriterEpoch, parseWriterEpoch } from "../kinds/siteRole";
 import { OUTSIDE_STATE } from "./outside";
 import {
   count,
@@ -39,6 +40,17 @@ export function deposedIn(myCnf: string): Deposed | undefined {
   return typeof word === "string" ? undefined : word;
 }
 
+const WRITER_EPOCH_LINE = "# minimum writer epoch ";
+
+/** This is in my.cnf and not in the intent, because the intent on a volume is as old as the volume's data. */
+export const writerEpochLine = (epoch: number): string =>
+  epoch === 0 ? "" : `${WRITER_EPOCH_LINE}${formatWriterEpoch(epoch)}\n`;
+
+export function writerEpochIn(myCnf: string): number {
+  const line = myCnf.split("\n").find((each) => each.startsWith(WRITER_EPOCH_LINE));
+  return parseWriterEpoch(line?.slice(WRITER_EPOCH_LINE.length));
+}
+
 /** Of the intent: whom this cluster follows. */
 export const FOLLOWED_SITE = fields({
   /** Its cluster id; absent = not known yet. */
@@ -69,8 +81,11 @@ export const WANTED_MS = 15_000;
 export const SITE_REQUEST = variant("do", [
   /** Takes no more writes for so long, and then again. Answers what it has committed. */
   fields({ do: literal("close"), forMs: count }),
-  /** Takes writes again at once. */
-  fields({ do: literal("reopen") }),
+  /**
+   * Takes writes again at once. With `confirmedEpoch` it opens an unconfirmed leader, provided that its last
+   * site row still has that epoch.
+   */
+  fields({ do: literal("reopen"), confirmedEpoch: maybe(count) }),
   /**
    * Names the other as the writer. From then on this one opens only when it is named again. `own`: what the
    * other's agents have written for themselves while it followed.
@@ -99,13 +114,16 @@ export type SiteRequest = MessageOf<typeof SITE_REQUEST>;
 export const SITE_STATUS = fields({
   /**
    * writes; closed: for a moment, while the writer changes; gives: it names the other; follows; returns: it
-   * was deposed, and does not have the row yet that says so.
+   * was deposed, and does not have the row yet that says so; unconfirmed: its data name it as the writer but
+   * may be outdated, so it is read-only.
    */
   phase: text,
   /** Of the last change of the writer; 0 = there was none. */
   epoch: count,
   /** Cluster id of the writer; absent = this cluster has never been one of two. */
   writer: maybe(text),
+  /** The ID of a third cluster to which `writer` has since passed the writer role. */
+  successor: maybe(text),
   /** It has executed all that its link has brought, and is connected. */
   isCurrent: maybe(flag),
   /** How far it is behind the writer; absent = not known. */
@@ -133,12 +151,23 @@ export const SITE_STATUS = fields({
 });
 export type SiteStatus = MessageOf<typeof SITE_STATUS>;
 
+/** The other has taken the writes of this cluster by force, after all that this one knows. Pure. */
+export function depositionIn(
+  { epoch, writer, taken }: SiteStatus,
+  own: { readonly ids: readonly string[]; readonly epoch: number },
+): Deposed | undefined {
+  const isOfThis = taken?.epoch === epoch && own.ids.includes(taken.former);
+  return isOfThis && writer !== undefined && epoch > own.epoch ? { epoch, writer } : undefined;
+}
+
 export const SITE_ANSWER = fields({
   status: SITE_STATUS,
   /** All that it has committed. */
   gtids,
   /** Of `await`, `take` and `note`: so many transactions are missing; 0 = none. */
   missing: count,
+  /** The UUIDs under which its own cluster commits. Agents before 0.4.0 do not send them. */
+  clusterUuids: maybe(listOf(text)),
   /** What its binary logs no longer have. */
   purged: maybe(gtids),
   /** What it had as a follower, when it last took the writes by force. */

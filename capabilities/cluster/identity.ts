@@ -12,6 +12,7 @@ import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
 import { openMembers } from "./members/leadership";
 import { hasServed } from "./served";
+import { guardSiteRole } from "./siteRole";
 import { parseIds, volumesOf } from "./retainedSecrets";
 import { type KubeObject, refOf, type Secret } from "../../kube/objects";
 import type { Kube } from "../../kube/port";
@@ -137,7 +138,7 @@ export async function ensureIdentity(
   const identity = { clusterId, ...rest, initialised };
   const patch = identityPatch(cluster, identity);
   const stored = patch ? await kube.patch<MySQLCluster>(refOf(cluster), patch) : cluster;
-  return { ...identity, cluster: stored, origin, found };
+  return { ...identity, cluster: await guardSiteRole(kube, stored, identity), origin, found };
 }
 
 /** By names, not labels: a Secret or a volume that somebody restored from a backup may have none. */

@@ -6,7 +6,8 @@ import { configOf } from "../../api/plan/effectiveOptions";
 import { VOTERS, type GroupName } from "../../api/kinds/members";
 import { memoryBytes } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
-import { deposedLine } from "../../api/wire/site";
+import { minimumWriterEpochOf } from "../../api/kinds/siteRole";
+import { deposedLine, writerEpochLine } from "../../api/wire/site";
 import { groupCluster, type Cluster } from "../cluster/cluster";
 import { type Context } from "../run/context";
 import { ownerOf, type KubeObject } from "../../kube/objects";
@@ -44,7 +45,8 @@ export function configMap(
 ): ConfigMap {
   const { cluster, name, namespace } = context;
   const deposition = depositionOf(cluster);
-  const file = (of: Options): string => `${myCnf(of)}${deposition ? deposedLine(deposition) : ""}`;
+  const role = `${deposition ? deposedLine(deposition) : ""}${writerEpochLine(minimumWriterEpochOf(cluster))}`;
+  const file = (of: Options): string => `${myCnf(of)}${role}`;
   const pools = Object.entries(poolOptions).map(([pool, own]) => [poolCnf(pool), file(own)] as const);
   return {
     apiVersion: "v1",

@@ -41,6 +41,12 @@ function available(facts: Facts): Finding {
   const waiting = waitingForZone(facts);
   if (waiting) return waiting;
   const [follower] = writers.filter(({ site }) => site !== undefined && site.phase !== "writes");
+  if (follower?.site?.phase === "unconfirmed")
+    return bad(
+      "Available",
+      "ReadOnly",
+      `${follower.name} is read-only because another site may be the writer. See status.replicaOf.message.`,
+    );
   if (follower) return good("Available", following(facts, follower));
   const closed = writers.every(({ refusesWrites }) => refusesWrites === true);
   return closed

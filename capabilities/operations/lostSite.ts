@@ -1,6 +1,5 @@
 /** Whether the cluster that this one follows is lost, and what is lost with it. */
-import { admits } from "../../api/kinds/allowedNamespaces";
-import { ANNOTATION } from "../../api/kinds/labels";
+import { accessDenial, qualifiedName } from "../../api/kinds/access";
 import { membersOf } from "../../api/kinds/members";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { countGtid, formatGtidSet, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
@@ -8,6 +7,7 @@ import { farIn } from "../../api/kinds/outside";
 import type { SiteAnswer } from "../../api/wire/site";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { openMembers } from "../cluster/members/leadership";
+import { clusterIdsOf } from "../cluster/siteRole";
 import type { Context } from "../run/context";
 import { agentOf, clusterRef, ownLeader, type Place } from "../run/otherCluster";
 
@@ -32,7 +32,7 @@ export async function askFarSite(context: Context, leader: MemberStatus | undefi
 export async function askOther(context: Context, place: Place): Promise<OtherNow> {
   const cluster = await context.kube.get<MySQLCluster>(clusterRef(place));
   if (!cluster) return { answers: [] };
-  if (!admits(cluster, context.namespace)) return { cluster, answers: [] };
+  if (accessDenial(context.cluster, "replicate", cluster)) return { cluster, answers: [] };
   const ask = async (name: string): Promise<MemberStatus[]> => {
     const agent = await agentOf(context, place, name);
     return agent
@@ -52,22 +52,17 @@ export async function askOther(context: Context, place: Place): Promise<OtherNow
  */
 export function whyNotLost(
   { cluster, answers, far }: OtherNow,
-  { namespace, writer }: { readonly namespace: string; readonly writer: string },
+  { own, writer }: { readonly own: MySQLCluster; readonly writer: string },
 ): string | undefined {
   if (!cluster) return whyFarNotLost(far);
-  const { annotations = {}, name, namespace: there } = cluster.metadata;
-  const where = `${there}/${name}`;
-  if (!admits(cluster, namespace))
-    return `${where} does not admit ${namespace}, and could not be closed: add it to its allowedNamespaces.`;
-  const ids = [
-    annotations[ANNOTATION.clusterId],
-    ...(annotations[ANNOTATION.formerClusterIds] ?? "").split(","),
-  ];
-  if (!ids.includes(writer))
+  const where = qualifiedName(cluster);
+  const denial = accessDenial(own, "replicate", cluster);
+  if (denial) return `${denial.cause}, so it could not be made read-only. ${denial.remedy}`;
+  if (!clusterIdsOf(cluster).includes(writer))
     return `${where} is not cluster ${writer}, whose data this one has. Name that in spec.replicaOf, or delete ${where}.`;
   const [open] = openMembers(answers);
   const phase = open?.site?.phase ?? "writes";
-  return open === undefined || phase === "follows" || phase === "returns"
+  return open === undefined || phase === "follows" || phase === "returns" || phase === "unconfirmed"
     ? undefined
     : `${where} answers, and ${open.name} takes writes: nothing need be lost. Promote without force, or stop ${where} first.`;
 }

@@ -1,9 +1,10 @@
 /** type promote: whole runs of the controller of the cluster that is to take the writes. */
 import { beforeEach, expect, test } from "vitest";
+import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { SiteStatus } from "../../api/wire/site";
 import { PlayedOperations } from "../../testkit/controller/playedOperations";
-import { sample } from "../../testkit/controller/fakes";
+import { addSite, EAST, siteRef } from "../../testkit/controller/playedSites";
 
 const FOLLOWS: SiteStatus = { phase: "follows", epoch: 0, writer: "a", isCurrent: true, lagMs: 12 };
 
@@ -17,9 +18,8 @@ const site = (status: SiteStatus): void => {
 
 beforeEach(async () => {
   w = new PlayedOperations();
-  await w.ready();
-  const { spec, metadata } = sample({ allowedNamespaces: ["retail"] }, { namespace: "east", uid: "east" });
-  w.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata, spec } as MySQLCluster);
+  await w.ready({ trustedNamespaces: ["east"] });
+  addSite(w);
   w.change({ ...w.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
   site({ ...FOLLOWS, isCurrent: false, problem: "error 1062" });
   await w.run();
@@ -90,3 +90,69 @@ test("both specs change places; it says what the other's controller says, and en
     result: "retail/shop takes writes, and east/shop follows it.",
   });
 });
+
+test.each([
+  ["has not consented", []],
+  ["has consented but is not in spec.replicaOf", ["retail"]],
+])("does not patch a cluster that only an annotation names and that %s", async (_, trustedNamespaces) => {
+  addSite(w, "bank");
+  await w.kube.patch(siteRef("bank"), { spec: { trustedNamespaces } });
+  await w.kube.patch(siteRef("retail"), {
+    metadata: { annotations: { [ANNOTATION.deposed]: `bank/shop ${EAST} 0` } },
+    spec: { trustedNamespaces: ["east", "bank"] },
+  });
+  site(FOLLOWS);
+  await w.run();
+  w.ask("act", { type: "promote" });
+  await w.run();
+  expect(w.kube.find<MySQLCluster>("MySQLCluster bank/shop")?.spec.replicaOf).toBeUndefined();
+  expect(w.status("act").phase).toBe("Queued");
+});
+
+test.each([
+  ["this cluster does not admit the source", "retail", { trustedNamespaces: [] }, /to admit east/],
+  ["the source follows a third cluster", "east", { replicaOf: { cluster: "north" } }, /third cluster/],
+])("changes nothing while %s", async (_, namespace, spec, reason) => {
+  await w.kube.patch(siteRef(namespace), { spec });
+  const before = east();
+  site(FOLLOWS);
+  await w.run();
+  w.ask("act", { type: "promote" });
+  await w.run();
+  expect(east()).toEqual(before);
+  expect(w.waits("act")).toMatch(reason);
+});
+
+test.each([
+  ["both specs", ["retail"], undefined],
+  ["only its own spec once the source has withdrawn its consent", [], "retail"],
+])("a cancelled promotion restores %s", async (_, trustedNamespaces, followedByEast) => {
+  site(FOLLOWS);
+  await w.run();
+  w.ask("act", { type: "promote" });
+  await w.run();
+  await w.kube.patch(siteRef("east"), { spec: { trustedNamespaces } });
+  w.cancel("act");
+  await w.run();
+  expect(w.cluster().spec.replicaOf).toEqual({ cluster: "shop", namespace: "east" });
+  expect(east().spec.replicaOf?.namespace).toBe(followedByEast);
+});
+
+test.each(["east", "retail"])(
+  "moves replicaOf on retry after the patch in %s has failed",
+  async (namespace) => {
+    site(FOLLOWS);
+    await w.run();
+    const patch = w.kube.patch.bind(w.kube);
+    w.kube.patch = (ref, change) =>
+      ref.namespace === namespace && "spec" in change
+        ? Promise.reject(new Error("injected"))
+        : patch(ref, change);
+    w.ask("act", { type: "promote" });
+    await expect(w.run()).rejects.toThrow("injected");
+    w.kube.patch = patch;
+    await w.run();
+    expect(east().spec.replicaOf).toEqual({ cluster: "shop", namespace: "retail" });
+    expect(w.cluster().spec.replicaOf ?? null).toBeNull();
+  },
+);

@@ -2,10 +2,12 @@
  * type promote: spec.replicaOf goes over to the other cluster, and with it the writes (capabilities/sites).
  * The operation follows that to the end, and puts both specs back when the other keeps the writes.
  */
-import { API_VERSION } from "../../api/kinds/names";
+import { qualifiedName, switchoverDenial } from "../../api/kinds/access";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { isFar, movesIn } from "../../api/kinds/outside";
 import type { Context } from "../run/context";
+import { clusterRef, placeIn } from "../run/otherCluster";
+import { placeNamed } from "../run/otherSite";
 import {
   beforeOf,
   cancelled,
@@ -32,6 +34,8 @@ interface Move {
 interface Facts {
   /** What the cluster that gives the writes away says of it, as sentences. */
   readonly told?: string;
+  /** Why the source's spec must not be changed, as the end of a sentence that begins "It waits for". */
+  readonly obstacle?: string;
 }
 
 const steps = (move: StepNow["phase"], open: StepNow["phase"]): readonly StepNow[] => [
@@ -39,20 +43,35 @@ const steps = (move: StepNow["phase"], open: StepNow["phase"]): readonly StepNow
   { name: OPEN, phase: open },
 ];
 
-const sourceOf = (situation: Situation): string => beforeOf(situation, "source") ?? "";
+const sourceOf = (situation: Situation): string =>
+  beforeOf(situation, "source") ?? situation.cluster.status?.replicaOf?.source ?? "";
 
 /** Only its controller's run knows how much this one lacks at that moment. */
 async function read({ kube }: Context, situation: Situation): Promise<Facts> {
-  const [namespace = "", name = ""] = sourceOf(situation).split("/");
-  if (name === "") return {};
-  const source = await kube.get<MySQLCluster>({
-    apiVersion: API_VERSION,
-    kind: "MySQLCluster",
-    namespace,
-    name,
-  });
-  const { state, message } = source?.status?.replicaOf ?? {};
+  const place = placeIn(sourceOf(situation));
+  const source = place && (await kube.get<MySQLCluster>(clusterRef(place)));
+  if (!source) return { obstacle: `cluster ${sourceOf(situation)}, which does not exist` };
+  const obstacle = findObstacle(situation.cluster, source);
+  if (obstacle !== undefined) return { obstacle };
+  const { state, message } = source.status?.replicaOf ?? {};
   return state === "Writing" && message !== undefined ? { told: message.replace(/\.$/, "") } : {};
+}
+
+/** The controller's own patches bypass admission, so it checks consent itself in every run. */
+function findObstacle(own: MySQLCluster, source: MySQLCluster): string | undefined {
+  const name = qualifiedName(source);
+  const denial = switchoverDenial(own, source);
+  if (denial) return denial.waitsFor;
+  if (namesAnother(own, source)) return `spec.replicaOf to name ${name}, the source in status.replicaOf`;
+  return namesAnother(source, own)
+    ? `${name} to be the writer, without a spec.replicaOf that names a third cluster`
+    : undefined;
+}
+
+function namesAnother(cluster: MySQLCluster, expected: MySQLCluster): boolean {
+  const { replicaOf } = cluster.spec;
+  const named = placeNamed(cluster, replicaOf) ?? {};
+  return replicaOf !== undefined && qualifiedName({ metadata: named }) !== qualifiedName(expected);
 }
 
 const takesWrites = ({ members: { leader } }: Situation): boolean => leader?.site?.phase === "writes";
@@ -71,9 +90,12 @@ const planned: Procedure<Facts, Move> = {
     const isFollower = members.leader?.site?.phase === "follows";
     if (state !== "Following" || !isFollower)
       return { waitsFor: `it to follow ${source}: ${message.replace(/\.$/, "")}` };
+    if (situation.obstacle !== undefined) return { waitsFor: situation.obstacle };
     return { steps: steps("Pending", "Pending"), before: { source } };
   },
   next(situation) {
+    if (situation.obstacle !== undefined && !(isMoved(situation) && takesWrites(situation)))
+      return { steps: situation.operation.status?.steps ?? [], waitsFor: situation.obstacle };
     if (!isMoved(situation))
       return { steps: steps("Running", "Pending"), effect: { do: "move", follower: "source" } };
     const source = sourceOf(situation);
@@ -128,15 +150,20 @@ function putBack(situation: Situation): Pick<Decision<Move>, "effect"> {
 /** Whoever is to follow says so first: until the other says it no longer, nothing happens. */
 async function move(
   { kube, cluster }: Context,
-  situation: Situation,
+  situation: Situation & Facts,
   { follower }: Move,
 ): Promise<undefined> {
-  const [namespace = "", name = ""] = sourceOf(situation).split("/");
-  const kind = { apiVersion: API_VERSION, kind: "MySQLCluster" };
-  const source = { ...kind, namespace, name };
-  const own = { ...kind, namespace: cluster.metadata.namespace, name: cluster.metadata.name };
-  const [next, writer] = follower === "source" ? [source, own] : [own, source];
-  const replicaOf = { cluster: writer.name, namespace: writer.namespace };
-  await kube.patch(next, { spec: { replicaOf } });
-  await kube.patch(writer, { spec: { replicaOf: null } });
+  const source = placeIn(sourceOf(situation));
+  if (!source) return;
+  const own = cluster.metadata;
+  const patchOwn = (replicaOf: object | null) => kube.patch(clusterRef(own), { spec: { replicaOf } });
+  const patchSource = (replicaOf: object | null) => kube.patch(clusterRef(source), { spec: { replicaOf } });
+  if (follower === "source") {
+    await patchSource({ cluster: own.name, namespace: own.namespace });
+    await patchOwn(null);
+    return;
+  }
+  // Restoring this cluster's own spec is enough to stop the switchover, and needs nobody's consent.
+  if (isMoved(situation)) await patchOwn({ cluster: source.name, namespace: source.namespace });
+  if (situation.obstacle === undefined) await patchSource(null);
 }

@@ -6,13 +6,14 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { depositionOf } from "../../api/kinds/deposed";
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { instanceHost, names } from "../../api/kinds/names";
+import { instanceHost } from "../../api/kinds/names";
 import { deposedIn, type SiteStatus } from "../../api/wire/site";
 import type { KubeObject } from "../../kube/objects";
-import { member, sample } from "../../testkit/controller/fakes";
+import { member } from "../../testkit/controller/fakes";
 import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { addSite, EAST, siteRef } from "../../testkit/controller/playedSites";
 
-const EAST = "eeeeeeee-0000-4000-8000-000000000001";
+const NORTH = "dddddddd-0000-4000-8000-000000000001";
 const SILENT: SiteStatus = {
   phase: "follows",
   epoch: 2,
@@ -43,20 +44,11 @@ const eastAnswers = (more: object = {}): void =>
 
 beforeEach(async () => {
   w = new PlayedOperations();
-  await w.ready({ allowedNamespaces: ["east"] });
-  const { spec, metadata } = sample({ allowedNamespaces: ["retail"] }, { namespace: "east", uid: "east" });
-  w.kube.put({
-    ...{ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", spec },
-    metadata: { ...metadata, annotations: { [ANNOTATION.clusterId]: EAST } },
-    status: { primary: "shop-1", members: [{ name: "shop-1", ready: true, executed: `${EAST}:1-9` }] },
-  } as MySQLCluster);
-  const secrets = [names.systemSecret, names.agentSecret, names.tlsSecret].map(
-    (of) => `Secret retail/${of("shop")}`,
-  );
-  for (const key of [...secrets, "Pod retail/shop-1-0"]) {
-    const object = w.kube.find<KubeObject>(key)!;
-    w.kube.put({ ...object, metadata: { ...object.metadata, namespace: "east" } });
-  }
+  await w.ready({ trustedNamespaces: ["east", "north"] });
+  addSite(w);
+  await w.kube.patchStatus(siteRef("east"), {
+    members: [{ name: "shop-1", ready: true, executed: `${EAST}:1-9` }],
+  });
   w.agents.onSite = () => ({ status: SILENT, gtids: "", missing: 0 });
 });
 
@@ -100,7 +92,7 @@ describe("promote by force", () => {
 
   test("nobody is deposed who does not admit this namespace, or whose data these are not", async () => {
     const before = east();
-    w.kube.put({ ...before, spec: { ...before.spec, allowedNamespaces: [] } } as MySQLCluster);
+    w.kube.put({ ...before, spec: { ...before.spec, trustedNamespaces: [] } } as MySQLCluster);
     w.ask("act", FORCED);
     await runs(2);
     expectNothingDone(/does not admit retail/);
@@ -110,6 +102,42 @@ describe("promote by force", () => {
     await runs(2);
     expect(w.status("again").result).toMatch(/^east\/shop is not cluster c/);
     expect(depositionOf(east())).toBeUndefined();
+  });
+
+  const annotate = (namespace: string, key: string, value: string) =>
+    w.kube.patch(siteRef(namespace), { metadata: { annotations: { [key]: value } } });
+
+  test.each<[string, boolean, () => unknown]>([
+    ["the source's annotation", false, () => annotate("east", ANNOTATION.deposed, `north/shop ${NORTH} 3`)],
+    ["the source's agent", false, () => eastAnswers({ site: { phase: "follows", epoch: 3, writer: NORTH } })],
+    [
+      "the source's spec",
+      false,
+      () => w.kube.patch(siteRef("east"), { spec: { replicaOf: { cluster: "shop", namespace: "north" } } }),
+    ],
+    ["a replicated site row", true, () => site({ ...SILENT, successor: NORTH })],
+    ["the record of its promotion", true, () => annotate("north", ANNOTATION.tookOver, `${EAST} 3`)],
+  ])("is refused when %s names a third writer (source deleted: %s)", async (_, isDeleted, arrange) => {
+    addSite(w, "north", NORTH);
+    await arrange();
+    if (isDeleted) await w.kube.delete(siteRef("east"));
+    w.ask("act", FORCED);
+    await runs(2);
+    expect(w.agents.asked).not.toContain("take shop-0");
+    expect(w.status("act")).toMatchObject({
+      phase: "Failed",
+      result: expect.stringContaining("second writer"),
+    });
+  });
+
+  test("records the takeover of a deleted source, whatever an unrelated namespace claims", async () => {
+    addSite(w, "stranger", NORTH);
+    await annotate("stranger", ANNOTATION.tookOver, `${EAST} 3`);
+    await w.kube.delete(siteRef("east"));
+    w.ask("act", FORCED);
+    await runs(2);
+    expect(w.agents.asked).toContain("take shop-0");
+    expect(w.cluster().metadata.annotations?.[ANNOTATION.tookOver]).toBe(`${EAST} 3`);
   });
 
   test("the other is deposed before this one opens, by a controller that may end meanwhile", async () => {

@@ -3,11 +3,12 @@
  * says what may be lost; only with `acceptDataLoss: true` does the rest follow. The other is deposed before
  * this one opens, so that it takes no writes whenever it comes back (capabilities/sites/return.ts).
  */
-import { admits } from "../../api/kinds/allowedNamespaces";
+import { accessDenial, switchoverDenial } from "../../api/kinds/access";
 import { depositionOf, formatDeposition } from "../../api/kinds/deposed";
 import { errorText } from "../../api/kinds/errorText";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { isByArchive, isFar } from "../../api/kinds/outside";
+import { formatTakeover, takeoverOf } from "../../api/kinds/siteRole";
 import { openMembers } from "../cluster/members/leadership";
 import type { Context } from "../run/context";
 import { clusterRef, ownLeader, placeIn } from "../run/otherCluster";
@@ -23,6 +24,7 @@ import {
 } from "./decision";
 import { askFarSite, askOther, lossOf, whyNotLost, type OtherNow } from "./lostSite";
 import type { RecordStatus, StepNow } from "./record";
+import { findThirdWriter } from "./thirdWriter";
 
 const ASK = "ask what may be lost";
 const TAKE = "depose the other, and take the writes";
@@ -34,6 +36,8 @@ const LISTENING_MS = 60_000;
 
 interface Facts {
   readonly other: OtherNow;
+  /** Which third cluster may be the writer, with the remedy. */
+  readonly thirdWriter: string | undefined;
 }
 type Effect = "take" | "change places";
 type Now = Situation & Facts;
@@ -48,15 +52,17 @@ export const isForced = ({ steps: known = [] }: RecordStatus): boolean =>
 
 const sourceOf = (situation: Situation): string =>
   beforeOf(situation, "source") ?? situation.cluster.status?.replicaOf?.source ?? "";
+const formerWriterOf = (situation: Situation): string => beforeOf(situation, "writer") ?? "";
 const epochOf = (situation: Situation): number => Number(beforeOf(situation, "epoch"));
 const isBegun = (situation: Situation): boolean => recorded(situation, TAKE)?.phase !== "Pending";
 
 export const takeByForce: Procedure<Facts, Effect> = {
   async read(context, situation) {
     const place = placeIn(sourceOf(situation));
-    return {
-      other: place ? await askOther(context, place) : await askFarSite(context, situation.members.leader),
-    };
+    const other = place
+      ? await askOther(context, place)
+      : await askFarSite(context, situation.members.leader);
+    return { other, thirdWriter: await findThirdWriter(context, other) };
   },
   begin(situation) {
     const { cluster, members, other } = situation;
@@ -84,13 +90,14 @@ export const takeByForce: Procedure<Facts, Effect> = {
 
 function ask(situation: Now): Decision<Effect> {
   const { cluster, members, operation, other, now } = situation;
-  const { name, namespace } = cluster.metadata;
+  const { name } = cluster.metadata;
   const source = sourceOf(situation);
   const refused = (why: string, loss?: string): Decision<Effect> => ({
     steps: steps(loss === undefined ? "Skipped" : "Succeeded", "Skipped", loss),
     end: failed(why, "Refused"),
   });
-  const obstacle = whyNotLost(other, { namespace, writer: beforeOf(situation, "writer") ?? "" });
+  const obstacle =
+    whyNotLost(other, { own: cluster, writer: formerWriterOf(situation) }) ?? situation.thirdWriter;
   if (obstacle !== undefined) return refused(obstacle);
   const { leader } = members;
   if (!leader?.site) return { steps: steps("Running", "Pending"), waitsFor: "a primary here" };
@@ -126,20 +133,30 @@ function take(situation: Now): Decision<Effect> {
 }
 
 async function order(context: Context, situation: Now): Promise<Decision<Effect>> {
-  const { kube, clusterId: writer, name, namespace } = context;
+  const { kube, cluster, clusterId: writer, name, namespace } = context;
   const { other, members } = situation;
   const epoch = epochOf(situation);
   const waits = (waitsFor: string): Decision<Effect> => ({
     steps: steps("Succeeded", "Running", lossIn(situation)),
     waitsFor,
   });
+  const refused = (why: string): Decision<Effect> => ({
+    steps: steps("Succeeded", "Failed", lossIn(situation)),
+    end: failed(why, "Refused"),
+  });
+  if (situation.thirdWriter !== undefined) return refused(situation.thirdWriter);
   if (other.cluster && (depositionOf(other.cluster)?.epoch ?? 0) < epoch) {
-    if (!admits(other.cluster, namespace)) return waits(`${sourceOf(situation)} to admit ${namespace}`);
+    const denial = accessDenial(cluster, "replicate", other.cluster);
+    if (denial) return waits(denial.waitsFor);
     const annotations = {
       [ANNOTATION.deposed]: formatDeposition({ epoch, writer, by: `${namespace}/${name}` }),
     };
-    await kube.patch(clusterRef(other.cluster.metadata), { metadata: { annotations } });
+    // If two replica clusters are promoted at once, only one of these patches succeeds.
+    const { resourceVersion } = other.cluster.metadata;
+    await kube.patch(clusterRef(other.cluster.metadata), { metadata: { resourceVersion, annotations } });
   }
+  const rival = await recordTakeover(context, situation);
+  if (rival !== undefined) return refused(rival);
   const leader = members.leader && ownLeader(context, members.leader.name);
   if (!leader) return waits("a primary here");
   try {
@@ -150,10 +167,23 @@ async function order(context: Context, situation: Now): Promise<Decision<Effect>
   }
 }
 
+/** Returns a refusal if another cluster is taking over from the same source. */
+async function recordTakeover(context: Context, situation: Now): Promise<string | undefined> {
+  const epoch = epochOf(situation);
+  if (!placeIn(sourceOf(situation)) || takeoverOf(context.cluster)?.epoch === epoch) return undefined;
+  const record = (value: string | null) =>
+    context.kube.patch(clusterRef(context), { metadata: { annotations: { [ANNOTATION.tookOver]: value } } });
+  await record(formatTakeover({ former: formerWriterOf(situation), epoch }));
+  // Each promotion writes its record before it reads the others', so two cannot miss each other.
+  const rival = await findThirdWriter(context, situation.other);
+  if (rival !== undefined) await record(null);
+  return rival;
+}
+
 /** The specs say what is so. Admission would refuse the other's where this one does not admit it. */
 async function changePlaces({ kube, cluster, name, namespace }: Context, { other }: Now): Promise<undefined> {
   const former = other.cluster;
-  if (former && admits(cluster, former.metadata.namespace) && admits(former, namespace))
+  if (former && !switchoverDenial(cluster, former))
     await kube.patch(clusterRef(former.metadata), { spec: { replicaOf: { cluster: name, namespace } } });
   // By this link it learns what the other gives up when it returns.
   if (isFar(cluster.spec) && !isByArchive(cluster.spec)) return;

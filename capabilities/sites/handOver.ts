@@ -6,6 +6,7 @@
 import { formatGtidSet, parseGtidSet, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
 import { errorText } from "../../api/kinds/errorText";
 import type { SiteLeader } from "../run/otherCluster";
+import { findDivergence } from "./divergence";
 
 export type HandedOver =
   | { readonly is: "done" }
@@ -75,9 +76,18 @@ async function howFarBehind(from: SiteLeader, to: SiteLeader): Promise<HandedOve
   const lacked: number[] = [];
   for (let look = 0; look < LOOKS; look++) {
     const { gtids } = await from.order({ do: "await", gtids: "", forMs: 0 });
-    const { status, missing, purged = "" } = await to.order({ do: "await", gtids, forMs: PAUSE_MS });
+    const {
+      status,
+      missing,
+      purged = "",
+      gtids: executed,
+    } = await to.order({ do: "await", gtids, forMs: PAUSE_MS });
     if (status.phase !== "follows") throw new Error(`it ${status.phase}, and does not follow`);
-    if (missing === 0) return notePurged(from, subtractGtid(parseGtidSet(purged), parseGtidSet(gtids)));
+    if (missing === 0) {
+      const divergence = await findDivergence(executed, from);
+      if (divergence !== undefined) throw new Error(`it ${divergence}`);
+      return notePurged(from, subtractGtid(parseGtidSet(purged), parseGtidSet(gtids)));
+    }
     if (status.problem !== undefined) throw new Error(status.problem);
     lacked.push(missing);
   }

@@ -17,6 +17,7 @@ import { accessSecret, findFar, findNear, type FoundSite } from "../run/otherSit
 import { findOutside } from "../run/outside";
 import { readOwn, removeOwn } from "../run/ownObject";
 import { linkDeployment, linkService, sourceIn, type Source } from "./link";
+import "./observed";
 import { otherOf, whyUnfit } from "./other";
 
 const refsOf = (c: string) => ({
@@ -38,7 +39,12 @@ export async function keepLink(context: Context): Promise<Partial<Observed>> {
     return { site: { name, followed: begins } };
   }
   const found = movesIn(cluster.spec) && !place ? await toOutside(context) : await toCluster(context, place);
-  if ("waitsFor" in found) return { site: { name, followed: begins, waitsFor: found.waitsFor } };
+  if ("waitsFor" in found) {
+    const site = { name, followed: begins, waitsFor: found.waitsFor };
+    if (found.isRefused !== true) return { site };
+    await removeLink(context);
+    return { site, siteFault: `Replication from ${name} is stopped. It waits for ${found.waitsFor}.` };
+  }
   const foreign = await apply(context, found);
   const followed = { ...begins, ...found.followed, ...(await addressOf(context)) };
   const { executed } = found;
@@ -64,10 +70,13 @@ async function withoutSpec(context: Context): Promise<Partial<Observed>> {
     const followed = { clusterId: far.clusterId, isFar: far.isReached, hasArchive: true };
     return { site: { name, followed: { ...followed, ...(await addressOf(context)) } } };
   }
-  await removeOwn(context, refs.service);
-  await removeOwn(context, refs.secret);
-  await removeOwn(context, refs.deployment);
+  await removeLink(context);
   return {};
+}
+
+async function removeLink(context: Context): Promise<void> {
+  const { service, secret, deployment } = refsOf(context.name);
+  for (const ref of [service, secret, deployment]) await removeOwn(context, ref);
 }
 
 interface Found {
@@ -77,7 +86,8 @@ interface Found {
   readonly executed?: string;
 }
 
-type Sought = Found | { readonly waitsFor: string };
+/** `isRefused`: the source must not be replicated, so a link that already runs has to stop. */
+type Sought = Found | { readonly waitsFor: string; readonly isRefused?: boolean };
 
 async function apply(context: Context, { source, secrets = [] }: Found) {
   const { cluster, applier, settings, kube, name, namespace } = context;
@@ -97,9 +107,9 @@ async function apply(context: Context, { source, secrets = [] }: Found) {
 async function toCluster(context: Context, place: Place | undefined): Promise<Sought> {
   const { cluster, kube, namespace } = context;
   const site = await (place ? findNear(context, place) : findFar(context));
-  if ("waitsFor" in site) return site;
+  if ("waitsFor" in site) return { waitsFor: site.waitsFor, isRefused: site.denial !== undefined };
   const unfit = site.cluster && whyUnfit(site.cluster);
-  if (unfit !== undefined) return { waitsFor: unfit };
+  if (unfit !== undefined) return { waitsFor: unfit, isRefused: true };
   const { store: wanted } = cluster.spec.replicaOf ?? {};
   const named = wanted === undefined ? undefined : storeFor(cluster, wanted);
   const store = named && ("waitsFor" in named ? named : await findPlace(kube, named, namespace));

@@ -2,45 +2,59 @@
  * `replicaOf` has moved from the other cluster to this one: then this one gives the writes away. In whatever
  * order the two objects were changed, it happens when both say so.
  */
+import { switchoverDenial } from "../../api/kinds/access";
 import { depositionOf } from "../../api/kinds/deposed";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { clusterRef, leaderOf, ownLeader, type Place } from "../run/otherCluster";
+import { checkDivergence } from "./divergence";
 import { keepFar } from "./far";
 import { handOver, whyNotOver } from "./handOver";
 import "./observed";
 import { returnWriter } from "./return";
 import { otherOf } from "./other";
+import { deposeIfReplaced, establishRole, recordRole } from "./role";
 
 /** Comes after members. */
 export async function moveWriter(context: Context): Promise<Partial<Observed>> {
-  const { cluster, initialised, members, observed } = context;
+  const { cluster, members, observed } = context;
+  const { leader } = members;
+  if (!leader) return {};
+  if (leader.site) await recordRole(context, leader.site);
+  if (depositionOf(cluster)) return returnWriter(context);
+  if (leader.site?.phase === "unconfirmed") return establishRole(context, leader.name, leader.site);
+  return observed.site?.followed.isFar === true ? keepFar(context) : keepNear(context, leader);
+}
+
+async function keepNear(context: Context, leader: MemberStatus): Promise<Partial<Observed>> {
+  const { cluster, initialised, observed } = context;
   const place = cluster.spec.replicaOf && otherOf(cluster);
   const { clusterId } = observed.site?.followed ?? {};
-  const { leader } = members;
-  if (depositionOf(cluster)) return returnWriter(context);
-  if (observed.site?.followed.isFar === true) return keepFar(context);
-  if (!place || !leader || clusterId === undefined || !initialised) return {};
-  // It has given them away, or never had them.
-  return isWriter(leader) ? give(context, leader.name, { ...place, clusterId }) : {};
+  if (!place || clusterId === undefined || !initialised) return {};
+  return isWriter(leader) ? give(context, leader, { ...place, clusterId }) : checkDivergence(context, leader);
 }
 
 const isWriter = ({ site }: MemberStatus): boolean => site === undefined || site.phase === "writes";
 
 async function give(
   context: Context,
-  leader: string,
+  leader: MemberStatus,
   { clusterId, ...place }: Place & { readonly clusterId: string },
 ): Promise<Partial<Observed>> {
   const { name, namespace } = place;
   const other = await context.kube.get<MySQLCluster>(clusterRef(place));
+  if (!other) return { siteChange: `There is no cluster ${namespace}/${name} to give the writes to.` };
+  const denial = switchoverDenial(context.cluster, other);
+  if (denial) return { siteChange: `The switchover waits for ${denial.waitsFor}.` };
+  const { state = "Writing" } = other.status?.replicaOf ?? {};
+  if (state === "Writing" && (await deposeIfReplaced(context, leader))) return {};
   const obstacle = whyNotYet(context, place, other);
   if (obstacle !== undefined) return { siteChange: obstacle };
   const where = `${namespace}/${name}`;
-  const own = ownLeader(context, leader);
-  const to = await leaderOf(context, place, other?.status?.primary);
+  const own = ownLeader(context, leader.name);
+  const to = await leaderOf(context, place, other.status?.primary);
   if (!own || !to) return { siteChange: `The writes go to ${where} when both have a primary.` };
   const outcome = await handOver(own, { leader: to, clusterId });
   const untold = whyNotOver(outcome);
@@ -48,17 +62,12 @@ async function give(
 }
 
 /** As a sentence; undefined = both objects ask for it. */
-function whyNotYet(
-  { name: c, namespace }: Context,
-  place: Place,
-  other: MySQLCluster | undefined,
-): string | undefined {
+function whyNotYet({ name: c, namespace }: Context, place: Place, other: MySQLCluster): string | undefined {
   const where = `${place.namespace}/${place.name}`;
-  if (!other) return `There is no cluster ${where} to give the writes to.`;
   const { cluster: followed, namespace: there = place.namespace } = other.spec.replicaOf ?? {};
   if (followed === c && there === namespace)
     return `${where} still follows this cluster: remove its spec.replicaOf, and it takes the writes.`;
   return other.status?.replicaOf?.source === `${namespace}/${c}`
     ? undefined
-    : `${where} does not have the data of this cluster: it has to follow it first.`;
+    : `${where} does not replicate from this cluster, so this cluster remains a writer. To switch over, make ${where} its replica first. To discard the data here instead, delete this cluster and its volumes and create it again.`;
 }

@@ -34,7 +34,15 @@ describe("the writes go over", () => {
 
   test("when the other has everything, before and after the writer has closed", async () => {
     expect(await run()).toEqual({ is: "done" });
-    expect(asked).toEqual(["from await", "to await", "from close", "to await", "from give", "to await"]);
+    expect(asked).toEqual([
+      "from await",
+      "to await",
+      "from await",
+      "from close",
+      "to await",
+      "from give",
+      "to await",
+    ]);
   });
 
   test("nobody's writes stop for one that is behind", async () => {
@@ -50,7 +58,7 @@ describe("the writes go over", () => {
     expect(await run()).toEqual({ is: "done" });
   });
 
-  test("a writer that closed for nothing opens again, also if nobody can tell it", async () => {
+  test("asks the writer to reopen when closing it fails", async () => {
     refuses = "close";
     expect(await run()).toEqual({ is: "putBack", reason: "it does not answer" });
     expect(asked.at(-1)).toBe("from reopen");

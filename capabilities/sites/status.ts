@@ -54,14 +54,22 @@ function givenUpIn({ cluster, members: { leader }, observed }: Facts): Pick<Repl
   return givenUp === undefined ? {} : { givenUp: givenUp.slice(0, 1_000) };
 }
 
-function stateOf({ cluster, members }: Facts, missing: number): ReplicaOf["state"] {
+function stateOf(facts: Facts, missing: number): ReplicaOf["state"] {
+  const { members, observed } = facts;
   const own = members.leader?.site;
   if (own === undefined) return "Waiting";
+  if (observed.siteFault !== undefined && own.phase !== "writes") return "Stalled";
+  if (own.phase === "unconfirmed") return "Waiting";
   if (own.phase === "returns") return own.problem === undefined ? "Returning" : "Stalled";
   if (own.phase === "writes") return "Writing";
   if (own.phase !== "follows") return "HandingOver";
+  return followerState(facts, own, missing);
+}
+
+function followerState({ cluster, observed }: Facts, own: SiteStatus, missing: number): ReplicaOf["state"] {
   // It is about to take the writes, and no watch tells when.
   if (cluster.spec.replicaOf === undefined) return "Waiting";
+  if (observed.site?.waitsFor !== undefined && own.problem === undefined) return "Waiting";
   if (own.isCurrent === true && missing === 0) return "Following";
   return own.problem === undefined ? "CatchingUp" : "Stalled";
 }
@@ -78,14 +86,18 @@ function missingIn({ cluster, members, observed: { site } }: Facts): number {
 function messageOf(facts: Facts, missing: number): string | undefined {
   const { cluster, members, observed } = facts;
   const { phase, problem } = members.leader?.site ?? {};
-  if (observed.site?.waitsFor !== undefined) return `It waits for ${observed.site.waitsFor}.`;
-  const told = observed.restoring?.message ?? observed.siteChange ?? problem;
+  const told = obstacleIn(observed) ?? problem;
   if (told !== undefined) return told;
   if (phase === "returns") return `It gives up what ${sourceOf(facts)} lacks, and follows it then.`;
   if (phase === undefined && depositionOf(cluster))
     return `${sourceOf(facts)} has taken the writes by force. This one follows it when it has a primary again.`;
   if (phase === "writes") return whyWriting(facts);
   return phase === "follows" ? whyFollowing(facts, missing) : undefined;
+}
+
+function obstacleIn({ site, restoring, siteFault, siteChange }: Facts["observed"]): string | undefined {
+  if (site?.waitsFor !== undefined) return `It waits for ${site.waitsFor}. ${siteChange ?? ""}`.trim();
+  return restoring?.message ?? siteFault ?? siteChange;
 }
 
 function whyWriting(facts: Facts): string | undefined {
@@ -116,6 +128,9 @@ const ARCHIVE_MS = 300_000;
 
 export function conditions(facts: Facts): readonly Finding[] {
   const own = facts.members.leader?.site;
+  const { siteFault } = facts.observed;
+  if (siteFault !== undefined && own && own.phase !== "writes")
+    return [bad("Replicating", "Broken", siteFault)];
   if (own?.phase !== "follows" && own?.phase !== "returns") return [];
   const source = sourceOf(facts) ?? "the other cluster";
   if (own.problem !== undefined)

@@ -1,6 +1,6 @@
 /**
  * Random faults in the midst of changes of the writer, by real agents, mysqlds and links. Clients of both
- * sites count one row up at all times. `N=100 SEED=7`; `MEMBERS=3` lets the sites fail over.
+ * sites count one row up at all times. `N=100 SEED=7`; `MEMBERS=1` is lighter, but then no site fails over.
  */
 import { existsSync } from "node:fs";
 import type { Connection } from "mysql2/promise";
@@ -13,11 +13,11 @@ import { random } from "../../../testkit/random";
 import { sleep, waitUntil } from "../../../testkit/waits";
 import { IDS, LIMIT_MS, otherOf, TwoSites, type Site } from "../twoSites";
 
-const [N = 0, SEED = 0, MEMBERS = 0] = Object.entries({ N: 8, SEED: 1, MEMBERS: 1 }).map(([name, usual]) =>
+const [N = 0, SEED = 0, MEMBERS = 0] = Object.entries({ N: 8, SEED: 1, MEMBERS: 3 }).map(([name, usual]) =>
   Number(process.env[name] ?? usual),
 );
 /** Of a hand-over that nothing disturbs; a fault comes before one of them, or before its answer. */
-const ORDERS = 6;
+const ORDERS = 7;
 /** Longer than the writer stays closed by itself, for some. */
 const AWAY_MS = [500, 3_000, 12_000];
 
@@ -89,8 +89,8 @@ const pick = <T>(all: readonly T[]): T => all[Math.floor(next() * all.length)];
 const incidents = Array.from({ length: N }, () => ({
   fault: pick(Object.keys(FAULTS)),
   of: pick(["writer", "follower"]),
-  // The first two orders only ask.
-  moment: 4 + Math.floor(next() * (2 * ORDERS - 4)),
+  // The first three orders only ask.
+  moment: 6 + Math.floor(next() * (2 * ORDERS - 6)),
   awayMs: pick(AWAY_MS),
 }));
 
@@ -116,7 +116,14 @@ test.each(incidents)(
         return answer;
       },
     });
-    const outcome = await handOver(disturbed(from), { leader: disturbed(to), clusterId: IDS[to] });
+    const attempt = () => {
+      now = 0;
+      return handOver(disturbed(from), { leader: disturbed(to), clusterId: IDS[to] });
+    };
+    let outcome = await attempt();
+    // A switchover ends before the fault's moment while the replica lags.
+    for (let retries = 10; retries > 0 && struck.length === 0; retries--) outcome = await attempt();
+    expect(struck.length, `faults injected before ${JSON.stringify(outcome)}`).toBe(1);
     await Promise.all(struck);
     const writer = await settled();
     console.log(

@@ -1,0 +1,31 @@
+/** Annotations that keep a cluster with outdated data from becoming a second writer (docs/adr/0043). Pure. */
+import { ANNOTATION } from "./labels";
+import type { Metadata } from "./metadata";
+
+interface Annotated {
+  readonly metadata: Metadata;
+}
+
+export const formatWriterEpoch = (epoch: number): string => (epoch === Infinity ? "unknown" : String(epoch));
+
+/** Text that is not a number counts as unknown, so a damaged value keeps the cluster read-only. */
+export const parseWriterEpoch = (text = "0"): number => (/^\d{1,15}$/.test(text) ? Number(text) : Infinity);
+
+/** The lowest epoch in which the cluster may be the writer: 0 for any, Infinity if its role is unknown. */
+export const minimumWriterEpochOf = ({ metadata }: Annotated): number =>
+  parseWriterEpoch(metadata.annotations?.[ANNOTATION.writerEpoch]);
+
+/** A forced promotion, recorded on the promoted cluster because the lost one may have no object. */
+export interface Takeover {
+  /** The cluster ID of the former writer. */
+  readonly former: string;
+  readonly epoch: number;
+}
+
+export const formatTakeover = ({ former, epoch }: Takeover): string => `${former} ${epoch}`;
+
+export function takeoverOf({ metadata }: Annotated): Takeover | undefined {
+  const text = metadata.annotations?.[ANNOTATION.tookOver] ?? "";
+  const [, former, epoch] = /^([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];
+  return former === undefined ? undefined : { former, epoch: Number(epoch) };
+}

@@ -1,0 +1,90 @@
+/** Establishes a cluster's role from the other site's data, and records it for pods that start later. */
+import { formatDeposition } from "../../api/kinds/deposed";
+import { errorText } from "../../api/kinds/errorText";
+import { ANNOTATION } from "../../api/kinds/labels";
+import { formatWriterEpoch, minimumWriterEpochOf, takeoverOf } from "../../api/kinds/siteRole";
+import type { MemberStatus } from "../../api/wire/memberStatus";
+import { depositionIn, type Deposed, type SiteStatus } from "../../api/wire/site";
+import type { Context } from "../run/context";
+import type { Observed } from "../run/observed";
+import { clusterRef, ownLeader } from "../run/otherCluster";
+import { decideRole } from "./decideRole";
+import "./observed";
+import { findPeerLeader } from "./peer";
+
+/** A replica becomes the writer only in a later epoch, even if its volumes are rolled back to an older copy. */
+export async function recordRole(context: Context, { phase, epoch, writer }: SiteStatus): Promise<void> {
+  const recorded = minimumWriterEpochOf(context.cluster);
+  if (phase === "writes" && recorded > 0) await annotate(context, ANNOTATION.writerEpoch, null);
+  if ((phase !== "follows" && phase !== "returns") || writer === undefined) return;
+  if (recorded === Infinity || recorded <= epoch)
+    await annotate(context, ANNOTATION.writerEpoch, formatWriterEpoch(epoch + 1));
+  if (epoch > (takeoverOf(context.cluster)?.epoch ?? Infinity))
+    await annotate(context, ANNOTATION.tookOver, null);
+}
+
+/** Opens an unconfirmed leader, deposes it, or reports why it stays read-only. */
+export async function establishRole(
+  context: Context,
+  leader: string,
+  own: SiteStatus,
+): Promise<Partial<Observed>> {
+  const { cluster, observed } = context;
+  const { name = "the other cluster", followed } = observed.site ?? {};
+  const role = decideRole({
+    own,
+    ownIds: idsOf(context),
+    minimumWriterEpoch: minimumWriterEpochOf(cluster),
+    hasReplicaOf: cluster.spec.replicaOf !== undefined,
+    peer: await readPeer(context, leader),
+    peerId: followed?.clusterId,
+  });
+  switch (role.is) {
+    case "deposed":
+      await depose(context, role.by);
+      return { siteChange: `${name} was promoted by force. This cluster is becoming its replica.` };
+    case "outdated":
+      return {
+        siteFault: `This cluster is read-only because its data are older than, or unrelated to, those of ${name}. Replace them with a MySQLRestore that has followed: true.`,
+      };
+    case "unknown":
+      return {
+        siteChange: `This cluster is read-only until the primary of ${name} confirms which site is the writer. If you are sure that no other site accepts writes, remove spec.replicaOf. To discard the data here instead, delete this cluster and its volumes and create it again.`,
+      };
+    case "writer":
+      try {
+        await ownLeader(context, leader)?.order({ do: "reopen", confirmedEpoch: own.epoch });
+        return { siteChange: "This cluster is confirmed as the writer and is opening." };
+      } catch (error) {
+        return { siteChange: `This cluster is the writer but could not be opened yet: ${errorText(error)}.` };
+      }
+  }
+}
+
+/** Deposes a cluster that is already open although the other site's data record a forced promotion. */
+export async function deposeIfReplaced(context: Context, { name, site }: MemberStatus): Promise<boolean> {
+  if (!site) return false;
+  const peer = await readPeer(context, name);
+  const deposition = peer && depositionIn(peer, { ids: idsOf(context), epoch: site.epoch });
+  if (deposition) await depose(context, deposition);
+  return deposition !== undefined;
+}
+
+const idsOf = ({ clusterId, formerClusterIds }: Context): string[] => [clusterId, ...formerClusterIds];
+
+async function readPeer(context: Context, leader: string): Promise<SiteStatus | undefined> {
+  const peer = await findPeerLeader(context, leader);
+  const answer = await peer?.order({ do: "await", gtids: "", forMs: 0 }).catch(() => undefined);
+  return answer?.status;
+}
+
+const depose = (context: Context, deposed: Deposed): Promise<void> =>
+  annotate(
+    context,
+    ANNOTATION.deposed,
+    formatDeposition({ ...deposed, by: context.observed.site?.name ?? "" }),
+  );
+
+async function annotate(context: Context, key: string, value: string | null): Promise<void> {
+  await context.kube.patch(clusterRef(context), { metadata: { annotations: { [key]: value } } });
+}

@@ -1,0 +1,111 @@
+/** A real SiteKeeper on a simulated mysqld. The caller supplies fake timers and moves transactions between sites. */
+import type { Server } from "../../agent/mysqld/server";
+import type { Row } from "../../agent/mysqld/session";
+import { SiteKeeper } from "../../agent/site/keeper";
+import { takesNoWrites } from "../../agent/site/rows";
+import { siteRow, SITE_ROWS } from "../../agent/site/sql";
+import { writerEpochIn, type SiteAnswer, type SiteRequest } from "../../api/wire/site";
+
+export const SITE_A = "aaaaaaaa-0000-4000-8000-000000000001";
+export const SITE_B = "bbbbbbbb-0000-4000-8000-000000000002";
+
+export const mysqlError = (errno: number): Error => Object.assign(new Error(`error ${errno}`), { errno });
+
+export class SimulatedSite {
+  /** Committed transactions by GTID. A client's transaction has no site row. */
+  readonly log = new Map<string, Row | undefined>();
+  readonly server: Server;
+  readonly keeper: SiteKeeper;
+  myCnf = "";
+  isUp = false;
+  readOnly = true;
+  offline = true;
+  /** Wraps each statement, so that a test can fail it before or after it takes effect. */
+  intercept = (_sql: string, execute: () => Row[]): Row[] => execute();
+  private term = 0;
+
+  constructor(
+    readonly id: string,
+    peerId: string,
+  ) {
+    const batch = async (statements: readonly string[]) =>
+      statements.map((sql) => this.intercept(sql, () => this.execute(sql)));
+    const query = async (sql: string) => (await batch([sql]))[0];
+    const session = { batch, query, row: async (sql: string) => (await query(sql))[0] };
+    this.server = {
+      clusterIds: [id],
+      followedSite: { clusterId: peerId },
+      isReadOnly: false,
+      session: () => session,
+      userConfig: async () => this.myCnf,
+      options: {
+        log: () => undefined,
+        paths: {},
+        clusterUuids: () => [id],
+        secrets: async () => ({ system: { username: "porpoise", password: "" } }),
+      },
+    } as unknown as Server;
+    this.keeper = new SiteKeeper(this.server, {
+      openTerm: () => (this.isUp ? this.term : undefined),
+      changed: () => undefined,
+      prepare: async () => undefined,
+    });
+  }
+
+  get acceptsWrites(): boolean {
+    return this.isUp && !this.readOnly && !this.offline;
+  }
+
+  /** A new leader opens, as in agent/replication/verbs/open.ts. */
+  elect(): void {
+    const { server } = this;
+    server.minimumWriterEpoch = writerEpochIn(this.myCnf);
+    server.siteRows = this.rows.map(siteRow);
+    this.readOnly = takesNoWrites(server, server.siteRows);
+    this.offline = false;
+    this.isUp = true;
+    this.term += 1;
+    this.keeper.opened();
+  }
+
+  order(request: SiteRequest): Promise<SiteAnswer> {
+    return this.keeper.obey(request);
+  }
+
+  commit(row?: Row): string {
+    const gtid = `${this.id}:${this.log.size + 1}`;
+    this.log.set(gtid, row);
+    return gtid;
+  }
+
+  replicateFrom(source: SimulatedSite): void {
+    if (!source.isUp || this.keeper.status?.phase !== "follows") return;
+    for (const [gtid, row] of source.log) this.log.set(gtid, row);
+  }
+
+  private get rows(): Row[] {
+    return [...this.log.values()].filter((row) => row !== undefined);
+  }
+
+  private execute(sql: string): Row[] {
+    if (sql === SITE_ROWS) return this.rows;
+    if (sql.includes("gtid_executed")) return [{ executed: [...this.log.keys()].join(","), purged: "" }];
+    if (sql.includes("@@global.offline_mode")) return [{ offline: Number(this.offline) }];
+    if (sql.startsWith("SET GLOBAL offline_mode=")) this.offline = sql.endsWith("ON");
+    if (sql.startsWith("SET GLOBAL read_only=")) this.readOnly = /(ON|1\))$/.test(sql);
+    const [, epoch, writer, former, how] = /VALUES \((\d+), '(.+?)', '(.+?)', '(\w+)'/.exec(sql) ?? [];
+    if (epoch === undefined) return [];
+    if (this.rows.some((row) => row["epoch"] === epoch && row["how"] === how)) throw mysqlError(1062);
+    this.commit({ epoch, writer, former, how, gtids: "", note: "" });
+    return [];
+  }
+}
+
+/** Site b replicates from site a. */
+export function simulateSites(): Readonly<Record<"a" | "b", SimulatedSite>> {
+  const [a, b] = [new SimulatedSite(SITE_A, SITE_B), new SimulatedSite(SITE_B, SITE_A)];
+  b.commit({ epoch: "0", writer: SITE_A, former: SITE_B, how: "given", gtids: "" });
+  a.elect();
+  b.elect();
+  return { a, b };
+}

@@ -1,0 +1,33 @@
+/** The controller of retail/shop beside clusters named shop in other namespaces. */
+import { ANNOTATION } from "../../api/kinds/labels";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { names } from "../../api/kinds/names";
+import type { KubeObject } from "../../kube/objects";
+import { sample } from "./fakes";
+import type { PlayedCluster } from "./playedCluster";
+
+export const EAST = "eeeeeeee-0000-4000-8000-000000000001";
+
+/** Adds a cluster that trusts retail, with its Secrets and the pod of its primary, shop-1. */
+export function addSite({ kube }: PlayedCluster, namespace = "east", id = EAST): void {
+  const cluster = sample({ trustedNamespaces: ["retail"] }, { namespace, uid: namespace });
+  kube.put({
+    ...cluster,
+    metadata: { ...cluster.metadata, annotations: { [ANNOTATION.clusterId]: id } },
+    status: { primary: "shop-1" },
+  } as MySQLCluster);
+  const secrets = [names.systemSecret, names.agentSecret, names.tlsSecret].map(
+    (of) => `Secret retail/${of("shop")}`,
+  );
+  for (const key of [...secrets, "Pod retail/shop-1-0"]) {
+    const object = kube.find<KubeObject>(key)!;
+    kube.put({ ...object, metadata: { ...object.metadata, namespace } });
+  }
+}
+
+export const siteRef = (namespace: string) => ({
+  apiVersion: "porpoise.dev/v1",
+  kind: "MySQLCluster",
+  namespace,
+  name: "shop",
+});
