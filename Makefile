@@ -1,7 +1,7 @@
 # What one can do here. `make` alone lists what one needs, `make help-all` everything.
 .DEFAULT_GOAL := help
-.PHONY: help help-all quickstart test long sandbox sandbox-down shell fault mysql status build release deploy doctor uninstall generate check \
-        unit process series console-test sim test-mutants faults backup-faults proxy-faults e2e installation changes failover bench-failover bench-cost bench-topologies \
+.PHONY: help help-all quickstart test long sandbox sandbox-extras sandbox-down shell fault mysql status build release deploy doctor uninstall generate check \
+        unit process series console-test sim test-mutants faults backup-faults proxy-faults e2e test-first-steps installation changes failover bench-failover bench-cost bench-topologies \
         bench-controller bench-backup bench-logs bench-exporter bench-day dashboards upgrade quiet soak ready-time many-users clean statements sweep applications applications-move fuzz arm64
 SHELL := /bin/bash
 TSX := node --import tsx
@@ -33,8 +33,11 @@ test: $(DEPS) ## what CI runs: check, unit, real mysqlds, real faults, end to en
 long: $(DEPS) ## the tests that CI does not run, all of them; docs/testing.md says which one proves your change
 	@$(TSX) scripts/test.ts long
 
-sandbox: $(DEPS) ## a real three-node Kubernetes on this machine (the first time it is built from source)
+sandbox: $(DEPS) ## a real three-node Kubernetes on this machine (downloaded if micromamba is installed; KUBERNETES_FROM=source compiles it)
 	@$(TSX) sandbox/main.ts up
+
+sandbox-extras: $(DEPS) ## add the proxy and exporter images and a CSI driver to the sandbox
+	@$(TSX) quickstart/extras.ts
 
 sandbox-down: $(DEPS) ## remove the sandbox, and all that runs in it, without a trace
 	@$(TSX) sandbox/main.ts down
@@ -42,7 +45,7 @@ sandbox-down: $(DEPS) ## remove the sandbox, and all that runs in it, without a 
 status: $(DEPS) ## who holds the sandbox, what runs
 	@$(TSX) sandbox/main.ts status
 
-shell: $(DEPS) ## a shell with kubectl for the sandbox, the Kubernetes on this machine
+shell: $(DEPS) ## a shell with kubectl and kubectl porpoise for the sandbox
 	@$(TSX) sandbox/main.ts shell
 
 fault: $(DEPS) ## a fault by hand: make fault F="kill shop-0-0 mysqld"; without F it lists them
@@ -80,7 +83,7 @@ sim: $(DEPS) ## the simulation alone, in two processes: SCHEDULES=100000 seeded 
 		$(if $(MINUTES),--minutes $(MINUTES)) $(if $(LEDGER),--ledger)
 
 fuzz: $(DEPS) ## spoilt files and messages for every parser of ours, with little memory: MINUTES=1, SEED=1, TARGET=one of them
-	@MINUTES=$(MINUTES) SEED=$(SEED) TARGET=$(TARGET) COUNT=$(COUNT) node_modules/.bin/node --import tsx test/fuzz/main.ts
+	@MINUTES=$(MINUTES) SEED=$(SEED) TARGET=$(TARGET) COUNT=$(COUNT) PATH="$$PWD/node_modules/.bin:$$PATH" $(TSX) test/fuzz/main.ts
 
 test-mutants: $(DEPS) ## break the core on purpose, one promise at a time: the simulation must see each; the last line counts
 	@$(TSX) test/sim/mutants.main.ts
@@ -111,6 +114,9 @@ statements: $(DEPS) ## what one person's statement does to everybody: MB=300 in 
 
 e2e: $(DEPS) ## end to end on the sandbox: CI's stories and the long ones
 	@$(TSX) scripts/test.ts e2e
+
+test-first-steps: $(DEPS) ## the commands of the README, as printed, in fresh clones of the last commit
+	@$(TSX) scripts/test.ts first-steps
 
 installation: $(DEPS) ## controller and admission as installed, beside real API servers: rights, Helm, certificates, chaos
 	@$(TSX) scripts/test.ts installation

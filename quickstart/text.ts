@@ -49,7 +49,7 @@ export function nextSteps(columns: string): string[] {
     "",
     "Connect:",
     "    make mysql                       a mysql client at the primary, as the application's user",
-    "    make shell                       a shell with kubectl for this cluster",
+    "    make shell                       a shell with kubectl and kubectl porpoise",
     "",
     "Try next, in make shell:",
     "    kubectl get mysql -w             in a second terminal: watch what follows",

@@ -1,7 +1,9 @@
 /** DNS and volumes: CoreDNS and a provisioner of directories as processes next to the API server. */
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { CONTROL_PLANE, NETWORK, NODES, paths } from "./config";
+import { loginsAlone } from "../cli/plugin/loginsAlone";
+import { bundleOne } from "../images/bundle";
+import { CHECKOUT, CONTROL_PLANE, NETWORK, NODES, paths } from "./config";
 import { applyManifests } from "./kube";
 import { pki } from "./pki";
 import { corefile } from "./render";
@@ -49,15 +51,13 @@ function dnsManifests(): object[] {
 export async function startStorage(): Promise<void> {
   for (const node of NODES) await mountLimited(node.name);
   await applyManifests(storageClasses());
+  const program = join(paths().bin, "provisioner.js");
+  await bundleOne(CHECKOUT, "sandbox/provisioner.ts", program, { plugins: [loginsAlone] });
   startDaemon({
     name: "volumes",
     netns: CONTROL_PLANE.netns,
-    command: [
-      join(paths().bin, "volumes"),
-      `--kubeconfig=${pki.kubeconfig("addons")}`,
-      `--provisioner=${PROVISIONER}`,
-      `--places=${JSON.stringify(places())}`,
-    ],
+    command: [process.execPath, program, PROVISIONER, JSON.stringify(places())],
+    env: { KUBECONFIG: pki.kubeconfig("addons"), NO_PROXY: "*", no_proxy: "*" },
   });
   await until("DNS", 20_000, async () => {
     await run("nsenter", [

@@ -1,4 +1,4 @@
-/** Builds Kubernetes and other programs of the cluster from their Go modules, once a machine. */
+/** Downloads or compiles Kubernetes and the sandbox's other programs, once per machine. */
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
@@ -13,10 +13,13 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { unpackPackage, type Package } from "../images/archive";
+import { errorText } from "../api/kinds/errorText";
+import { hasMicromamba, installCondaPackages } from "./conda";
 import { cacheDir, paths } from "./config";
+import { chooseOrigin, type KubernetesOrigin } from "./kubernetesOrigin";
 import { exclusively } from "./lock";
 import { goBuild } from "./goBuild";
-import { step } from "./log";
+import { say, step } from "./log";
 import { askedVersion, moduleOf, OTHER_PROGRAMS } from "./otherKubernetes";
 import { put, Refusal, run, trySync } from "./run";
 
@@ -60,16 +63,28 @@ const CLUSTER: Part = {
     gitTreeState: "clean",
     buildDate: "2025-11-11T00:00:00Z",
   }),
-  names: [
-    "coredns",
-    "kube-apiserver",
-    "kube-controller-manager",
-    "kube-proxy",
-    "kube-scheduler",
-    "kubelet",
-    "volumes",
-  ],
+  names: ["coredns", "kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubelet"],
 };
+
+/** conda-forge's builds of the same programs, and of kubectl. They need no library except glibc. */
+const PREBUILT = [
+  "kubernetes-server=1.34.3",
+  "kubernetes-node=1.34.3",
+  "kubernetes-client=1.34.3",
+  "coredns=1.8.4",
+];
+
+const prebuiltDir = (): string =>
+  join(cacheDir(), "bin", `conda-${createHash("sha256").update(PREBUILT.join()).digest("hex").slice(0, 12)}`);
+
+function origin(): KubernetesOrigin {
+  const directories = { conda: prebuiltDir(), source: binDir(CLUSTER) };
+  return chooseOrigin({
+    requested: process.env["KUBERNETES_FROM"],
+    cached: (["conda", "source"] as const).filter((name) => existsSync(directories[name])),
+    hasMicromamba: hasMicromamba(),
+  });
+}
 
 /** Programs that Debian has in a compatible version: a tenth less to compile. */
 const READY_MADE: Readonly<Record<string, Package>> = {
@@ -143,8 +158,24 @@ const binDir = (part: Part): string => join(cacheDir(), "bin", keyOf(part));
 /** Builds what the cache lacks; the first time in minutes. @throws Refusal without a usable Go. */
 export async function buildBinaries(): Promise<void> {
   const other = otherPart();
-  await Promise.all([buildPart(CLUSTER), fetchReadyMade()]);
+  await Promise.all([provideKubernetes(), fetchReadyMade()]);
   if (other !== undefined) await buildPart(other);
+}
+
+async function provideKubernetes(): Promise<void> {
+  if (origin() === "source") return buildPart(CLUSTER);
+  try {
+    await exclusively(join(cacheDir(), "conda.lock"), async () => {
+      if (existsSync(prebuiltDir())) return;
+      await step("downloaded Kubernetes from conda-forge", () =>
+        installCondaPackages(prebuiltDir(), PREBUILT),
+      );
+    });
+  } catch (error) {
+    if (process.env["KUBERNETES_FROM"] === "conda") throw error;
+    say(`Kubernetes could not be downloaded and is compiled instead: ${errorText(error)}`);
+    await buildPart(CLUSTER);
+  }
 }
 
 /**
@@ -177,7 +208,7 @@ async function fetchReadyMade(): Promise<void> {
 
 async function buildPart(part: Part): Promise<void> {
   if (existsSync(binDir(part))) return;
-  requireGo();
+  requireGo(part);
   await exclusively(join(cacheDir(), "build.lock"), async () => {
     if (existsSync(binDir(part))) return;
     const work = join(cacheDir(), "go-build");
@@ -197,10 +228,10 @@ export function forget(work: string): void {
   spawn("nice", ["rm", "-rf", old], { detached: true, stdio: "ignore" }).unref();
 }
 
-function requireGo(): void {
+function requireGo(part: Part): void {
   const version = /go1\.(\d+)/.exec(trySync("go", ["version"]) ?? "");
   if (Number(version?.[1] ?? 0) >= 24) return;
-  throw new Refusal("The sandbox builds Kubernetes from its Go modules: put go 1.24 or newer into the PATH.");
+  throw new Refusal(`Compiling ${part.title} needs Go 1.24 or later on the PATH.`);
 }
 
 async function compile(part: Part, work: string): Promise<void> {
@@ -238,6 +269,7 @@ export function binaryOf(name: string): string {
   if (!PROGRAMS.includes(name)) throw new Error(`the sandbox has no ${name}`);
   const other = otherPart();
   if (other !== undefined && OTHER_PROGRAMS.some((one) => one === name)) return join(binDir(other), name);
+  if (name !== "etcd" && origin() === "conda") return join(prebuiltDir(), "bin", name);
   const readyMade = READY_MADE[name];
   if (readyMade !== undefined) return join(readyMadeDir(readyMade), "files", "usr", "bin", name);
   return join(binDir(CLUSTER), name);

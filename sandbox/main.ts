@@ -1,6 +1,8 @@
 /** The command line of the sandbox. */
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import config from "../package.json";
 import { ARCHITECTURES, isArchitecture, type Architecture } from "../images/architecture";
 import { requirePackages } from "./apt";
 import { CHECKOUT, LOCK_FILE, NODES, paths } from "./config";
@@ -72,8 +74,23 @@ async function shell(command: string[]): Promise<void> {
   await requireUp();
   const { kubeconfig, bin } = paths();
   const [program = process.env.SHELL ?? "/bin/sh", ...args] = command;
-  const env = { ...process.env, KUBECONFIG: kubeconfig, PATH: `${bin}:${process.env.PATH ?? ""}` };
+  const env = {
+    ...process.env,
+    KUBECONFIG: kubeconfig,
+    PATH: `${bin}:${linkCommands()}:${process.env.PATH ?? ""}`,
+  };
   process.exitCode = spawnSync(program, args, { stdio: "inherit", env }).status ?? 1;
+}
+
+/** Links this checkout's `porpoise` and kubectl plugin into a directory for the PATH, and returns it. */
+function linkCommands(): string {
+  const directory = join(paths().state, "commands");
+  mkdirSync(directory, { recursive: true });
+  for (const [name, file] of Object.entries(config.bin)) {
+    rmSync(join(directory, name), { force: true });
+    symlinkSync(join(CHECKOUT, file), join(directory, name));
+  }
+  return directory;
 }
 
 async function requireUp(): Promise<void> {
