@@ -42,6 +42,9 @@ export const POD_PATHS = {
   keyring: "/run/keyring",
 } as const;
 
+/** The subdirectory of `POD_PATHS.run` that holds the option file for MySQL's client programs. */
+export const CLIENT_OPTIONS_DIRECTORY = "client";
+
 /** Without one of them no pod starts. */
 export const SECRET_KEYS = {
   system: ["username", "password", "repl-username", "repl-password"],

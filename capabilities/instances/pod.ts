@@ -15,7 +15,7 @@ import { memoryBytes } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
 import { imageOf } from "../../api/mysql/images";
 import { serverId } from "../../api/mysql/serverId";
-import { POD_ENV, POD_PATHS, SECRET_KEYS } from "../../api/wire/paths";
+import { CLIENT_OPTIONS_DIRECTORY, POD_ENV, POD_PATHS, SECRET_KEYS } from "../../api/wire/paths";
 import { sizeOf } from "../../api/plan/groups";
 import { templateText } from "../../api/plan/rollout";
 import type { Cluster } from "../cluster/cluster";
@@ -134,7 +134,7 @@ function mysqlContainer(input: InstanceInput): ContainerRecipe {
     name: "mysql",
     runsOn: "engine",
     program: { bundle: "supervisor.js", isRenewed: true },
-    env: [...environment(input), ...encryption.env, ...((cluster.spec.pod.env ?? []) as V1EnvVar[])],
+    env: [...environment(input), ...encryption.env, ...withClientDefaults(cluster.spec.pod.env ?? [])],
     ports: [
       { name: "mysql", containerPort: MYSQL_PORT },
       { name: "agent", containerPort: AGENT_PORT },
@@ -151,6 +151,18 @@ function mysqlContainer(input: InstanceInput): ContainerRecipe {
     },
     volumes: [...volumes(input), ...encryption.volumes, ...extraFolders(cluster, member)],
   };
+}
+
+/**
+ * Makes a plain `mysql` in the pod use utf8mb4 (agent/clientOptions.ts). The locale lets its line editor accept
+ * non-ASCII input. The user's own values take precedence.
+ */
+function withClientDefaults(userEnv: readonly V1EnvVar[]): V1EnvVar[] {
+  const defaults = [
+    { name: "LANG", value: "C.UTF-8" },
+    { name: "MYSQL_HOME", value: `${POD_PATHS.run}/${CLIENT_OPTIONS_DIRECTORY}` },
+  ];
+  return [...defaults.filter(({ name }) => !userEnv.some((own) => own.name === name)), ...userEnv];
 }
 
 function probe(path: string, timing: Partial<V1Probe>): V1Probe {

@@ -143,6 +143,10 @@ spec:
               value: '115000'
             - name: PORPOISE_ENCRYPTION
               value: '{"secretName":"vault","key":"key","binlog":true}'
+            - name: LANG
+              value: C.UTF-8
+            - name: MYSQL_HOME
+              value: /run/mysqld/client
           ports:
             - name: mysql
               containerPort: 3306

@@ -138,6 +138,10 @@ spec:
               value: '17179869184'
             - name: PORPOISE_SHUTDOWN_LIMIT_MS
               value: '295000'
+            - name: LANG
+              value: C.UTF-8
+            - name: MYSQL_HOME
+              value: /run/mysqld/client
             - name: TZ
               value: UTC
           ports:

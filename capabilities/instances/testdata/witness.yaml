@@ -134,6 +134,10 @@ spec:
               value: '402653184'
             - name: PORPOISE_SHUTDOWN_LIMIT_MS
               value: '115000'
+            - name: LANG
+              value: C.UTF-8
+            - name: MYSQL_HOME
+              value: /run/mysqld/client
           ports:
             - name: mysql
               containerPort: 3306
