@@ -29,6 +29,8 @@ import { validateUser } from "./webhooks/mysqluser/admission";
 import { validateOperation } from "./webhooks/mysqloperation/validate";
 import { validateRestore } from "./webhooks/mysqlrestore/admission";
 import { AdmissionMetrics } from "./webhooks/metrics";
+import { readImages } from "./api/mysql/images";
+import { findNodeVersionProblem } from "./api/mysql/nodeVersion";
 import { errorText } from "./api/kinds/errorText";
 
 const CERTIFICATE_LOOK_MS = 500;
@@ -40,6 +42,13 @@ hears.serving = (event) => {
   if ("error" in event) log.error(event, "the webhooks' certificate cannot be served");
   else log.info({ until: endOf(event.certificate) }, "serves a renewed certificate");
 };
+
+// The controller must stop before it writes an unusable Node.js image into the pod templates.
+const nodeProblem = isController && findNodeVersionProblem(readImages(process.env), process.versions.node);
+if (nodeProblem) {
+  if (nodeProblem.isFatal) throw new Error(nodeProblem.message);
+  log.warn(nodeProblem.message);
+}
 
 const rules = {
   cluster: (one: MySQLCluster, previous?: MySQLCluster) => validateCluster(one, previous),
@@ -67,7 +76,6 @@ function start(): void {
   void startServer();
 }
 
-/** The controller makes the certificate of a new installation: until it is there nobody can be answered. */
 /** What admission compares a new account, database or backup with. */
 function watchNeighbours(): void {
   const queries = WATCHED.map((kind) => ({

@@ -34,7 +34,7 @@ export const PART_IMAGES = {
    * Without one `node` runs them, and they come in ConfigMaps (api/wire/packages.ts).
    */
   porpoise: { variable: "PORPOISE_IMAGE", value: "image", standard: "" },
-  /** A Node.js for whom there is no image of ours: 22 or later, linked with glibc. */
+  /** Runs our programs if there is no Porpoise image: Node.js 22 or 24, linked with glibc (nodeVersion.ts). */
   node: {
     variable: "PORPOISE_NODE_IMAGE",
     value: "nodeImage",

@@ -1,6 +1,7 @@
 /** The options of an installation, from the environment. Pure. */
 import { isIP } from "node:net";
 import { imageOptions, readImages } from "../../api/mysql/images";
+import { findNodeVersionProblem } from "../../api/mysql/nodeVersion";
 import { METRICS_PORT, NEVER, WEBHOOK_PORT, type InstallOptions } from "./manifest";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -15,6 +16,8 @@ const NAMESPACE_NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
  * @throws on a value that cannot be one
  */
 export function readOptions(environment: Environment): InstallOptions {
+  const nodeProblem = findNodeVersionProblem(readImages(environment));
+  if (nodeProblem?.isFatal) throw new Error(nodeProblem.message);
   const clusterDomain = environment["PORPOISE_CLUSTER_DOMAIN"];
   return {
     ...imageOptions(environment),
