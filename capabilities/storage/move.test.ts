@@ -96,6 +96,29 @@ test("while one does not serve none is given up, and it is said what that waits 
   );
 });
 
+test("removing the class cancels a move and restores the volume templates", async () => {
+  const w = new World();
+  const templateClasses = () =>
+    VOTERS.map(
+      (name) => w.kube.find(`StatefulSet retail/${name}`).spec.volumeClaimTemplates[0].spec.storageClassName,
+    );
+  await w.ready({});
+  w.change(spec("fast"));
+  w.answer();
+  w.agents.members.set("shop-1", { ...w.agents.members.get("shop-1"), ready: false, phase: "is cloning" });
+  for (let run = 0; run < 8; run++) {
+    await w.run();
+    w.kubernetes();
+  }
+  expect(templateClasses()).toContain("fast");
+  w.change({ storage: {} });
+  w.answer();
+  expect([...(await w.settle()), ...(await w.settle())]).toEqual([]);
+  expect(w.givenUp).toEqual([]);
+  expect(templateClasses()).toEqual([undefined, undefined, undefined]);
+  expect(w.cluster().status?.phase).toBe("Ready");
+});
+
 test("a volume that a person has put on another class stays there", async () => {
   const w = new World();
   await w.ready(spec("slow"));

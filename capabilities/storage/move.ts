@@ -28,10 +28,12 @@ export function classFor({ spec }: Cluster, { storageClass, movesTo }: Volume): 
   return wanted !== undefined && wanted === movesTo && wanted !== storageClass ? wanted : undefined;
 }
 
-/** The class that somebody has asked for since the StatefulSet was made. */
-export function otherClass({ spec }: StatefulSet, { spec: { storage } }: Cluster): string | undefined {
-  const before = spec?.volumeClaimTemplates?.[0]?.spec?.storageClassName;
-  return storage.storageClass === before ? undefined : storage.storageClass;
+export const templateClassOf = ({ spec }: StatefulSet): string | undefined =>
+  spec?.volumeClaimTemplates?.[0]?.spec?.storageClassName;
+
+/** The class in the spec, if it has changed since the StatefulSet was created. */
+export function otherClass(set: StatefulSet, { spec: { storage } }: Cluster): string | undefined {
+  return storage.storageClass === templateClassOf(set) ? undefined : storage.storageClass;
 }
 
 export interface MoveSituation {

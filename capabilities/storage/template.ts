@@ -5,14 +5,14 @@
  */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
-import { isStopped, memberCluster } from "../cluster/cluster";
+import { isStopped, memberCluster, type Cluster } from "../cluster/cluster";
 import { isTemplateBehind } from "../cluster/dataClaim";
 import type { ObservedInstance } from "../cluster/instance";
 import { freeVolumes } from "../cluster/volumes";
 import { afterDisruption } from "../run/disruption";
 import type { Context } from "../run/context";
 import type { VolumeState } from "../run/observed";
-import { otherClass } from "./move";
+import { otherClass, templateClassOf } from "./move";
 import { refOf, type KubeObject, type StatefulSet } from "../../kube/objects";
 
 /** Lets go of one a run. Comes after the volumes were looked at. */
@@ -25,18 +25,44 @@ export async function renewTemplates(context: Context, volumes: readonly VolumeS
     const set = await kube.get<StatefulSet>(ref);
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) continue;
     const group = memberCluster(cluster, instance);
-    if (!isTemplateBehind(set, group)) continue;
-    const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace };
-    const stored = await kube.get<KubeObject>({ ...claim, name: names.dataVolume(instance.name) });
-    // A volume that still belongs to it might go with it.
-    if (stored === undefined || (await freeVolumes(kube, [set], [stored]))) return;
-    const movesTo = otherClass(set, group);
-    // First, and written down: the next template does not tell that the volume is to be exchanged.
-    if (movesTo !== undefined)
-      await kube.patch(refOf(stored), { metadata: { annotations: { [ANNOTATION.movesTo]: movesTo } } });
-    return kube.release(ref, set.metadata.uid);
+    if (await renewTemplate(context, set, group)) return;
   }
 }
+
+/** @returns false if the StatefulSet's volume template is up to date. */
+async function renewTemplate(
+  { kube, namespace }: Context,
+  set: StatefulSet,
+  group: Cluster,
+): Promise<boolean> {
+  const isBehind = isTemplateBehind(set, group);
+  const isClassRemoved = templateClassOf(set) !== undefined && group.spec.storage.storageClass === undefined;
+  if (!isBehind && !isClassRemoved) return false;
+  const name = names.dataVolume(set.metadata.name);
+  const claim = await kube.get<KubeObject>({
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    namespace,
+    name,
+  });
+  if (claim === undefined) return true;
+  // After a cancelled move, the next volume must not be created on the abandoned class.
+  const isCancelled = isClassRemoved && isMarkedForMove(claim);
+  if (!isBehind && !isCancelled) return false;
+  // A volume that the StatefulSet still owns could be deleted with it.
+  if (await freeVolumes(kube, [set], [claim])) return true;
+  const markClaim = (movesTo: string | null) =>
+    kube.patch(refOf(claim), { metadata: { annotations: { [ANNOTATION.movesTo]: movesTo } } });
+  const movesTo = otherClass(set, group);
+  // The move is recorded first, because the new template does not show that the volume must be replaced.
+  if (movesTo !== undefined) await markClaim(movesTo);
+  await kube.release(refOf(set), set.metadata.uid);
+  if (isCancelled) await markClaim(null);
+  return true;
+}
+
+const isMarkedForMove = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[ANNOTATION.movesTo] !== undefined;
 
 /** What somebody asked of its StatefulSet, or of its pod, would be forgotten. */
 const isAtRest = ({

@@ -153,7 +153,20 @@ const rows: Row[] = [
     name: "no class",
     previous: size("10Gi", "fast"),
     next: size("10Gi"),
-    says: ["spec.storage.storageClass: names none; got fast -> default. Name the class."],
+    says: [expect.stringContaining("Existing volumes keep their StorageClass.")],
+  },
+  {
+    name: "accepts naming the class that the only instance already uses",
+    previous: {
+      ...shop({ instances: 1 }),
+      status: {
+        volumes: [
+          { name: "data-shop-0-0", instance: "shop-0", has: "10Gi", wanted: "10Gi", storageClass: "fast" },
+        ],
+      },
+    },
+    next: shop({ instances: 1, storage: { storageClass: "fast" } }),
+    says: [],
   },
   {
     name: "another class, and nobody to copy from",

@@ -1,6 +1,6 @@
 /** Volumes grow, and nothing makes one smaller; for another class there are other volumes. */
 import { groupSpec, poolOf } from "../../api/plan/groups";
-import { volumesOf } from "../../api/plan/growth";
+import { dataVolumesIn, volumesOf } from "../../api/plan/growth";
 import { deletedVolumesOf, VOTERS, votersOf, type GroupName } from "../../api/kinds/members";
 import { withDefaults } from "../../api/kinds/mysqlcluster";
 import { advise, refuse, type Path, type Problem } from "../../api/kinds/problem";
@@ -78,16 +78,25 @@ export function validateDeletedVolumes({ next, previous }: Change): Problem[] {
   ];
 }
 
-/**
- * Each instance gets another volume and copies the others' data to it: that needs others. The default class
- * may be another one tomorrow, so it has to be named.
- */
-export function validateStorageClass({ next, previous }: Change): Problem[] {
+/** Removing a class stops a move in progress. It starts no move, because the default class can change. */
+export const adviseClassRemoved = (path: Path): Problem =>
+  advise(path, "Existing volumes keep their StorageClass. To move them to another class, name it.");
+
+/** Whether the status shows the instance's data volume on this class, so that naming it moves nothing. */
+export const hasVolumeOfClass = ({ previous }: Change, instance: string, storageClass: string): boolean =>
+  dataVolumesIn(previous?.status).some(
+    (one) => one.instance === instance && one.storageClass === storageClass,
+  );
+
+/** A move to another class rebuilds each instance from the others, so one instance must be dispensable. */
+export function validateStorageClass(change: Change): Problem[] {
+  const { next, previous } = change;
   const [before, after] = [previous?.spec.storage?.storageClass, next.spec.storage?.storageClass];
   if (previous === undefined || before === after) return [];
   const path = ["spec", "storage", "storageClass"];
   const got = `${before ?? "default"} -> ${after ?? "default"}`;
-  if (after === undefined) return [refuse(path, "names none", { got, remedy: "Name the class." })];
+  if (after === undefined) return [adviseClassRemoved(path)];
+  if (votersOf(next).every(({ name }) => hasVolumeOfClass(change, name, after))) return [];
   if (toleratedLosses(votersOf(next).length) > 0) return [];
   const remedy = "Set spec.instances: 3 first, or make a new cluster.";
   return [refuse(path, "no instance can be spared while it is rebuilt", { got, remedy })];
@@ -102,12 +111,11 @@ export function validatePoolStorage(change: Change): Problem[] {
     if (poolOf(before, name) === undefined) return [];
     const at: Path = ["spec", "readReplicas", i, "storage"];
     const [was, is] = [before, after].map((spec) => groupSpec(spec, name).storage.storageClass);
-    const named = { got: `${was} -> default`, remedy: "Name the class." };
     // Without a size of its own it has the instances', which is told there.
     const isOwn = storage?.size !== undefined || poolOf(before, name)?.storage?.size !== undefined;
     return [
       ...(isOwn ? sizeProblems(change, name, [...at, "size"]) : []),
-      ...(was === is || is !== undefined ? [] : [refuse([...at, "storageClass"], "names none", named)]),
+      ...(was === is || is !== undefined ? [] : [adviseClassRemoved([...at, "storageClass"])]),
     ];
   });
 }

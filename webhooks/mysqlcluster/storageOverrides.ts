@@ -8,6 +8,7 @@ import { groupSpec } from "../../api/plan/groups";
 import { dataVolumesIn } from "../../api/plan/growth";
 import { toleratedLosses } from "../../api/plan/quorum";
 import type { Change } from "./rule";
+import { adviseClassRemoved, hasVolumeOfClass } from "./storage";
 import { shrinkProblems } from "./storageShrink";
 
 export function validateOverriddenStorage(change: Change): Problem[] {
@@ -36,7 +37,8 @@ function changes(change: Change): Problem[] {
     (one) => own.has(one) && instanceOrdinals(before).includes(one),
   );
   const found = stay.flatMap((ordinal) => changesOf(change, ordinal));
-  return found.slice(0, 1);
+  const error = found.find(({ severity }) => severity === "error");
+  return error ? [error] : found.slice(0, 1);
 }
 
 function changesOf(change: Change, ordinal: number): Problem[] {
@@ -53,8 +55,8 @@ function changesOf(change: Change, ordinal: number): Problem[] {
     return shrinkProblems(change, { path, got, group: VOTERS, bytes });
   if (was.storageClass === is.storageClass) return [];
   const moves = `${name} ${was.storageClass ?? "default"} -> ${is.storageClass ?? "default"}`;
-  if (is.storageClass === undefined)
-    return [refuse(path, "names no StorageClass", { got: moves, remedy: "Name the class." })];
+  if (is.storageClass === undefined) return [adviseClassRemoved(path)];
+  if (hasVolumeOfClass(change, name, is.storageClass)) return [];
   if (toleratedLosses(votersOf(next).length) > 0) return [];
   const remedy = "Set spec.instances: 3 first, or make a new cluster.";
   return [refuse(path, "no instance can be spared while it is rebuilt", { got: moves, remedy })];

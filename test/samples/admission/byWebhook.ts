@@ -324,11 +324,6 @@ export const BY_WEBHOOK: readonly Case[] = [
     says: "spec.storage.storageClass: no instance can be spared while it is rebuilt; got default -> fast. Set spec.instances: 3 first, or make a new cluster.",
   },
   {
-    there: [cluster({ storage: { storageClass: "fast" } })],
-    patch: { spec: { storage: { storageClass: null } } },
-    says: "spec.storage.storageClass: names none; got fast -> default. Name the class.",
-  },
-  {
     create: cluster({ bootstrap: { restore: { backup: "nightly", to: { time: "2126-11-13T02:30:00Z" } } } }),
     says: "spec.bootstrap.restore.to.time: has not come yet; got 2126-11-13T02:30:00Z. Name a moment in the past, or latest: true.",
   },

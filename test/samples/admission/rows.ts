@@ -119,10 +119,6 @@ export const OF_CLUSTERS: readonly Row[] = [
     says: "spec.storage.storageClass: no instance can be spared while it is rebuilt; got default -> fast. Set spec.instances: 3 first, or make a new cluster.",
   },
   {
-    what: "no StorageClass where there was one",
-    says: "spec.storage.storageClass: names none; got fast -> default. Name the class.",
-  },
-  {
     what: "an older series of MySQL",
     says: "spec.version: cannot go back; got 9.7 -> 8.4. Restore an 8.4 backup.",
   },
