@@ -14,3 +14,10 @@ export const openshiftRights: Manifest = {
   roleRef: { apiGroup: GROUP, kind: "ClusterRole", name: "system:openshift:scc:nonroot-v2" },
   subjects: [MODULE, WATCHER].map((name) => ({ kind: "ServiceAccount", name, namespace: NAMESPACE })),
 };
+
+/** The same permission for all service accounts of a namespace that runs MySQL clusters. */
+export const buildNonRootBinding = (namespace: string): Manifest => ({
+  ...openshiftRights,
+  metadata: { name: OPENSHIFT, namespace },
+  subjects: [{ apiGroup: GROUP, kind: "Group", name: `system:serviceaccounts:${namespace}` }],
+});

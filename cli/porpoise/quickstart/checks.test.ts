@@ -7,6 +7,7 @@ const node = (name: string, over: Partial<NodeFacts> = {}): NodeFacts => ({
   takesPods: true,
   ...over,
 });
+const MINIKUBE = [{ name: "standard", isDefault: true, provisioner: "k8s.io/minikube-hostpath" }];
 const GOOD: ClusterFacts = {
   version: "v1.30.0",
   nodes: [node("a"), node("b"), node("c")],
@@ -22,6 +23,7 @@ test.each<[string, Partial<ClusterFacts>]>([
     "a control plane of another platform that takes no pods",
     { nodes: [node("a"), node("b", { platform: "linux/s390x", takesPods: false })] },
   ],
+  ["minikube's volumes on one node", { nodes: [node("a")], storageClasses: MINIKUBE }],
   ["a second run", { namespace: { isOurs: true } }],
 ])("goes on with %s", (_, over) => {
   expect(refusal({ ...GOOD, ...over })).toBeUndefined();
@@ -33,6 +35,7 @@ test.each<[string, Partial<ClusterFacts>, RegExp]>([
     { version: "v1.29.15+k3s1" },
     /^This Kubernetes is v1\.29\.15\+k3s1, .* 1\.30 or later: upgrade/,
   ],
+  ["minikube's volumes on several nodes", { storageClasses: MINIKUBE }, /make local-path the default/],
   ["no node", { nodes: [] }, /^No node .* takes pods/],
   ["cordoned nodes", { nodes: [node("a", { takesPods: false })] }, /^No node .* takes pods/],
   [

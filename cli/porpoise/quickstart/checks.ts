@@ -1,11 +1,17 @@
 /** Whether the quickstart can run in a cluster, and what it cannot show there. Pure. */
+import type { Capacity } from "./capacity";
 
 /** What a cluster is like, before anything is changed in it. */
 export interface ClusterFacts {
   /** "v1.33.1" */
   readonly version: string;
   readonly nodes: readonly NodeFacts[];
-  readonly storageClasses: readonly { readonly name: string; readonly isDefault: boolean }[];
+  readonly storageClasses: readonly {
+    readonly name: string;
+    readonly isDefault: boolean;
+    readonly provisioner?: string;
+  }[];
+  readonly isOpenShift: boolean;
   /** Of the quickstart's own name; absent = there is none. */
   readonly namespace?: { readonly isOurs: boolean };
 }
@@ -16,6 +22,7 @@ export interface NodeFacts {
   readonly platform: string;
   /** False when it is cordoned or has a taint that keeps pods away. */
   readonly takesPods: boolean;
+  readonly allocatable: Capacity;
 }
 
 /** Where the cluster shop is made: never beside somebody's own. */
@@ -27,7 +34,13 @@ const PLATFORMS: readonly string[] = ["linux/amd64", "linux/arm64"];
 
 /** Why the quickstart cannot run here, and what to do; undefined when it can. */
 export function refusal(facts: ClusterFacts): string | undefined {
-  return versionTrouble(facts) ?? nodeTrouble(facts) ?? storageTrouble(facts) ?? namespaceTrouble(facts);
+  return (
+    versionTrouble(facts) ??
+    nodeTrouble(facts) ??
+    storageTrouble(facts) ??
+    minikubeTrouble(facts) ??
+    namespaceTrouble(facts)
+  );
 }
 
 function versionTrouble({ version }: ClusterFacts): string | undefined {
@@ -56,6 +69,14 @@ function storageTrouble({ storageClasses }: ClusterFacts): string | undefined {
     return "This cluster has no StorageClass, so MySQL would get no volumes: install one, for example https://github.com/rancher/local-path-provisioner, and make it the default.";
   const names = storageClasses.map(({ name }) => name).join(", ");
   return `No StorageClass is the default (there are: ${names}), so MySQL would get no volumes: kubectl annotate storageclass ${first.name} storageclass.kubernetes.io/is-default-class=true`;
+}
+
+/** minikube's default volumes have no node affinity, and only root can write to them on additional nodes. */
+function minikubeTrouble({ nodes, storageClasses }: ClusterFacts): string | undefined {
+  const defaults = storageClasses.filter(({ isDefault }) => isDefault);
+  if (nodes.length < 2 || defaults.some(({ provisioner }) => provisioner !== "k8s.io/minikube-hostpath"))
+    return undefined;
+  return "minikube's default StorageClass does not work with more than one node: MySQL could not write to its volumes. Use one node, or make local-path the default: minikube addons enable storage-provisioner-rancher";
 }
 
 function namespaceTrouble({ namespace }: ClusterFacts): string | undefined {

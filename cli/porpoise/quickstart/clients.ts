@@ -4,6 +4,7 @@
  */
 import { names } from "../../../api/kinds/names";
 import type { Pod } from "../../../kube/objects";
+import { CLIENT_REQUESTS } from "./capacity";
 import { NAMESPACE } from "./checks";
 
 export const CLUSTER = "shop";
@@ -14,7 +15,7 @@ const LOGIN = "/login";
 /** A statement, on the host $1; nobody waits longer than an impatient application does. */
 const ASK = `export MYSQL_PWD="$(cat ${LOGIN}/password)"
 ask() {
-  timeout 2 mysql --connect-timeout=1 -h "$1" -u "$(cat ${LOGIN}/username)" -N -e "$2" "$(cat ${LOGIN}/database)" 2> /dev/null
+  timeout 2 mysql --default-character-set=utf8mb4 --connect-timeout=1 -h "$1" -u "$(cat ${LOGIN}/username)" -N -e "$2" "$(cat ${LOGIN}/database)" 2> /dev/null
 }`;
 
 /** Two writers; each row is tried once, and printed when it is acknowledged. */
@@ -58,7 +59,7 @@ const podOf = (name: string, image: string, script: string): Pod => ({
         name: CONTAINER,
         image,
         command: ["sh", "-c", script],
-        resources: { requests: { cpu: "50m", memory: "64Mi" }, limits: { cpu: "1", memory: "256Mi" } },
+        resources: { requests: CLIENT_REQUESTS, limits: { cpu: "1", memory: "256Mi" } },
         securityContext: {
           allowPrivilegeEscalation: false,
           readOnlyRootFilesystem: true,

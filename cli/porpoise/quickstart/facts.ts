@@ -1,27 +1,60 @@
 /** Reads what a Kubernetes cluster is like, and changes nothing in it. */
-import type { V1Node } from "@kubernetes/client-node";
-import type { KubeObject } from "../../../kube/objects";
+import type { V1Node, V1StorageClass } from "@kubernetes/client-node";
+import type { KubeObject, Pod } from "../../../kube/objects";
 import type { Api } from "../../plugin/frame/verb";
+import {
+  computePodRequests,
+  findCapacityProblem,
+  parseCapacity,
+  subtractCapacity,
+  type Capacity,
+} from "./capacity";
 import { NAMESPACE, OWN, type ClusterFacts, type NodeFacts } from "./checks";
 
 const DEFAULT_CLASS = /^storageclass\.(beta\.)?kubernetes\.io\/is-default-class$/;
 
 export async function readFacts(api: Api): Promise<ClusterFacts> {
-  const [version, nodes, classes, namespace] = await Promise.all([
+  const [version, apis, nodes, classes, namespace] = await Promise.all([
     api.read("/version") as Promise<{ readonly gitVersion?: string }>,
+    api.read("/apis") as Promise<{ readonly groups?: readonly { readonly name: string }[] }>,
     api.list<V1Node & KubeObject>({ apiVersion: "v1", kind: "Node" }),
-    api.list<KubeObject>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" }),
+    api.list<V1StorageClass & KubeObject>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" }),
     api.get({ apiVersion: "v1", kind: "Namespace", name: NAMESPACE }),
   ]);
   return {
     version: version.gitVersion ?? "",
+    isOpenShift: apis.groups?.some(({ name }) => name === "security.openshift.io") ?? false,
     nodes: nodes.map(nodeFacts),
-    storageClasses: classes.map(({ metadata: { name, annotations = {} } }) => ({
+    storageClasses: classes.map(({ metadata: { name, annotations = {} }, provisioner }) => ({
       name,
+      provisioner,
       isDefault: Object.entries(annotations).some(([key, is]) => DEFAULT_CLASS.test(key) && is === "true"),
     })),
     ...(namespace && { namespace: { isOurs: namespace.metadata.labels?.[OWN] === "true" } }),
   };
+}
+
+/**
+ * Returns why the quickstart's pods cannot be scheduled, if so. It reads one node's pods at a time and stops
+ * as soon as there is room, so that a large cluster is not listed in full.
+ */
+export async function checkCapacity(
+  api: Api,
+  nodes: readonly NodeFacts[],
+  isInstalled: boolean,
+): Promise<string | undefined> {
+  const free = new Map<string, Capacity>();
+  for (const { name, allocatable } of nodes.filter(({ takesPods }) => takesPods)) {
+    const pods = await api.list<Pod>({ apiVersion: "v1", kind: "Pod", fields: { "spec.nodeName": name } });
+    const requests = pods.flatMap(({ metadata, spec, status }) => {
+      const hasEnded = status?.phase === "Succeeded" || status?.phase === "Failed";
+      // The pods of an earlier quickstart are reused.
+      return spec && !hasEnded && metadata.namespace !== NAMESPACE ? [computePodRequests(spec)] : [];
+    });
+    free.set(name, requests.reduce(subtractCapacity, allocatable));
+    if (findCapacityProblem(free, isInstalled) === undefined) break;
+  }
+  return findCapacityProblem(free, isInstalled);
 }
 
 function nodeFacts({ metadata, spec, status }: V1Node & KubeObject): NodeFacts {
@@ -30,6 +63,7 @@ function nodeFacts({ metadata, spec, status }: V1Node & KubeObject): NodeFacts {
   return {
     name: metadata.name,
     platform: `${operatingSystem}/${architecture}`,
+    allocatable: parseCapacity(status?.allocatable),
     takesPods: spec?.unschedulable !== true && !keepsAway,
   };
 }

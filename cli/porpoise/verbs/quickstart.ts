@@ -3,6 +3,7 @@ import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { LABEL } from "../../../api/kinds/labels";
 import { API_VERSION, names } from "../../../api/kinds/names";
 import { refOf, type KubeObject, type Pod } from "../../../kube/objects";
+import { buildNonRootBinding } from "../../../scripts/install/openshift";
 import { clusterProgress } from "../../plugin/acts/clusters";
 import { follow } from "../../plugin/acts/follow";
 import { bad, goesOn, good } from "../../plugin/acts/progress";
@@ -11,14 +12,21 @@ import type { Switches } from "../../plugin/frame/switches";
 import { verb, type Api, type Call, type Verb } from "../../plugin/frame/verb";
 import { installedRelease, releaseText } from "../installation/release";
 import type { Product } from "../product";
+import { INSTANCE_REQUESTS } from "../quickstart/capacity";
 import { NAMESPACE, OWN, refusal, remark } from "../quickstart/checks";
 import { acknowledgedIn, CLUSTER, CONTAINER, lostRows, readersPod, writersPod } from "../quickstart/clients";
-import { factsText, readFacts } from "../quickstart/facts";
+import { checkCapacity, factsText, readFacts } from "../quickstart/facts";
 import { failOver, mysqldKilled, podDeleted } from "../quickstart/failures";
-import { SETTINGS } from "../settings";
+import { environmentOf, optionsOf, SETTINGS } from "../settings";
 import { installHere } from "./install";
 
-const SWITCHES = { ...SETTINGS } as const satisfies Switches;
+const SWITCHES = {
+  "skip-capacity-check": {
+    type: "boolean",
+    help: "continue even if the current nodes have no room for the pods",
+  },
+  ...SETTINGS,
+} as const satisfies Switches;
 type QuickstartCall = Call<typeof SWITCHES>;
 
 /** The nodes pull images, and somebody's storage makes volumes. */
@@ -40,19 +48,16 @@ async function run(call: QuickstartCall, product: Product): Promise<number> {
   const say = (line: string): void => output.lines([line]);
   const sinceMs = world.nowMs();
   const seconds = (): string => `${((world.nowMs() - sinceMs) / 1_000).toFixed(0)} s`;
-  const { api, context } = await connect();
-  const facts = await readFacts(api);
-  const reason = refusal(facts);
-  if (reason !== undefined) throw new Failure(reason);
-  say(`context ${context}: ${factsText(facts)}. Porpoise goes to pepr-system, a cluster to ${NAMESPACE}`);
-  const limits = remark(facts);
-  if (limits !== undefined) say(limits);
-  await bringPorpoise(call, api, product);
-  const labels = { [OWN]: "true" };
-  await api.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE, labels } });
-  const kind = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND };
-  const wanted = { ...kind, metadata: { name: CLUSTER, namespace: NAMESPACE }, spec: {} } as MySQLCluster;
-  await api.apply(wanted);
+  const { api } = await connect();
+  await prepareKubernetes(call, product);
+  const wanted: MySQLCluster = {
+    apiVersion: API_VERSION,
+    kind: MYSQLCLUSTER_KIND,
+    metadata: { name: CLUSTER, namespace: NAMESPACE },
+    spec: { resources: { requests: INSTANCE_REQUESTS } },
+  };
+  // The cluster of an earlier run keeps its size.
+  if (!(await api.get(refOf(wanted)))) await api.apply(wanted);
   const cancel = `kubectl delete namespace ${NAMESPACE}`;
   const made = await follow(call, wanted, { progressOf: clusterProgress, limitMs: READY_MS, cancel });
   if (!made) return EXIT.interrupted;
@@ -71,11 +76,26 @@ async function run(call: QuickstartCall, product: Product): Promise<number> {
   return EXIT.done;
 }
 
-/** Somebody's installation is taken as it is. */
-async function bringPorpoise(call: QuickstartCall, api: Api, product: Product): Promise<void> {
-  const installed = await installedRelease(api);
-  if (!installed) return installHere(call, call.switches, product);
-  call.output.lines([`Porpoise ${releaseText(installed)} is there, and stays as it is`]);
+/** Checks the Kubernetes cluster, installs Porpoise unless it is installed, and creates the namespace. */
+async function prepareKubernetes(call: QuickstartCall, product: Product): Promise<void> {
+  const say = (line: string): void => call.output.lines([line]);
+  const { "skip-capacity-check": skipsCapacityCheck, ...settings } = call.switches;
+  const options = optionsOf(environmentOf(settings, call.world.environment));
+  const { api, context } = await call.connect();
+  const [facts, installed] = await Promise.all([readFacts(api), installedRelease(api)]);
+  const reason =
+    refusal(facts) ??
+    (skipsCapacityCheck ? undefined : await checkCapacity(api, facts.nodes, Boolean(installed)));
+  if (reason !== undefined) throw new Failure(reason);
+  say(`context ${context}: ${factsText(facts)}. Porpoise goes to pepr-system, a cluster to ${NAMESPACE}`);
+  const limits = remark(facts);
+  if (limits !== undefined) say(limits);
+  const openshift = facts.isOpenShift || options.openshift;
+  if (installed) say(`Porpoise ${releaseText(installed)} is already installed and is left unchanged.`);
+  else await installHere(call, { ...settings, openshift }, product);
+  const labels = { [OWN]: "true" };
+  await api.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE, labels } });
+  if (openshift) await api.apply(buildNonRootBinding(NAMESPACE));
 }
 
 /** Of MySQL's own container: its nodes have it. */
