@@ -53,7 +53,7 @@ const SOURCES = [
 ];
 
 /** What the programs of pods are made of besides. */
-const PROGRAM_SOURCES = ["agent", "backup", "keyring", "images", "examples/import.sed"];
+const PROGRAM_SOURCES = ["agent", "backup", "keyring", "metrics", "proxy", "images", "examples/import.sed"];
 
 /** Pepr's own command; `npx pepr` is ours (pepr.ts). */
 export const peprCli = join("node_modules", "pepr", "dist", "cli.js");

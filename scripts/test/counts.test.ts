@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { countsOf, failuresOf, lastLine, summary } from "./counts";
+import { countsOf, failuresOf, lastLine, listSkipped, summary } from "./counts";
 
 const report = (numPassedTests: number, numFailedTests: number) => ({
   numPassedTests,
@@ -59,4 +59,15 @@ test("what failed is named with the beginning of what it said", () => {
   expect(found[0]).not.toContain("line 12");
   expect(found[1]).toBe("b.test.ts\n      cannot be loaded");
   expect(failuresOf(undefined)).toEqual([]);
+});
+
+test("the summary names and counts skipped tests", () => {
+  const assertionResults = [
+    { fullName: "adds", status: "passed" },
+    { fullName: "divides", status: "skipped" },
+  ];
+  const skipped = listSkipped({ ...report(1, 0), testResults: [{ name: "a.test.ts", assertionResults }] });
+  const result = { name: "unit", passed: 1, failed: 0, minutes: 1, skipped };
+  expect(summary([result], 1)[0]).toBe("SKIP  a.test.ts > divides");
+  expect(lastLine([result, result])).toBe("2 passed, 0 failed, 2 skipped");
 });

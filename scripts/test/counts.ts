@@ -8,6 +8,8 @@ export interface Counts {
 export interface Outcome extends Counts {
   /** What failed, for the end of the log, where one looks first. */
   readonly failures?: readonly string[];
+  /** The tests that did not run, as `file > title`. */
+  readonly skipped?: readonly string[];
 }
 
 /** A line of the summary. */
@@ -21,7 +23,6 @@ export interface VitestReport {
   readonly numPassedTests: number;
   readonly numFailedTests: number;
   readonly numFailedTestSuites: number;
-  readonly numPendingTests?: number;
   readonly testResults?: readonly {
     readonly name: string;
     /** Why the file could not be loaded. */
@@ -52,19 +53,29 @@ export function summary(results: readonly Result[], minutes: number): readonly s
   const line = (mark: string, name: string, took: number, rest = ""): string =>
     `${mark.padStart(4)}  ${name.padEnd(28)}${took.toFixed(1).padStart(6)} min${rest}`;
   return [
+    ...results.flatMap(({ skipped = [] }) => skipped.map((title) => `SKIP  ${title}`)),
     ...results.flatMap(({ failures = [] }) => failures.map((failure) => `FAIL  ${failure}`)),
-    ...results.map(({ name, passed, failed, minutes: took }) =>
-      line(failed > 0 ? "FAIL" : "ok", name, took, `  ${passed} passed, ${failed} failed`),
+    ...results.map((result) =>
+      line(result.failed > 0 ? "FAIL" : "ok", result.name, result.minutes, `  ${lastLine([result])}`),
     ),
     line("", "all", minutes),
   ];
 }
 
 /** The last line of each command. */
-export function lastLine(all: readonly Counts[]): string {
-  const sum = (pick: (counts: Counts) => number): number => all.reduce((total, one) => total + pick(one), 0);
-  return `${sum(({ passed }) => passed)} passed, ${sum(({ failed }) => failed)} failed`;
+export function lastLine(all: readonly Outcome[]): string {
+  const sum = (pick: (counts: Outcome) => number): number => all.reduce((total, one) => total + pick(one), 0);
+  const counts = `${sum(({ passed }) => passed)} passed, ${sum(({ failed }) => failed)} failed`;
+  const skippedCount = sum(({ skipped = [] }) => skipped.length);
+  return skippedCount === 0 ? counts : `${counts}, ${skippedCount} skipped`;
 }
+
+export const listSkipped = (report: VitestReport | undefined): readonly string[] =>
+  (report?.testResults ?? []).flatMap(({ name, assertionResults }) =>
+    assertionResults
+      .filter(({ status }) => status !== "passed" && status !== "failed")
+      .map(({ fullName }) => `${name} > ${fullName}`),
+  );
 
 /**
  * The lines of a failure's text that the summary repeats: enough to know the cause from the end of a long

@@ -1,7 +1,8 @@
 /** What the commands of docs/testing.md run, and what each part of it may take. */
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { countsOf, failuresOf, type Outcome, type VitestReport } from "./counts";
+import { NODE } from "../../images/node";
+import { countsOf, failuresOf, listSkipped, type Outcome, type VitestReport } from "./counts";
 import { lastWords } from "./evidence";
 import { ROOT, run, type Words } from "./run";
 import { seriesFiles, type SeriesProject } from "./series";
@@ -38,7 +39,7 @@ const script = (name: string, minutes: number, ...words: Words): Step =>
 function vitest(project: string, minutes: number, files: readonly string[] = []): Step {
   const report = join(ROOT, "out", "test", `${project}.json`);
   const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
-  const words: Words = [tool("node"), tool("vitest"), "run", "--project", project, ...reporters, ...files];
+  const words: Words = [NODE, tool("vitest"), "run", "--project", project, ...reporters, ...files];
   return {
     name: project,
     minutes,
@@ -48,7 +49,7 @@ function vitest(project: string, minutes: number, files: readonly string[] = [])
       const text = existsSync(report) ? readFileSync(report, "utf8") : undefined;
       const found = text === undefined ? undefined : (JSON.parse(text) as VitestReport);
       const failures = [...failuresOf(found), ...(END_TO_END.has(project) ? lastWords() : [])];
-      return { ...countsOf(found, code), failures };
+      return { ...countsOf(found, code), failures, skipped: listSkipped(found) };
     },
   };
 }
@@ -82,7 +83,7 @@ export const spelling = (...page: readonly string[]): Words => {
     "--issue-template",
     SPELT_WRONG,
   ];
-  return [tool("node"), tool("cspell"), "lint", ...options, ...page];
+  return [NODE, tool("cspell"), "lint", ...options, ...page];
 };
 
 const END_TO_END: ReadonlySet<string> = new Set(["e2e", "e2e-long", "changes"]);
@@ -92,6 +93,7 @@ const PARTS = {
   check: [
     command("types", 10, tool("tsc"), "--project", "."),
     command("types of the console's page", 10, tool("tsc"), "--project", "cli/console/page"),
+    command("types of simulator and fuzzer", 10, tool("tsc"), "--project", "test"),
     command("lint", 10, tool("oxlint")),
     command("format", 10, tool("oxfmt"), "--check", "--config", ".prettierrc.json", "**/*.{ts,tsx}"),
     command("spelling", 10, ...spelling()),
@@ -118,6 +120,7 @@ const PARTS = {
   installation: [vitest("installation", 60)],
   "e2e-long": [vitest("e2e-long", 90)],
   changes: [vitest("changes", 60)],
+  "first-steps": [vitest("first-steps", 90)],
   "faults-long": [command("drawn faults", 45, "make", "faults", "N=42", "SEED=7", "MEMBERS=3,2+witness,5")],
   "simulation-long": [command("simulation", 60, "make", "sim", "FROM=1")],
 } satisfies Record<string, readonly Step[]>;
@@ -133,6 +136,7 @@ const COMMANDS: Readonly<Record<string, readonly (keyof typeof PARTS)[]>> = {
   console: ["console"],
   installation: ["sandbox", "helm", "installation"],
   changes: ["sandbox", "helm", "changes"],
+  "first-steps": ["first-steps"],
   long: [
     "console",
     "sandbox",
@@ -141,6 +145,7 @@ const COMMANDS: Readonly<Record<string, readonly (keyof typeof PARTS)[]>> = {
     "installation",
     "e2e-long",
     "changes",
+    "first-steps",
     "faults-long",
     "simulation-long",
   ],

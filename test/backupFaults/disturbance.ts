@@ -36,6 +36,7 @@ export class Disturbance {
     } finally {
       this.over.abort();
       const failed = (await ends).find((end) => end.status === "rejected");
+      // oxlint-disable-next-line no-unsafe-finally -- A fault that could not be injected invalidates the result.
       if (failed) throw failed.reason;
     }
   }

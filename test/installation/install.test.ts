@@ -97,7 +97,7 @@ describe("an installation", () => {
     // As the page has it after each way of applying them.
     await follow("kubectl", "pod-security");
     const [admission] = manifestsFor({}).filter(({ kind }) => kind === "Deployment");
-    const { template } = admission?.["spec"] as { template: { spec: { containers: object[] } } };
+    const { template } = admission["spec"] as { template: { spec: { containers: object[] } } };
     const pod = (spec: object) =>
       JSON.stringify({
         apiVersion: "v1",

@@ -133,7 +133,10 @@ describe("elections", () => {
     const { sim, leader, f1 } = healthyCluster();
     const { term } = leader.durable;
     for (const { name } of sim.members)
-      if (name !== f1.name) (sim.network.block(name, f1.name), sim.network.block(f1.name, name));
+      if (name !== f1.name) {
+        sim.network.block(name, f1.name);
+        sim.network.block(f1.name, name);
+      }
     sim.run(4_000);
     sim.network.heal();
     settle(sim);

@@ -30,7 +30,8 @@ class Server extends FakeKube {
 
   caBundle(): string | undefined {
     const stored = this.find<Manifest & KubeObject>("ValidatingWebhookConfiguration pepr-porpoise");
-    return (stored?.["webhooks"] as { clientConfig: { caBundle?: string } }[])[0]?.clientConfig.caBundle;
+    return (stored?.["webhooks"] as { clientConfig: { caBundle?: string } }[] | undefined)?.[0]?.clientConfig
+      .caBundle;
   }
 }
 

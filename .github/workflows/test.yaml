@@ -1,0 +1,46 @@
+# Pull requests run the same make targets as a contributor. The long tests run weekly.
+name: test
+on:
+  pull_request:
+  push:
+    branches: [main]
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
+permissions:
+  contents: read
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+jobs:
+  make:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        target: ${{ fromJSON(github.event_name == 'schedule' && '["long"]' || '["check unit", "test"]') }}
+    # The sandbox needs Debian 12 and root. containerd cannot keep its overlays on the container's own file system.
+    container:
+      image: node:24-bookworm@sha256:3a09aa6354567619221ef6c45a5051b671f953f0a1924d1f819ffb236e520e6b
+      options: --privileged --cgroupns=host --init --volume /tmp
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with:
+          persist-credentials: false
+          # The upgrade tests build earlier releases from the history.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory '*'
+      - uses: actions/setup-go@v5.5.0
+        with:
+          go-version: "1.26"
+          cache: false
+      - if: matrix.target == 'long'
+        run: apt-get update -q && apt-get install -qy chromium maven
+      # CI is cleared because it imposes the time limit of `make test` on every target.
+      - run: CI='' PORPOISE_CACHE="$RUNNER_TEMP/porpoise" make ${{ matrix.target }}
+      - if: failure()
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: out-${{ strategy.job-index }}
+          path: out
