@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 
 /** What a test may take at most: it tells broken from slow, on a machine that is four times slower, too. */
-const MOST = { unit: 60_000, process: 600_000, endToEnd: 900_000 } as const;
+const MOST = { unit: 60_000, process: 600_000, endToEnd: 900_000, coldStart: 3_600_000 } as const;
 
 const PROCESS = { testTimeout: MOST.process, isolate: false, globalSetup: ["test/process/setup.ts"] };
 const END_TO_END = { testTimeout: MOST.endToEnd, globalSetup: ["test/e2e/setup.ts"] };
@@ -42,6 +42,7 @@ export default defineConfig({
       oneByOne("installation", ["test/{installation,chaos}/*.test.ts"], { testTimeout: MOST.process }),
       oneByOne("e2e", ["test/e2e/*.test.ts"], END_TO_END),
       oneByOne("e2e-long", ["test/e2e/long/*.test.ts"], END_TO_END),
+      oneByOne("first-steps", ["test/firstSteps/*.test.ts"], { testTimeout: MOST.coldStart }),
       oneByOne("changes", ["test/e2e/changes/*.test.ts"], END_TO_END),
     ],
   },

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import * as path from "node:path";
+import { PORPOISE_VERSION } from "../api/generated/version";
 import { AGENT_PORT, HEALTH_PORT, MYSQL_PORT } from "../api/wire/agent";
 import { instanceHost, names } from "../api/kinds/names";
 import { POD_ENV, POD_PATHS, type EncryptionEnv } from "../api/wire/paths";
@@ -120,7 +121,7 @@ export function readEnv(env: Variables): AgentEnv {
     dataless: readRole(env[POD_ENV.role]) === "witness",
     topology: readTopology(env[POD_ENV.topology]),
     bundle: env["PORPOISE_AGENT_BUNDLE"] || undefined,
-    version: env["PORPOISE_VERSION"] ?? "0.1.0",
+    version: env["PORPOISE_VERSION"] ?? PORPOISE_VERSION,
   };
 }
 

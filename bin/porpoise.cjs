@@ -6,10 +6,7 @@ const { basename, join } = require("node:path");
 const isPlugin = basename(process.argv[1]).startsWith("kubectl");
 const source = join(__dirname, "..", isPlugin ? "cli/plugin/main.ts" : "scripts/porpoise.ts");
 if (existsSync(source)) {
-  require("tsx/cjs");
-  // For what is imported while it runs.
-  require("tsx/esm/api").register();
-  require(source);
+  require("./runSource.cjs")(source);
 } else {
   require("../dist/cli/program.js");
 }

@@ -10,6 +10,7 @@ import { load } from "js-yaml";
 import { format } from "prettier";
 import { CONTROLLER_RIGHTS } from "../capabilities/rights";
 import { ADMISSION_RIGHTS } from "../webhooks/common/source";
+import { version } from "../package.json";
 import { monitoringFiles } from "./generate/monitoring";
 import { withRules } from "./generate/packageRules";
 import { rbacPage } from "./generate/rbac";
@@ -36,6 +37,10 @@ export async function generated(): Promise<ReadonlyMap<string, string>> {
     );
   }
   files.set("api/generated/time-zones.json", timeZones());
+  files.set(
+    "api/generated/version.ts",
+    `// Generated from package.json by "make generate".\nexport const PORPOISE_VERSION = "${version}";\n`,
+  );
   files.set("docs/api.md", await format(referenceOf(inOrder(crds)), { parser: "markdown" }));
   const prose = { parser: "markdown", proseWrap: "always", printWidth: 110 } as const;
   const rights = { controller: CONTROLLER_RIGHTS, admission: ADMISSION_RIGHTS };

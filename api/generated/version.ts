@@ -1,0 +1,2 @@
+// Generated from package.json by "make generate".
+export const PORPOISE_VERSION = "0.4.0";
