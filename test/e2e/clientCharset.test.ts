@@ -6,8 +6,12 @@ import { NAMESPACE, scenario, wholeShop } from "./shop";
 
 scenario("a plain mysql client in the pod uses utf8mb4", async () => {
   await wholeShop();
-  const client = `MYSQL_PWD=$(cat ${POD_PATHS.secrets}/root/password) mysql -u root -N`;
-  const exec = ["-n", NAMESPACE, "exec", "-i", "shop-0-0", "-c", "mysql", "--", "sh", "-c", client];
+  const password = `export MYSQL_PWD=$(cat ${POD_PATHS.secrets}/root/password)`;
+  const exec = ["-n", NAMESPACE, "exec", "-i", "shop-0-0", "-c", "mysql", "--", "sh", "-c"];
   const input = "SELECT @@character_set_client, HEX(CONVERT('é😀' USING utf8mb4))";
-  expect(await kubectl(exec, { input })).toBe("utf8mb4\tC3A9F09F9880\n");
+  // The second form stands for an image that lacks the C.UTF-8 locale.
+  for (const client of ["mysql", "LANG=C mysql"]) {
+    const output = await kubectl([...exec, `${password}; ${client} -u root -N`], { input });
+    expect(output, client).toBe("utf8mb4\tC3A9F09F9880\n");
+  }
 });
