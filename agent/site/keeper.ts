@@ -167,7 +167,8 @@ export class SiteKeeper {
   private tick(): void {
     const term = this.events.openTerm();
     if (term === undefined || term !== this.term) return;
-    if ((this.phase === undefined && !isOneOfTwo(this.server)) || this.looking) return;
+    // A source has a phase as soon as the controller has read its GTIDs, but no table to poll.
+    if ((!this.isClosed && !isOneOfTwo(this.server)) || this.looking) return;
     this.looking = true;
     void this.inTurn(() => this.look())
       .then(
