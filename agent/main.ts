@@ -7,6 +7,7 @@ import { errorText } from "../api/kinds/errorText";
 import type { FencedInstance, Intent } from "../api/wire/intent";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import { startAgent } from "./startup";
+import { writeClientOptions } from "./clientOptions";
 import { hostOf, readEnv, type AgentEnv } from "./env";
 import { fenceOf, obeyFence } from "./fence/fence";
 import { fencedApi, fencedProbes, mysqldIsOff } from "./fence/fencedMember";
@@ -80,6 +81,7 @@ async function main(): Promise<void> {
   };
   process.on("uncaughtException", fatal);
   process.on("unhandledRejection", fatal);
+  await writeClientOptions(env.paths.run, log);
   const exchanged = await finishSwap(env.paths, () => endMysqld(env.paths.supervisorSocket), {
     afterMove: (order) => keepLogKeys(env, order, log),
   });
