@@ -133,8 +133,57 @@ describe("promote", () => {
     w.ask("again", { type: "promote", promote: { checkOnly: true } });
     await w.run();
     expect(w.status("again")).toMatchObject({ phase: "Failed", result: "binlog_format is MIXED." });
-    expect(asked.map((request) => request.do)).toEqual(["ask", "ask"]);
+    expect(asked.map((request) => request.do)).toEqual(["ask", "await", "ask", "await"]);
   });
+
+  const MISSING = "aaaaaaaa-0000-4000-8000-000000000001:7-9";
+  const problem = "transaction 7 failed with error 1101";
+  const BROKEN: SiteStatus = {
+    ...FOLLOWS,
+    isCurrent: false,
+    problem,
+    hasApplierError: true,
+    missingGtids: MISSING,
+  };
+
+  test("the check fails when GTIDs are missing, even if the agent reports that it is current", async () => {
+    outside = { ...OPEN, gtids: MISSING };
+    w.ask("act", { type: "promote", promote: { checkOnly: true } });
+    await w.run();
+    expect(w.status("act")).toMatchObject({ phase: "Failed", result: expect.stringContaining(MISSING) });
+  });
+
+  test("an applier error sets the condition Stalled until it is resolved", async () => {
+    site(BROKEN);
+    await w.run();
+    expect(w.condition("Stalled")).toEqual({
+      status: "True",
+      reason: "Broken",
+      message: expect.stringContaining(problem),
+    });
+    site(FOLLOWS);
+    await w.run();
+    expect(w.condition("Stalled").status).toBe("False");
+  });
+
+  test.each([false, true])(
+    "a forced promotion names what is missing (acceptDataLoss: %s)",
+    async (acceptDataLoss) => {
+      site(BROKEN);
+      outside = { ...OPEN, isWritable: false };
+      w.ask("act", { type: "promote", promote: { mode: "forced", acceptDataLoss } });
+      await w.run();
+      await w.run();
+      site({ phase: "writes", epoch: 1 });
+      await w.run();
+      expect(w.status("act")).toMatchObject({
+        phase: acceptDataLoss ? "Succeeded" : "Failed",
+        result: expect.stringContaining(
+          `3 transactions (${MISSING}). Replication stopped because ${problem}.`,
+        ),
+      });
+    },
+  );
 
   test("by force only where no server takes writes, and the loss is accepted", async () => {
     const force = async (name: string, acceptDataLoss: boolean): Promise<string | undefined> => {
@@ -147,6 +196,7 @@ describe("promote", () => {
     expect(await force("asks", false)).toMatch(/What may be lost/);
     expect(asked.map((request) => request.do)).not.toContain("take");
     await force("takes", true);
+    await w.run();
     expect(asked.at(-1)).toEqual({ do: "take", epoch: 1 });
   });
 });

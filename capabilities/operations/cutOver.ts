@@ -5,12 +5,14 @@
  */
 import { errorText } from "../../api/kinds/errorText";
 import { outsideName } from "../../api/kinds/outside";
+import { countGtid, formatGtidSet, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import { WANTED_MS, type SiteAnswer, type SiteRequest } from "../../api/wire/site";
 import { clusterRef, ownLeader } from "../run/otherCluster";
 import {
   beforeOf,
   cancelled,
   failed,
+  recorded,
   succeeded,
   type Decision,
   type Procedure,
@@ -20,10 +22,18 @@ import { lossOf } from "./lostSite";
 import type { RecordStatus, StepNow } from "./record";
 
 const CUT = "cut over";
+/** How long a check waits for the transactions that the source had when the check began. */
+const CATCH_UP_MS = 5_000;
+/** The longest GTID set that is printed in full. */
+const GTIDS_SHOWN_MAX = 200;
 
 type Effect = "check" | "wait" | "force" | "stop" | "finish";
 
-const step = (phase: StepNow["phase"]): readonly StepNow[] => [{ name: CUT, phase }];
+const step = (phase: StepNow["phase"], loss?: string): readonly StepNow[] => [
+  { name: CUT, phase, message: loss },
+];
+/** What a forced promotion gives up. Nobody can tell any more once the cluster takes writes. */
+const recordedLoss = (situation: Situation): string | undefined => recorded(situation, CUT)?.message;
 const sourceOf = (situation: Situation): string => beforeOf(situation, "outside") ?? "";
 const takesWrites = ({ members }: Situation): boolean => members.leader?.site?.phase === "writes";
 
@@ -38,7 +48,7 @@ export const cutOver: Procedure<object, Effect> = {
     const { checkOnly, mode } = situation.operation.spec.promote ?? {};
     if (checkOnly === true) return { steps: step("Running"), effect: "check" };
     if (takesWrites(situation)) return done(situation);
-    return { steps: step("Running"), effect: mode === "forced" ? "force" : "wait" };
+    return { steps: step("Running", recordedLoss(situation)), effect: mode === "forced" ? "force" : "wait" };
   },
   isWhole: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
   cancel: (situation) =>
@@ -51,7 +61,9 @@ export const cutOver: Procedure<object, Effect> = {
     const { leader } = situation.members;
     const own = leader && ownLeader(context, leader.name);
     const unanswered = (why: string): Decision<Effect> =>
-      effect === "stop" ? { steps: step("Failed"), end: unsure(situation, why) } : waits(why);
+      effect === "stop"
+        ? { steps: step("Failed"), end: unsure(situation, why) }
+        : waits(why, recordedLoss(situation));
     if (!own) return unanswered("a primary here");
     return carryOut(effect, { situation, order: (request) => own.order(request) }).catch((error: unknown) =>
       unanswered(`its primary: ${errorText(error)}`),
@@ -59,14 +71,19 @@ export const cutOver: Procedure<object, Effect> = {
   },
 };
 
-const waits = (waitsFor: string): Decision<Effect> => ({ steps: step("Running"), waitsFor });
+const waits = (waitsFor: string, loss?: string): Decision<Effect> => ({
+  steps: step("Running", loss),
+  waitsFor,
+});
 
 function done(situation: Situation): Decision<Effect> {
   const { name } = situation.cluster.metadata;
+  const loss = recordedLoss(situation);
+  const lost = loss === undefined ? "" : ` What may be lost: ${loss}`;
   const end = succeeded(
-    `${name} takes writes, and follows ${sourceOf(situation)} no longer. Leave that server closed; for a way back let it follow now (docs/move-in.md).`,
+    `${name} takes writes, and follows ${sourceOf(situation)} no longer. Leave that server closed; for a way back let it follow now (docs/move-in.md).${lost}`,
   );
-  return { steps: step("Succeeded"), effect: "finish", end };
+  return { steps: step("Succeeded", loss), effect: "finish", end };
 }
 
 interface Acting {
@@ -76,7 +93,7 @@ interface Acting {
 
 async function carryOut(effect: Exclude<Effect, "finish">, acting: Acting): Promise<Decision<Effect>> {
   const { situation, order } = acting;
-  if (effect === "check") return checked(situation, await order({ do: "ask", check: true }));
+  if (effect === "check") return check(acting);
   if (effect === "force") return force(acting);
   const { status, outside, missing } = await order({
     do: "cutOver",
@@ -88,7 +105,7 @@ async function carryOut(effect: Exclude<Effect, "finish">, acting: Acting): Prom
   if (outside?.open !== undefined) return waits(outside.open);
   return waits(
     missing > 0
-      ? `the rest to be executed: it is ${status.lagMs ?? 0} ms behind`
+      ? `the rest to be executed: at least ${missing} transactions`
       : `${sourceOf(situation)} to commit nothing for a moment`,
   );
 }
@@ -107,17 +124,32 @@ const unsure = (situation: Situation, why: string): Decision["end"] =>
     `Ended while it waited for ${why}. Open ${sourceOf(situation)} again only when status.replicaOf.state is Following, and not within ${WANTED_MS / 1_000} s.`,
   );
 
-function checked(situation: Situation, { status, outside }: SiteAnswer): Decision<Effect> {
-  const { obstacles = [], notes = [], open } = outside ?? {};
+/** Compares GTID sets, because one reading of the channel's state can look healthy when it is not. */
+async function check({ situation, order }: Acting): Promise<Decision<Effect>> {
+  const { outside, status: before } = await order({ do: "ask", check: true });
+  const { obstacles = [], notes = [], open, gtids = "" } = outside ?? {};
+  const { status, gtids: executed } = await order({ do: "await", gtids, forMs: CATCH_UP_MS });
+  const problem = status.problem ?? before.problem;
   const all = [
-    ...(status.problem === undefined ? [] : [`It does not follow: ${status.problem}.`]),
+    ...(problem === undefined ? [] : [`It does not follow: ${problem}.`]),
+    ...describeMissing(gtids, executed),
     ...obstacles,
   ];
   if (all.length > 0) return { steps: step("Skipped"), end: failed(all.join(" "), "Refused") };
-  const behind = `It is ${status.lagMs ?? 0} ms behind; verify compares all rows with that server.`;
+  const behind = `It has executed everything that ${sourceOf(situation)} had when the check began; verify compares all rows with that server.`;
   const next = open === undefined ? [] : [`A promote would wait for ${open}.`];
   const result = [`${situation.cluster.metadata.name} can take the writes.`, behind, ...next, ...notes];
   return { steps: step("Skipped"), end: succeeded(result.join(" ")) };
+}
+
+function describeMissing(source: string, executed: string): string[] {
+  const missing = subtractGtid(parseGtidSet(source), parseGtidSet(executed));
+  if (missing.size === 0) return [];
+  const text = formatGtidSet(missing);
+  const shown = text.length > GTIDS_SHOWN_MAX ? `${text.slice(0, GTIDS_SHOWN_MAX)}…` : text;
+  return [
+    `After ${CATCH_UP_MS / 1_000} s it still lacks at least ${countGtid(missing)} transactions of the source (${shown}). Keep the source open, and check again when the cluster has caught up.`,
+  ];
 }
 
 async function force({ situation, order }: Acting): Promise<Decision<Effect>> {
@@ -127,18 +159,20 @@ async function force({ situation, order }: Acting): Promise<Decision<Effect>> {
     steps: step("Skipped"),
     end: failed(why, "Refused"),
   });
-  const { status, outside, missing } = await order({ do: "ask", check: false });
-  if (status.phase !== "follows" || !members.leader) return waits("it to open");
+  const { status, outside, gtids } = await order({ do: "ask", check: false });
+  if (status.phase !== "follows" || !members.leader) return waits("it to open", recordedLoss(situation));
   if (outside?.isWritable === true)
     return refused(`${source} answers, and takes writes: nothing need be lost. Promote without force.`);
+  const site = { ...status, missingGtids: [status.missingGtids, outside?.gtids].join(",") };
+  const loss = lossOf({ ...members.leader, executed: gtids, site }, { answers: [] }, now);
   if (operation.spec.promote?.acceptDataLoss !== true) {
-    const known = missing > 0 ? ` Known to be missing: at least ${missing} transactions.` : "";
-    const loss = `${lossOf(members.leader, { answers: [] }, now)}${known}`;
     const how = `Nobody here can keep ${source} closed if it returns. Ask again with acceptDataLoss: true.`;
     return refused(`${cluster.metadata.name} can take the writes. What may be lost: ${loss} ${how}`);
   }
+  if (recordedLoss(situation) === undefined) return waits("the loss to be recorded", loss);
   const taken = await order({ do: "take", epoch: status.epoch + 1 });
   return waits(
     taken.missing === 0 ? "it to open" : `it to execute ${taken.missing} transactions that have arrived`,
+    loss,
   );
 }
