@@ -20,6 +20,8 @@ import { SiteFeed } from "./siteFeed";
 const SERVER_ID = 4_294_967_294;
 /** The receiver tries again by itself after any other error; after this one it would not. */
 const PURGED = 1236;
+/** Beyond this the oldest is closed. Refusing the newest would let idle connections lock the replica out. */
+const UNAUTHENTICATED_MAX = 64;
 
 export interface Around {
   readonly signal: AbortSignal;
@@ -31,15 +33,18 @@ interface Link {
   /** Of another cluster. */
   readonly feed: SiteFeed | undefined;
   readonly log: OutsideLog;
+  /** Connections that have not logged in yet, oldest first. */
+  readonly unauthenticated: Set<Socket>;
 }
 
 /** Resolves with the signal. */
 export async function runLink(config: LinkConfig, { signal, log }: Around): Promise<void> {
   const feed = "outside" in config ? undefined : new SiteFeed(config);
-  const link = { uuid: randomUUID(), feed, log: new OutsideLog() };
+  const link = { uuid: randomUUID(), feed, log: new OutsideLog(), unauthenticated: new Set<Socket>() };
   const sockets = new Set<Socket>();
   const listener = createServer((socket) => {
     sockets.add(socket);
+    limitUnauthenticated(link.unauthenticated, socket);
     socket.setNoDelay(true);
     socket.on("error", () => undefined);
     socket.on("close", () => sockets.delete(socket));
@@ -58,12 +63,27 @@ export async function runLink(config: LinkConfig, { signal, log }: Around): Prom
   for (const socket of sockets) socket.destroy();
 }
 
-async function serve(socket: Socket, config: LinkConfig, { uuid, feed, log }: Link): Promise<void> {
+function limitUnauthenticated(sockets: Set<Socket>, newest: Socket): void {
+  sockets.add(newest);
+  newest.on("close", () => sockets.delete(newest));
+  const [oldest] = sockets;
+  if (!oldest || sockets.size <= UNAUTHENTICATED_MAX) return;
+  sockets.delete(oldest);
+  oldest.destroy();
+}
+
+async function serve(
+  socket: Socket,
+  config: LinkConfig,
+  { uuid, feed, log, unauthenticated }: Link,
+): Promise<void> {
   const gone = new AbortController();
   socket.on("close", () => gone.abort(new Error("the receiver has left")));
   const questions = new Questions(config, feed, log.committed);
   const server = { uuid, id: SERVER_ID, seconds: 0, ask: (text: string) => questions.answer(text) };
-  const asked = await receive(socket, config.own, server).finally(() => questions.close());
+  const asked = await receive(socket, config.own, server, () => unauthenticated.delete(socket)).finally(() =>
+    questions.close(),
+  );
   if (asked === undefined) return;
   const { socket: to, known } = asked;
   to.on("close", () => gone.abort(new Error("the receiver has left")));

@@ -16,6 +16,7 @@ import {
   greeting,
   OK,
   oneValue,
+  PACKET_MAX,
   packets,
   passwordOf,
   refusal,
@@ -26,8 +27,8 @@ import { answerTo, type Server } from "./statements";
 
 /** MySQL's own of a login that fails. */
 const ACCESS_DENIED = 1045;
-/** A receiver never sends more at once than the set that it has. */
-const PAYLOAD_MAX = 16 * 2 ** 20;
+/** A TLS request has 32 bytes. This also fits a plain-text login, which is refused with a reason. */
+const FIRST_PACKET_MAX = 4_096;
 /** For each word of a receiver, until it has asked for the log. */
 const SILENT_MS = 60_000;
 
@@ -47,15 +48,17 @@ export async function receive(
   socket: Socket,
   own: LinkConfig["own"],
   server: Server,
+  onAuthenticated?: () => void,
 ): Promise<Asked | undefined> {
   socket.write(packets(0, [greeting("9.7.4-link")]));
-  const first = await readPacket(socket);
+  const first = await readPacket(socket, FIRST_PACKET_MAX);
   if (!wantsTls(first.payload)) {
     socket.end(packets(first.number + 1, [refusal(ACCESS_DENIED, "a link is reached by TLS alone")]));
     throw new Error("a client without TLS");
   }
   const secured = await secure(socket, own.tls);
   await logIn(secured, own.account);
+  onAuthenticated?.();
   const known = await answerUntilDump(secured, server);
   return known && { socket: secured, known };
 }
@@ -121,20 +124,26 @@ function setIn(payload: Buffer): GtidSet {
   return previousGtids(payload.subarray(at + 4, at + 4 + payload.readUInt32LE(at)));
 }
 
-async function readPacket(socket: Socket): Promise<Packet> {
+/** A packet of PACKET_MAX bytes continues in the next one, and no replica sends that much. */
+async function readPacket(socket: Socket, maxBytes = PACKET_MAX - 1): Promise<Packet> {
   const head = await readBytes(socket, 4);
   const length = head.readUIntLE(0, 3);
-  if (length === 0 || length >= PAYLOAD_MAX) throw new Error("the client sends what is no login of MySQL");
+  if (length === 0 || length > maxBytes) throw new Error("the client sends what is no login of MySQL");
   return { number: head.readUInt8(3), payload: await readBytes(socket, length) };
 }
 
+/** Takes partial data out of the stream: otherwise "readable" fires again at once and starves the event loop. */
 async function readBytes(socket: Socket, count: number): Promise<Buffer> {
-  for (;;) {
-    const bytes = socket.read(count) as Buffer | null;
-    if (bytes?.length === count) return bytes;
-    if (bytes !== null || socket.readableEnded || socket.destroyed) throw new Error("the client has left");
-    await moreFrom(socket);
+  const chunks: Buffer[] = [];
+  for (let left = count; left > 0;) {
+    const chunk = socket.read(Math.min(left, socket.readableLength)) as Buffer | null;
+    if (chunk !== null) {
+      chunks.push(chunk);
+      left -= chunk.length;
+    } else if (socket.readableEnded || socket.destroyed) throw new Error("the client has left");
+    else await moreFrom(socket);
   }
+  return Buffer.concat(chunks);
 }
 
 /** Until something has come, or nothing will. @throws Error when the client says nothing */
