@@ -104,6 +104,9 @@ function obstacleOf(account: FoundAccount, { owner }: Destination): string | und
   if (row === undefined) return `It has no account ${name}.`;
   if (row["User_attributes"]?.includes("Restrictions") === true)
     return `${name} has partial revokes, and would gain rights here: leave it out, and declare a MySQLUser.`;
+  // The hash becomes part of a statement, and the source can answer HEX() with any text.
+  if (!/^([0-9a-f]{2})*$/i.test(row["hash"] ?? ""))
+    return `The source returned a password hash for ${name} that is not hexadecimal: leave it out, and declare a MySQLUser.`;
   const isKnown = row["plugin"] === PLUGIN && row["hash"] !== "";
   return isKnown || password !== undefined || isLocked(account)
     ? undefined

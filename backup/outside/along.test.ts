@@ -15,6 +15,7 @@ const API: FoundAccount = {
 test.each<[Partial<FoundAccount>, string]>([
   [{ name: "root@%" }, "The name of root@% is taken here"],
   [{ name: "app@10.%" }, "The name of app@10.% is taken here"],
+  [{ row: { ...API.row, hash: "2441, other@localhost" } }, "not hexadecimal"],
   [{ row: undefined }, "It has no account api@%"],
   [{ row: { plugin: "mysql_native_password", hash: "2A" } }, "into the Secret as password-api"],
   [{ row: { ...API.row, User_attributes: '{"Restrictions": []}' } }, "partial revokes"],
