@@ -3,6 +3,7 @@ import https from "node:https";
 import { createSecureContext } from "node:tls";
 import type { AccountsReport } from "../api/wire/accountsReport";
 import type { PasswordsAnswer, ToldPasswords } from "../api/wire/passwords";
+import type { UpgradeFinding } from "../api/wire/upgradeCheck";
 import type { VerifyReport, VerifyRequest } from "../api/wire/verification";
 import type { WantedAccounts } from "../api/wire/users";
 import { AGENT_PORT } from "../api/wire/agent";
@@ -77,7 +78,7 @@ export interface Agents {
    * What of the member's accounts and data a MySQL of that series no longer has, a phrase each. @throws
    * OldAgent
    */
-  goneIn(address: AgentAddress, credentials: Credentials, series: string): Promise<readonly string[]>;
+  goneIn(address: AgentAddress, credentials: Credentials, series: string): Promise<readonly UpgradeFinding[]>;
   /**
    * After the loss of a majority: what this member could go on with alone, and what may be lost by it. A
    * refusal is an answer, with the reason.
@@ -219,13 +220,19 @@ export class HttpAgents implements Agents {
     return told(address, "restore", () => readRestoreAnswer(status, body));
   }
 
-  async goneIn(address: AgentAddress, credentials: Credentials, series: string): Promise<readonly string[]> {
+  async goneIn(
+    address: AgentAddress,
+    credentials: Credentials,
+    series: string,
+  ): Promise<readonly UpgradeFinding[]> {
     const path = `/v1/gone/${encodeURIComponent(series)}`;
     const request = { method: "GET", path, timeoutMs: ACT_TIMEOUT_MS, alsoFine: [404] };
     const { status, body } = await this.call(address, credentials, request);
     if (status === 404) throw new OldAgent(`the agent of ${address.host} is of an older release`);
     if (status === 409) throw new Error(reasonIn(body) ?? "the agent could not look");
-    return told(address, "what is gone", () => readGoneAnswer(body).gone);
+    const { findings } = told(address, "what is gone", () => readGoneAnswer(body));
+    if (!findings) throw new OldAgent(`the agent of ${address.host} is of an older release`);
+    return findings;
   }
 
   async planRecovery(

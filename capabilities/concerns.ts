@@ -20,6 +20,7 @@ import { network } from "./network/concern";
 import { operations } from "./operations/concern";
 import { filling } from "./operations/filling";
 import type { Operations } from "./operations/store";
+import { upgradeCheck } from "./operations/upgradeCheck";
 import { exchange, restores } from "./backup/restores/concern";
 import type { Restores } from "./backup/restores/kind";
 import type { PoolBook } from "./pools/book";
@@ -65,6 +66,7 @@ export const concernsWith = (known: RecordBooks = {}): readonly Concern[] => [
   endpoints,
   ...(known.places ? [accounts(known.places)] : []),
   filling,
+  upgradeCheck,
   ...(known.operations ? [operations(known.operations)] : []),
   ...(known.restores ? [restores(known.restores)] : []),
   ...(known.backups ? [backups(known.backups)] : []),

@@ -148,7 +148,13 @@ export function agentApi(parts: AgentParts): AgentApi {
       return typeof answer === "string" ? { status: 400, reason: answer } : answer;
     },
     renew: (bundle, sha256) => parts.renewal.renew(bundle, sha256),
-    gone: (series) => parts.mysql.gone(series).then((gone) => ({ gone: [...gone] }), unanswered),
+    gone: (series) =>
+      parts.mysql
+        .gone(series)
+        .then(
+          (findings) => ({ gone: findings.map(({ message }) => message), findings: [...findings] }),
+          unanswered,
+        ),
     statements: () => parts.statements.now().catch(unanswered),
     example: (digest) => parts.statements.example(digest).catch(unanswered),
     accounts: () => parts.mysql.declared(),

@@ -1,8 +1,17 @@
 /** GET /v1/gone/<series>: what of the member's accounts and data a MySQL of that series no longer has. */
-import { fields, listOf, text, type MessageOf } from "./schema";
+import { fields, listOf, maybe, text, type MessageOf } from "./schema";
+
+const UPGRADE_FINDING = fields({
+  message: text,
+  /** The finding does not apply if the new series runs with this option ON. */
+  unlessOption: maybe(text),
+});
+export type UpgradeFinding = MessageOf<typeof UPGRADE_FINDING>;
 
 export const GONE_ANSWER = fields({
   /** A phrase each, with who uses it and what to do; none = nothing is gone. */
   gone: listOf(text),
+  /** The same with details. Absent from agents before 0.4.0, whose check is incomplete. */
+  findings: maybe(listOf(UPGRADE_FINDING)),
 });
 export type GoneAnswer = MessageOf<typeof GONE_ANSWER>;

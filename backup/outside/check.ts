@@ -1,6 +1,7 @@
 /** Whether a server can be moved in: what stands in the way, each with the statement that mends it. */
 import { escapeId } from "mysql2";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
+import { describeAffected, hashFunctionsInTables } from "../../api/mysql/gone";
 import { compareSeries } from "../../api/mysql/versions";
 import type { Destination, MoveInConfig } from "../../api/wire/outside";
 import { comesAlong } from "./otherDatabases";
@@ -69,7 +70,22 @@ export async function check(
     for (const { db, what } of await server.rows(sql))
       if (comesAlong(String(db), destination)) strange.push(String(what));
   const [variables, hasOthers] = [await server.variables(VARIABLES), outside.endpoints.length > 1];
-  return judge({ variables, grants, tables, strange, isOnce, hasOthers }, destination);
+  const { obstacles, notes } = judge({ variables, grants, tables, strange, isOnce, hasOthers }, destination);
+  return { obstacles: [...obstacles, ...(await checkHashFunctions(server, destination))], notes };
+}
+
+async function checkHashFunctions(server: OutsideServer, destination: Destination): Promise<string[]> {
+  const rule = hashFunctionsInTables(server.version);
+  const isSupported = whyUnfit(server.version, destination) === undefined;
+  if (!isSupported || compareSeries(destination.series, rule.series) < 0) return [];
+  const rows = await server.texts(rule.sql);
+  const copied = rows.filter(({ db = "" }) => !isReservedDatabase(db) && comesAlong(db, destination));
+  const found = describeAffected(rule, copied);
+  return found === undefined
+    ? []
+    : [
+        `MySQL ${destination.series} does not allow ${found}. Change them on the source, or create this cluster with spec.version "8.4".`,
+      ];
 }
 
 export const seriesIn = (version = ""): string => /^\d+\.\d+/.exec(version)?.[0] ?? version;

@@ -17,6 +17,8 @@ export interface Cluster extends MySQLCluster {
   readonly spec: DefaultedMySQLClusterSpec & Pick<Asked, "fileOptions">;
   /** What there is to say of the files of `spec.configFrom`; absent = it names none. */
   readonly files?: FilesTold;
+  /** The spec as the user wrote it, while `spec` holds back its major upgrade (run/heldUpgrade.ts). */
+  readonly heldSpec?: Cluster["spec"];
 }
 
 export interface FilesTold {

@@ -30,6 +30,8 @@ export interface Decision<Effect = unknown> {
   readonly end?: End;
   /** Instances whose pods the rolling restart is to take. */
   readonly restart?: readonly string[];
+  /** Agents of older releases are to be replaced now. */
+  readonly needsCurrentAgents?: true;
   /** Leadership is on its way: nobody is restarted meanwhile. */
   readonly handsOver?: boolean;
   /** An instance is on its way out, and still seems to serve: no other is taken away meanwhile. */

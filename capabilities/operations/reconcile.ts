@@ -44,6 +44,7 @@ export async function reconcileOperations(context: Context, known: Operations): 
   const why = `asked for by MySQLOperation ${active.metadata.name}`;
   const request = { why, force: active.spec.force };
   return {
+    ...agentRenewal(decision),
     operation: {
       name: active.metadata.name,
       ...(decision && underway(decision)),
@@ -54,6 +55,9 @@ export async function reconcileOperations(context: Context, known: Operations): 
     ),
   };
 }
+
+const agentRenewal = (decision: Decision | undefined): Partial<Observed> =>
+  decision?.needsCurrentAgents ? { needsCurrentAgents: true } : {};
 
 /** What others have to wait for. */
 const underway = ({ handsOver, settling }: Decision): Pick<Decision, "handsOver" | "settling"> => ({

@@ -88,12 +88,12 @@ test("cancelled before the primary has it: as it was", async () => {
 test.each([
   {
     name: "what is in the way",
-    gone: ["accounts with x: a@%"],
+    gone: [{ message: "accounts with x: a@%" }],
     phase: "Failed",
     says: /no longer has .* x: a@%/,
   },
   { name: "nothing is", gone: [], phase: "Succeeded", says: /^Nothing that shop uses is gone/ },
-  { name: "an old agent", gone: undefined, phase: "Succeeded", says: /Only options were looked at/ },
+  { name: "an old agent", gone: undefined, phase: "Failed", says: /update\.agent: now/ },
 ])("checkOnly writes nothing, and says: $name", async ({ gone, phase, says }) => {
   w.agents.gone = gone;
   w.kube.put({ ...w.cluster(), status: { ...w.cluster().status, version: "8.4.2" } } as never);

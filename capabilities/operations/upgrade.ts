@@ -1,13 +1,15 @@
 /**
- * type upgrade: the operation looks for what the new series no longer has, writes spec.version, follows the
- * rolling restart to its end, and puts the field back when an instance does not come up with it. That can be
- * done until the primary runs the new version: then all data are of it, and the way back is a backup.
+ * type upgrade: checks the data, writes spec.version, follows the rolling restart and verifies the result.
+ * After a failure, a cancellation or a timeout it restores the former version, but only while the primary's
+ * data are known to be unconverted (ADR 46).
  */
 import { errorText } from "../../api/kinds/errorText";
-import { seriesOf } from "../../api/mysql/versions";
-import { addressOf, OldAgent } from "../../agentClient/agents";
+import { ANNOTATION } from "../../api/kinds/labels";
+import { patchOf, seriesOf } from "../../api/mysql/versions";
+import { restartOrder } from "../../api/plan/rollout";
 import { isUndone } from "../../kube/errors";
 import { refOf } from "../../kube/objects";
+import { isUpgraded, type ObservedInstance } from "../cluster/instance";
 import type { Context } from "../run/context";
 import { restartsOf } from "../run/restarts";
 import {
@@ -22,12 +24,16 @@ import {
   type Situation,
 } from "./decision";
 import type { End, StepNow } from "./record";
+import { checkUpgrade, describeProblems, type UpgradeCheck } from "./upgradeCheck";
 import { failureOf } from "./upgradeTrial";
 
 const CHECK = "look for what is gone";
 const WRITE = "set spec.version";
 const TRIAL = "restart the first instance";
 const REST = "restart the others";
+/** Its success records the point of no return. */
+const PRIMARY = "run the primary on the new version";
+const VERIFY = "verify the result";
 /** On record only when it comes to that, with the reason. */
 const PUT_BACK = "put spec.version back";
 
@@ -45,24 +51,32 @@ interface WriteVersion {
 }
 
 interface Facts {
-  /** What the data and accounts use and the new series no longer has; absent = nobody has said yet. */
-  readonly gone?: readonly string[];
-  /** Why nobody can say. */
-  readonly unseen?: string;
+  /** Has no problems when no check is due. */
+  readonly check: UpgradeCheck;
 }
 type Known = Situation & Facts;
 
 type Phase = StepNow["phase"];
-const NAMES = [CHECK, WRITE, TRIAL, REST] as const;
+const NAMES = [CHECK, WRITE, TRIAL, REST, PRIMARY, VERIFY] as const;
 /** The last phase holds for all that follow. */
 const steps = (...phases: readonly [Phase, ...Phase[]]): readonly StepNow[] =>
   NAMES.map((name, at) => ({ name, phase: phases[at] ?? phases.at(-1) ?? "Pending" }));
 
 export const upgrade: Procedure<Facts, WriteVersion> = {
-  read: lookForGone,
-  begin({ cluster }) {
-    const { version, image } = cluster.spec;
-    const before = { version: String(version), ...(image !== undefined && { image }) };
+  async read(context, situation) {
+    const isDue = isMajor(situation) && (needsCheck(situation) || isRolledOut(situation));
+    return {
+      check: isDue ? await checkUpgrade(context, seriesOf(wanted(situation).version)) : { problems: [] },
+    };
+  },
+  begin(situation) {
+    const { version, image } = situation.cluster.spec;
+    const series = formerSeries(situation);
+    const before = {
+      version: String(version),
+      ...(image !== undefined && { image }),
+      ...(series !== seriesOf(version) && { series }),
+    };
     return { steps: steps("Pending"), before };
   },
   next,
@@ -70,94 +84,161 @@ export const upgrade: Procedure<Facts, WriteVersion> = {
   cancel(situation) {
     const decision = next(situation);
     if (decision.end || decision.effect?.end) return decision;
-    return undone(situation, decision.steps, cancelled("Cancelled."));
+    return rollBack(situation, decision.steps, cancelled("Cancelled."));
   },
-  giveUp: (situation, end) => undone(situation, situation.operation.status?.steps ?? [], end),
+  giveUp(situation, end) {
+    const pending = next(situation);
+    const decision = pending.effect?.end ? pending : rollBack(situation, pending.steps, end);
+    if (decision.waitsFor === undefined) return decision;
+    const result = `${end.result} No primary is running and the data may be converted, so the spec stays at ${wanted(situation).version}.`;
+    return { end: { ...end, result } };
+  },
   act: writeVersion,
 };
 
-const hasLooked = (situation: Situation): boolean => recorded(situation, CHECK)?.phase === "Succeeded";
+const wanted = ({ operation }: Situation) => operation.spec.upgrade ?? { version: "" };
 
-/** The primary knows: what it has, all have. */
-async function lookForGone(context: Context, situation: Situation): Promise<Facts> {
-  const { version, checkOnly } = wanted(situation);
-  if (hasLooked(situation) && checkOnly !== true) return {};
-  const [from, to] = [situation.cluster.status?.version ?? situation.cluster.spec.version, version];
-  if (seriesOf(String(from).replace(/-.*/, "")) === seriesOf(to)) return { gone: [] };
-  const leader = situation.instances.find(({ name }) => name === situation.members.leader?.name);
-  const [address, credentials] = [leader && addressOf(context, leader), context.observed.credentials];
-  if (!address || !credentials) return {};
-  try {
-    return { gone: await context.agents.goneIn(address, credentials, seriesOf(to)) };
-  } catch (error) {
-    return error instanceof OldAgent ? { gone: [], unseen: error.message } : { unseen: errorText(error) };
-  }
+const hasSucceeded = (situation: Situation, step: string): boolean =>
+  recorded(situation, step)?.phase === "Succeeded";
+
+const needsCheck = (situation: Situation): boolean =>
+  !hasSucceeded(situation, CHECK) || wanted(situation).checkOnly === true;
+
+/** The series that ran when the operation began. With an image of the user's, the spec may name another. */
+function formerSeries(situation: Situation): string {
+  const { spec, status } = situation.cluster;
+  const onRecord = beforeOf(situation, "series") ?? beforeOf(situation, "version");
+  return seriesOf(onRecord ?? patchOf(status?.version) ?? spec.version);
 }
 
-const wanted = ({ operation }: Situation) => operation.spec.upgrade ?? { version: "" };
+const isMajor = (situation: Situation): boolean =>
+  formerSeries(situation) !== seriesOf(wanted(situation).version);
+
+/** Whether a version that mysqld reports, such as "8.4.2-log", is the given patch or belongs to the given series. */
+const isVersion = (reported: string | undefined, version: string): boolean =>
+  `${patchOf(reported)}.`.startsWith(`${version}.`);
+
+const isNewSeries = (situation: Situation, reported: string | undefined): boolean =>
+  isMajor(situation) && isVersion(reported, seriesOf(wanted(situation).version));
+
+const dataInstances = ({ members }: Situation): readonly ObservedInstance[] =>
+  members.all.filter(({ kind }) => kind !== "witness");
+
+/** Instances whose pod has the new image, or is about to be created with it. */
+const restartedInstances = (situation: Situation): readonly ObservedInstance[] =>
+  dataInstances(situation).filter((one) => !isUpgraded(one));
+
+const isRolledOut = (situation: Situation): boolean =>
+  isAsked(situation) &&
+  restartsOf(situation.members.all).outdated.size === 0 &&
+  situation.members.all.every((one) => lacks(one, situation) === undefined);
 
 function next(situation: Known): Decision<WriteVersion> {
   const ending = recorded(situation, PUT_BACK);
-  if (ending) return putBackAgain(situation, ending.message ?? "");
-  if (!hasLooked(situation) || wanted(situation).checkOnly === true) return looked(situation);
+  if (ending) return resumeRollback(situation, ending.message ?? "");
+  if (needsCheck(situation)) return judgeCheck(situation);
   if (isAsked(situation)) return follow(situation);
-  if (recorded(situation, WRITE)?.phase === "Succeeded") {
+  if (hasSucceeded(situation, WRITE)) {
     const end = failed(`Somebody set spec.version to ${situation.cluster.spec.version} meanwhile.`);
     return { steps: steps("Succeeded", "Succeeded", "Failed", "Skipped"), end };
   }
   return { steps: steps("Succeeded", "Running", "Pending"), effect: { do: "write", spec: asked(situation) } };
 }
 
-function looked(situation: Known): Decision<WriteVersion> {
-  const { gone, unseen, cluster } = situation;
+function judgeCheck(situation: Known): Decision<WriteVersion> {
+  const { check, cluster } = situation;
   const { version, checkOnly } = wanted(situation);
-  if (gone === undefined)
-    return { steps: steps("Running", "Pending"), waitsFor: unseen ?? "a primary to look" };
-  const name = cluster.metadata.name;
-  if (gone.length > 0) {
-    const result = `MySQL ${version} no longer has what ${name} uses: ${gone.join("; ")}.`;
-    return { steps: steps("Failed", "Skipped"), end: failed(result, "Refused") };
-  }
+  const refuse = (result: string) => ({ steps: steps("Failed", "Skipped"), end: failed(result, "Refused") });
+  if ("waitsFor" in check)
+    return check.needsCurrentAgents && checkOnly === true
+      ? refuse(
+          "The agents are of an older release, which lacks some checks. Set spec.update.agent: now, and check again.",
+        )
+      : { steps: steps("Running", "Pending"), ...check };
+  if (check.problems.length > 0) return refuse(describeProblems(cluster, version, check.problems));
   if (checkOnly !== true) return { steps: steps("Succeeded", "Pending"), waitsFor: "its turn" };
-  const but = unseen === undefined ? "" : ` Only options were looked at: ${unseen}.`;
   return {
     steps: steps("Succeeded", "Skipped"),
-    end: succeeded(`Nothing that ${name} uses is gone in MySQL ${version}.${but}`),
+    end: succeeded(`Nothing that ${cluster.metadata.name} uses is gone in MySQL ${version}.`),
   };
 }
 
-function follow(situation: Situation): Decision<WriteVersion> {
+function follow(situation: Known): Decision<WriteVersion> {
+  if (isRolledOut(situation)) return verify(situation);
   const { members, cluster } = situation;
-  const { outdated } = restartsOf(members.all, members.leader?.name);
-  const fresh = members.all.filter((one) => !outdated.has(one));
-  const failure = fresh.map((one) => failureOf(one, situation.now)).find((why) => why !== undefined);
-  const isTried = fresh.some((one) => lacks(one, situation) === undefined) || outdated.size === 0;
-  const now = steps(
-    "Succeeded",
-    "Succeeded",
-    isTried ? "Succeeded" : "Running",
-    isTried ? "Running" : "Pending",
-  );
-  if (failure !== undefined && !isPastReturn(situation)) return undone(situation, now, failed(`${failure}.`));
+  const failure = members.all
+    .filter((one) => !isUpgraded(one))
+    .map((one) => failureOf(one, situation.now))
+    .find((why) => why !== undefined);
+  const now = rolloutSteps(situation);
+  if (failure !== undefined && canRollBack(situation)) return rollBack(situation, now, failed(`${failure}.`));
   const unfit = members.all.map((one) => lacks(one, situation)).find((why) => why !== undefined);
-  if (outdated.size === 0 && unfit === undefined) return done(situation);
   const waitsFor = failure ?? cluster.status?.rollout?.waitingFor ?? unfit ?? "the next restart";
   return { steps: now, waitsFor };
 }
 
-function done(situation: Situation): Decision<WriteVersion> {
-  const { members, cluster } = situation;
-  const runs = [...new Set(members.answers.flatMap(({ mysqlVersion }) => mysqlVersion ?? []))];
-  const what = runs.length > 0 ? runs.join(" and ") : String(cluster.spec.version);
-  const from = beforeOf(situation, "version");
-  return { steps: steps("Succeeded"), end: succeeded(`Every instance runs MySQL ${what}; before: ${from}.`) };
+function rolloutSteps(situation: Situation): readonly StepNow[] {
+  if (isPastReturn(situation))
+    return steps("Succeeded", "Succeeded", "Succeeded", "Running", "Succeeded", "Pending");
+  return hasNewVersionRun(situation)
+    ? steps("Succeeded", "Succeeded", "Succeeded", "Running", "Pending")
+    : steps("Succeeded", "Succeeded", "Running", "Pending");
 }
 
-/** Whether the primary runs the new version already. */
-function isPastReturn({ members }: Situation): boolean {
-  const { all, leader } = members;
-  const { outdated } = restartsOf(all, leader?.name);
-  return all.some((one) => one.name === leader?.name && !outdated.has(one));
+/** An image can contain any version, and clients can create incompatible objects during the rollout. */
+function verify(situation: Known): Decision<WriteVersion> {
+  const { check, cluster } = situation;
+  const { version } = wanted(situation);
+  const now = steps("Succeeded", "Succeeded", "Succeeded", "Succeeded", "Succeeded", "Running");
+  const running = dataInstances(situation).map(({ name, member }) => ({
+    name,
+    reported: member?.mysqlVersion,
+  }));
+  const wrong = running.find(({ reported }) => !isVersion(reported, version));
+  if (wrong?.reported !== undefined) {
+    const result = `${wrong.name} runs MySQL ${wrong.reported}, not ${version}. Name an image of ${version}, or correct spec.version.`;
+    return {
+      steps: steps("Succeeded", "Succeeded", "Succeeded", "Succeeded", "Failed"),
+      end: failed(result),
+    };
+  }
+  if (wrong) return { steps: rolloutSteps(situation), waitsFor: `${wrong.name} to report its version` };
+  if ("waitsFor" in check) return { steps: now, ...check };
+  const versions = [...new Set(running.map(({ reported }) => reported))].join(" and ");
+  const result = `Every instance runs MySQL ${versions}; before: ${beforeOf(situation, "version")}.`;
+  return check.problems.length === 0
+    ? { steps: steps("Succeeded"), end: succeeded(result) }
+    : { steps: now, end: failed(`${result} But ${describeProblems(cluster, version, check.problems)}`) };
+}
+
+/** Whether any instance has ever been seen running the new version. */
+const hasNewVersionRun = (situation: Situation): boolean =>
+  hasSucceeded(situation, TRIAL) ||
+  restartedInstances(situation).some(
+    (one) => lacks(one, situation) === undefined || isNewSeries(situation, one.member?.mysqlVersion),
+  );
+
+/** Whether a primary has ever been seen running the new version. */
+function isPastReturn(situation: Situation): boolean {
+  const { leader } = situation.members;
+  if (hasSucceeded(situation, PRIMARY)) return true;
+  return isMajor(situation)
+    ? [leader?.mysqlVersion, situation.cluster.status?.version].some((one) => isNewSeries(situation, one))
+    : restartedInstances(situation).some(({ name }) => name === leader?.name);
+}
+
+/** Needs evidence that the former version can open the data. The absence of a primary is none. */
+function canRollBack(situation: Situation): boolean {
+  if (isPastReturn(situation)) return false;
+  const { all, leader } = situation.members;
+  const primary = all.find(({ name }) => name === leader?.name);
+  if (primary?.pod?.terminating === false && isVersion(leader?.mysqlVersion, formerSeries(situation)))
+    return true;
+  // A single instance has no primary while the new version fails to start.
+  return (
+    !hasNewVersionRun(situation) &&
+    restartedInstances(situation).every((one) => failureOf(one, situation.now) !== undefined)
+  );
 }
 
 function asked(situation: Situation): Named {
@@ -176,18 +257,20 @@ function former(situation: Situation): Named {
 }
 
 /** The reason is on record before the spec is as it was: nobody could find it out afterwards. */
-function undone(situation: Situation, now: readonly StepNow[], end: End): Decision<WriteVersion> {
+function rollBack(situation: Situation, now: readonly StepNow[], end: End): Decision<WriteVersion> {
   const spec = former(situation);
   if (!isAsked(situation) || isWrittenAs(situation, spec)) return { steps: now, end };
   if (isPastReturn(situation)) {
     const result = `${end.result} The primary runs ${wanted(situation).version} already, so the spec stays: the way back is a backup.`;
     return { steps: now, end: { ...end, result } };
   }
+  if (!canRollBack(situation))
+    return { steps: now, waitsFor: "a primary, to know whether a rollback is safe" };
   const back = [
     `version ${spec.version}`,
     ...(spec.image === undefined ? [] : [`image ${spec.image ?? "(none)"}`]),
   ];
-  const result = `${end.result} Put back: ${back.join(", ")}.${opened(situation)}`;
+  const result = `${end.result} Put back: ${back.join(", ")}.${adviseRebuild(situation)}`;
   return {
     steps: [...now, { name: PUT_BACK, phase: "Running", message: result }],
     effect: { do: "write", spec, end: { ...end, result } },
@@ -198,25 +281,23 @@ function undone(situation: Situation, now: readonly StepNow[], end: End): Decisi
  * Who has run the new series: each volume has a data dictionary of its own, and MySQL opens none that a newer
  * series has converted.
  */
-function opened(situation: Situation): string {
-  const { version } = wanted(situation);
-  const { all, leader } = situation.members;
-  const { outdated } = restartsOf(all, leader?.name);
-  if (seriesOf(version) === seriesOf(beforeOf(situation, "version") ?? version)) return "";
-  const names = all.filter((one) => one.kind !== "witness" && !outdated.has(one)).map(({ name }) => name);
-  const list = names.join(" ");
-  return names.length === 0
-    ? ""
-    : ` ${names.join(", ")} may have converted its data: if it does not start, kubectl porpoise rebuild ${list}`;
+function adviseRebuild(situation: Situation): string {
+  // The rollout stops at the instance that it restarts first, so that one has to be rebuilt first.
+  const names = restartOrder(restartedInstances(situation)).map(({ name }) => name);
+  if (!isMajor(situation) || names.length === 0) return "";
+  const hasDonor = names.length < dataInstances(situation).length;
+  const remedy = hasDonor ? `kubectl porpoise rebuild ${names.join(" ")}` : "restore a backup.";
+  return ` ${names.join(", ")} may have converted its data: if it does not start, ${remedy}`;
 }
 
-/** A controller ended in the midst of it. */
-function putBackAgain(situation: Situation, result: string): Decision<WriteVersion> {
+/** The rollback is on record, but writing the spec may have failed, and the primary may have changed since. */
+function resumeRollback(situation: Known, result: string): Decision<WriteVersion> {
   const now = situation.operation.status?.steps ?? [];
   const end = situation.operation.spec.cancel === true ? cancelled(result) : failed(result);
-  return isAsked(situation)
+  if (!isAsked(situation)) return { steps: closed(now), end };
+  return canRollBack(situation)
     ? { steps: now, effect: { do: "write", spec: former(situation), end } }
-    : { steps: closed(now), end };
+    : follow(situation);
 }
 
 const closed = (now: readonly StepNow[]): readonly StepNow[] =>
@@ -225,13 +306,15 @@ const closed = (now: readonly StepNow[]): readonly StepNow[] =>
 /** Whoever writes the spec at this moment goes first, and this run comes again. */
 async function writeVersion(
   { kube, cluster }: Context,
-  { operation }: Known,
+  situation: Known,
   { spec, end }: WriteVersion,
 ): Promise<Decision<WriteVersion> | undefined> {
   const { resourceVersion } = cluster.metadata;
+  const checked = end ? null : seriesOf(wanted(situation).version);
+  const annotations = isMajor(situation) ? { [ANNOTATION.upgradeChecked]: checked } : {};
   try {
-    await kube.patch(refOf(cluster), { metadata: { resourceVersion }, spec });
-    return end && { steps: closed(operation.status?.steps ?? []), end };
+    await kube.patch(refOf(cluster), { metadata: { resourceVersion, annotations }, spec });
+    return end && { steps: closed(situation.operation.status?.steps ?? []), end };
   } catch (error) {
     if (!isUndone(error) || end) throw error;
     return { steps: steps("Succeeded", "Failed", "Skipped"), end: failed(errorText(error), "Refused") };

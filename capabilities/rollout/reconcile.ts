@@ -85,13 +85,16 @@ async function handOver(context: Context, from: ObservedInstance): Promise<strin
   return answer.accepted ? `${from.name} to hand over` : `${from.name} to hand over: ${answer.reason}`;
 }
 
+const isRenewalDue = ({ cluster, observed, now }: Context): boolean =>
+  observed.needsCurrentAgents ??
+  (cluster.spec.update.agent === "window" && closedWindow(cluster, now) === undefined);
+
 async function renewNext(context: Context): Promise<Taken | undefined> {
   const { cluster, members, bundle, bundleSentAtByPod, observed } = context;
   const { credentials } = observed;
   if (scaling(context) !== undefined || !bundle || !credentials) return undefined;
-  const { agent, primary } = cluster.spec.update;
-  const isNow = agent === "window" && closedWindow(cluster, context.now) === undefined;
-  const policy = isNow ? "now" : agent;
+  const { primary } = cluster.spec.update;
+  const policy = isRenewalDue(context) ? "now" : cluster.spec.update.agent;
   const now = context.now.getTime();
   const own = { members, sha256: bundle.sha256, policy, primary, sent: bundleSentAtByPod, now };
   const step = decideRenewal({ ...own, settling: pendingEffect(context) });

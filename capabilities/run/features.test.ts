@@ -164,6 +164,7 @@ test("metrics and logs keep the names of the features", () => {
       "endpoints",
       "declared",
       "filling",
+      "upgradeCheck",
       "operations",
       "restores",
       "backups",

@@ -61,6 +61,8 @@ export interface Observed {
     /** The data are those of the cluster that this one follows. */
     readonly follows?: true;
   };
+  /** A major upgrade cannot be checked until an agent is replaced, whatever `update.agent` says. */
+  readonly needsCurrentAgents: true;
   /** The operation that is being carried out. */
   readonly operation: {
     readonly name: string;

@@ -25,6 +25,7 @@ import { refOf } from "../../kube/objects";
 import { recordApprovals } from "./approvals";
 import { DisruptionGuard, guardedPorts } from "./disruption";
 import { blind, missing, pause, refuse, remove } from "./heldCluster";
+import { holdUncheckedUpgrade } from "./heldUpgrade";
 import { inheriting } from "./inherited";
 import { keepingEngine, noteEngine } from "./keptEngine";
 import type { Observed } from "./observed";
@@ -69,14 +70,15 @@ const refusalNow = async (ports: Ports, stored: MySQLCluster): Promise<string | 
   formatDenial(ports.rules(stored, await readPrevious(ports, stored)));
 
 async function maintain(ports: Ports, stored: Cluster, files: FoundOptions): Promise<RunResult | undefined> {
-  const { kube, now, concerns, settings } = ports;
+  const { kube, now, concerns } = ports;
   const byName = await readSecrets(kube, stored).catch((error: unknown) => blind(ports, stored, [error]));
   const identity = await ensureIdentity(kube, stored, byName);
-  const cluster = withFileOptions(defaulted(identity.cluster), files);
+  const requested = withFileOptions(defaulted(identity.cluster), files);
+  const { cluster, settings } = holdUncheckedUpgrade(requested, ports.settings);
   if (identity.origin !== "known") await recordEvents(ports, cluster, [created(cluster, identity)], now());
   const { initialised, clusterId, formerClusterIds } = identity;
   const ids = { clusterId, formerClusterIds };
-  const ran = await runAll(ports, cluster, { ...ids, initialised, secrets: byName });
+  const ran = await runAll({ ...ports, settings }, cluster, { ...ids, initialised, secrets: byName });
   const { observed, failed } = ran;
   // Nothing is known of the instances: the rest of the status would only lie.
   if (!observed.instances) return blind(ports, cluster, failed);

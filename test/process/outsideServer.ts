@@ -1,6 +1,7 @@
 /** A MySQL of somebody else's on loopback, with TLS and as it comes: without GTIDs. */
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -54,7 +55,7 @@ export class OutsideMysql {
     private readonly process: ChildProcess,
   ) {}
 
-  /** Its certificate names `localhost`. */
+  /** Its certificate names `localhost`. MySQL opens, and upgrades, the data that `directory` already has. */
   static async start(
     series: string,
     { directory, port }: { directory: string; port: number },
@@ -79,7 +80,7 @@ export class OutsideMysql {
       ...["--innodb-buffer-pool-size=32M", "--max-allowed-packet=64M", "--innodb-use-native-aio=OFF"],
     ];
     if (series === "mariadb") await installMariadb(at("data"));
-    else await promisify(execFile)(file, [...words, "--initialize-insecure"]);
+    else if (!existsSync(at("data"))) await promisify(execFile)(file, [...words, "--initialize-insecure"]);
     const serving = [
       "--bind-address=127.0.0.1",
       `--port=${port}`,
@@ -116,10 +117,10 @@ export class OutsideMysql {
     }
   }
 
-  async close(): Promise<void> {
+  async close(signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
     if (this.process.exitCode !== null || this.process.signalCode !== null) return;
     const gone = once(this.process, "exit");
-    this.process.kill("SIGKILL");
+    this.process.kill(signal);
     await gone;
   }
 }

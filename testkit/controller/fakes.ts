@@ -7,6 +7,7 @@ import { dump } from "js-yaml";
 import { expect } from "vitest";
 import type { AccountsReport, DeclaredState } from "../../api/wire/accountsReport";
 import type { PasswordsAnswer, ToldPasswords } from "../../api/wire/passwords";
+import type { UpgradeFinding } from "../../api/wire/upgradeCheck";
 import type { VerifyReport, VerifyRequest } from "../../api/wire/verification";
 import type { WantedAccounts } from "../../api/wire/users";
 import type { Intent } from "../../api/wire/intent";
@@ -207,9 +208,9 @@ export class FakeAgents implements Agents {
   }
 
   /** What a newer series no longer has; undefined = the agent is too old to say. */
-  gone: readonly string[] | undefined = [];
+  gone: readonly UpgradeFinding[] | undefined = [];
 
-  async goneIn(): Promise<readonly string[]> {
+  async goneIn(_address: AgentAddress): Promise<readonly UpgradeFinding[]> {
     if (!this.gone) throw new OldAgent("the agent of shop-0 is of an older release");
     return this.gone;
   }

@@ -56,7 +56,9 @@ export function controllerAgents(cluster: Cluster): Agents {
     async goneIn({ host }, _credentials, series) {
       const { status, body } = await at(host).ask("GET", `/v1/gone/${series}`);
       if (status !== 200) throw new Error(body);
-      return readGoneAnswer(body).gone;
+      const { findings } = readGoneAnswer(body);
+      if (!findings) throw new Error(`the agent of ${host} is of an older release`);
+      return findings;
     },
     async orderSite({ host }, _credentials, request) {
       const { status, body } = await at(host).ask("POST", "/v1/site", request, 20_000);
