@@ -12,7 +12,7 @@ const FILES = {
       ...["series", "failover", "semisync", "membership", "boot", "tls", "options", "logs"],
       ...["systemAccounts", "declaredAccounts"],
       ...["backup", "archive", "moment", "dumps", "exact", "sqlFiles", "databases", "exchange"],
-      ...["inplace", "applier"],
+      ...["inplace", "applier", "upgradeRollback"],
     ],
   },
 } as const;

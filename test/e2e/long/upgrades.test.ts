@@ -1,6 +1,7 @@
 /**
  * Another image of MySQL, by MySQLOperation, under writers: one that is well goes round, the primary last;
- * one that has no mysqld costs a single replica two restarts, and the former image is back.
+ * one that has no mysqld costs a single replica two restarts, and the former image is back. Both are of
+ * one series: test/process/long/upgradeRollback.test.ts has the rollback across series.
  */
 import { describe, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
