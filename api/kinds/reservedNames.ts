@@ -4,6 +4,9 @@
  * Pure.
  */
 
+/** The account with which replica clusters and clones read a cluster. */
+export const LINK_USERNAME = "porpoise_link";
+
 /** A role is an account, too. */
 export const isReservedAccount = (name: string): boolean => /^(root$|mysql\.|porpoise)/i.test(name);
 
@@ -14,4 +17,4 @@ export const isReservedDatabase = (name: string): boolean =>
  * Reserved for what may come. A cluster that has it from 23bafbb goes on with it: nobody gains
  * anything.
  */
-export const isHarmless = (name: string): boolean => /^(root$|porpoise(?!(_repl)?$))/i.test(name);
+export const isHarmless = (name: string): boolean => /^(root$|porpoise(?!(_repl|_link)?$))/i.test(name);

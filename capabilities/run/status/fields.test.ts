@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { schemaOf, type Crd, type Schema } from "../../../scripts/generate/schema";
 import { member, sample, settings } from "../../../testkit/controller/fakes";
+import { withApprovals } from "../approvals";
 import type { ObservedInstance } from "../../cluster/instance";
 import type { Observed } from "../observed";
 import { statusOf } from "../../../testkit/controller/status";
@@ -80,8 +81,9 @@ test("every field that is described is filled, and no other", () => {
   const ids = { clusterId: "c", formerClusterIds: ["b"], initialised: true };
   // shop-2 has answered once.
   const former = { members: [{ name: "shop-2", role: "replica" as const, ready: true }] };
-  const cluster = { ...sample(), status: former };
+  const approvals = [{ action: "replicate" as const, cluster: "dc1/shop", approvedBy: "ada" }];
+  const cluster = { ...sample(), status: { ...former, access: { approvals } } };
   const status = statusOf(cluster, { ...ids, observed, settings, now: new Date("2026-11-21T12:00:00Z") });
   const wanted = described(schemaOf(crd).properties?.["status"] ?? {});
-  expect([...new Set(written(status))].sort()).toEqual(wanted.sort());
+  expect([...new Set(written(withApprovals(cluster, status)))].sort()).toEqual(wanted.sort());
 });
