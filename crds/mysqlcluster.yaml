@@ -2974,6 +2974,12 @@ spec:
                   properties:
                     issuer: { type: string, maxLength: 512, description: Who signed it. }
                     notAfter: { type: string, format: date-time, description: When it expires. }
+                linkAccount:
+                  type: string
+                  maxLength: 32
+                  description: >-
+                    MySQL account with which replica clusters and clones read this cluster. Absent until an agent of release 0.4.0
+                    or later has been the primary; until then they use the members' replication account.
                 access:
                   type: object
                   description: Access to clusters in other namespaces.

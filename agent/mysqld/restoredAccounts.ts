@@ -3,6 +3,7 @@
  * the new cluster. Accounts that users have created stay as they are in the backup. Pure.
  */
 import { escape } from "mysql2";
+import { LINK_USERNAME } from "../../api/kinds/reservedNames";
 import { IS_REMOTE_ROOT } from "../../api/mysql/ownData";
 import { namesOf } from "./accountPolicies";
 import type { Secrets } from "./options";
@@ -37,7 +38,9 @@ export function repairAccounts(
   { former, isProvisioned }: { readonly former: readonly Row[]; readonly isProvisioned: boolean },
 ): string[] {
   if (!isProvisioned) return resetAccounts(secrets, rootHosts, former);
-  return lockAccounts(former.filter((account) => !isInSecrets(account, secrets)));
+  return lockAccounts(
+    former.filter((account) => account["user"] !== LINK_USERNAME && !isInSecrets(account, secrets)),
+  );
 }
 
 function isInSecrets({ user }: Row, secrets: Secrets): boolean {

@@ -2,6 +2,7 @@
  * What an agent does for its mysqld whatever the cluster's topology: accounts, options, certificates, its end
  * with the pod, and what people ask of it. Who writes is decided in those that extend it.
  */
+import { LINK_USERNAME } from "../../api/kinds/reservedNames";
 import { errorText } from "../../api/kinds/errorText";
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { SiteAnswer, SiteRequest } from "../../api/wire/site";
@@ -247,8 +248,8 @@ export abstract class KeptMysqld implements MemberMysqld {
     return explain(this.options, statement, database);
   }
 
-  ownUsers(): Promise<readonly string[]> {
-    return ownUsernames(this.server);
+  async ownUsers(): Promise<readonly string[]> {
+    return [...(await ownUsernames(this.server)), LINK_USERNAME];
   }
 
   isBorrowed(id: number, user: string): boolean {

@@ -2150,6 +2150,8 @@ export interface MySQLClusterStatus {
   readonly restored?: MySQLClusterStatusRestored;
   /** The certificate that MySQL presents. */
   readonly tls?: MySQLClusterStatusTls;
+  /** MySQL account with which replica clusters and clones read this cluster. Absent until an agent of release 0.4.0 or later has been the primary; until then they use the members' replication account. */
+  readonly linkAccount?: string;
   /** Access to clusters in other namespaces. */
   readonly access?: MySQLClusterStatusAccess;
   /** The cluster that this one follows, or is about to. */

@@ -28,6 +28,7 @@ const SHOWN: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   ...{ primary: true, term: true, lag: true, version: true, image: true, clusterId: true, quorum: true },
   ...{ formerClusterIds: true, members: true, rollout: true, pending: true, endpoints: true, secrets: true },
   access: true,
+  linkAccount: true,
   ...{ volumes: true, proxy: true, commits: true },
   ...{ lastFailover: true, backup: true, restored: true, tls: true, replicaOf: true, effective: true },
 };
