@@ -1,5 +1,5 @@
 /** Which entries of the general log an audit wants: who came and went, and what changed more than rows. Pure. */
-import type { Entry } from "./entry";
+import { TEXT_MAX, type Entry } from "./entry";
 
 const SESSIONS: ReadonlySet<string> = new Set(["Connect", "Quit", "Change user", "Shutdown"]);
 const STATEMENTS: ReadonlySet<string> = new Set(["Query", "Execute"]);
@@ -7,8 +7,21 @@ const STATEMENTS: ReadonlySet<string> = new Set(["Query", "Execute"]);
 const CHANGES =
   /^(ALTER|CALL|CREATE|DROP|GRANT|IMPORT|INSTALL|KILL|LOAD|LOCK|PURGE|RENAME|RESET|RESTART|REVOKE|SET\s+(GLOBAL|PERSIST|PERSIST_ONLY|PASSWORD|DEFAULT\s+ROLE|@@global|@@persist|@@persist_only)|SHUTDOWN|START\s+(REPLICA|SLAVE)|STOP|TRUNCATE|UNINSTALL)\b/i;
 
-export function isAudited({ command, text }: Entry): boolean {
-  return SESSIONS.has(command) || (STATEMENTS.has(command) && CHANGES.test(withoutComments(text)));
+/** A doubtful entry may be the rest of any statement, so it is always audited. */
+export function isAudited({ command, text, isDoubtful }: Entry): boolean {
+  return isDoubtful || SESSIONS.has(command) || (STATEMENTS.has(command) && mayChange(text));
+}
+
+/** Room for the first words of a statement that was cut at TEXT_MAX. */
+const FIRST_WORDS_MAX = 64;
+
+function mayChange(text: string): boolean {
+  const statement = withoutComments(text);
+  const comments = text.slice(0, text.length - statement.length);
+  const isCutOff = statement.startsWith("/*") || comments.length > TEXT_MAX - FIRST_WORDS_MAX;
+  // MySQL skips a comment for a later version, so the statement may begin after any of the comments.
+  const alternatives = comments.includes("/*!") ? statement.split("*/").map(withoutComments) : [];
+  return isCutOff || [statement, ...alternatives].some((candidate) => CHANGES.test(candidate));
 }
 
 /** From its first word on. A comment that begins with an exclamation mark is run. */

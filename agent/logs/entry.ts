@@ -13,6 +13,7 @@ export interface Entry {
   readonly text: string;
   /**
    * What was written before it ended inside a string or a comment: these lines may be part of that statement.
+   * Also set when it is uncertain which account the session belongs to.
    */
   readonly isDoubtful: boolean;
   readonly slow?: {
@@ -31,17 +32,21 @@ export interface EntryReader {
   end(): Entry | undefined;
 }
 
+const HEADER = /^\S+, Version: .* started with:$/;
+const HEADER_REST = /^(Tcp port: |Time +Id +Command)/;
+
 /** The three lines that each mysqld writes when it opens a log: they end the entry before. */
 export class Beginning {
   private left = 0;
 
   /** Whether this line is the first of them, one of the others, or none. */
   line(text: string, isInText: boolean): "first" | "other" | undefined {
-    if (this.left > 0) {
+    if (this.left > 0 && HEADER_REST.test(text)) {
       this.left -= 1;
       return "other";
     }
-    if (isInText || !/, Version: .* started with:$/.test(text)) return undefined;
+    this.left = 0;
+    if (isInText || !HEADER.test(text)) return undefined;
     this.left = 2;
     return "first";
   }

@@ -6,6 +6,9 @@ import type { Position, Tail } from "./tail";
 const PIECES_MAX = 16;
 
 export class Followed {
+  /** Whether the last `read` reached the end of the log. */
+  isCaughtUp = false;
+
   constructor(
     private readonly tail: Tail,
     private readonly reader: EntryReader,
@@ -23,6 +26,7 @@ export class Followed {
       const { lines, isAtEnd } = await this.tail.read();
       isQuiet &&= lines.length === 0;
       entries.push(...lines.map((line) => this.reader.line(line)));
+      this.isCaughtUp = isAtEnd;
       if (isAtEnd) break;
     }
     if (isQuiet) entries.push(this.reader.end());

@@ -2,7 +2,7 @@
 import { Beginning, TEXT_MAX, type Entry, type EntryReader } from "./entry";
 import { OpenText } from "./openText";
 
-const ENTRY = /^(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d))\t *(\d+) ([A-Z][A-Za-z ]*)\t(.*)$/;
+const ENTRY = /^(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d))\t *(\d+) ([A-Z][A-Za-z ]*)\t(.*)$/s;
 
 export class GeneralLog implements EntryReader {
   private head: Omit<Entry, "text"> | undefined;

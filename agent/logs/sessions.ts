@@ -1,43 +1,123 @@
-/** Who is behind a connection's id: the general log says it once, when he comes. */
+/**
+ * Attributes entries of the general log to accounts. The log names the account only at login, and any
+ * statement can contain lines that look like a login or a logout. So the log alone never renames or ends a
+ * session: the process list has to confirm it.
+ */
 import type { TableReader } from "../replication/control";
 import type { Entry } from "./entry";
 
 const LIMIT_MS = 5_000;
-/** MySQL allows no more connections. */
-const MOST = 100_000;
-const COMES = /^(\S*)@(\S*) on (\S*) using /;
+/** The largest `max_connections`. */
+const SESSIONS_MAX = 100_000;
+const LOGIN = /^(.{0,96})@([^\s@]*) on /s;
 
-export interface Person {
+interface Client {
   readonly user: string;
   readonly host: string;
 }
 
+interface Session {
+  readonly client: Client;
+  /** The log and the process list do not settle which account this is. */
+  readonly isDisputed: boolean;
+}
+
+type ProcessList = ReadonlyMap<number, Client>;
+
+interface ServerState {
+  readonly startedAtMs: number;
+  readonly connected: ProcessList;
+}
+
+/** Both tables are filled even with `performance_schema=OFF`. */
+async function readServerState({ ask }: TableReader): Promise<ServerState> {
+  const [rows = [], [status] = []] = await ask(
+    [
+      "SELECT id id, user user, host host FROM information_schema.processlist WHERE user <> 'unauthenticated user'",
+      "SELECT UNIX_TIMESTAMP() - variable_value started FROM performance_schema.global_status WHERE variable_name = 'Uptime'",
+    ],
+    LIMIT_MS,
+  );
+  const connected = new Map<number, Client>();
+  for (const { id, user, host } of rows)
+    connected.set(Number(id), { user: String(user), host: String(host).replace(/:\d+$/, "") });
+  return { startedAtMs: Number(status?.["started"]) * 1_000, connected };
+}
+
+const isLogin = ({ command, text }: Entry): boolean =>
+  (command === "Connect" || command === "Change user") && LOGIN.test(text);
+
 export class Sessions {
-  private readonly people = new Map<number, Person>();
+  private readonly sessions = new Map<number, Session>();
+  /** Sessions that were missing from the last process list. The log may still hold unread entries of theirs. */
+  private ended = new Set<number>();
+  private startedAtMs: number;
+  /** A server start that the log has not reached yet. Connection ids are reused from there on. */
+  private pendingStart: ServerState | undefined;
 
-  /** Those who are there already. @throws the server's error */
-  async look({ ask }: TableReader): Promise<void> {
-    const [rows = []] = await ask(
-      ["SELECT ID id, USER user, HOST host FROM performance_schema.processlist"],
-      LIMIT_MS,
-    );
-    for (const { id, user, host } of rows)
-      this.keep(Number(id), { user: String(user), host: String(host).replace(/:\d+$/, "") });
+  private constructor(
+    private readonly mysqld: TableReader,
+    server: ServerState,
+  ) {
+    this.startedAtMs = server.startedAtMs;
+    this.pendingStart = server;
   }
 
-  /** The entry with its person, and whether he has gone is kept in mind. */
-  name(entry: Entry): Entry {
-    const { thread, command, text } = entry;
-    const [, user, host] =
-      (command === "Connect" || command === "Change user" ? COMES.exec(text) : null) ?? [];
-    if (user !== undefined && host !== undefined) this.keep(thread, { user, host });
-    const person = this.people.get(thread);
-    if (command === "Quit") this.people.delete(thread);
-    return person === undefined ? entry : { ...entry, ...person };
+  /** @throws the server's error */
+  static async open(mysqld: TableReader): Promise<Sessions> {
+    return new Sessions(mysqld, await readServerState(mysqld));
   }
 
-  private keep(thread: number, person: Person): void {
-    if (this.people.size >= MOST) this.people.clear();
-    this.people.set(thread, person);
+  /** Adds user and host. `isCaughtUp`: these entries reach the end of the log. Never rejects. */
+  async attribute(entries: readonly Entry[], isCaughtUp: boolean): Promise<Entry[]> {
+    const connected = entries.some(isLogin) ? await this.readProcessList() : undefined;
+    const attributed = entries.map((entry) => {
+      this.applyPendingStart(entry);
+      return this.attributeEntry(entry, this.pendingStart ? undefined : connected?.get(entry.thread));
+    });
+    if (isCaughtUp || this.sessions.size >= SESSIONS_MAX) {
+      for (const id of this.ended) this.sessions.delete(id);
+      this.ended.clear();
+    }
+    if (connected) this.ended = new Set([...this.sessions.keys()].filter((id) => !connected.has(id)));
+    return attributed;
   }
+
+  /** Entries that have been read are printed even if mysqld has gone away since. */
+  private async readProcessList(): Promise<ProcessList | undefined> {
+    const server = await readServerState(this.mysqld).catch(() => undefined);
+    if (server !== undefined && server.startedAtMs !== this.startedAtMs) {
+      this.startedAtMs = server.startedAtMs;
+      this.pendingStart = server;
+    }
+    return server?.connected;
+  }
+
+  private applyPendingStart({ time }: Entry): void {
+    if (this.pendingStart === undefined || Date.parse(time) < this.pendingStart.startedAtMs) return;
+    this.sessions.clear();
+    this.ended.clear();
+    for (const [id, client] of this.pendingStart.connected)
+      this.sessions.set(id, { client, isDisputed: false });
+    this.pendingStart = undefined;
+  }
+
+  private attributeEntry(entry: Entry, listed: Client | undefined): Entry {
+    const [, user, host = ""] = (isLogin(entry) && LOGIN.exec(entry.text)) || [];
+    if (user !== undefined) {
+      this.ended.delete(entry.thread);
+      this.sessions.set(entry.thread, afterLogin(this.sessions.get(entry.thread), { user, host }, listed));
+    }
+    const { client, isDisputed = false } = this.sessions.get(entry.thread) ?? {};
+    const isRejected = user !== undefined && user !== client?.user;
+    return { ...entry, ...client, isDoubtful: entry.isDoubtful || isDisputed || isRejected };
+  }
+}
+
+/** `logged`: the client that a login entry names. `listed`: the one in the process list, if still connected. */
+function afterLogin(known: Session | undefined, logged: Client, listed: Client | undefined): Session {
+  if (listed?.user === logged.user) return { client: listed, isDisputed: false };
+  if (known === undefined) return { client: logged, isDisputed: listed !== undefined };
+  if (known.client.user === logged.user) return known;
+  return { client: known.client, isDisputed: known.client.user !== listed?.user };
 }

@@ -42,8 +42,8 @@ export async function tell(
   },
 ): Promise<void> {
   const own = new Set(entries.length === 0 ? [] : await ownUsers());
-  const isOwn = ({ thread = 0, user }: Entry): boolean =>
-    user !== undefined && (own.has(user) || isBorrowed(thread, user));
+  const isOwn = ({ thread = 0, user, isDoubtful }: Entry): boolean =>
+    !isDoubtful && user !== undefined && (own.has(user) || isBorrowed(thread, user));
   let printed = 0;
   let leftOut = 0;
   for (const entry of entries) {

@@ -43,7 +43,8 @@ export interface LogParts extends Telling {
 interface Printed {
   readonly path: string;
   readonly followed: Followed;
-  readonly sessions: Sessions;
+  /** Only for the general log: the slow log names the account in each entry. */
+  readonly sessions: Sessions | undefined;
 }
 
 export class LogWatch {
@@ -119,7 +120,7 @@ export class LogWatch {
     const { followed, sessions } = await this.follow(kind, path);
     const before = followed.position;
     const found = await followed.read();
-    const entries = kind === "slow" ? found : found.map((entry) => sessions.name(entry));
+    const entries = (await sessions?.attribute(found, followed.isCaughtUp)) ?? found;
     await tell(this.parts, { kind, entries, wanted, most: this.limits.entries });
     const { position } = followed;
     if (position === undefined || (position.inode === before?.inode && position.offset === before.offset))
@@ -135,8 +136,7 @@ export class LogWatch {
     this.positions ??= await savedPositions(this.parts.file);
     const reader = kind === "slow" ? new SlowLog() : new GeneralLog();
     const followed = new Followed(new Tail(path, this.positions[path]), reader);
-    const sessions = new Sessions();
-    if (kind === "general") await sessions.look(this.parts.mysqld);
+    const sessions = kind === "general" ? await Sessions.open(this.parts.mysqld) : undefined;
     const begun = { path, followed, sessions };
     this.printed.set(kind, begun);
     return begun;

@@ -102,6 +102,17 @@ test("an audit: who came, who was refused, what was changed; nothing of the agen
   expect(audited.find(({ statement = "" }) => /CREATE SCHEMA/i.test(statement))?.user).toBe("root");
 });
 
+test("a session that imitates Porpoise's login in a string is still audited under its own name", async () => {
+  const [own] = await a.mysql.ownUsers();
+  const client = await a.connect(SECRETS.root, true);
+  const head = `${new Date().toISOString()}\t${client.threadId}`;
+  await client.query(`SELECT '\n${head} Quit\t\n${head} Connect\t${own}@localhost on  using Socket\n'`);
+  await client.query("DROP TABLE\r\naudited.alone");
+  await client.end();
+  const line = await seen("the DROP", ({ statement = "" }) => statement.startsWith("DROP TABLE"));
+  expect(line).toMatchObject({ log: "audit", user: "root" });
+});
+
 test("a log is cut, whoever reads it, and one that was printed is deleted", async () => {
   const [rows] = await a.mysql.about.ask(["SELECT @@global.general_log_file f"], 5_000);
   const path = String(rows?.[0]?.["f"]);
