@@ -1,12 +1,12 @@
 /** Kubernetes objects without what people entrusted to them. Pure. */
 import { bareOption, optionInfo } from "../../../api/mysql/options";
-import { discreet } from "./text";
+import { discreet, discreetLog } from "./text";
 
 const HIDDEN = "[hidden]";
 
 /** Others hold what their owners like, and a whole copy of the object is in kubectl's. */
 const ANNOTATIONS =
-  /^(porpoise\.dev\/(?!job$)|app\.kubernetes\.io\/|deployment\.kubernetes\.io\/|pv\.kubernetes\.io\/)/;
+  /^(porpoise\.dev\/(?!(job|proxy|router)$)|app\.kubernetes\.io\/|deployment\.kubernetes\.io\/|pv\.kubernetes\.io\/)/;
 /** What they say is a secret, unless they only name where it is. */
 const SECRET = /(pass(word|wd|phrase)?|pwd|token|credentials?|privatekey|secretkey|accesskey)$/i;
 /** Words of an option that nobody minds: the rest of the texts may be statements. */
@@ -21,8 +21,11 @@ export function discreetObject(object: object): object {
 
 type Fields = Readonly<Record<string, unknown>>;
 
+/** A `config` that is a string is `spec.proxy.config`, which can hold credentials in any syntax. */
+const isSecretField = (key: string): boolean => SECRET.test(key) || key === "config";
+
 function clean(value: unknown, key: string): unknown {
-  if (typeof value === "string") return SECRET.test(key) ? HIDDEN : discreet(value);
+  if (typeof value === "string") return isSecretField(key) ? HIDDEN : discreet(value);
   if (Array.isArray(value)) return cleanList(value, key);
   if (typeof value !== "object" || value === null) return value;
   const fields = value as Fields;
@@ -34,6 +37,8 @@ function clean(value: unknown, key: string): unknown {
     case "config":
     case "effective":
       return mapped(fields, optionValue);
+    case "terminated":
+      return mapped(fields, (one, name) => (name === "message" ? logTail(String(one)) : clean(one, name)));
     case "stringData":
     case "binaryData":
       return mapped(fields, () => HIDDEN);
@@ -44,12 +49,16 @@ function clean(value: unknown, key: string): unknown {
   }
 }
 
+/** A termination message can be the last lines of the container's log. */
+const logTail = (text: string): string => text.split("\n").map(discreetLog).join("\n");
+
 const mapped = (fields: Fields, change: (value: unknown, name: string) => unknown): Fields =>
   Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, change(value, name)]));
 
 function cleanList(list: readonly unknown[], key: string): unknown {
   if (key === "managedFields") return undefined;
   if (key === "env") return list.map((one) => variable(one as Fields));
+  if (key === "httpHeaders") return list.map((one) => ({ ...(one as Fields), value: HIDDEN }));
   if (key === "command" || key === "args") return OURS.test(String(list[0])) ? list : [HIDDEN];
   return list.map((one) => clean(one, key));
 }

@@ -2,6 +2,7 @@
  * Texts without what is nobody's business: passwords, keys, hashes, statements, people's data. Pure. What is
  * doubtful goes: a report that lacks a word can be asked about, one that has a password cannot be taken back.
  */
+import { isMap } from "../../../api/kinds/isMap";
 
 const HIDDEN = "[hidden]";
 
@@ -14,12 +15,12 @@ const DOUBLE_QUOTED = /"((?:[^"\\]|\\.)*)("|$)/g;
 const OBJECTS =
   "TABLE|USER|DATABASE|SCHEMA|VIEW|INDEX|ROLE|EVENT|TRIGGER|FUNCTION|PROCEDURE|TEMPORARY|UNIQUE|DEFINER";
 /** In small letters it is a word, too. */
-const SELECT = /\bSELECT\b.*|\bselect\b.*\bfrom\b.*/g;
+const KEYWORD = /\b(SELECT|UPDATE)\b.*|\bselect\b.*\bfrom\b.*/g;
 /** To the end of the line: nobody knows where one ends. */
 const STATEMENT = new RegExp(
   [
     "\\b(INSERT|REPLACE)\\s+(IGNORE\\s+|LOW_PRIORITY\\s+|DELAYED\\s+)?INTO\\b.*",
-    "\\bUPDATE\\s+\\S+\\s+SET\\b.*",
+    "\\bUPDATE\\s+(\\S+\\s+){1,3}SET\\b.*",
     "\\bDELETE\\s+(\\S+\\s+)?FROM\\b.*",
     `\\b(CREATE|ALTER|DROP|RENAME|TRUNCATE)\\s+(OR\\s+REPLACE\\s+)?(${OBJECTS})\\b.*`,
     "\\b(GRANT|REVOKE)\\s+.*\\b(ON|TO|FROM)\\b.*",
@@ -51,10 +52,18 @@ const SECRETS: readonly RegExp[] = [
 ];
 
 /** One text of an object or a log. */
-export const discreet = (text: string): string => text.split("\n").map(lineOf).join("\n");
+export function discreet(text: string): string {
+  const lines = text.split("\n");
+  // A statement may continue on any of the following lines.
+  const first = lines.findIndex((line) => hideStatements(line) !== line);
+  return (first < 0 ? lines : lines.slice(0, first + 1)).map(lineOf).join("\n");
+}
+
+const hideStatements = (line: string): string =>
+  line.replace(KEYWORD, "[statement]").replace(STATEMENT, "[statement]");
 
 function lineOf(line: string): string {
-  let shown = line.replace(SELECT, "[statement]").replace(STATEMENT, "[statement]");
+  let shown = hideStatements(line);
   for (const secret of SECRETS) shown = shown.replace(secret, HIDDEN);
   return shown
     .replace(QUOTED, (_, quote: string) => `${quote}${HIDDEN}${quote}`)
@@ -70,7 +79,7 @@ const MYSQLD = /^(\S+Z \d+ \[\w+\] \[MY-\d+\] \[\w+\]) (.*)$/;
 
 /** A line of a member's log, as its first process writes it. */
 export function discreetLog(line: string): string {
-  const [, program = "", text = line] = /^(mysqld|agent|supervisor) \| (.*)$/s.exec(line) ?? [];
+  const [, program = "", text = line] = /^(\w+) \| (.*)$/s.exec(line) ?? [];
   const said = program === "mysqld" ? mysqldLine(text) : jsonOr(text);
   return program === "" ? said : `${program} | ${said}`;
 }
@@ -83,12 +92,27 @@ function mysqldLine(text: string): string {
 function jsonOr(text: string): string {
   try {
     const read: unknown = JSON.parse(text);
-    return typeof read === "object"
-      ? JSON.stringify(read, (_, value: unknown) => shown(value))
+    return isMap(read)
+      ? JSON.stringify(hideClientText(read), (_, value: unknown) => shown(value))
       : discreet(text);
   } catch {
-    return discreet(text);
+    // The fields of a truncated JSON line cannot be told apart.
+    return text.startsWith("{") ? HIDDEN : discreet(text);
   }
+}
+
+const STATEMENT_LOGS: readonly unknown[] = ["slow", "general", "audit"];
+
+/** Hides the fields that hold what clients sent. An error line without a code is part of a statement or row. */
+function hideClientText(line: Readonly<Record<string, unknown>>): object {
+  const { log, code, command } = line;
+  const isClientText =
+    log === "error" ? code === undefined : STATEMENT_LOGS.includes(log) && command !== undefined;
+  return {
+    ...line,
+    ...("statement" in line && { statement: HIDDEN }),
+    ...("msg" in line && isClientText && { msg: HIDDEN }),
+  };
 }
 
 const shown = (value: unknown): unknown => (typeof value === "string" ? discreet(value) : value);

@@ -17,6 +17,8 @@ const metadata = {
     "kubectl.kubernetes.io/last-applied-configuration": `{"password":"${PLANTED}"}`,
     "porpoise.dev/job": `{"statement":"${PLANTED}"}`,
     "porpoise.dev/started-with": `{"init_connect":"SET @a = ${PLANTED}"}`,
+    "porpoise.dev/proxy": `defaults\n  stats auth admin:${PLANTED}`,
+    "porpoise.dev/router": `[http_auth_backend:a]\nfilename=${PLANTED}`,
     "example.com/note": PLANTED,
   },
 };
@@ -26,6 +28,7 @@ const OBJECTS: readonly object[] = [
   {
     ...sample({
       config: { init_connect: `SET @a = ${PLANTED}`, max_connections: 800, sql_mode: "ANSI" },
+      proxy: { type: "haproxy", config: `stats auth admin:${PLANTED}` },
       pod: { env: [{ name: "API", value: PLANTED }] },
     }),
     metadata: { ...sample().metadata, ...metadata, name: "shop" },
@@ -58,6 +61,7 @@ const OBJECTS: readonly object[] = [
       containers: [
         {
           name: "mysql",
+          livenessProbe: { httpGet: { httpHeaders: [{ name: "Authorization", value: `Basic ${PLANTED}` }] } },
           command: ["/porpoise/node", "/porpoise/supervisor.js"],
           env: [
             { name: "PORPOISE_CLUSTER", value: "shop" },
@@ -65,6 +69,11 @@ const OBJECTS: readonly object[] = [
           ],
         },
         { name: "sidecar", args: ["--key", PLANTED], command: ["sh", "-c", PLANTED] },
+      ],
+    },
+    status: {
+      containerStatuses: [
+        { name: "mysql", lastState: { terminated: { message: `mysqld |  0: len 8; asc ${PLANTED};;` } } },
       ],
     },
   },
@@ -130,6 +139,31 @@ test("nothing that was planted comes out, and what helps does", async () => {
   expect(text).not.toContain("managedFields");
   expect(out).toContain("porpoise-shop-20261121T120000Z.tar.gz: ");
 });
+
+test.each(["text", "json"])(
+  "hides rows and statements in %s logs, without access to Secrets",
+  async (format) => {
+    const statements = ["slow", "general", "audit"].flatMap((log) => [
+      { log, digest: "ab12", statement: `UPDATE people p SET p.card = ${PLANTED}` },
+      { log, statement: `INSERT INTO people VALUES\n(1, ${PLANTED})` },
+      { log, command: "Connect", doubtful: true, msg: `app@host on shop\n${PLANTED}` },
+    ]);
+    const lines = [
+      ...statements,
+      { log: "error", msg: ` 0: len 8; hex 506c346e; asc ${PLANTED};;` },
+      { log: "error", code: "MY-010931", msg: "ready for connections" },
+      { log: "agent", msg: "failed", error: `UPDATE people p SET p.card =\n${PLANTED}` },
+    ].map((line) => `${format === "text" ? `${line.log} | ` : ""}${JSON.stringify(line)}`);
+    const truncated = `{"log":"slow","statement":"${PLANTED.toLowerCase()}`;
+    person.api.logs.set("shop-0-0/mysql", [...lines, truncated]);
+    for (const pod of ["shop-1-0", "shop-2-0"]) person.api.logs.set(`${pod}/mysql`, []);
+    person.api.mayDo = (_, resource) => resource !== "secrets";
+    const { text } = await written();
+    expect(text.split("\n").filter((line) => new RegExp(PLANTED, "i").test(line))).toEqual([]);
+    expect(text).toContain('"digest":"ab12"');
+    expect(text).toContain("ready for connections");
+  },
+);
 
 test("without the right to Secrets only words that nothing marks can slip through", async () => {
   person.api.mayDo = (_, resource) => resource !== "secrets";
