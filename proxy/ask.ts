@@ -1,5 +1,6 @@
 /** One question to one agent. One of an older release does not know it, and is asked what it does know. */
 import { Agent, get, type IncomingMessage } from "node:http";
+import { isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import { ROUTE, ROUTE_HOLD_MS, ROUTE_PATH, type Place, type Route } from "../api/wire/route";
@@ -41,7 +42,27 @@ export interface Question {
 }
 
 /** Its answer, as soon as it is another than the last. @throws when there is none */
-export async function askRoute({ address, port, last, holder }: Question): Promise<Route> {
+export async function askRoute(question: Question): Promise<Route> {
+  const route = await fetchRoute(question);
+  if (!hasValidMembers(route)) throw new Error("the route has an invalid instance name or IP address");
+  return route;
+}
+
+const INSTANCE_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
+const isAddress = (ip: string): boolean => isIP(ip) !== 0 && !ip.includes("%");
+
+/** Names and addresses arrive over plain HTTP and become part of the proxy's admin commands. */
+function hasValidMembers({ instance, ip, leads, readers = [], others }: Route): boolean {
+  return (
+    INSTANCE_NAME.test(instance) &&
+    // A fenced member reports no address.
+    (isAddress(ip) || (ip === "" && !leads)) &&
+    readers.every((reader) => INSTANCE_NAME.test(reader.instance) && isAddress(reader.ip)) &&
+    others.every(isAddress)
+  );
+}
+
+async function fetchRoute({ address, port, last, holder }: Question): Promise<Route> {
   const { tag = "" } = last.get(address) ?? {};
   if (tag !== OLDER) {
     const holds = holder === undefined ? "" : `&holds=${holder}`;
