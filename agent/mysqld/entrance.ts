@@ -31,7 +31,13 @@ export function entranceOptions(
   const port = userOption(userConfig, PORT);
   if (port === undefined || paths.agentTls === undefined) return {};
   const files = Object.entries(tlsFiles(paths.agentTls)).map(([name, file]) => [`admin_${name}`, file]);
-  return { admin_address: address, [PORT]: port, ...(Object.fromEntries(files) as Record<string, string>) };
+  const versions = userOption(userConfig, "tls_version");
+  return {
+    admin_address: address,
+    [PORT]: port,
+    ...(versions !== undefined && { admin_tls_version: versions }),
+    ...(Object.fromEntries(files) as Record<string, string>),
+  };
 }
 
 export const admitMembers = ({ username }: Account): string =>

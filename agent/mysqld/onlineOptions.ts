@@ -46,10 +46,19 @@ async function takeUpTls(session: Mysqld, config: OnlineValues): Promise<Readonl
   if (option === undefined) return {};
   try {
     await session.query("ALTER INSTANCE RELOAD TLS", LIMIT_MS);
+    await syncAdminTlsVersion(session);
     return {};
   } catch (error) {
     return { [option]: errorText(error) };
   }
+}
+
+/** The administrative interface has a TLS context of its own, which ignores `tls_version`. */
+async function syncAdminTlsVersion(session: Mysqld): Promise<void> {
+  const [row] = await session.query("SELECT @@global.admin_address address", LIMIT_MS);
+  if (!row?.["address"]) return;
+  await session.query("SET GLOBAL admin_tls_version = @@global.tls_version", LIMIT_MS);
+  await session.query("ALTER INSTANCE RELOAD TLS FOR CHANNEL mysql_admin", LIMIT_MS);
 }
 
 interface WantedOptions {
