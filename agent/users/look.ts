@@ -14,6 +14,7 @@ import { DATABASE_TABLE, decideDatabase, foundDatabases, readDatabases } from ".
 import { decideLogin, decideUser, type Decision, type Surroundings } from "./decide";
 import type { Change } from "./change";
 import { foundAccounts, readAccounts, type FoundAccount } from "./mysqlAccounts";
+import { READ_OUTDATED_ROUTER_REQUIRE, routerRequireChanges } from "./routerRequire";
 import { policyChanges, READ_OTHERS } from "./terms";
 
 const LIMIT_MS = 30_000;
@@ -41,15 +42,23 @@ export async function look(server: Server, session: Session, wanted: WantedAccou
     ...wanted.databases.map((one) => [`database ${one.owner}`, digest(one)] as const),
     ...(wanted.logins ?? []).map((one) => [`login ${one.owner}`, digest(one)] as const),
   ]);
-  const changes = users.policyChanges;
+  const changes = [
+    ...users.policyChanges,
+    ...(wanted.behindRouter ? await compareRouterRequire(server, session) : []),
+  ];
   const others = changes.length === 0 ? [] : [{ owner: "", isAbsent: false, changes, key: POLICY }];
   digests.set(POLICY, digest(wanted.policy ?? {}));
   return { users: users.all, databases, all: [...databases, ...users.all, ...others], digests };
 }
 
+async function compareRouterRequire(server: Server, session: Session): Promise<readonly Change[]> {
+  const outdated = await session.query(READ_OUTDATED_ROUTER_REQUIRE, LIMIT_MS);
+  return routerRequireChanges(outdated, usernamesOf(await server.options.secrets()));
+}
+
 const digest = (value: object): string => createHash("sha1").update(JSON.stringify(value)).digest("base64");
 
-/** Key of what the password policy changes. */
+/** Key of the changes that belong to no object: the password policy and MySQL Router's attribute. */
 const POLICY = "policy";
 
 interface LookedAtUsers {

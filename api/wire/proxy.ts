@@ -53,8 +53,8 @@ export interface RouterConfig {
   readonly read: string;
 }
 
-/** Of ProxySQL's admin interface. It is a socket in the pod: whoever reaches that is in the pod. */
-export const ADMIN = { user: "porpoise", password: "porpoise" } as const;
+/** The login of ProxySQL's admin socket. Each pod generates its password into this file beside the socket. */
+export const ADMIN = { user: "porpoise", passwordFile: "admin-password" } as const;
 
 /** An account, for a proxy that checks passwords itself. */
 export interface ProxyAccount {
@@ -98,6 +98,8 @@ export interface ProxysqlGuide extends Common {
   readonly variables: readonly string[];
   /** To each member. */
   readonly maxConnections: number;
+  /** Every account must log in over TLS. */
+  readonly requiresTls?: boolean;
 }
 
 export type GuideConfig = HaproxyGuide | ProxysqlGuide;

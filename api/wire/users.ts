@@ -118,6 +118,8 @@ export const WANTED_ACCOUNTS = fields({
   databases: listOf(WANTED_DATABASE),
   /** Absent = none. */
   policy: maybe(PASSWORD_POLICY),
+  /** MySQL Router may accept plain-text logins, and has to know which accounts require TLS. */
+  behindRouter: mark,
   logins: maybe(listOf(WANTED_LOGIN)),
 });
 export type WantedAccounts = MessageOf<typeof WANTED_ACCOUNTS>;

@@ -24,6 +24,8 @@ export type Deployment = Built<V1Deployment>;
 export const COMPONENT = "proxy";
 /** Its clients are let go within 13 s. */
 const GRACE_SECONDS = 30;
+/** A rollout does not wait for a terminating pod. This delay lets one finish draining before the next begins. */
+const MIN_READY_SECONDS = 20;
 const INSTANCES = 2;
 
 const GUIDE_RESOURCES: V1ResourceRequirements = {
@@ -36,12 +38,15 @@ const LOST_NODE = leavesLostNode(30);
 
 export const podLabels = (c: string) => ({ [LABEL.cluster]: c, [LABEL.component]: COMPONENT });
 
-export function guideConfig({ cluster, clusterId, proxy, kind }: ProxyInput): GuideConfig {
+export function guideConfig(input: ProxyInput): GuideConfig {
+  const { cluster, clusterId, kind } = input;
   const { name: c, namespace = "" } = cluster.metadata;
   return {
     clusterId,
     hosts: [`${names.instancesService(c)}.${namespace}.svc`],
-    ...{ healthPort: HEALTH_PORT, mysqlPort: MYSQL_PORT, ...kind.guide(proxy) },
+    healthPort: HEALTH_PORT,
+    mysqlPort: MYSQL_PORT,
+    ...kind.guide(input),
     listen: { port: PROXY_PORTS.guide },
   };
 }
@@ -60,6 +65,7 @@ export function deploymentOf(input: ProxyInput, settings: Settings): Deployment 
     spec: {
       replicas: isStopped(cluster) ? 0 : (proxy.instances ?? INSTANCES),
       revisionHistoryLimit: 0,
+      minReadySeconds: MIN_READY_SECONDS,
       // What works goes when the next one answers: lines that the proxy refuses end nothing.
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
       selector: { matchLabels: podLabels(c) },

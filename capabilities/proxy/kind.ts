@@ -32,6 +32,7 @@ export interface Certificate {
   readonly digest: string;
   /** Others have signed it, or the one that some members still show. */
   readonly isOthers: boolean;
+  readonly hasRsaKey: boolean;
 }
 
 type Common = "clusterId" | "hosts" | "healthPort" | "mysqlPort" | "listen";
@@ -40,7 +41,7 @@ export interface ProxyKind {
   /** Its configurations, by the annotations of its pods. */
   files(input: ProxyInput): Readonly<Record<string, string>>;
   /** What our program has to know of this kind. */
-  guide(proxy: Proxy): Omit<HaproxyGuide, Common> | Omit<ProxysqlGuide, Common>;
+  guide(input: ProxyInput): Omit<HaproxyGuide, Common> | Omit<ProxysqlGuide, Common>;
   /** Beside our program. The first one is CONTAINER. */
   containers(input: ProxyInput, images: Images): readonly [ForeignRecipe, ...ForeignRecipe[]];
   /** What our program finds in volumes of theirs. */

@@ -20,7 +20,7 @@ const built = (proxy: Proxy, spec: MySQLClusterSpec = {}) => {
   const kind = kindOf(proxy);
   if (kind === undefined) throw new Error("no such proxy");
   const cluster = sample({ ...spec, proxy });
-  const certificate = { digest: "5e884898da280471", isOthers: false };
+  const certificate = { digest: "5e884898da280471", isOthers: false, hasRsaKey: false };
   return [deploymentOf({ cluster, clusterId: ID, proxy, kind, certificate }, settings), budgetOf(cluster)];
 };
 

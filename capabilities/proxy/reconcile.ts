@@ -1,5 +1,5 @@
 /** Keeps a cluster's proxies. `<c>` is turned to them, and away, where the Services are made. */
-import { createHash } from "node:crypto";
+import { createHash, X509Certificate } from "node:crypto";
 import { names } from "../../api/kinds/names";
 import type { Pod, Secret } from "../../kube/objects";
 import { CLIENTS_KEY, isOthers } from "../cluster/authorities";
@@ -77,7 +77,16 @@ export function certificateIn(tls: Secret | undefined): Certificate {
   return {
     digest: createHash("sha256").update(read).digest("hex").slice(0, 16),
     isOthers: isOthers(tls) || valueOf(tls, CLIENTS_KEY) !== "",
+    hasRsaKey: hasRsaKey(valueOf(tls, "tls.crt")),
   };
+}
+
+export function hasRsaKey(certificate: string): boolean {
+  try {
+    return new X509Certificate(certificate).publicKey.asymmetricKeyType === "rsa";
+  } catch {
+    return false;
+  }
 }
 
 type Trouble = Pick<Observed["proxies"], "refused" | "trouble">;

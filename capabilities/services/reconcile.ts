@@ -30,7 +30,7 @@ export async function reconcileServices(context: Context): Promise<Partial<Obser
  */
 async function frontLeadsTo(context: Context): Promise<"primary" | "proxy"> {
   if (!hasProxy(context.cluster.spec)) return "primary";
-  if (((await readProxies(context))?.status?.availableReplicas ?? 0) > 0) return "proxy";
+  if (((await readProxies(context))?.status?.readyReplicas ?? 0) > 0) return "proxy";
   return (await frontLeadsToProxies(context)) ? "proxy" : "primary";
 }
 

@@ -37,10 +37,16 @@ export async function ask(ports: AskPorts, asked: Asked): Promise<Answer> {
   const name = open[0]?.spec.cluster ?? "";
   const { leader } = place ?? {};
   if (!place || !leader) return waits(isPaused ? `${name} to be unpaused` : `a primary of ${name}`);
-  const { policy, logins, withdrawn = [] } = place;
+  const { policy, logins, behindRouter, withdrawn = [] } = place;
   const users = [...wantedUsers(asked), ...withdrawnUsers(withdrawn, asked.objects)];
   const databases = open.filter(isDatabase).map(wantedDatabase);
-  return put(ports, leader, { users, databases, ...(policy && { policy }), ...(logins && { logins }) });
+  return put(ports, leader, {
+    users,
+    databases,
+    ...(policy && { policy }),
+    ...(logins && { logins }),
+    ...(behindRouter && { behindRouter }),
+  });
 }
 
 /**

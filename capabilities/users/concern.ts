@@ -4,6 +4,7 @@
  * them.
  */
 import type { AccountsReport } from "../../api/wire/accountsReport";
+import { isCertified } from "../../api/plan/effectiveOptions";
 import type { PasswordPolicy, WantedLogin } from "../../api/wire/users";
 import { names } from "../../api/kinds/names";
 import { portOf } from "../../api/plan/services";
@@ -48,11 +49,19 @@ export interface ClusterAccess {
   readonly withdrawn?: readonly Withdrawn[];
   /** Proxies check passwords: another text whenever those of the cluster's own Secrets may have changed. */
   readonly proxied?: string;
+  /** MySQL Router may accept plain-text logins: it does so only with a user-supplied certificate. */
+  readonly behindRouter?: true;
 }
 
 /** The cluster wants something besides what its objects say. */
-export const asksItself = ({ policy, logins, withdrawn, proxied }: Partial<ClusterAccess> = {}): boolean =>
-  (policy ?? logins ?? withdrawn ?? proxied) !== undefined;
+export const asksItself = ({
+  policy,
+  logins,
+  withdrawn,
+  proxied,
+  behindRouter,
+}: Partial<ClusterAccess> = {}): boolean =>
+  (policy ?? logins ?? withdrawn ?? proxied ?? behindRouter) !== undefined;
 
 /** By the cluster's key. */
 export class Places {
@@ -88,9 +97,10 @@ export class Places {
 
 /** All that is a reason to look at once. */
 function stateOf(place: ClusterAccess | undefined): string {
-  const { leader, members, authority, host, port, policy, logins, withdrawn, proxied } = place ?? {};
+  const { leader, members, authority, host, port, policy, logins, withdrawn, proxied, behindRouter } =
+    place ?? {};
   const agents = [leader?.address.ip, leader?.leadership, members];
-  return JSON.stringify([...agents, authority, host, port, policy, logins, withdrawn, proxied]);
+  return JSON.stringify([...agents, authority, host, port, policy, logins, withdrawn, proxied, behindRouter]);
 }
 
 export const accounts = (places: Places): Concern => ({
@@ -110,6 +120,8 @@ export const accounts = (places: Places): Concern => ({
       ...(policy && { policy }),
       ...(logins.length > 0 && { logins }),
       ...(checksPasswords(context.cluster) && { proxied: versionsOf(context) }),
+      ...(context.cluster.spec.proxy?.type === "router" &&
+        isCertified(context.cluster.spec) && { behindRouter: true }),
     });
     return {};
   },

@@ -3,6 +3,7 @@ import { passwordHash } from "../../api/mysql/passwordHash";
 import { ACCOUNTS } from "../../api/wire/proxy";
 import type { Secret } from "../../kube/objects";
 import { FakeKube, sample } from "../../testkit/controller/fakes";
+import { LEADER, PlayedAccounts } from "../../testkit/controller/playedAccounts";
 import { accountsFor, ProxyAccounts, SHOWN_MS, type Login } from "./proxyAccounts";
 
 const NOW = Date.parse("2026-11-21T12:00:00Z");
@@ -73,4 +74,12 @@ test("nobody is given a password that a proxy may not know yet", async () => {
   expect(accounts.isShown("retail/shop", next)).toBe(false);
   pass(SHOWN_MS);
   expect(accounts.isShown("retail/shop", next)).toBe(true);
+});
+
+test("tells the primary about MySQL Router even when no account is declared", async () => {
+  const world = new PlayedAccounts();
+  const access = { leader: LEADER, authority: "CA", host: "shop", port: 3306 };
+  world.controller.places.note("retail/shop", { ...access, behindRouter: true });
+  await world.look();
+  expect(world.agents.wantedAccounts).toMatchObject({ users: [], behindRouter: true });
 });

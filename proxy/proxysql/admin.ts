@@ -1,4 +1,5 @@
 /** A connection to ProxySQL's admin interface, as long as it lives. */
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
 import { ADMIN, ORDERS } from "../../api/wire/proxy";
@@ -18,7 +19,10 @@ export class Admin {
   /** @throws when nobody answers there */
   static async connect(run: string): Promise<Admin> {
     const connection = await createConnection({
-      ...{ socketPath: join(run, ORDERS), ...ADMIN, connectTimeout: LIMIT_MS },
+      socketPath: join(run, ORDERS),
+      user: ADMIN.user,
+      password: await readFile(join(run, ADMIN.passwordFile), "utf8"),
+      connectTimeout: LIMIT_MS,
     });
     const gone = new Promise<void>((resolve) => {
       connection.on("error", () => resolve());

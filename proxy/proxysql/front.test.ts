@@ -63,6 +63,15 @@ test("ProxySQL that was started anew is told everything again, and nobody is tak
   await waitUntil("the accounts again", async () => users().includes("one"));
 });
 
+test("requires TLS of every account when the cluster does", async () => {
+  await waitUntil("the first connection", async () => logged.some((line) => line.includes("certificate")));
+  front.stop();
+  front = new ProxysqlFront({ ...config(), requiresTls: true }, () => undefined);
+  write([{ name: "app", passwords: ["one"] }]);
+  await waitUntil("the account", async () => front.isUp());
+  expect(proxysql.runtime.USERS).toMatchObject([{ username: "app", use_ssl: 1 }]);
+});
+
 test("another certificate is taken into use", async () => {
   write([]);
   await waitUntil("the first", async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 1);

@@ -109,7 +109,7 @@ export class ProxysqlFront implements Front {
     const about = { accounts: accounts.length };
     await this.tell(admin, "accounts", {
       digest: digestOf(text),
-      statements: accountStatements(accounts),
+      statements: accountStatements(accounts, this.config.requiresTls),
       about,
     });
   }

@@ -50,10 +50,16 @@ export function serverStatements({ write, read }: Wanted, { term, port, maxConne
 }
 
 /** Stored as well: ProxySQL that starts again in this pod lets clients in before we have spoken. */
-export function accountStatements(accounts: readonly ProxyAccount[]): string[] {
+export function accountStatements(accounts: readonly ProxyAccount[], requiresTls = false): string[] {
   const added = accounts.map(({ name, passwords: [password = "", other], needsTls }) => {
     const second = other === undefined ? "" : JSON.stringify({ additional_password: hexOf(other) });
-    const values = [quoted(name), quoted(password), needsTls ? 1 : 0, HOSTGROUPS.write, quoted(second)];
+    const values = [
+      quoted(name),
+      quoted(password),
+      needsTls || requiresTls ? 1 : 0,
+      HOSTGROUPS.write,
+      quoted(second),
+    ];
     return `INSERT INTO mysql_users (username, password, use_ssl, default_hostgroup, attributes) VALUES (${values.join(", ")})`;
   });
   return ["DELETE FROM mysql_users", ...added, "LOAD MYSQL USERS TO RUNTIME", "SAVE MYSQL USERS TO DISK"];

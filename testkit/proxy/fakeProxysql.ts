@@ -2,9 +2,9 @@
  * ProxySQL's admin interface as far as our program uses it: it speaks MySQL's protocol, and its tables are
  * SQLite's, as ProxySQL's own are. What a client would meet are the tables as they were loaded last.
  */
-import { rmSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ORDERS } from "../../api/wire/proxy";
+import { ADMIN, ORDERS } from "../../api/wire/proxy";
 import { serveMysql, type MysqlServer, type Reply } from "../../proxy/mysqlServer";
 
 /** Of ProxySQL 3.0, as far as anybody fills them. */
@@ -46,6 +46,7 @@ export class FakeProxysql {
 
   constructor(run: string) {
     this.tables.exec(TABLES);
+    writeFileSync(join(run, ADMIN.passwordFile), "generated");
     rmSync(join(run, ORDERS), { force: true });
     this.server = serveMysql([join(run, ORDERS)], {
       version: "8.0.11",

@@ -8,6 +8,7 @@ import type { GuideConfig } from "../../api/wire/proxy";
 import { PROXY_PORTS } from "../../api/wire/proxy";
 import { checkOf, haproxyConfig } from "../../capabilities/proxy/haproxy/config";
 import type { Proxy } from "../../capabilities/proxy/kind";
+import { DEFAULT_TLS_RULES, type TlsRules } from "../../capabilities/proxy/tlsRules";
 import type { Started } from "../monitoring/processes";
 import type { Cluster } from "../process/cluster";
 import { NODE, PORTS } from "../process/instance";
@@ -40,7 +41,7 @@ export async function startProxy(
   place: ProxyPlace,
 ): Promise<ProxyPod> {
   const { host, proxy = {}, hosts = Object.values(cluster.hosts) } = place;
-  const { ports = PORTS, program = GUIDE_PROGRAM } = place;
+  const { ports = PORTS, program = GUIDE_PROGRAM, tlsRules = DEFAULT_TLS_RULES } = place;
   const folder = join(started.directory, `proxy-${host}`);
   await mkdir(folder, { recursive: true });
   const [file, guideFile] = [join(folder, "haproxy.cfg"), join(folder, "guide.json")];
@@ -53,7 +54,8 @@ export async function startProxy(
   await writeFile(file, haproxyConfig(proxy, { listen: [host], run: folder }));
   await writeFile(guideFile, JSON.stringify(config));
   const tls = join(cluster.directory ?? "", "tls");
-  const router = proxy.type === "router" ? await routerIn(started, { host, folder, tls, proxy }) : undefined;
+  const router =
+    proxy.type === "router" ? await routerIn(started, { host, folder, tls, proxy, tlsRules }) : undefined;
   const run = {
     haproxy: () => started.run(`haproxy-${host}`, [...HAPROXY_PROGRAM, "-db", "-f", file]),
     guide: () => started.run(`guide-${host}`, [NODE, program, guideFile]),
@@ -89,6 +91,7 @@ export const listens = (host: string, port: number): Promise<boolean> =>
 export interface ProxyPlace {
   readonly host: string;
   readonly proxy?: Proxy;
+  readonly tlsRules?: TlsRules;
   readonly hosts?: readonly string[];
   /** Of the members; default: those of a cluster on loopback. */
   readonly ports?: Pick<typeof PORTS, "health" | "mysql">;

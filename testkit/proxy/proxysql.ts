@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { ACCOUNTS, PROXY_PORTS, type ProxyAccount, type ProxysqlGuide } from "../../api/wire/proxy";
 import { CONNECTIONS } from "../../capabilities/proxy/kind";
 import { proxysqlConfig, proxysqlStart, variablesIn } from "../../capabilities/proxy/proxysql/config";
+import { DEFAULT_TLS_RULES } from "../../capabilities/proxy/tlsRules";
 import type { Started } from "../monitoring/processes";
 import type { Cluster } from "../process/cluster";
 import { NODE, PORTS } from "../process/instance";
@@ -27,7 +28,13 @@ export interface ProxysqlPod {
 export async function startProxysqlPod(
   started: Started,
   cluster: Pick<Cluster, "hosts" | "intent" | "directory">,
-  { host, proxy = {}, ports = PORTS, program = GUIDE_PROGRAM }: Omit<ProxyPlace, "hosts">,
+  {
+    host,
+    proxy = {},
+    ports = PORTS,
+    program = GUIDE_PROGRAM,
+    tlsRules = DEFAULT_TLS_RULES,
+  }: Omit<ProxyPlace, "hosts">,
 ): Promise<ProxysqlPod> {
   const run = join(started.directory, `proxysql-${host}`);
   const own = (name: string): string => join(run, name);
@@ -39,12 +46,13 @@ export async function startProxysqlPod(
     ...{ healthPort: ports.health, mysqlPort: ports.mysql, listen: { host, port: PROXY_PORTS.guide } },
     ...{ run, tls: places.tls, accounts: places.accounts },
     ...{ variables: variablesIn(proxy), maxConnections: CONNECTIONS },
+    requiresTls: tlsRules.required,
   };
   const text = proxysqlConfig(proxy, { ...places, listen: host, version: "9.7.4" });
   // Its metrics would be at all addresses of this machine.
   await writeFile(own("proxysql.cnf"), text.replace("restapi_enabled=true", "restapi_enabled=false"));
   await writeFile(own("guide.json"), JSON.stringify(config));
-  const command = ["sh", "-c", proxysqlStart(own("proxysql.cnf"), places)];
+  const command = ["sh", "-c", proxysqlStart(own("proxysql.cnf"), places, tlsRules)];
   const env = { PATH: `${own("bin")}:${process.env["PATH"] ?? ""}` };
   const proxysql = (): ChildProcess => started.run(`proxysql-${host}`, command, env);
   const guide = (): ChildProcess => started.run(`guide-${host}`, [NODE, program, own("guide.json")]);

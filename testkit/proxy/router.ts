@@ -1,10 +1,12 @@
 /** MySQL Router's container as a process, as Debian packages it. */
 import type { ChildProcess } from "node:child_process";
-import { chmod, mkdir, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { PROXY_PORTS, type RouterConfig } from "../../api/wire/proxy";
 import type { Proxy } from "../../capabilities/proxy/kind";
+import { hasRsaKey } from "../../capabilities/proxy/reconcile";
 import { routerConfig, routerStart } from "../../capabilities/proxy/router/config";
+import type { TlsRules } from "../../capabilities/proxy/tlsRules";
 import type { Started } from "../monitoring/processes";
 import { ROUTER } from "./packages";
 
@@ -22,6 +24,7 @@ export interface RouterPlace {
   /** With the certificate of MySQL's port. */
   readonly tls: string;
   readonly proxy: Proxy;
+  readonly tlsRules: TlsRules;
 }
 
 const quoted = (words: readonly string[]): string => words.map((word) => `'${word}'`).join(" ");
@@ -45,12 +48,14 @@ async function programsIn(folder: string): Promise<string> {
 /** @returns how to start it, again and again */
 export async function routerIn(
   started: Started,
-  { host, folder, tls, proxy }: RouterPlace,
+  { host, folder, tls, proxy, tlsRules }: RouterPlace,
 ): Promise<() => ChildProcess> {
   const bin = await programsIn(folder);
   const [file, run] = [join(folder, "router.conf"), join(folder, "router")];
-  await writeFile(file, routerConfig(proxy, { run, tls, certificate: { digest: "", isOthers: false } }));
-  const command = routerStart({ file, run, listen: host, asked: routerDoors(host).asked });
+  const pem = await readFile(join(tls, "tls.crt"), "utf8");
+  const certificate = { digest: "", isOthers: false, hasRsaKey: hasRsaKey(pem) };
+  await writeFile(file, routerConfig(proxy, { run, tls, certificate, tlsRules }));
+  const command = routerStart({ file, run, listen: host, asked: routerDoors(host).asked, tlsRules });
   const env = { PATH: `${bin}:${process.env["PATH"] ?? ""}` };
   return () => started.run(`router-${host}`, ["sh", "-c", command], env);
 }

@@ -4,12 +4,12 @@ import { ANNOTATION } from "../../../api/kinds/labels";
 import { PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
 import type { ForeignRecipe } from "../../cluster/pods/pod";
 import { annotationFile, readOnly, writable } from "../../cluster/pods/volumes";
-import { chosen, CONTAINER, portOf, type Proxy, type ProxyInput, type ProxyKind } from "../kind";
+import { chosen, CONTAINER, portOf, type ProxyInput, type ProxyKind } from "../kind";
 import { checkOf, haproxyConfig, refusalIn } from "./config";
 
 const FILE = "haproxy.cfg";
 
-export const haproxyGuide = (proxy: Proxy) =>
+export const haproxyGuide = ({ proxy }: ProxyInput) =>
   ({ proxy: "haproxy", run: PROXY_PATHS.run, check: checkOf(proxy) }) as const;
 
 export const haproxy: ProxyKind = {

@@ -5,9 +5,12 @@
  */
 import { ADMIN, ORDERS, PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
 import { CONNECTIONS, hasBothFamilies, threadsOf, type Proxy } from "../kind";
+import { restrictTlsVersions, type TlsRules } from "../tlsRules";
 
 /** So long a client waits for a primary. */
 const WAIT_MS = 10_000;
+/** Written when the container starts, and included by the configuration. */
+const CREDENTIALS = "credentials.cnf";
 
 export interface ProxysqlPlaces {
   /** Addresses, each before ":port". */
@@ -21,6 +24,7 @@ export interface ProxysqlPlaces {
 }
 
 export const PROXYSQL_PATHS = {
+  run: PROXY_PATHS.run,
   data: `${PROXY_PATHS.run}/proxysql`,
   tls: "/etc/porpoise/tls",
   accounts: "/etc/porpoise/accounts",
@@ -41,10 +45,17 @@ function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, places: P
     "",
     "admin_variables =",
     "{",
-    `    admin_credentials="${ADMIN.user}:${ADMIN.password}"`,
+    `@include "${places.run}/${CREDENTIALS}"`,
     `    mysql_ifaces="${places.run}/${ORDERS}"`,
+    // ProxySQL 3 also speaks the PostgreSQL protocol, by default on ports 6132 (admin) and 6133 of all addresses.
+    `    pgsql_ifaces="${places.run}/pgsql-admin.sock"`,
     "    restapi_enabled=true",
     `    restapi_port=${metrics}`,
+    "}",
+    "",
+    "pgsql_variables =",
+    "{",
+    `    interfaces="${places.run}/pgsql.sock"`,
     "}",
     "",
     "mysql_variables =",
@@ -93,13 +104,38 @@ export const proxysqlConfig = (proxy: Proxy, places: ProxysqlPlaces): string =>
 export const variablesIn = (proxy: Proxy): readonly string[] =>
   ownLines(proxy).flatMap((line) => /^\s*(\w+)\s*[=:]/.exec(line)?.[1] ?? []);
 
+const PASSWORD_BYTES = 24;
+
+/**
+ * Shell commands that generate the admin and stats passwords once per pod: after a container restart ProxySQL
+ * uses those in its own database. `printf` is built into the shell, so no command line shows them.
+ */
+function generateCredentials(run: string): string {
+  const generate = (name: string): string[] => [
+    `${name}=$(od -An -v -N${PASSWORD_BYTES} -tx1 /dev/urandom | tr -dc 0-9a-f)`,
+    `[ \${#${name}} = ${2 * PASSWORD_BYTES} ]`,
+  ];
+  const settings = `admin_credentials="${ADMIN.user}:%s"\\nstats_credentials="stats:%s"\\n`;
+  const commands = [
+    "umask 027",
+    ...generate("admin"),
+    ...generate("stats"),
+    `printf %s $admin > ${run}/${ADMIN.passwordFile}`,
+    `printf '${settings}' $admin $stats > ${run}/${CREDENTIALS}`,
+  ];
+  return `{ [ -s ${run}/${CREDENTIALS} ] || (${commands.join(" && ")}); }`;
+}
+
 /** Its certificate has the names that it looks for; with what it has kept, it lets clients in at once. */
 export const proxysqlStart = (
   file: string,
-  { data, tls }: { readonly data: string; readonly tls: string },
+  { run, data, tls }: Readonly<Record<"run" | "data" | "tls", string>>,
+  { minVersion }: TlsRules,
 ): string =>
   [
     `mkdir -p ${data}`,
+    generateCredentials(run),
+    ...restrictTlsVersions(run, minVersion),
     `ln -sf ${tls}/ca.crt ${data}/proxysql-ca.pem`,
     `ln -sf ${tls}/tls.crt ${data}/proxysql-cert.pem`,
     `ln -sf ${tls}/tls.key ${data}/proxysql-key.pem`,

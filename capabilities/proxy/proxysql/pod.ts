@@ -7,6 +7,7 @@ import { ACCOUNTS, PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
 import type { ForeignRecipe } from "../../cluster/pods/pod";
 import { annotationFile, readOnly, secretVolume, writable } from "../../cluster/pods/volumes";
 import { chosen, CONNECTIONS, CONTAINER, GUIDE, portOf, type ProxyInput, type ProxyKind } from "../kind";
+import { tlsRulesOf } from "../tlsRules";
 import {
   proxysqlConfig,
   PROXYSQL_PATHS,
@@ -23,10 +24,11 @@ export const proxysql: ProxyKind = {
   files: ({ cluster, proxy }) => ({
     [ANNOTATION.proxy]: proxysqlConfig(proxy, inPod(proxy, `${seriesOf(cluster.spec.version)}.0`)),
   }),
-  guide: (proxy) => ({
+  guide: ({ cluster, proxy }) => ({
     ...{ proxy: "proxysql", run: PROXY_PATHS.run },
     ...{ accounts: PROXYSQL_PATHS.accounts, tls: PROXYSQL_PATHS.tls },
     ...{ variables: variablesIn(proxy), maxConnections: proxy.maxConnections ?? CONNECTIONS },
+    requiresTls: tlsRulesOf(cluster.spec).required,
   }),
   containers: (input, images) => [proxysqlContainer(input, images)],
   forGuide: (["accounts", "tls"] as const).map((name) => ({
@@ -43,7 +45,11 @@ function proxysqlContainer({ cluster, proxy }: ProxyInput, images: Images): Fore
   const items = [annotationFile(FILE, ANNOTATION.proxy), annotationFile("guide.json", ANNOTATION.job)];
   return {
     ...{ name: CONTAINER, image: images.proxysql },
-    command: ["sh", "-c", proxysqlStart(`${PROXY_PATHS.config}/${FILE}`, PROXYSQL_PATHS)],
+    command: [
+      "sh",
+      "-c",
+      proxysqlStart(`${PROXY_PATHS.config}/${FILE}`, PROXYSQL_PATHS, tlsRulesOf(cluster.spec)),
+    ],
     ...chosen(proxy),
     ports: [
       portOf("mysql", write),

@@ -5,6 +5,7 @@
  */
 import { PROXY_PATHS, PROXY_PORTS, type RouterConfig } from "../../../api/wire/proxy";
 import { CONNECTIONS, threadsOf, type Certificate, type Proxy } from "../kind";
+import { restrictTlsVersions, type TlsRules } from "../tlsRules";
 
 export interface RouterPlaces {
   /** For files that it writes. */
@@ -12,6 +13,7 @@ export interface RouterPlaces {
   /** With tls.crt, tls.key and ca.crt. */
   readonly tls: string;
   readonly certificate: Certificate;
+  readonly tlsRules: TlsRules;
 }
 
 export const ROUTER_PATHS = { run: `${PROXY_PATHS.run}/router`, tls: "/etc/porpoise/tls" } as const;
@@ -24,7 +26,10 @@ export const ROUTER_GUIDE: RouterConfig = {
 };
 
 /** Lines before those of `proxy.config`. */
-function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, places: RouterPlaces): string[] {
+function head(
+  { maxConnections = CONNECTIONS, resources = {}, config = "" }: Proxy,
+  places: RouterPlaces,
+): string[] {
   const { run, tls, certificate } = places;
   return [
     "[DEFAULT]",
@@ -64,7 +69,7 @@ function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, places: R
     "connection_sharing=1",
     "# Kubernetes looks whether it listens, and says nothing: that is no attack.",
     "max_connect_errors=4294967295",
-    "client_ssl_mode=PREFERRED",
+    ...clientTlsOptions(config, places),
     `# ${certificate.digest}`,
     `client_ssl_cert=${tls}/tls.crt`,
     `client_ssl_key=${tls}/tls.key`,
@@ -72,6 +77,20 @@ function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, places: R
     // Who has signed that of others may be known to clients alone.
     ...(certificate.isOthers ? [] : ["server_ssl_verify=VERIFY_CA", `server_ssl_ca=${tls}/ca.crt`]),
     "# spec.proxy.config",
+  ];
+}
+
+/** Router rejects an option that appears twice, so those that `proxy.config` may set are left out here. */
+function clientTlsOptions(config: string, { certificate, tlsRules }: RouterPlaces): string[] {
+  const [section = ""] = config.split(/^\s*\[/m);
+  // Without TLS, a client encrypts its password with the certificate's key, which works only with RSA.
+  const mode = tlsRules.required || !certificate.hasRsaKey ? "REQUIRED" : "PREFERRED";
+  return [
+    ...(/^\s*client_ssl_mode\s*[=:]\s*REQUIRED\s*$/im.test(section) ? [] : [`client_ssl_mode=${mode}`]),
+    // Enforces REQUIRE SSL per account, at the cost of a query per login (agent/users/routerRequire.ts).
+    ...(mode === "REQUIRED" || /^\s*router_require_enforce\b/im.test(section)
+      ? []
+      : ["router_require_enforce=1"]),
   ];
 }
 
@@ -83,7 +102,7 @@ const NOBODY = "nobody";
 export const routerConfig = (proxy: Proxy, places: RouterPlaces): string =>
   [...head(proxy, places), (proxy.config ?? "").replace(/\n$/, ""), ""].join("\n");
 
-export interface RouterStart extends Pick<RouterPlaces, "run"> {
+export interface RouterStart extends Pick<RouterPlaces, "run" | "tlsRules"> {
   readonly file: string;
   /** As a shell reads it. */
   readonly listen: string;
@@ -95,7 +114,7 @@ export interface RouterStart extends Pick<RouterPlaces, "run"> {
  * It wants three files that say nothing: a keyring for the password that there is not, its key, and where to
  * ask for the first time.
  */
-export function routerStart({ file, run, listen, asked }: RouterStart): string {
+export function routerStart({ file, run, listen, asked, tlsRules }: RouterStart): string {
   const servers = { "group-replication-id": "porpoise", "cluster-metadata-servers": [`mysql://${asked}`] };
   const state = { "metadata-cache": servers, version: "1.0.0" };
   const keyring = `--master-key-file=${run}/${KEYRING}.key ${run}/${KEYRING}`;
@@ -105,6 +124,8 @@ export function routerStart({ file, run, listen, asked }: RouterStart): string {
     `mysqlrouter_keyring init ${keyring}`,
     `mysqlrouter_keyring set ${keyring} ${NOBODY} password ''`,
     `echo '${JSON.stringify(state)}' > ${run}/${STATE}`,
+    // Router's own minimum is TLS 1.2.
+    ...(tlsRules.minVersion === "1.3" ? restrictTlsVersions(run, "1.3") : []),
     `exec mysqlrouter -c ${file} --routing:split.bind_address=${listen}`,
   ].join(" && ");
 }

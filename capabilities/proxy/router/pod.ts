@@ -8,6 +8,7 @@ import { annotationFile, secretVolume } from "../../cluster/pods/volumes";
 import { haproxyConfig } from "../haproxy/config";
 import { haproxyContainer, haproxyGuide } from "../haproxy/pod";
 import { chosen, hasBothFamilies, portOf, type Proxy, type ProxyInput, type ProxyKind } from "../kind";
+import { tlsRulesOf } from "../tlsRules";
 import { refusalIn, ROUTER_GUIDE, ROUTER_PATHS, routerConfig, routerStart } from "./config";
 
 const NAME = "router";
@@ -18,11 +19,15 @@ const OWN = "/etc/porpoise/router";
 const withoutLines = ({ config: _, ...proxy }: Proxy): Proxy => proxy;
 
 export const router: ProxyKind = {
-  files: ({ proxy, certificate }) => ({
+  files: ({ cluster, proxy, certificate }) => ({
     [ANNOTATION.proxy]: haproxyConfig(withoutLines(proxy)),
-    [ANNOTATION.router]: routerConfig(proxy, { ...ROUTER_PATHS, certificate }),
+    [ANNOTATION.router]: routerConfig(proxy, {
+      ...ROUTER_PATHS,
+      certificate,
+      tlsRules: tlsRulesOf(cluster.spec),
+    }),
   }),
-  guide: (proxy) => ({ ...haproxyGuide(proxy), router: ROUTER_GUIDE }),
+  guide: (input) => ({ ...haproxyGuide(input), router: ROUTER_GUIDE }),
   containers: (input, images) => [haproxyContainer(input, images), routerContainer(input, images)],
   refusal: (said) => refusalIn(said(NAME)),
 };
@@ -31,7 +36,13 @@ function routerContainer({ cluster, proxy }: ProxyInput, images: Images): Foreig
   const { split, guide } = PROXY_PORTS;
   const { run } = ROUTER_PATHS;
   const listen = hasBothFamilies(proxy) ? "::" : '"$POD_IP"';
-  const place = { file: `${OWN}/${FILE}`, run, listen, asked: ROUTER_GUIDE.asked };
+  const place = {
+    file: `${OWN}/${FILE}`,
+    run,
+    listen,
+    asked: ROUTER_GUIDE.asked,
+    tlsRules: tlsRulesOf(cluster.spec),
+  };
   const items = [annotationFile(FILE, ANNOTATION.router)];
   const tls = secretVolume("tls", names.tlsSecret(cluster.metadata.name), ["tls.crt", "tls.key", "ca.crt"]);
   return {

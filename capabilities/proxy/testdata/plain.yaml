@@ -19,6 +19,7 @@ metadata:
 spec:
   replicas: 2
   revisionHistoryLimit: 0
+  minReadySeconds: 20
   strategy:
     type: RollingUpdate
     rollingUpdate:

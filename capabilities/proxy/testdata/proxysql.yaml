@@ -19,6 +19,7 @@ metadata:
 spec:
   replicas: 2
   revisionHistoryLimit: 0
+  minReadySeconds: 20
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -37,16 +38,22 @@ spec:
         app.kubernetes.io/managed-by: porpoise
         porpoise.dev/cluster: shop
       annotations:
-        porpoise.dev/job: '{"clusterId":"0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10","hosts":["shop-instances.retail.svc"],"healthPort":8080,"mysqlPort":3306,"proxy":"proxysql","run":"/run/porpoise","accounts":"/etc/porpoise/accounts","tls":"/etc/porpoise/tls","variables":["default_query_timeout"],"maxConnections":4000,"listen":{"port":8404}}'
+        porpoise.dev/job: '{"clusterId":"0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10","hosts":["shop-instances.retail.svc"],"healthPort":8080,"mysqlPort":3306,"proxy":"proxysql","run":"/run/porpoise","accounts":"/etc/porpoise/accounts","tls":"/etc/porpoise/tls","variables":["default_query_timeout"],"maxConnections":4000,"requiresTls":false,"listen":{"port":8404}}'
         porpoise.dev/proxy: |
           datadir="/run/porpoise/proxysql"
 
           admin_variables =
           {
-              admin_credentials="porpoise:porpoise"
+          @include "/run/porpoise/credentials.cnf"
               mysql_ifaces="/run/porpoise/proxy.sock"
+              pgsql_ifaces="/run/porpoise/pgsql-admin.sock"
               restapi_enabled=true
               restapi_port=8405
+          }
+
+          pgsql_variables =
+          {
+              interfaces="/run/porpoise/pgsql.sock"
           }
 
           mysql_variables =
@@ -115,7 +122,7 @@ spec:
           command:
             - sh
             - '-c'
-            - mkdir -p /run/porpoise/proxysql && ln -sf /etc/porpoise/tls/ca.crt /run/porpoise/proxysql/proxysql-ca.pem && ln -sf /etc/porpoise/tls/tls.crt /run/porpoise/proxysql/proxysql-cert.pem && ln -sf /etc/porpoise/tls/tls.key /run/porpoise/proxysql/proxysql-key.pem && exec proxysql -f --no-version-check -c /etc/porpoise/proxy/proxysql.cnf -D /run/porpoise/proxysql
+            - mkdir -p /run/porpoise/proxysql && { [ -s /run/porpoise/credentials.cnf ] || (umask 027 && admin=$(od -An -v -N24 -tx1 /dev/urandom | tr -dc 0-9a-f) && [ ${#admin} = 48 ] && stats=$(od -An -v -N24 -tx1 /dev/urandom | tr -dc 0-9a-f) && [ ${#stats} = 48 ] && printf %s $admin > /run/porpoise/admin-password && printf 'admin_credentials="porpoise:%s"\nstats_credentials="stats:%s"\n' $admin $stats > /run/porpoise/credentials.cnf); } && printf 'openssl_conf=init\n[init]\nssl_conf=ssl\n[ssl]\nsystem_default=versions\n[versions]\nProtocol=-ALL,TLSv1.2,TLSv1.3\n' > /run/porpoise/openssl.cnf && export OPENSSL_CONF=/run/porpoise/openssl.cnf && ln -sf /etc/porpoise/tls/ca.crt /run/porpoise/proxysql/proxysql-ca.pem && ln -sf /etc/porpoise/tls/tls.crt /run/porpoise/proxysql/proxysql-cert.pem && ln -sf /etc/porpoise/tls/tls.key /run/porpoise/proxysql/proxysql-key.pem && exec proxysql -f --no-version-check -c /etc/porpoise/proxy/proxysql.cnf -D /run/porpoise/proxysql
           env:
             - name: POD_IP
               valueFrom:

@@ -19,6 +19,7 @@ metadata:
 spec:
   replicas: 2
   revisionHistoryLimit: 0
+  minReadySeconds: 20
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -140,7 +141,7 @@ spec:
           connection_sharing=1
           # Kubernetes looks whether it listens, and says nothing: that is no attack.
           max_connect_errors=4294967295
-          client_ssl_mode=PREFERRED
+          client_ssl_mode=REQUIRED
           # 5e884898da280471
           client_ssl_cert=/etc/porpoise/tls/tls.crt
           client_ssl_key=/etc/porpoise/tls/tls.key
