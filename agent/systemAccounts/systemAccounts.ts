@@ -6,6 +6,8 @@
  */
 import { createHash } from "node:crypto";
 import { errorText } from "../../api/kinds/errorText";
+import { LINK_USERNAME } from "../../api/kinds/reservedNames";
+import { linkLogin } from "../../api/mysql/linkAccount";
 import { isHashOf } from "../../api/mysql/passwordHash";
 import type { Epoch } from "../topology/member";
 import { assertAcknowledged, isAcknowledged } from "./acknowledged";
@@ -33,6 +35,7 @@ import {
 import { syncSecret } from "../mysqld/secretSync";
 import type { Account, Secrets } from "../mysqld/options";
 import { killProcedures } from "./killProcedures";
+import { linkAccountStatements, READ_ACTIVE_LINK_ACCOUNT } from "./linkAccount";
 import { keepReplicasName } from "./replicasName";
 import { bringRootAccess } from "./rootAccess";
 import { mayStay, readIsThere, reservedNames, without, type ReservedName } from "../mysqld/secretNames";
@@ -54,6 +57,8 @@ import { ANY_TIME_ZONE, timeZoneStatements } from "../../api/mysql/timeZones";
 interface SystemItem extends ProvisionedItem {
   readonly kind?: "procedure";
   readonly login?: Account;
+  /** It is missing or locked in MySQL, whatever its digest says. */
+  readonly isInactive?: boolean;
   /** To hash a password takes 10 ms. */
   statements(): readonly string[];
 }
@@ -141,7 +146,8 @@ async function provision(server: Server, mayBeOld: boolean): Promise<void> {
   await attempt("time zones", () => bringTimeZones(server, session));
   await attempt("lost accounts", () => forgetLost(server, session, secrets));
   await attempt("terms of accounts", () => exemptAll(server, session, secrets));
-  const accounts = wantedAccounts(secrets, options.rootHosts, { partialRevokes });
+  const isLinkActive = (await read(READ_ACTIVE_LINK_ACCOUNT)).length > 0;
+  const accounts = wantedAccounts(secrets, options.rootHosts, { partialRevokes, isLinkActive });
   await attempt("root from the network", async () => {
     const remote = await bringRootAccess(server, secrets, { read, change });
     accounts.push(...remote.accounts);
@@ -152,7 +158,8 @@ async function provision(server: Server, mayBeOld: boolean): Promise<void> {
     const known = await digestState(await session.query(readDigests(wanted), LIMIT_MS), wanted);
     if (known === "outdated" && mayBeOld)
       refused.push(`${wanted.name}: this pod may have an older Secret than the primary before had`);
-    else if (known !== "made") await attempt(wanted.name, () => make(server, session, { wanted, slow }));
+    else if (known !== "made" || wanted.isInactive)
+      await attempt(wanted.name, () => make(server, session, { wanted, slow }));
   }
   if (refused.length > 0) throw new Error(refused.join("; "));
 }
@@ -162,9 +169,9 @@ async function forgetLost(server: Server, session: Session, secrets: Secrets): P
   const { accounts } = secretAccounts(secrets, server.options.rootHosts);
   const find = [
     ...(root ? [readForeignRoot(root, usernamesOf(secrets))] : []),
-    ...(accounts.length > 0 ? [readOrphans(accounts)] : []),
+    readOrphans([...accounts, { username: LINK_USERNAME, host: "%" }]),
   ];
-  const foreign = find.length === 0 ? [] : (await session.batch(find, LIMIT_MS)).flat();
+  const foreign = (await session.batch(find, LIMIT_MS)).flat();
   if (foreign.length > 0) {
     await assertAcknowledged(server, session);
     await session.query(`DROP USER IF EXISTS ${namesOf(foreign)}`, LIMIT_MS);
@@ -257,7 +264,7 @@ function wantedProcedures(secrets: Secrets): SystemItem[] {
 export function wantedAccounts(
   secrets: Secrets,
   rootHosts: readonly string[],
-  { partialRevokes = false } = {},
+  { partialRevokes = false, isLinkActive = true } = {},
 ): SystemItem[] {
   const { root, app, system } = secrets;
   const wanted: SystemItem[] = [];
@@ -278,6 +285,13 @@ export function wantedAccounts(
       ]),
       statements: () => appAccount(app, { partialRevokes }),
     });
+  const link = linkLogin(replicationAccount(secrets).password);
+  wanted.push({
+    name: `system:${link.username}`,
+    content: link.password,
+    isInactive: !isLinkActive,
+    statements: () => linkAccountStatements(link, isLinkActive),
+  });
   // These exist from the first boot on, so no client waits for them.
   wanted.push(ownAccount(replicationAccount(secrets), "%"), ownAccount(system, "localhost"));
   return wanted;

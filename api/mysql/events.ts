@@ -1,4 +1,5 @@
 /** What the events inside a transaction are about, and which of that concerns one cluster alone. Pure. */
+import { LINK_USERNAME } from "../kinds/reservedNames";
 import { HEADER_BYTES } from "./binlog";
 
 export const TYPE = {
@@ -55,5 +56,5 @@ export const textOf = (event: Buffer): string =>
 export function isAboutOwnAccounts(text: string, accounts: OwnAccounts): boolean {
   if (!/^\s*((CREATE|ALTER|DROP|RENAME)\s+USER|GRANT|REVOKE|SET\s+PASSWORD)\b/i.test(text)) return false;
   const named = text.match(/(['`])((?:(?!\1).)*)\1@(['`])/g)?.map((who) => who.slice(1, -3)) ?? [];
-  return named.length > 0 && named.every((name) => accounts.includes(name));
+  return named.length > 0 && named.every((name) => name === LINK_USERNAME || accounts.includes(name));
 }

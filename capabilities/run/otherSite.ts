@@ -4,6 +4,8 @@ import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
 import { endpointsOf, farName } from "../../api/kinds/outside";
+import { LINK_USERNAME } from "../../api/kinds/reservedNames";
+import { loginForReaders } from "../../api/mysql/linkAccount";
 import { abilitiesOf, SERIES } from "../../api/mysql/series";
 import { portOf } from "../../api/plan/services";
 import { ADMIN_PORT } from "../../api/wire/agent";
@@ -77,11 +79,15 @@ async function readNearSite(asking: Asking, cluster: MySQLCluster): Promise<Soug
   );
   if (clusterId === undefined || !system || !agent || !tls)
     return { waitsFor: `${where}, which is being made` };
-  const [username, password] = [valueOf(system, "repl-username"), valueOf(system, "repl-password")];
+  const replication = {
+    username: valueOf(system, "repl-username"),
+    password: valueOf(system, "repl-password"),
+  };
+  const { username, password } = loginForReaders(cluster, replication);
   return {
     ...{ name: where, clusterId, cluster, primary: primaryOf(cluster, tls) },
     access: { "repl-username": username, "repl-password": password, "ca.crt": valueOf(agent, "ca.crt") },
-    agents: [valueOf(system, "username"), username],
+    agents: [valueOf(system, "username"), replication.username],
   };
 }
 
@@ -119,9 +125,10 @@ async function readAccess(
       readSecret(asking.kube, asking.cluster.metadata.namespace, name),
     ),
   );
+  const hasLinkAccount = valueOf(account, "link-password") !== "";
   const needed = [
     [secretName, account, "username"],
-    [secretName, account, "password"],
+    [secretName, account, hasLinkAccount ? "link-password" : "password"],
     [caSecretName, authority, "ca.crt"],
   ] as const;
   const [name, secret, key] = needed.find(([, one, wanted]) => valueOf(one, wanted) === "") ?? [];
@@ -129,7 +136,11 @@ async function readAccess(
     return { waitsFor: secret ? `key ${key} in Secret ${name}` : `Secret ${name}, which does not exist` };
   const [username = "", password = "", ca = ""] = needed.map(([, one, wanted]) => valueOf(one, wanted));
   return {
-    access: { "repl-username": username, "repl-password": password, "ca.crt": ca },
+    access: {
+      "repl-username": hasLinkAccount ? LINK_USERNAME : username,
+      "repl-password": password,
+      "ca.crt": ca,
+    },
     agents: [valueOf(account, "agent-username") || AGENTS[0], username],
   };
 }

@@ -3,8 +3,8 @@ import type { Verb } from "../../agent/raft/types";
 import { BOOT_MS, CLUSTER, type Member } from "./mysqld";
 import { waitUntil } from "../../testkit/waits";
 
-/** Of root, the application, replication and the agents. */
-const ACCOUNTS = 4;
+/** Of root, the application, links, replication and the agents. */
+const ACCOUNTS = 5;
 
 export type Follow = Extract<Verb, { verb: "follow" }>;
 

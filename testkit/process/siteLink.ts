@@ -1,10 +1,13 @@
 /** `backup.js link` as a process between two clusters on loopback. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { linkLogin } from "../../api/mysql/linkAccount";
 import type { FromCluster, FromOutside, LinkConfig } from "../../api/wire/link";
 import type { Service } from "../applications/service";
 import { startJob, type Job } from "./backupJob";
 import { ACCOUNTS, type Cluster } from "./cluster";
+
+const MEMBERS = { username: "porpoise_repl", password: ACCOUNTS.system.password };
 
 export interface LinkBetween {
   readonly from: Cluster;
@@ -21,7 +24,7 @@ export function startLink({ from, primary, to, port, archive }: LinkBetween): Jo
     ...(primary && {
       live: {
         source: { host: "127.0.0.1", port: primary.port },
-        account: accountOf(to, port),
+        account: accountOf(to, port, linkLogin(MEMBERS.password)),
         tls: join(from.directory, "agent-tls"),
       },
     }),
@@ -37,10 +40,10 @@ export function startLinkOf(to: Cluster, port: number, source: FromCluster | Fro
 }
 
 /** All clusters of tests have the same. */
-function accountOf({ directory }: Cluster, port: number): string {
-  const account = join(directory, `link-${port}`, "account");
+function accountOf({ directory }: Cluster, port: number, { username, password } = MEMBERS): string {
+  const account = join(directory, `link-${port}`, username);
   mkdirSync(account, { recursive: true });
-  writeFileSync(join(account, "repl-username"), "porpoise_repl");
-  writeFileSync(join(account, "repl-password"), ACCOUNTS.system.password);
+  writeFileSync(join(account, "repl-username"), username);
+  writeFileSync(join(account, "repl-password"), password);
   return account;
 }

@@ -1,5 +1,6 @@
 import { dump } from "js-yaml";
 import { names } from "../../../api/kinds/names";
+import { linkLogin } from "../../../api/mysql/linkAccount";
 import type { Secret } from "../../../kube/objects";
 import { clusterNamed } from "../frame/clusters";
 import { EXIT, Failure } from "../frame/failure";
@@ -26,12 +27,19 @@ export const link = verb({
   words: [{ name: "CLUSTER", optional: true }],
   switches: {
     name: { type: "string", value: "NAME", help: "of the Secret; CLUSTER-site if absent" },
+    restricted: { type: "boolean", help: "use the link account; both sites need Porpoise 0.4.0 or later" },
   },
   more: `
 kubectl porpoise link shop --context=east --name=east | kubectl apply --context=west -f -`,
   async run(call) {
     const { metadata, status } = await clusterNamed(call, call.words[0]);
     const { name: c, namespace } = metadata;
+    const { restricted = false } = call.switches;
+    if (restricted && status?.linkAccount === undefined)
+      throw new Failure(
+        `${c} has no link account yet. Update its agents with spec.update.agent: now.`,
+        EXIT.failed,
+      );
     const { api } = await call.connect();
     const found = new Map<string, Secret | undefined>();
     for (const [whose, of] of Object.entries(SECRETS))
@@ -40,7 +48,9 @@ kubectl porpoise link shop --context=east --name=east | kubectl apply --context=
       const value = found.get(whose)?.data?.[own];
       if (value === undefined)
         throw new Failure(`Secret ${SECRETS[whose](c)} has no ${own} yet.`, EXIT.failed);
-      return [key, value] as const;
+      if (!restricted || key !== "password") return [key, value] as const;
+      // An earlier release waits for the missing key instead of replicating the members' own account.
+      return ["link-password", btoa(linkLogin(Buffer.from(value, "base64").toString()).password)] as const;
     });
     const { name = `${c}-site` } = call.switches;
     const secret = { apiVersion: "v1", kind: "Secret", metadata: { name }, data: Object.fromEntries(data) };

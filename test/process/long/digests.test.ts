@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-const SLOW = ["app:app", "root:root", "system:porpoise", "system:porpoise_repl"];
+const SLOW = ["app:app", "root:root", "system:porpoise", "system:porpoise_link", "system:porpoise_repl"];
 
 test("the digests of a cluster's accounts are slow, on every member", async () => {
   await cluster.settled();

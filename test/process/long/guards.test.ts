@@ -4,6 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { linkLogin } from "../../../api/mysql/linkAccount";
 import { Lab, SECRETS, type Member } from "../mysqld";
 import { waitUntil } from "../../../testkit/waits";
 import { firstTerm, type Follow } from "../firstTerm";
@@ -154,6 +155,7 @@ describe("digests beside the accounts", () => {
     const contents = {
       "root:root": JSON.stringify([root.password, ["localhost"]]),
       "app:app": JSON.stringify([app.password, app.database]),
+      "system:porpoise_link": linkLogin(system.password).password,
       "system:porpoise_repl": system.password,
     };
     await leader.sql("DELETE FROM porpoise.account");

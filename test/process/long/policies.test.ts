@@ -50,7 +50,7 @@ async function expire(): Promise<void> {
 }
 
 const terms =
-  "SELECT user name, password_lifetime days, max_user_connections > 0 limited FROM mysql.user WHERE user LIKE 'porpoise%' ORDER BY user";
+  "SELECT user name, password_lifetime days, max_user_connections > 0 limited FROM mysql.user WHERE user LIKE 'porpoise%' AND user <> 'porpoise_link' ORDER BY user";
 const EXEMPT = [
   { name: "porpoise", days: 0, limited: 1 },
   { name: "porpoise_repl", days: 0, limited: 1 },

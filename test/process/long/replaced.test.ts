@@ -37,7 +37,8 @@ test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
       await waitUntil("the application's account", () => logsIn(primary));
       await copyFile(join(RECORDED, name, "all.sql"), join(directory, "all.sql.gz"));
       await typed(cluster, directory, [forced]);
-      const own = "SELECT user name FROM mysql.user WHERE user LIKE 'porpoise%' ORDER BY user";
+      const own =
+        "SELECT user name FROM mysql.user WHERE user LIKE 'porpoise%' AND user <> 'porpoise_link' ORDER BY user";
       expect(await primary.sql(own).catch(() => [])).toEqual([]);
       const { term } = await primary.status();
       process.kill(await primary.mysqldPid(), "SIGKILL");

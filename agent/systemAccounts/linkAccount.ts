@@ -1,0 +1,31 @@
+/** The statements that maintain the account of replica clusters and clones. Pure. */
+import { escape } from "mysql2";
+import { LINK_USERNAME } from "../../api/kinds/reservedNames";
+import { passwordHash } from "../../api/mysql/passwordHash";
+import { OWN_ACCOUNT_POLICIES, PROTECTED_ACCOUNT } from "../mysqld/accountPolicies";
+import { ENTRANCE } from "../mysqld/entrance";
+import type { Account } from "../mysqld/options";
+import { addPassword, setPassword } from "../mysqld/sql";
+
+const ACCOUNT = `'${LINK_USERNAME}'@'%'`;
+
+export const READ_ACTIVE_LINK_ACCOUNT = `SELECT 1 FROM mysql.user WHERE user = '${LINK_USERNAME}' AND host = '%' AND account_locked = 'N'`;
+
+/**
+ * An active account keeps its previous password, which links use until they receive the new one. A locked one
+ * came with restored data, and the passwords of the original cluster must not open this one.
+ *
+ * BACKUP_ADMIN is what CLONE requires of a donor's account. Without CONNECTION_ADMIN, the account can neither
+ * pass a fence nor end other users' sessions.
+ */
+export function linkAccountStatements(login: Account, isActive: boolean): string[] {
+  return [
+    `CREATE USER IF NOT EXISTS ${ACCOUNT} IDENTIFIED WITH caching_sha2_password AS ${escape(passwordHash(login.password))} ACCOUNT LOCK`,
+    ...(isActive
+      ? [addPassword(login, "%")]
+      : [setPassword(login, "%"), `ALTER USER ${ACCOUNT} DISCARD OLD PASSWORD`]),
+    `GRANT REPLICATION SLAVE, BACKUP_ADMIN, ${ENTRANCE}, ${PROTECTED_ACCOUNT} ON *.* TO ${ACCOUNT}`,
+    `GRANT SELECT ON porpoise.* TO ${ACCOUNT}`,
+    `ALTER USER ${ACCOUNT} REQUIRE SSL ${OWN_ACCOUNT_POLICIES}`,
+  ];
+}

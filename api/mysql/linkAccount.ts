@@ -1,0 +1,27 @@
+/** The account with which replica clusters and clones read a cluster. */
+import { createHmac } from "node:crypto";
+import type { MySQLCluster } from "../kinds/mysqlcluster";
+import { LINK_USERNAME } from "../kinds/reservedNames";
+
+interface Login {
+  readonly username: string;
+  readonly password: string;
+}
+
+/**
+ * The password is a one-way function of the members' replication password. A key of its own in the Secret would
+ * change the pod template, and so restart mysqld. Agents trim the password that they read.
+ */
+export const linkLogin = (replicationPassword: string): Login => ({
+  username: LINK_USERNAME,
+  password: createHmac("sha256", replicationPassword.trim())
+    .update(LINK_USERNAME)
+    .digest("base64url")
+    .slice(0, 32),
+});
+
+/** Agents up to 0.3.0 do not create the account, so a cluster that they lead is read with the members' login. */
+export function loginForReaders({ status }: Pick<MySQLCluster, "status">, replication: Login): Login {
+  const hasEarlierAgents = (status?.term ?? 0) > 0 && status?.linkAccount === undefined;
+  return hasEarlierAgents ? replication : linkLogin(replication.password);
+}

@@ -1,0 +1,55 @@
+/** Which login a replica cluster receives for its source. */
+import { expect, test } from "vitest";
+import { linkLogin } from "../../api/mysql/linkAccount";
+import type { Secret } from "../../kube/objects";
+import { sample } from "../../testkit/controller/fakes";
+import { PlayedCluster } from "../../testkit/controller/playedCluster";
+import { PlayedOperations } from "../../testkit/controller/playedOperations";
+import { valueOf } from "../cluster/secrets";
+import { findFar, findNear } from "./otherSite";
+
+const agents = ["porpoise", "porpoise_repl"];
+
+test("a source hands out the link account once its agent creates it, and also while it has no primary", async () => {
+  const world = new PlayedOperations();
+  await world.ready();
+  const { kube } = world;
+  const password = valueOf(kube.find<Secret>("Secret retail/shop-system"), "repl-password");
+  const find = async () => {
+    await world.run();
+    return findNear(
+      { kube, cluster: sample({}, { name: "replica" }) },
+      { namespace: "retail", name: "shop" },
+    );
+  };
+  const leader = world.agents.members.get("shop-0")!;
+
+  await kube.patchStatus({ ...world.cluster(), namespace: "retail", name: "shop" }, { linkAccount: null });
+  world.agents.members.set("shop-0", { ...leader, safetyLevel: undefined });
+  expect(await find()).toMatchObject({
+    access: { "repl-username": "porpoise_repl", "repl-password": password },
+  });
+
+  const access = { "repl-username": "porpoise_link", "repl-password": linkLogin(password).password };
+  world.agents.members.set("shop-0", { ...leader, safetyLevel: 1 });
+  expect(await find()).toMatchObject({ access, agents });
+  world.agents.members.clear();
+  expect(await find()).toMatchObject({ access, agents });
+});
+
+test.each([
+  ["password", "porpoise_repl"],
+  ["link-password", "porpoise_link"],
+])("a remote source whose Secret has the key %s is read as %s", async (key, username) => {
+  const { kube } = new PlayedCluster();
+  const data = { username: btoa("porpoise_repl"), [key]: btoa("secret"), "ca.crt": btoa("CA") };
+  kube.put({
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "east", namespace: "retail" },
+    data,
+  } as Secret);
+  const cluster = sample({ replicaOf: { clusterId: "id", secretName: "east", endpoints: [{ host: "db" }] } });
+  const access = { "repl-username": username, "repl-password": "secret" };
+  expect(await findFar({ kube, cluster })).toMatchObject({ access, agents });
+});
