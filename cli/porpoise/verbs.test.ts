@@ -104,9 +104,15 @@ test("who may not install learns it before anything is changed", async () => {
 });
 
 /** A Kubernetes in which a cluster is Ready at once, and whose writers write. */
-function play(ann: Administrator): void {
+function play(ann: Administrator, memory = "4Gi"): void {
   const { api } = ann;
-  const node = { status: { nodeInfo: { operatingSystem: "linux", architecture: "amd64" } } };
+  const node = {
+    status: {
+      nodeInfo: { operatingSystem: "linux", architecture: "amd64" },
+      allocatable: { cpu: "2", memory },
+    },
+  };
+  api.pages.set("/apis", {});
   api.pages.set("/version", { gitVersion: "v1.33.1" });
   api.put({ apiVersion: "v1", kind: "Node", metadata: { name: "a" }, ...node });
   const annotations = { "storageclass.kubernetes.io/is-default-class": "true" };
@@ -161,6 +167,26 @@ test("quickstart changes nothing where it cannot run", async () => {
   const { err, code } = await ann.types("quickstart");
   expect(err).toContain("no StorageClass");
   expect([code, ann.api.calls]).toEqual([1, []]);
+});
+
+test.each([
+  ["security.openshift.io", true],
+  ["apps", false],
+])("quickstart with the API group %s creates the OpenShift RoleBinding: %s", async (name, isCreated) => {
+  const ann = new Administrator();
+  play(ann);
+  ann.api.pages.set("/apis", { groups: [{ name }] });
+  expect((await ann.types("quickstart")).code).toBe(0);
+  expect(ann.api.objects.has("RoleBinding porpoise-quickstart/pepr-porpoise-openshift")).toBe(isCreated);
+});
+
+test("quickstart refuses a node that is too small, unless --skip-capacity-check is given", async () => {
+  const ann = new Administrator();
+  play(ann, "1Gi");
+  const { err, code } = await ann.types("quickstart");
+  expect(err).toContain("Node a has 2000m CPU and 1024Mi of memory free");
+  expect([code, ann.api.calls]).toEqual([1, []]);
+  expect((await ann.types("quickstart", "--skip-capacity-check")).code).toBe(0);
 });
 
 test("every image of an installation has its switch", () => {
