@@ -153,6 +153,13 @@ describe("promote", () => {
     expect(w.status("act")).toMatchObject({ phase: "Failed", result: expect.stringContaining(MISSING) });
   });
 
+  test("the check fails when no endpoint has reported its GTID set", async () => {
+    outside = { ...OPEN, isWritable: false, open: "first:3307 to answer" };
+    w.ask("act", { type: "promote", promote: { checkOnly: true } });
+    await w.run();
+    expect(w.status("act")).toMatchObject({ phase: "Failed", result: expect.stringContaining("is unknown") });
+  });
+
   test("an applier error sets the condition Stalled until it is resolved", async () => {
     site(BROKEN);
     await w.run();

@@ -132,6 +132,7 @@ async function check({ situation, order }: Acting): Promise<Decision<Effect>> {
   const problem = status.problem ?? before.problem;
   const all = [
     ...(problem === undefined ? [] : [`It does not follow: ${problem}.`]),
+    ...describeUnread(outside),
     ...describeMissing(gtids, executed),
     ...obstacles,
   ];
@@ -141,6 +142,12 @@ async function check({ situation, order }: Acting): Promise<Decision<Effect>> {
   const result = [`${situation.cluster.metadata.name} can take the writes.`, behind, ...next, ...notes];
   return { steps: step("Skipped"), end: succeeded(result.join(" ")) };
 }
+
+/** When no endpoint answers, the source's GTID set is empty, and every cluster would seem to have reached it. */
+const describeUnread = (outside: SiteAnswer["outside"]): string[] =>
+  outside?.gtids === "" && !outside.isWritable && outside.open !== undefined
+    ? [`The source's GTID set is unknown. A promotion would wait for ${outside.open}.`]
+    : [];
 
 function describeMissing(source: string, executed: string): string[] {
   const missing = subtractGtid(parseGtidSet(source), parseGtidSet(executed));
