@@ -21,15 +21,15 @@ const COMMON = [
   "GRANT ALL ON *.* TO mover",
   "CREATE DATABASE shop",
   "USE shop",
-  "CREATE TABLE gen (u CHAR(9), h CHAR(32) AS (MD5(u)) STORED)",
-  String.raw`CREATE TABLE quoted (u CHAR(9), h CHAR(60) AS (CONCAT('it''s #\\', SHA1(u), 'x')))`,
-  "CREATE TABLE fine (u CHAR(9) DEFAULT 'md5(u)', md5 CHAR(64) AS (SHA2(u, 256)), t CHAR(30) AS (CONCAT('it''s sha(', u)))",
+  "CREATE TABLE gen (u VARCHAR(9), h CHAR(32) AS (MD5(u)) STORED)",
+  String.raw`CREATE TABLE quoted (u VARCHAR(9), h CHAR(60) AS (CONCAT('it''s #\\', SHA1(u), 'x')))`,
+  "CREATE TABLE fine (u VARCHAR(9) DEFAULT 'md5(u)', md5 CHAR(64) AS (SHA2(u, 256)), t CHAR(30) AS (CONCAT('it''s sha(', u)))",
 ];
 const EXPRESSIONS = [
-  "CREATE TABLE def (u CHAR(9), h CHAR(40) DEFAULT (SHA(u)))",
-  "CREATE TABLE chk (u CHAR(9), CONSTRAINT c CHECK (MD5(u) <> ''))",
+  "CREATE TABLE def (u VARCHAR(9), h CHAR(40) DEFAULT (SHA(u)))",
+  "CREATE TABLE chk (u VARCHAR(9), CONSTRAINT c CHECK (MD5(u) <> ''))",
 ];
-const FUNCTIONAL_INDEX = "CREATE TABLE idx (u CHAR(9), KEY i ((MD5(u))))";
+const FUNCTIONAL_INDEX = "CREATE TABLE idx (u VARCHAR(9), KEY i ((MD5(u))))";
 const GENERATED = "generated column shop.gen.h, generated column shop.quoted.h";
 const WITH_EXPRESSIONS = `constraint shop.chk.c, default of shop.def.h, ${GENERATED}`;
 const ALL = `: ${WITH_EXPRESSIONS}, index shop.idx.i (`;
