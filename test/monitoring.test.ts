@@ -84,8 +84,17 @@ function shown(text: string): Described[] {
 }
 
 test("the members'", async () => {
+  const externalAcknowledgers = [{ user: "cdc", host: "10.0.0.9", at: "2026-01-01T00:00:00Z" }];
   const metrics = createMetrics({
-    status: () => ({ role: "replica", term: 1, ready: true, mysqld: "running", errant: "" }) as MemberStatus,
+    status: () =>
+      ({
+        role: "replica",
+        term: 1,
+        ready: true,
+        mysqld: "running",
+        errant: "",
+        externalAcknowledgers,
+      }) as MemberStatus,
     history: () => emptyHistory,
     canCommit: () => false,
     waiting: () => 0,

@@ -1,6 +1,7 @@
 /** What a fenced member says of itself. Pure. */
 import type { FencedInstance, Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
+import { SAFETY_LEVEL } from "../../api/wire/safetyFixes";
 
 export interface FencedFacts {
   readonly instance: string;
@@ -46,6 +47,7 @@ export function fencedStatus({ durable, intent, fence, ...facts }: FencedFacts):
     rssBytes: { agent: facts.rssBytes },
     // Nobody is to recover the cluster without it, as if it held nothing.
     waitsForOthers: true,
+    safetyLevel: SAFETY_LEVEL,
     readsScrypt: true,
     fences: true,
     fenced: { by, since },

@@ -2,6 +2,7 @@
 import { instanceOfMember } from "../../api/kinds/names";
 import type { Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
+import { SAFETY_LEVEL } from "../../api/wire/safetyFixes";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import type { History } from "../topology/history";
 import { leads, type Member, type MemberReport } from "../topology/member";
@@ -69,6 +70,8 @@ export function memberStatus(input: StatusInput): MemberStatus {
     lagMs: leads(member) ? undefined : snapshot.lagMs,
     lagsFor: leads(member) ? undefined : snapshot.lagsFor,
     writesBlocked: report.writesBlocked,
+    externalAcknowledgers: snapshot.externalAcknowledgers,
+    safetyLevel: SAFETY_LEVEL,
     errant: report.errant,
     quorum: report.quorum,
     lastFailover: lastFailover(history),

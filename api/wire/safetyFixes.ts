@@ -10,6 +10,7 @@ const SAFETY_FIXES = [
     level: 1,
     risk: "a failed startup step is skipped, which can leave an encrypted cluster partly in plain text",
   },
+  { level: 1, risk: "a replica cluster can accept writes too early, or hide broken replication" },
 ] as const;
 
 export const SAFETY_LEVEL = Math.max(...SAFETY_FIXES.map(({ level }) => level));

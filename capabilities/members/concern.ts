@@ -4,6 +4,7 @@ import type { Change, Concern } from "../run/concern";
 import { DEGRADED_MS } from "../run/pace";
 import { conditionIn } from "../run/status/facts";
 import { conditions } from "./conditions";
+import { dataSafetyConditions } from "./dataSafety";
 import { reconcileMembers } from "./reconcile";
 import { status } from "./status";
 
@@ -14,7 +15,7 @@ const MESSAGE_MAX = 1_000;
 export const members: Concern = {
   name: "members",
   reconcile: reconcileMembers,
-  conditions,
+  conditions: (facts) => [...conditions(facts), ...dataSafetyConditions(facts)],
   status,
   events: (change) => [...quorumEvents(change), ...endEvents(change)],
   // A voter that answered a heartbeat late: no watch tells that it does again.

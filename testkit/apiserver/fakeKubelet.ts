@@ -13,6 +13,7 @@ import type { WantedAccounts, WantedDatabase, WantedUser } from "../../api/wire/
 import { AGENT_PORT, MYSQL_PORT } from "../../api/wire/agent";
 import type { Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
+import { SAFETY_LEVEL } from "../../api/wire/safetyFixes";
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
 import { Informer } from "../../kube/informer";
@@ -173,6 +174,7 @@ function statusOf(host: string): MemberStatus {
     mysqld: "running",
     mysqlVersion: "9.7.1",
     errant: "",
+    safetyLevel: SAFETY_LEVEL,
     executed: `3e11fa47-71ca-11e1-9e33-c80aa9429562:1-${1 + Math.floor((Date.now() - started) / 1_000)}`,
     ...(isPrimary ? { quorum: { voters: voters.length, needed, alive: voters.length } } : { lagMs: 3 }),
   };

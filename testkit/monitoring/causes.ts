@@ -94,6 +94,17 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
     after: "12m",
   },
   PorpoiseDiverged: { series: { [`porpoise_diverged${of(1)}`]: "0x10 1x100" }, after: "8m" },
+  PorpoiseExternalAcknowledger: {
+    series: { [`porpoise_external_acknowledger${of(0, ',account="cdc",address="10.0.0.9"')}`]: "_x10 1x100" },
+    after: "8m",
+  },
+  PorpoiseAgentLacksSafetyFix: {
+    series: {
+      [`porpoise_cluster_trouble{${shop},condition="AgentsPatched",reason="DataSafetyFixMissing"}`]:
+        "_x10 1x100",
+    },
+    after: "25m",
+  },
   PorpoiseBackupOverdue: {
     // The test's clock begins in 1970.
     series: { [`porpoise_last_good_backup_timestamp_seconds{${shop}}`]: "1x#" },
