@@ -12,6 +12,8 @@ import type { Event, Term, Verb } from "../raft/types";
 import { dataUnsafe } from "../store/record";
 import { withTimeout } from "../timeout";
 import type { Epoch } from "../topology/member";
+import { createDumpThreadPort } from "./acknowledgers/dumpThreads";
+import { AcknowledgerGuard } from "./acknowledgers/guard";
 import type { DelayControl, MemberMysqld } from "./control";
 import { setDelay } from "./delay";
 import { lookEarly, rehearseArm } from "./verbs/arm";
@@ -41,6 +43,7 @@ export function createMysql(options: MysqlOptions): Mysql {
 }
 
 class RealMysql extends KeptMysqld implements Mysql {
+  private readonly guard: AcknowledgerGuard;
   private readonly monitor: Monitor;
   private readonly observer: Observer;
   private readonly runner: VerbRunner;
@@ -60,7 +63,8 @@ class RealMysql extends KeptMysqld implements Mysql {
       },
       onShutdown: () => this.emit({ type: "shutdown" }),
     });
-    this.monitor = new Monitor(this.server, (event) => this.emit(event));
+    this.guard = new AcknowledgerGuard(createDumpThreadPort(this.server), options.log);
+    this.monitor = new Monitor(this.server, (event) => this.emit(event), this.guard);
     this.observer = new Observer(
       this.server,
       (event) => this.emit(event),
@@ -141,7 +145,7 @@ class RealMysql extends KeptMysqld implements Mysql {
 
   override snapshot(): MysqldSnapshot {
     const { waiting, waits, blocked } = this.monitor;
-    return { ...super.snapshot(), waiting, waits, blocked };
+    return { ...super.snapshot(), waiting, waits, blocked, externalAcknowledgers: this.guard.report };
   }
 
   setDelay(delayMs: number): void {

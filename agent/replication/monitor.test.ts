@@ -10,6 +10,7 @@ import type { Row } from "../mysqld/session";
 
 const STATUS = "Rpl_semi_sync_source_";
 const off: Row[] = [{ Variable_name: `${STATUS}status`, Value: "OFF" }];
+const guard = { check: async () => undefined, reset: () => undefined };
 /** Tells broken from slow. */
 const PATIENT = { timeout: 10_000 };
 
@@ -23,10 +24,10 @@ async function asked(armedWith: number) {
     barrierBegun: false,
     limits: { monitorMs: 1, nudgeMs: 75, probeMs: 5_000, stalledMs: 10_000, fullMs: 1_000 },
     options: { log: () => undefined, paths: { datadir: "/" } },
-    session: () => ({ query, abort: () => undefined }),
+    session: () => ({ query, batch: async () => [await query()], abort: () => undefined }),
     kill,
   };
-  const monitor = new Monitor(server as unknown as Server, () => undefined);
+  const monitor = new Monitor(server as unknown as Server, () => undefined, guard);
   monitor.start(3);
   monitor.opened();
   await vi.waitFor(() => expect(query).toHaveBeenCalled(), PATIENT);
@@ -63,10 +64,10 @@ test("a mysqld that answers nothing for long is told as stalled, once", async ()
   const server = {
     ...{ armedWith: 1, barrierBegun: false, options: { log: () => undefined, paths: { datadir: "/" } } },
     limits: { monitorMs: 1, nudgeMs: 75, probeMs: 5_000, stalledMs: 40, fullMs: 1_000 },
-    session: () => ({ query: () => Promise.reject(new Error("no answer within 1000 ms")) }),
+    session: () => ({ batch: () => Promise.reject(new Error("no answer within 1000 ms")) }),
   };
   const emit = vi.fn();
-  const monitor = new Monitor(server as unknown as Server, emit);
+  const monitor = new Monitor(server as unknown as Server, emit, guard);
   monitor.start(3);
   await new Promise((resolve) => setTimeout(resolve, 60));
   expect(emit, "who has let nobody in yet has other limits").not.toHaveBeenCalled();
@@ -93,10 +94,10 @@ test.each([
     limits: { monitorMs: 50, nudgeMs: 75, probeMs: 5_000, stalledMs: 10_000, fullMs: 1_000 },
     session(purpose: string) {
       used.add(purpose);
-      return { query: async () => on, batch: async () => [], abort: () => undefined };
+      return { query: async () => on, batch: async () => [on], abort: () => undefined };
     },
   };
-  const monitor = new Monitor(server as unknown as Server, () => undefined);
+  const monitor = new Monitor(server as unknown as Server, () => undefined, guard);
   monitor.start(3);
   monitor.opened();
   await vi.advanceTimersByTimeAsync(CLIENTS_MS - 1);
@@ -124,13 +125,16 @@ describe("a lock keeps the primary's own row out", () => {
       options: { log: () => undefined, paths: { datadir: join(directory, "mysql") } },
       limits: { monitorMs: 1, nudgeMs: 75, probeMs: 5, stalledMs: 200, fullMs: 200 },
       session: (purpose: string) => ({
-        query: () => (purpose === "monitor" ? Promise.resolve(on) : new Promise(() => undefined)),
-        batch: () => Promise.reject(Object.assign(new Error("Lock wait timeout exceeded"), { errno: 1205 })),
+        query: () => new Promise(() => undefined),
+        batch: () =>
+          purpose === "monitor"
+            ? Promise.resolve([on])
+            : Promise.reject(Object.assign(new Error("Lock wait timeout exceeded"), { errno: 1205 })),
         abort: () => undefined,
       }),
     };
     const emit = vi.fn();
-    const monitor = new Monitor(server as unknown as Server, emit);
+    const monitor = new Monitor(server as unknown as Server, emit, guard);
     monitor.start(3);
     monitor.opened();
     return { monitor, emit };

@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { errorText } from "../../api/kinds/errorText";
 import type { Event, Term } from "../raft/types";
 import { freeBytes, writeThrough } from "../store/diskFull";
+import type { AcknowledgerGuard } from "./acknowledgers/guard";
 import { BlockedWritesWatch, type Blocked } from "./blockedWrites";
 import { commitLimit, setCommitLimit } from "./commitLimit";
 import { graceMs, growthAfter, newestLog, type LogGrowth } from "./logGrowth";
@@ -67,6 +68,7 @@ export class Monitor {
   constructor(
     private readonly server: Server,
     private readonly emit: (event: Event) => void,
+    private readonly guard: Pick<AcknowledgerGuard, "check" | "reset">,
   ) {
     this.blocks = new BlockedWritesWatch(server, (by) => this.emit({ type: "blocked", term: this.term, by }));
   }
@@ -125,6 +127,7 @@ export class Monitor {
     if (this.isOpen) this.server.ledUntil = performance.now();
     this.isOpen = false;
     this.blocks.forget();
+    this.guard.reset();
     if (this.probeAt !== undefined) this.server.session("probe").abort(new Error("no longer leader"));
     this.probeAt = undefined;
     // It could open what is being closed.
@@ -140,11 +143,15 @@ export class Monitor {
     const { armedWith } = this.server;
     const askedAt = performance.now();
     try {
-      const rows = await this.server
+      const [rows = [], replicas] = await this.server
         .session("monitor")
-        .query("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source%'", 1_000);
+        .batch(["SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source%'", "SHOW REPLICAS"], 1_000);
       this.silentAt = undefined;
-      if (this.timer !== undefined) await this.onStatus(statusOf(rows), armedWith);
+      if (this.timer === undefined) return;
+      const status = statusOf(rows);
+      const fingerprint = JSON.stringify([status.clients, replicas]);
+      void this.guard.check({ fingerprint, isEnforced: status.on });
+      await this.onStatus(status, armedWith);
     } catch (error) {
       this.silentAt ??= askedAt;
       if (this.timer !== undefined) await this.onFailure(error);

@@ -1,0 +1,158 @@
+/**
+ * Keeps external clients from acknowledging commits (I6). MySQL accepts acknowledgements from every account
+ * with REPLICATION SLAVE, so the primary disconnects each external binary log client that it cannot show to
+ * be asynchronous (docs/adr/0040).
+ */
+import { errorText } from "../../../api/kinds/errorText";
+import type { ExternalAcknowledger } from "../../../api/wire/memberStatus";
+import type { MysqlOptions } from "../../mysqld/options";
+import { classify, findArrivals, isStreaming, UNCLASSIFIED, type DumpThread, type Verdict } from "./classify";
+import type { DumpThreadPort } from "./dumpThreads";
+import type { LoginDelay } from "./loginDelays";
+
+/** An asynchronous client that does not register changes nothing that the monitor polls. */
+const SAMPLE_INTERVAL_MS = 1_000;
+const DELAY_LASTS_MS = { stagger: 10_000, throttle: 60_000 } as const;
+const REPORT_LASTS_MS = 3_600_000;
+const MAX_REPORTS = 10;
+
+export interface Poll {
+  /** Changes whenever the semi-synchronous client count or the list of registered replicas does. */
+  readonly fingerprint: string;
+  /** Whether commits wait for acknowledgements. If they do not, an external acknowledgement is harmless. */
+  readonly isEnforced: boolean;
+}
+
+interface Offence {
+  readonly thread: DumpThread;
+  readonly uuid: string | undefined;
+  /** Unix time. */
+  readonly atMs: number;
+}
+
+const clientOf = ({ user, host }: DumpThread): string => `${user}@${host}`;
+
+export class AcknowledgerGuard {
+  private state = UNCLASSIFIED;
+  /** The last poll that left nothing to do. */
+  private settled: (Poll & { readonly atMs: number }) | undefined;
+  /** Threads that have been told to stop once. */
+  private readonly evicted = new Set<number>();
+  /** The latest of each account and address, newest first. */
+  private offences: readonly Offence[] = [];
+  private delays: readonly LoginDelay[] = [];
+  private isBusy = false;
+  private resets = 0;
+
+  constructor(
+    private readonly mysqld: DumpThreadPort,
+    private readonly log: MysqlOptions["log"],
+  ) {}
+
+  /** Clients that were disconnected recently and have not come back as asynchronous replicas. */
+  get report(): readonly ExternalAcknowledger[] | undefined {
+    const recent = this.offences.filter(({ atMs }) => Date.now() - atMs < REPORT_LASTS_MS);
+    if (recent.length === 0) return undefined;
+    return recent.map(({ thread: { user, host }, atMs }) => ({
+      user,
+      host,
+      at: new Date(atMs).toISOString(),
+    }));
+  }
+
+  /** Forgets all connection IDs, which a restarted mysqld uses again. */
+  reset(): void {
+    this.state = UNCLASSIFIED;
+    this.settled = undefined;
+    this.evicted.clear();
+    this.resets += 1;
+  }
+
+  /** Never rejects. Whatever fails is tried again at the next poll. */
+  async check(poll: Poll): Promise<void> {
+    if (this.isBusy || !this.isDue(poll)) return;
+    this.isBusy = true;
+    this.settled = undefined;
+    try {
+      if (await this.inspect(poll)) this.settled = { ...poll, atMs: performance.now() };
+    } catch (error) {
+      this.log("could not check the binary log clients", { error: errorText(error) });
+    } finally {
+      this.isBusy = false;
+    }
+  }
+
+  private isDue({ fingerprint, isEnforced }: Poll): boolean {
+    const { settled } = this;
+    if (settled?.fingerprint !== fingerprint || settled.isEnforced !== isEnforced) return true;
+    return performance.now() - settled.atMs >= SAMPLE_INTERVAL_MS;
+  }
+
+  /** Returns false if a thread is still starting or ending, so that the next poll has to sample again. */
+  private async inspect({ isEnforced }: Poll): Promise<boolean> {
+    const { resets } = this;
+    const sample = await this.mysqld.sample(this.state.baseline.threads);
+    if (sample === undefined) return false;
+    const ids = findArrivals(this.state, sample).map(({ id }) => id);
+    const observed = ids.length === 0 ? undefined : await this.mysqld.observe(ids).catch(() => undefined);
+    if (resets !== this.resets) return false;
+    this.state = classify(this.state, sample, observed);
+    const { verdicts } = this.state;
+    for (const id of this.evicted) if (!verdicts.has(id)) this.evicted.delete(id);
+
+    let isSettled = sample.threads.every(isStreaming);
+    for (const thread of sample.threads.filter(isStreaming)) {
+      const verdict = verdicts.get(thread.id);
+      if (verdict?.mode === "async") this.forgive(verdict);
+      else if (verdict !== undefined && isEnforced) {
+        isSettled = false;
+        await this.evict(thread, verdict);
+      }
+    }
+    return isSettled;
+  }
+
+  private forgive({ uuid }: Verdict): void {
+    if (uuid !== undefined) this.offences = this.offences.filter((offence) => offence.uuid !== uuid);
+  }
+
+  private async evict(thread: DumpThread, { mode, uuid }: Verdict): Promise<void> {
+    const client = clientOf(thread);
+    if (mode === "unknown") {
+      this.log("disconnecting a binary log client to find out whether it is semi-synchronous", { client });
+      return this.disconnect(thread, "stagger");
+    }
+    if (this.evicted.has(thread.id)) return this.disconnect(thread, "throttle");
+    this.evicted.add(thread.id);
+    this.log("disconnecting an external semi-synchronous replica (I6)", { client, uuid });
+    const atMs = Date.now();
+    const previous = this.offences.find((offence) => clientOf(offence.thread) === client);
+    const others = this.offences.filter((offence) => offence !== previous);
+    this.offences = [{ thread, uuid, atMs }, ...others].slice(0, MAX_REPORTS);
+    if (uuid === undefined) return this.disconnect(thread, "throttle");
+    if (previous !== undefined && atMs - previous.atMs < DELAY_LASTS_MS.throttle)
+      await this.delayLogins(client, "throttle");
+    await this.mysqld.stopReplica(uuid);
+  }
+
+  private async disconnect(thread: DumpThread, kind: LoginDelay["kind"]): Promise<void> {
+    await this.delayLogins(clientOf(thread), kind);
+    await this.mysqld.disconnect(thread.id);
+  }
+
+  private async delayLogins(client: string, kind: LoginDelay["kind"]): Promise<void> {
+    const delay = { client, kind, untilMs: Date.now() + DELAY_LASTS_MS[kind] };
+    const others = this.delays.filter((other) => other.client !== client || other.kind !== kind);
+    const expire = (): void => void this.setDelays(this.delays.filter((other) => other !== delay));
+    setTimeout(expire, DELAY_LASTS_MS[kind]).unref();
+    await this.setDelays(kind === "throttle" ? [delay, ...others] : [...others, delay]);
+  }
+
+  /** Never rejects: a client has to be disconnected even if its return cannot be delayed. */
+  private async setDelays(delays: readonly LoginDelay[]): Promise<void> {
+    this.delays = delays;
+    await this.mysqld
+      .delayLogins(delays)
+      .catch((error: unknown) => this.log("could not set the login delays", { error: errorText(error) }));
+  }
+}

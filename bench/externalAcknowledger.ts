@@ -1,0 +1,48 @@
+/**
+ * `N=50 npx tsx bench/externalAcknowledger.ts` measures how long an external semi-synchronous replica stays
+ * connected to a primary with one writer: from its binary log request until its stream ends.
+ */
+import { loadavg } from "node:os";
+import { BinlogClient, createBinlogAccount } from "../testkit/clients/binlogClient";
+import { setting } from "../testkit/command/setting";
+import { fail } from "../testkit/command/terminal";
+import { Cluster, PORTS, type Instance } from "../testkit/process/cluster";
+import { PATIENT } from "../testkit/process/options";
+import { sleep, waitUntil } from "../testkit/waits";
+import { prepareTable, Writer } from "../test/process/writers";
+
+async function measureWindowMs(primary: Instance, user: string): Promise<number> {
+  for (const statement of createBinlogAccount(user)) await primary.sql(statement);
+  // Spreads the connections over the agent's polling interval.
+  await sleep(100 + Math.random() * 100);
+  const client = new BinlogClient({ host: primary.host, port: PORTS.mysql, user, semiSync: true });
+  const hasEnded = (): boolean => client.streams[0]?.endedAtMs !== undefined;
+  await waitUntil("the replica is disconnected", hasEnded).finally(() => client.close());
+  const { requestedAtMs = NaN, endedAtMs = NaN } = client.streams[0] ?? {};
+  return Math.round(endedAtMs - requestedAtMs);
+}
+
+async function measure(performanceSchema: string, count: number): Promise<void> {
+  const config = { performance_schema: performanceSchema };
+  const cluster = await Cluster.start({ ...PATIENT, net: 141, template: true, config });
+  let writer: Writer | undefined;
+  try {
+    const primary = await cluster.settled();
+    await prepareTable(cluster);
+    writer = new Writer(cluster, "window");
+    const windows: number[] = [];
+    for (let run = 0; run < count; run += 1) windows.push(await measureWindowMs(primary, `external${run}`));
+    windows.sort((a, b) => a - b);
+    const [medianMs, maxMs] = [windows[Math.floor(count / 2)], windows.at(-1)];
+    console.log(JSON.stringify({ performanceSchema, count, medianMs, maxMs, loadAverage: loadavg()[0] }));
+  } finally {
+    await writer?.stop();
+    await cluster.close();
+  }
+}
+
+async function main(): Promise<void> {
+  for (const performanceSchema of ["ON", "OFF"]) await measure(performanceSchema, setting("N", 50));
+}
+
+main().catch((cause: unknown) => fail(cause, []));
