@@ -1,6 +1,8 @@
 /** The faults of the harness, each with its undo. A fault is in effect when its promise resolves. */
 import { sleep } from "../../testkit/waits";
 import type { Random } from "../../testkit/random";
+import { MYSQL_PORT } from "../../api/wire/agent";
+import { BinlogClient, createBinlogAccount } from "../../testkit/clients/binlogClient";
 import type { Cluster } from "./cluster";
 import { waitUntil } from "./command";
 import type { Member } from "./member";
@@ -169,6 +171,35 @@ async function transfer({ cluster, victim }: FaultContext): Promise<Undo> {
   return nothing;
 }
 
+/**
+ * An isolated primary keeps its clients until its lease ends. If the external replica could still acknowledge
+ * then, they would get OK for commits that no voter has. The partition begins after the window that
+ * docs/failover.md excludes from the guarantee.
+ */
+async function isolateWithExternalAcknowledger({
+  cluster,
+  victim,
+  others,
+  random,
+}: FaultContext): Promise<Undo> {
+  const isolate = (): Promise<Undo> => split([[victim], [...others]]);
+  if (cluster.isGroup) return isolate();
+  const user = `external${Math.floor(random() * 1e9)}`;
+  const primary = (await cluster.primary()) ?? victim;
+  for (const statement of createBinlogAccount(user)) await primary.sql(statement);
+  const replica = new BinlogClient({ host: victim.host, port: MYSQL_PORT, user, semiSync: true });
+  await waitUntil("the external replica connects", () => replica.streams.length > 0);
+  // If the replica is never stopped, the verdict shows what that loses.
+  await waitUntil("the external replica stops", () => replica.hasStopped, { limitMs: 3_000 }).catch(
+    () => undefined,
+  );
+  const reconnect = await isolate();
+  return () => {
+    replica.close();
+    return reconnect();
+  };
+}
+
 export const FAULTS = {
   "mysqld-sigkill": signal("mysqld", "SIGKILL"),
   "mysqld-sigterm": signal("mysqld", "SIGTERM"),
@@ -220,15 +251,21 @@ export const FAULTS = {
   transfer,
   "power-lost": ({ victim }) => cutPower([victim]),
   "power-lost-everywhere": ({ cluster }) => cutPower(cluster.members),
+  "external-acknowledger": isolateWithExternalAcknowledger,
 } as const satisfies Partial<Record<AnyFaultName, Fault>>;
 
 export type FaultName = keyof typeof FAULTS;
 
 /** Never drawn: a seed must give the same faults as in runs that were published before these existed. */
-export const ONLY_BY_NAME: ReadonlySet<FaultName> = new Set(["power-lost", "power-lost-everywhere"]);
+export const ONLY_BY_NAME: ReadonlySet<FaultName> = new Set([
+  "power-lost",
+  "power-lost-everywhere",
+  "external-acknowledger",
+]);
 
 /** Faults of a process that a witness does not have. */
 export const NEEDS_DATA: ReadonlySet<FaultName> = new Set([
+  "external-acknowledger",
   "mysqld-sigkill",
   "mysqld-sigterm",
   "mysqld-sigstop",
@@ -238,6 +275,7 @@ export const NEEDS_DATA: ReadonlySet<FaultName> = new Set([
 
 /** Faults between members: a single one cannot have them. */
 export const NEEDS_PEERS: ReadonlySet<FaultName> = new Set([
+  "external-acknowledger",
   "isolated",
   "deaf",
   "mute",
@@ -251,6 +289,7 @@ export const NEEDS_PEERS: ReadonlySet<FaultName> = new Set([
 
 /** When a follower has one of these, leadership must not change. */
 export const SPARE_THE_LEADER: ReadonlySet<FaultName> = new Set([
+  "external-acknowledger",
   "power-lost",
   "mysqld-sigkill",
   "mysqld-sigterm",

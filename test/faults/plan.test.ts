@@ -16,7 +16,7 @@ test("a thousand incidents have every fault, every load, every moment and both r
   const all = plan({ seed: 1, count: 1_000, members: 5 });
   const strokes = all.flatMap(({ first, second }) => (second ? [first, second] : [first]));
   const drawn = (Object.keys(FAULTS) as (keyof typeof FAULTS)[]).filter((name) => !ONLY_BY_NAME.has(name));
-  expect(new Set(strokes.map(({ fault }) => fault))).toEqual(new Set(drawn));
+  expect(new Set(strokes.map(({ fault }) => fault))).toEqual(new Set([...drawn, "external-acknowledger"]));
   expect(new Set(all.map(({ load }) => load))).toEqual(new Set(Object.keys(LOADS)));
   expect(new Set(strokes.map(({ on }) => on))).toEqual(new Set(["leader", "follower"]));
   const moments = all.flatMap(({ second }) => second?.moment ?? []);

@@ -58,6 +58,16 @@ const WEIGHTS: Partial<Record<FaultName, number>> = {
   transfer: 2,
 };
 
+/** This fault has fixed places, so that every longer run has it and a seed keeps all its other incidents. */
+const EXTERNAL_ACKNOWLEDGER_EVERY = 20;
+
+const withExternalAcknowledger = ({ number, seed, first }: IncidentPlan): IncidentPlan => ({
+  number,
+  seed,
+  load: "none",
+  first: { ...first, fault: "external-acknowledger", on: "leader", deposes: true },
+});
+
 /** The incidents of a run. The same options give the same list; a longer list begins like a shorter one. */
 export function plan({ seed, count, members, only, loads }: PlanOptions): IncidentPlan[] {
   const random = seeded(seed);
@@ -71,7 +81,13 @@ export function plan({ seed, count, members, only, loads }: PlanOptions): Incide
     const any = drawFault(faults, random);
     const second = random() < 0.3 && only === undefined ? drawSecondFault(faults, random) : undefined;
     const first = second === undefined ? any : causing(second.moment, any, faults);
-    return { number: at + 1, seed: whole(random), load, first, second };
+    const drawn = { number: at + 1, seed: whole(random), load, first, second };
+    const isReplaced =
+      only === undefined &&
+      loads === undefined &&
+      members > 2 &&
+      drawn.number % EXTERNAL_ACKNOWLEDGER_EVERY === 0;
+    return isReplaced ? withExternalAcknowledger(drawn) : drawn;
   });
 }
 

@@ -89,6 +89,7 @@ const CI: readonly NamedFault[] = [
   ofTheLeader("disk-full"),
   { fault: "volume-lost", on: "follower", lastsMs: 500 },
   { fault: "power-lost-everywhere", on: "leader", lastsMs: 500 },
+  ofTheLeader("external-acknowledger"),
 ];
 
 /** What a group leaves to the agents: to begin again, to come back, to hand over, to copy. */

@@ -34,6 +34,7 @@ export const FAULT_NAMES = {
   "all-mysqlds-killed": "every mysqld is killed",
   "power-lost": "the member's node loses power",
   "power-lost-everywhere": "all nodes lose power",
+  "external-acknowledger": "an external semi-synchronous replica connects, then the pod is isolated",
   transfer: "a planned switchover",
 } as const;
 
