@@ -47,8 +47,8 @@ test.each([
     };
     const tables = {
       plain: "",
-      zlib: "COMPRESSION='zlib'",
-      lz4: "COMPRESSION='lz4'",
+      // Page compression needs pages larger than a block of the file system.
+      ...(pageBytes > 4_096 && { zlib: "COMPRESSION='zlib'", lz4: "COMPRESSION='lz4'" }),
       general: "TABLESPACE shared",
       ...(pageBytes <= 16_384 && { zip1: "KEY_BLOCK_SIZE=1", zip4: "KEY_BLOCK_SIZE=4" }),
     };
@@ -71,6 +71,12 @@ test.each([
     }
     await server.query("CREATE TABLE `a-b`.words (t TEXT, FULLTEXT (t))");
     await server.query("CREATE TABLE `a-b`.parts (id INT PRIMARY KEY) PARTITION BY HASH (id) PARTITIONS 2");
+    // With small pages, these tables grow beyond the range of their first extent descriptor page.
+    if (pageBytes === 4_096)
+      for (const name of ["plain", "zip1"])
+        await server.query(
+          `INSERT INTO \`a-b\`.${name} SELECT id + 1000, REPEAT(HEX(RANDOM_BYTES(1024)), 24), p FROM \`a-b\`.general`,
+        );
     if (isEncrypted) await server.query("ALTER TABLESPACE mysql ENCRYPTION='Y'");
     await server.query("ALTER UNDO TABLESPACE innodb_undo_002 SET INACTIVE");
     await server.stop();
