@@ -11,7 +11,8 @@ let w: PlayedOperations;
 const app = (): Secret => w.kube.find<Secret>("Secret retail/shop-app")!;
 
 async function as(phase: string, grant: object = { trustedNamespaces: ["retail"] }): Promise<void> {
-  const { spec, metadata } = sample(grant, { namespace: "east", uid: "east" });
+  const annotations = { "porpoise.dev/cluster-id": "a" };
+  const { spec, metadata } = sample(grant, { namespace: "east", uid: "east", annotations });
   w.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata, spec } as MySQLCluster);
   const site = { phase, epoch: 0, writer: "a", isCurrent: true };
   w.agents.members.set("shop-0", { ...w.agents.members.get("shop-0")!, site });
@@ -22,6 +23,8 @@ async function as(phase: string, grant: object = { trustedNamespaces: ["retail"]
 beforeEach(async () => {
   w = new PlayedOperations();
   await w.ready();
+  for (const name of ["shop-system", "shop-agent", "shop-tls"])
+    w.kube.put({ ...w.kube.find<Secret>(`Secret retail/${name}`)!, metadata: { name, namespace: "east" } });
   const data = { password: Buffer.from("theirs").toString("base64") };
   w.kube.put({
     apiVersion: "v1",
