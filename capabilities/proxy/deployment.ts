@@ -24,8 +24,11 @@ export type Deployment = Built<V1Deployment>;
 export const COMPONENT = "proxy";
 /** Its clients are let go within 13 s. */
 const GRACE_SECONDS = 30;
-/** A rollout does not wait for a terminating pod. This delay lets one finish draining before the next begins. */
-const MIN_READY_SECONDS = 20;
+/**
+ * A rollout does not wait for a terminating pod, which may use its whole grace period. With this delay it is
+ * gone before the next one begins to drain.
+ */
+const MIN_READY_SECONDS = GRACE_SECONDS + 10;
 const INSTANCES = 2;
 
 const GUIDE_RESOURCES: V1ResourceRequirements = {

@@ -19,7 +19,7 @@ metadata:
 spec:
   replicas: 2
   revisionHistoryLimit: 0
-  minReadySeconds: 20
+  minReadySeconds: 40
   strategy:
     type: RollingUpdate
     rollingUpdate:

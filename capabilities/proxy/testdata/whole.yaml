@@ -19,7 +19,7 @@ metadata:
 spec:
   replicas: 3
   revisionHistoryLimit: 0
-  minReadySeconds: 20
+  minReadySeconds: 40
   strategy:
     type: RollingUpdate
     rollingUpdate:
