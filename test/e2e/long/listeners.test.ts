@@ -1,0 +1,176 @@
+/**
+ * Each kind of pod listens on exactly the ports that docs/security.md lists, and every port that speaks MySQL
+ * enforces `tls.required` and `tls.minVersion`. ProxySQL takes part where `PROXYSQL` names its program.
+ */
+import { connect } from "node:net";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { LABEL } from "../../../api/kinds/labels";
+import { CONTROLLER } from "../../../api/kinds/names";
+import { ADMIN_PORT } from "../../../api/wire/agent";
+import { PROXY_PORTS } from "../../../api/wire/proxy";
+import type { Pod } from "../../../kube/objects";
+import { appAccess } from "../../../testkit/clients/access";
+import { HANDSHAKE_FAILED, probeTransports } from "../../../testkit/clients/transports";
+import { applyCluster, deleteCluster } from "../../../testkit/cluster/create";
+import { kube, type ClusterRef } from "../../../testkit/cluster/read";
+import { loadExporter } from "../../../testkit/monitoring/image";
+import { loadHaproxy, loadProxysql, loadRouter } from "../../../testkit/proxy/image";
+import { PROXYSQL } from "../../../testkit/proxy/proxysql";
+import { sleep, waitFor } from "../../../testkit/waits";
+import { backUp, makeClaim } from "../backups";
+import { listSockets, readDocumentedListeners } from "../listeners";
+import { awaitMembers, patchSpec } from "../members";
+import { NAMESPACE, WHOLE_MS } from "../shop";
+import { awaitFollowing, replicaOf } from "../sites";
+
+const SOURCE: ClusterRef = { namespace: NAMESPACE, name: "ports" };
+/** A group, because a group always has the admin port. */
+const REPLICA: ClusterRef = { namespace: NAMESPACE, name: "ports-copy" };
+const COMMON = { tls: { required: true, minVersion: "1.3" }, deletion: { volumes: "delete" } };
+const DOCUMENTED = readDocumentedListeners();
+const POLLING = { timeout: 30_000, interval: 2_000 };
+
+const ERROR = {
+  accessDenied: 1045,
+  privilegeMissing: 1227,
+  routerRequiresTls: 2026,
+  insecureTransport: 3159,
+};
+
+beforeAll(async () => {
+  await makeClaim("ports-backups");
+  await applyCluster(SOURCE, { ...COMMON, topology: "raft", instances: 2, witness: {} });
+  await loadHaproxy();
+  await loadRouter();
+  await loadExporter();
+  await awaitMembers(SOURCE, { members: ["ports-0", "ports-1", "ports-witness"] });
+  await patchSpec(SOURCE, {
+    proxy: { type: "router", instances: 1 },
+    monitoring: {},
+    backup: { stores: [{ name: "disk", pvc: { claimName: "ports-backups" } }], archive: {} },
+  });
+  await applyCluster(REPLICA, {
+    ...COMMON,
+    topology: "group",
+    instances: 1,
+    replicaOf: replicaOf(SOURCE),
+    proxy: { type: "haproxy", instances: 1 },
+  });
+}, 900_000);
+
+afterAll(async () => {
+  await deleteCluster(REPLICA);
+  await deleteCluster(SOURCE);
+}, 300_000);
+
+/** The pod's name in the first column of the table. */
+function kindOf({ metadata, spec }: Pod): string {
+  const { labels = {}, namespace, ownerReferences = [] } = metadata;
+  if (namespace === CONTROLLER.namespace)
+    return labels["app"] === CONTROLLER.app ? "controller" : "admission";
+  if (ownerReferences.some(({ kind }) => kind === "Job")) return "Job";
+  const component = labels[LABEL.component];
+  if (component === "instance") return labels[LABEL.member].includes("witness") ? "witness" : "MySQL";
+  if (component !== "proxy") return component;
+  const images = spec.containers.map(({ image }) => image).join();
+  return ["ProxySQL", "Router", "HAProxy"].find((proxy) => images.includes(proxy.toLowerCase()));
+}
+
+async function listPods(): Promise<Pod[]> {
+  const list = (namespace: string, labels: Record<string, string> = {}) =>
+    kube().list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
+  const ofClusters = [SOURCE, REPLICA].map(({ name }) => list(NAMESPACE, { [LABEL.cluster]: name }));
+  const pods = (await Promise.all([list(CONTROLLER.namespace), ...ofClusters])).flat();
+  return pods.filter(({ metadata, status }) => !metadata.deletionTimestamp && status?.phase === "Running");
+}
+
+const socketsOf = ({ metadata }: Pod) => listSockets(`${metadata.namespace}/${metadata.name}`);
+
+const awaitPods = (kind: string): Promise<Pod[]> =>
+  waitFor(`a ${kind} pod`, { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
+    const pods = (await listPods()).filter((pod) => kindOf(pod) === kind);
+    const areReady = pods.every(({ status }) => status.containerStatuses.every(({ ready }) => ready));
+    return pods.length > 0 && areReady ? { value: pods } : `${pods.length} running, not all of them ready`;
+  });
+
+function expectedTransports(kind: string, port: number) {
+  const enforced = { plainText: ERROR.insecureTransport, tls12: HANDSHAKE_FAILED, tls13: "accepted" };
+  // The link requires a client certificate of its own cluster, whatever the TLS version.
+  if (kind === "link") {
+    const disconnected = expect.stringMatching(/SSL|ECONNRESET|EPIPE|CONNECTION_LOST/);
+    return { plainText: ERROR.accessDenied, tls12: disconnected, tls13: disconnected };
+  }
+  if (kind === "ProxySQL") return { ...enforced, plainText: ERROR.accessDenied };
+  if (port === PROXY_PORTS.split) return { ...enforced, plainText: ERROR.routerRequiresTls };
+  return port === ADMIN_PORT ? { ...enforced, tls13: ERROR.privilegeMissing } : enforced;
+}
+
+async function probe({ metadata, status }: Pod, port: number) {
+  const { user, password } = await appAccess({ namespace: NAMESPACE, name: metadata.labels[LABEL.cluster] });
+  const stream = () => {
+    const socket = connect(port, status.podIP);
+    if (port === PROXY_PORTS.announced) socket.write("PROXY UNKNOWN\r\n");
+    return socket;
+  };
+  return probeTransports({ stream, user, password });
+}
+
+async function checkListeners(kind: string): Promise<void> {
+  for (const pod of await awaitPods(kind)) {
+    const { name, labels } = pod.metadata;
+    const listeners = DOCUMENTED.filter(
+      ({ pods, port }) =>
+        pods.includes(kind) && (port !== ADMIN_PORT || labels[LABEL.cluster] === REPLICA.name),
+    );
+    await expect
+      .poll(() => socketsOf(pod), { ...POLLING, message: name })
+      .toEqual(listeners.map(({ socket }) => socket).sort());
+    for (const { port } of listeners.filter(({ protocol }) => protocol === "MySQL"))
+      await expect
+        .poll(() => probe(pod, port), { ...POLLING, message: `${name}:${port}` })
+        .toEqual(expectedTransports(kind, port));
+  }
+}
+
+test("the Jobs that copy a cluster and that make and verify a backup listen on no port", async () => {
+  const sockets = new Set<string>();
+  const components = new Set<string>();
+  const finished = Promise.all([
+    backUp("ports", { cluster: SOURCE.name }),
+    awaitFollowing(REPLICA, 2 * WHOLE_MS),
+  ]);
+  while ((await Promise.race([finished, sleep(500)])) === undefined)
+    for (const pod of (await listPods()).filter((one) => kindOf(one) === "Job")) {
+      // The Job may have ended since it was listed.
+      const found = await socketsOf(pod).catch(() => undefined);
+      if (found) components.add(pod.metadata.labels[LABEL.component]);
+      for (const socket of found ?? []) sockets.add(socket);
+    }
+  expect([...components]).toEqual(expect.arrayContaining(["backup", "restore"]));
+  expect([...sockets]).toEqual([]);
+});
+
+const KINDS = [
+  "controller",
+  "admission",
+  "MySQL",
+  "witness",
+  "HAProxy",
+  "Router",
+  "exporter",
+  "archive",
+  "link",
+];
+
+test.each(KINDS)("%s pods listen on the documented ports and enforce the TLS rules", checkListeners);
+
+test("every kind of pod that runs or is documented has been checked", async () => {
+  const kinds = [...(await listPods()).map(kindOf), ...DOCUMENTED.flatMap(({ pods }) => pods)];
+  expect(kinds.filter((kind) => ![...KINDS, "Job", "ProxySQL"].includes(kind))).toEqual([]);
+});
+
+test.runIf(PROXYSQL)("ProxySQL pods listen on the documented ports and enforce the TLS rules", async () => {
+  await loadProxysql(PROXYSQL);
+  await patchSpec(SOURCE, { proxy: { type: "proxysql" } });
+  await checkListeners("ProxySQL");
+});
