@@ -1,11 +1,12 @@
 /**
  * `make upgrade FROM=<commit>`: installs that release, makes a cluster, and brings this checkout's release
  * over it while clients write and admission is asked. The cluster may notice nothing: same pods, same mysqlds
- * and agents, same term.
+ * and agents, same term. Its HAProxy pods may be replaced, one at a time and after draining.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { names } from "../api/kinds/names";
 import { buildModule } from "../images/porpoise";
 import { CHECKOUT, IMAGES, paths } from "../sandbox/config";
 import { loadTar, saveEngine } from "../sandbox/images";
@@ -13,7 +14,7 @@ import { kubectl } from "../sandbox/kube";
 import { run } from "../sandbox/run";
 import { isUp, up } from "../sandbox/up";
 import { dryRuns } from "../testkit/apiserver/dryRuns";
-import { awaitHealthy, readView, type ClusterRef } from "../testkit/cluster/read";
+import { awaitHealthy, readView, serviceIp, type ClusterRef } from "../testkit/cluster/read";
 import { deleteNamespace, EXAMPLE, ensureNamespace } from "../testkit/cluster/create";
 import { deploy } from "../testkit/cluster/install";
 import { longestSilence } from "../testkit/clients/outage";
@@ -21,8 +22,11 @@ import { done, fail, LOOK, note, step } from "../testkit/command/terminal";
 import { isGood, verdict, verdictText } from "../testkit/clients/verdict";
 import { sleep } from "../testkit/waits";
 import { Writers } from "../testkit/clients/writers";
+import { loadHaproxy } from "../testkit/proxy/image";
+import { awaitProxies, watchProxies, type ProxyRollout } from "./proxyRollout";
 
 const CLUSTER: ClusterRef = { namespace: "porpoise-upgrade", name: "shop" };
+const PROXIES = 2;
 const WHOLE_MS = 180_000;
 /** Three sweeps of the new controller: by then it would have begun to restart pods. */
 const WATCHED_MS = 95_000;
@@ -42,7 +46,9 @@ async function main(): Promise<void> {
     await ensureNamespace(CLUSTER.namespace);
     await kubectl(["-n", CLUSTER.namespace, "apply", "-f", join(old, EXAMPLE)]);
     await step("its cluster whole", () => awaitHealthy(CLUSTER, { deadlineMs: WHOLE_MS }));
-    await upgrade();
+    const hasProxy = existsSync(join(old, "capabilities/proxy"));
+    if (hasProxy) await step("HAProxy in front of the cluster", addProxy);
+    await upgrade(hasProxy);
   } finally {
     await run("git", ["worktree", "remove", "--force", old], { cwd: CHECKOUT }).catch(() => undefined);
     rmSync(old, { recursive: true, force: true });
@@ -78,34 +84,77 @@ async function loadOld(checkout: string): Promise<void> {
   await loadTar(file);
 }
 
-async function upgrade(): Promise<void> {
+async function addProxy(): Promise<void> {
+  await loadHaproxy();
+  const patch = JSON.stringify({ spec: { proxy: { type: "haproxy", instances: PROXIES } } });
+  await kubectl([
+    "-n",
+    CLUSTER.namespace,
+    "patch",
+    "mysqlcluster",
+    CLUSTER.name,
+    "--type=merge",
+    "-p",
+    patch,
+  ]);
+  await awaitProxies(CLUSTER, PROXIES, WHOLE_MS);
+}
+
+async function startProxiedWriters(): Promise<Writers> {
+  const hosts = [await serviceIp(CLUSTER.namespace, names.proxy(CLUSTER.name))];
+  return Writers.start(CLUSTER, { hosts, pauseMs: 100 });
+}
+
+function checkProxies(rollout: ProxyRollout, gapMs: number | undefined): void {
+  const { replaced, drained, fewestServing, mostTerminating } = rollout;
+  note(`proxy pods: ${replaced} replaced, ${drained} drained, at most ${mostTerminating} at a time`);
+  note(`at least ${fewestServing} proxy pods ready; longest write gap through them ${gapMs} ms`);
+  if (fewestServing < PROXIES)
+    throw new Error("a proxy pod stopped serving before its replacement was ready");
+  if (mostTerminating > 1) throw new Error("several proxy pods were terminated at the same time");
+  if (drained < replaced) throw new Error("a proxy pod was replaced without draining");
+  if (gapMs === undefined || gapMs > GAP_MAX_MS) throw new Error("writes through the proxies waited");
+}
+
+async function upgrade(hasProxy: boolean): Promise<void> {
   const writers = await Writers.start(CLUSTER);
+  const proxied = hasProxy ? await startProxiedWriters() : undefined;
+  const allWriters = proxied ? [writers, proxied] : [writers];
   const admission = dryRuns(paths().kubeconfig);
   const before = await identities();
   const at = Date.now();
   let asked: Awaited<ReturnType<typeof admission.stop>> | undefined;
+  let rollout: ProxyRollout;
   try {
     await step("this checkout built", buildModule);
     // Else it would go on with the former image, as a Node.js that the nodes have.
     const node = { PORPOISE_NODE_IMAGE: IMAGES.node };
-    await step("this checkout deployed over it, without an image", () => deploy(CHECKOUT, node));
-    await step("the new controller looks at everything three times", () => sleep(WATCHED_MS));
+    rollout = await watchProxies(CLUSTER, async () => {
+      await step("this checkout deployed over it, without an image", () => deploy(CHECKOUT, node));
+      await step("the new controller looks at everything three times", () => sleep(WATCHED_MS));
+      if (hasProxy) await awaitProxies(CLUSTER, PROXIES, WHOLE_MS);
+    });
   } finally {
     asked = await admission.stop();
-    await writers.stop();
+    await Promise.all(allWriters.map((one) => one.stop()));
   }
-  const gap = longestSilence(writers.entries(), { from: at, to: Date.now() });
+  const period = { from: at, to: Date.now() };
+  const gap = longestSilence(writers.entries(), period);
   const after = await identities();
   note(`before: ${before}`);
   note(`after:  ${after}`);
   note(`longest write gap ${gap?.ms} ms; admission answered ${asked.answered} of our writes`);
+  if (proxied) checkProxies(rollout, longestSilence(proxied.entries(), period)?.ms);
   if (asked.refused.length > 0) throw new Error(`admission refused: ${asked.refused[0]}`);
   if (after !== before) throw new Error("the upgrade was noticed: another pod, process or term");
   if (gap === undefined || gap.ms > GAP_MAX_MS) throw new Error("the upgrade was noticed: writes waited");
-  const judged = await verdict(CLUSTER, [{ run: writers.run, entries: writers.entries() }]);
+  const judged = await verdict(
+    CLUSTER,
+    allWriters.map((one) => ({ run: one.run, entries: one.entries() })),
+  );
   if (!isGood(judged)) throw new Error(verdictText(judged));
   done(`nobody noticed; ${verdictText(judged)}`);
-  writers.forget();
+  for (const one of allWriters) one.forget();
 }
 
 /** What must stay as it is: the term, the primary, and of each member the pod, mysqld and the agent. */
