@@ -75,6 +75,24 @@ groups:
           summary: '{{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }} holds transactions that no primary has.'
           description: Somebody wrote on a replica. Look at what it was, then rebuild the member.
           page: docs/troubleshooting.md#symptoms
+      - alert: PorpoiseExternalAcknowledger
+        expr: max by (namespace, cluster, account, address) (porpoise_external_acknowledger) == 1
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: Account {{ $labels.account }} connected to {{ $labels.namespace }}/{{ $labels.cluster }} from {{ $labels.address }} as a semi-synchronous replica and was disconnected.
+          description: Set rpl_semi_sync_replica_enabled=OFF on that replica, then run START REPLICA there.
+          page: docs/failover.md#external-replicas-and-cdc-clients
+      - alert: PorpoiseAgentLacksSafetyFix
+        expr: porpoise_cluster_trouble{condition="AgentsPatched",reason="DataSafetyFixMissing"} == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Agents of {{ $labels.namespace }}/{{ $labels.cluster }} lack a data-safety fix of the installed Porpoise release.
+          description: 'Set spec.update.agent: now. The agents are replaced one at a time, and MySQL is not restarted.'
+          page: docs/failover.md#agents-that-lack-a-data-safety-fix
       - alert: PorpoiseBackupOverdue
         expr: time() - (porpoise_last_good_backup_timestamp_seconds > 0) > 2 * 86400
         for: 10m
