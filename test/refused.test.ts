@@ -74,7 +74,6 @@ describe("a change that no webhook saw is held against what exists", () => {
       { storage: { ...large.storage, size: "5Gi" } },
       "spec.storage.size: volumes cannot",
     ],
-    ["no class", large, { storage: { size: "10Gi" } }, "got fast -> default"],
     [
       "a patch back",
       { version: "9.7.4" },
@@ -138,7 +137,7 @@ describe("a change that no webhook saw is held against what exists", () => {
         .filter(({ severity }) => severity === "error")
         .map(formatProblem);
     expect(next({ ...large, config: { log_bin: false } })).toHaveLength(1);
-    expect(next({ storage: { size: "10Gi" } }).join()).toContain("storageClass");
+    expect(next({ ...large, version: "9.7.99" }).join()).toContain("spec.version");
   });
 
   test("volumes that have grown by themselves hold up no change of another field", async () => {

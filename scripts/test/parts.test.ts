@@ -16,7 +16,7 @@ test("every project of vitest is run by `make test` or `make long`", () => {
   const projects = (config.test?.projects ?? []).flatMap((project) =>
     typeof project === "object" && "test" in project ? [project.test?.name] : [],
   );
-  expect(projects).toHaveLength(8);
+  expect(projects).toHaveLength(9);
   expect([...namesOf("test"), ...namesOf("long")]).toEqual(expect.arrayContaining(projects));
 });
 

@@ -93,7 +93,7 @@ const PARTS = {
   check: [
     command("types", 10, tool("tsc"), "--project", "."),
     command("types of the console's page", 10, tool("tsc"), "--project", "cli/console/page"),
-    command("types of simulator and fuzzer", 10, tool("tsc"), "--project", "test"),
+    command("types of the simulator", 10, tool("tsc"), "--project", "test"),
     command("lint", 10, tool("oxlint")),
     command("format", 10, tool("oxfmt"), "--check", "--config", ".prettierrc.json", "**/*.{ts,tsx}"),
     command("spelling", 10, ...spelling()),
