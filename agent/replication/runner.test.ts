@@ -10,6 +10,7 @@ import type { Server } from "../mysqld/server";
 function serverOf(runningPid: number | undefined): Server {
   const server = {
     runningPid,
+    isStartupComplete: true,
     state: () => Promise.resolve({ pid: 7 }),
     withoutExitReports: (work: () => Promise<void>) => work(),
     session: () => ({ row: () => Promise.resolve({ uuid: "u" }) }),
