@@ -30,7 +30,7 @@ quickstart: $(DEPS) ## see MySQL fail over, in a Kubernetes on this machine or i
 test: $(DEPS) ## what CI runs: check, unit, real mysqlds, real faults, end to end, the simulation; the last line counts
 	@$(TSX) scripts/test.ts test
 
-long: $(DEPS) ## the tests that CI does not run, all of them; docs/testing.md says which one proves your change
+long: $(DEPS) ## the long test suites, which CI does not run; docs/testing.md says which one proves your change
 	@$(TSX) scripts/test.ts long
 
 sandbox: $(DEPS) ## a real three-node Kubernetes on this machine (downloaded if micromamba is installed; KUBERNETES_FROM=source compiles it)

@@ -39,7 +39,8 @@ export class Questions {
     if (!withSource || state.archive) return state;
     try {
       const gtids = await this.readSourceGtids();
-      return gtids ? { source: { gtids: formatGtidSet(gtids) } } : state;
+      // A link without a live source reads the archive, also before the first receiver has connected.
+      return gtids ? { source: { gtids: formatGtidSet(gtids) } } : { archive: {} };
     } catch (error) {
       return { source: { error: errorText(error) } };
     }

@@ -82,9 +82,10 @@ scenario(
     await awaitFollowing(VAULT);
     await query(HERE, "INSERT INTO notes VALUES (2)");
     await hasNotes(VAULT, 2);
-    expect(await done(VAULT, "status")).toMatch(
-      /Following, \d+ms behind: It follows by the archive, and has/,
-    );
+    expect(await done(VAULT, "status")).toContain("It follows by the archive");
+    await expect
+      .poll(() => done(VAULT, "status"), { timeout: 60_000, interval: 1_000 })
+      .toMatch(/Following, \d+ms behind: It follows by the archive, and has/);
   },
   VAULT,
 );
