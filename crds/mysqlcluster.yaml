@@ -2943,6 +2943,10 @@ spec:
                             format: date-time,
                             description: When that was found out. It is tried again 30 days later.,
                           }
+                bootstrapError:
+                  type: string
+                  maxLength: 3000
+                  description: Error of the last failed attempt to restore, clone or initialise the data of a new cluster. Removed when an attempt succeeds.
                 restored:
                   type: object
                   description: What the cluster began with, where that was a backup.

@@ -2146,6 +2146,8 @@ export interface MySQLClusterStatus {
   readonly lastFailover?: MySQLClusterStatusLastFailover;
   /** What can be restored. */
   readonly backup?: MySQLClusterStatusBackup;
+  /** Error of the last failed attempt to restore, clone or initialise the data of a new cluster. Removed when an attempt succeeds. */
+  readonly bootstrapError?: string;
   /** What the cluster began with, where that was a backup. */
   readonly restored?: MySQLClusterStatusRestored;
   /** The certificate that MySQL presents. */
