@@ -2583,7 +2583,7 @@ spec:
                   maxItems: 256
                   description: >-
                     Other namespaces whose objects may name this cluster; "*" is all. They can operate it, back it up, make
-                    databases, and have accounts on databases that they name, but no more (docs/security.md, Other namespaces).
+                    databases, and have accounts on databases that they name, but no more (docs/security.md, Cross-namespace access).
                   x-kubernetes-list-type: set
                   items: { type: string, minLength: 1, maxLength: 63 }
                 trustedNamespaces:

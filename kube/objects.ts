@@ -42,7 +42,7 @@ export function describeRef({ kind, namespace, name }: Ref): string {
   return namespace === undefined ? `${kind} ${name}` : `${kind} ${namespace}/${name}`;
 }
 
-/** Kubernetes' garbage collector removes what the cluster owns (architecture.md, Who writes what). */
+/** Kubernetes' garbage collector removes what the cluster owns (architecture.md, Responsibilities). */
 export function ownerOf(cluster: { readonly metadata: Metadata }): OwnerReference {
   const { name, uid } = cluster.metadata;
   return {

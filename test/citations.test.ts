@@ -7,6 +7,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, normalize, relative } from "node:path";
 import { describe, expect, test } from "vitest";
+import alertLinks from "./released/alertLinks.json";
 
 const ROOT = join(__dirname, "..");
 const SKIPPED = new Set([
@@ -128,4 +129,11 @@ test("source files that pages for contributors name are there", () => {
     ),
   );
   expect(gone).toEqual([]);
+});
+
+test.each(alertLinks)("the link %s of a released alert still resolves", (link) => {
+  const [page, anchor] = link.split("#");
+  expect(pages).toContain(page);
+  const pointers = [...read(page).matchAll(/<a id="([^"]+)">/g)].map(([, id]) => id);
+  if (anchor !== undefined) expect([...headingsOf(page).map(anchorOf), ...pointers]).toContain(anchor);
 });

@@ -1,5 +1,5 @@
 /**
- * Style as a test: who may import whom (CONTRIBUTING.md, Where things are), and what pure code may not touch.
+ * Style as a test: who may import whom (CONTRIBUTING.md, Repository layout), and what pure code may not touch.
  * A rule that fails names the file and the line.
  */
 import { readFileSync, readdirSync } from "node:fs";

@@ -1,5 +1,5 @@
 /**
- * Recovery after the loss of the majority, by a person, in two steps (protocol.md, Loss of the majority). The
+ * Recovery after the loss of the majority, by a person, in two steps (protocol.md, Quorum loss). The
  * first says what would be done and what may be lost, and changes nothing. The second makes this member a new
  * cluster of its own; it needs the token of the first, and what the first showed must still be true. Both are
  * recorded on the volume.

@@ -1,6 +1,6 @@
 /**
  * The successor of a planned hand-over lets clients log in early, and holds them before their first statement
- * until it is open (protocol.md, Turning in advance). Refused ones would try again and again, each time with
+ * until it is open (protocol.md, Preparing a switchover). Refused ones would try again and again, each time with
  * a TLS handshake on the cores that the promotion needs.
  *
  * It is as closed as with `offline_mode`, and to the same accounts: `init_connect` waits for a lock of the

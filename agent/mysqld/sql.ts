@@ -224,7 +224,7 @@ export function semiSyncProblems(row: Readonly<Record<string, unknown>>, k: numb
 export const refuseWrites = (refuses: boolean): string =>
   `SET GLOBAL read_only=IF(@@global.super_read_only, 1, ${Number(refuses)})`;
 
-/** Lazy flushes of a replica: 0.4 s instead of 1.7 s of drain under load (mysql.md, Time of a failover). */
+/** Lazy flushes of a replica: 0.4 s instead of 1.7 s of drain under load (mysql.md, Failover time). */
 export const RELAXED = ["SET GLOBAL sync_binlog=0", "SET GLOBAL innodb_flush_log_at_trx_commit=2"];
 export const DURABLE = ["SET GLOBAL sync_binlog=1", "SET GLOBAL innodb_flush_log_at_trx_commit=1"];
 

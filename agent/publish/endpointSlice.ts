@@ -106,7 +106,7 @@ export function storedSlice(object: unknown, cluster: string): StoredSlice {
 }
 
 /**
- * The controller's rule (docs/deletion.md, Whose an object is): a slice is ours if it has the cluster's
+ * The controller's rule (docs/deletion.md, Object ownership): a slice is ours if it has the cluster's
  * label, as every slice does that an agent wrote. Without the label it is ours by any other mark that only we
  * write: a failover must not lose its Service because someone removed a label.
  */

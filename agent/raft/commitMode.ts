@@ -1,6 +1,6 @@
 /**
  * Whether commits wait for replicas (`topology: raft`) or for nobody (`async`), and the way from one to the
- * other under writers (protocol.md, Lossy clusters). The configuration says which: whoever leads by it does
+ * other under writers (protocol.md, Asynchronous clusters). The configuration says which: whoever leads by it does
  * the same, whatever intent it has heard.
  */
 import { done, enter, giveUp, holdersOf, install, mark, raise } from "./changeSteps";

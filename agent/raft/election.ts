@@ -148,7 +148,7 @@ function countVotes(state: State, input: Input): Step {
 }
 
 /**
- * TimeoutNow: the leader of this term has given it up and wants this member next (protocol.md, Handing over).
+ * TimeoutNow: the leader of this term has given it up and wants this member next (protocol.md, Leadership transfer).
  */
 export function onTimeoutNow(state: State, { term, cause, from, votedIf }: TimeoutNow, input: Input): Step {
   if (term !== state.durable.term || !canStand(state) || state.role.role !== "follower")

@@ -14,7 +14,7 @@ import type { Candidate, Configuration, Durable, LogSummary, State, Term } from 
 
 /**
  * What a member presents in an election: `received` without the GTIDs that are known as errant (protocol.md,
- * Words).
+ * Terminology).
  */
 export function logSummaryOf(durable: Durable, received: GtidText): LogSummary {
   const own = subtractText(received, durable.quarantined);

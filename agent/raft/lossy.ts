@@ -1,5 +1,5 @@
 /**
- * What is different where commits wait for no replica (protocol.md, Lossy clusters): the last of them may be
+ * What is different where commits wait for no replica (protocol.md, Asynchronous clusters): the last of them may be
  * on the dead primary alone. So a planned hand-over waits for a replica that has everything or is given up,
  * the replica that holds most is elected, and the others may wait for the primary's return.
  */

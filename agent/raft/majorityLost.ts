@@ -1,6 +1,5 @@
 /**
- * Recovery from the loss of the majority: one member continues alone, as another cluster (protocol.md, Loss
- * of the majority). Only a person may ask for it. The new cluster id makes everything void that the lost
+ * Recovery from the loss of the majority: one member continues alone, as another cluster (protocol.md, Quorum loss). Only a person may ask for it. The new cluster id makes everything void that the lost
  * members say if they come back. They learn from the intent that their cluster was replaced, give up their
  * data and are cloned.
  */

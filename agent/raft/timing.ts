@@ -8,7 +8,7 @@ import type { Timing } from "../../api/wire/intent";
 import type { Tuning } from "./types";
 
 /**
- * Budget for offline_mode + KILL, and then SIGKILL: 45 ms at 0.5 GB (mysql.md, Time of a failover), with
+ * Budget for offline_mode + KILL, and then SIGKILL: 45 ms at 0.5 GB (mysql.md, Failover time), with
  * room.
  */
 export const FENCE_MS = 100;

@@ -276,7 +276,7 @@ export function onStalled(state: State, input: Input): Step {
 }
 
 /**
- * Gives up the lease and this term forever, then asks the best follower to stand (protocol.md, Handing over).
+ * Gives up the lease and this term forever, then asks the best follower to stand (protocol.md, Leadership transfer).
  * That lifts what the others have promised this leader: at once where mysqld is dead or closed, otherwise
  * when the fence holds (I7). The successor does not need this member's vote.
  */

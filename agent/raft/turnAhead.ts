@@ -1,6 +1,6 @@
 /**
  * Before a planned hand-over, while clients still write: the voters that commits can do without turn their
- * receivers to the successor, and then the primary's Service does (protocol.md, Turning in advance). Its
+ * receivers to the successor, and then the primary's Service does (protocol.md, Preparing a switchover). Its
  * first commit then waits for no new connection, and its clients for no proxy.
  */
 import { isAlive } from "./eligibleMembers";

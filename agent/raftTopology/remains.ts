@@ -1,4 +1,4 @@
-/** What a member could continue with alone (protocol.md, Loss of the majority). Pure. */
+/** What a member could continue with alone (protocol.md, Quorum loss). Pure. */
 import { instanceOfMember } from "../../api/kinds/names";
 import { isVoter, logSummaryOf, recoveryRefusal, waitsForLeader } from "../raft";
 import type { State } from "../raft/types";

@@ -1,5 +1,5 @@
 /**
- * When the leader must write a row to free commits whose acknowledgement was lost (protocol.md, Nudge). Pure.
+ * When the leader must write a row to free commits whose acknowledgement was lost (protocol.md, Recovering from lost acknowledgements). Pure.
  *
  * An acknowledgement lost with its connection never comes again; one for any later position frees all before
  * it (mysql.md, Lost acknowledgements). Acknowledgements of a new client are first read at a tick of one

@@ -1,5 +1,5 @@
 /**
- * The other cluster is in another Kubernetes (docs/design/protocol.md, Another Kubernetes). Each leader reads
+ * The other cluster is in another Kubernetes (docs/design/protocol.md, Across Kubernetes clusters). Each leader reads
  * the other's primary through its link, and writes to its own alone.
  */
 import { escape } from "mysql2";

@@ -1,5 +1,5 @@
 /**
- * The way back of a cluster whose writes the other has taken by force (docs/design/protocol.md, A lost site).
+ * The way back of a cluster whose writes the other has taken by force (docs/design/protocol.md, Forced promotion and failback).
  * What only this one has is kept in a file, and undone in one transaction, which has the row that says so:
  * whoever leads next finds it done or not begun. The writer then counts all that as executed, so that it
  * never gets it, and only then does this one follow.

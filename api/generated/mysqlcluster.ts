@@ -1846,7 +1846,7 @@ export interface MySQLClusterSpec {
   readonly deletion?: MySQLClusterSpecDeletion;
   /** true makes the controller leave the cluster alone; the agents continue, failover included. Default: false. */
   readonly paused?: boolean;
-  /** Other namespaces whose objects may name this cluster; "*" is all. They can operate it, back it up, make databases, and have accounts on databases that they name, but no more (docs/security.md, Other namespaces). */
+  /** Other namespaces whose objects may name this cluster; "*" is all. They can operate it, back it up, make databases, and have accounts on databases that they name, but no more (docs/security.md, Cross-namespace access). */
   readonly allowedNamespaces?: readonly string[];
   /** Other namespaces whose objects may do all that those of this one may; "*" is all. Besides what allowedNamespaces gives: accounts on the whole server and with roles, adopt, restores, replica clusters and clones, and operations that choose an image, reconfigure, promote or accept data loss. */
   readonly trustedNamespaces?: readonly string[];

@@ -1,6 +1,6 @@
 /**
  * Decides what an object may do with a cluster or a backup store in another namespace. Admission and the
- * controller both ask here, and an action without a rule is denied (docs/security.md, Other namespaces). Pure.
+ * controller both ask here, and an action without a rule is denied (docs/security.md, Cross-namespace access). Pure.
  */
 import type { MySQLCluster } from "./mysqlcluster";
 

@@ -1,5 +1,5 @@
 /**
- * What objects of other namespaces may do in a cluster that admits them (docs/security.md, Other namespaces):
+ * What objects of other namespaces may do in a cluster that admits them (docs/security.md, Cross-namespace access):
  * nothing that opens, takes over or replaces what is not theirs, unless the cluster trusts their namespace.
  * Pure.
  */

@@ -2,8 +2,7 @@
 import { OPTION_NAMES } from "./options";
 
 /**
- * Options that are gone, by what took their place (MySQL 8.0 to 9.7 release notes; mysql.md, Gone from MySQL
- * 9.7).
+ * Options that are gone, by what took their place (MySQL 8.0 to 9.7 release notes; mysql.md, Removed from MySQL 9.7).
  */
 const REPLACED: Readonly<Record<string, string>> = {
   innodb_log_file_size: "innodb_redo_log_capacity",

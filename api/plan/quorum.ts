@@ -1,5 +1,5 @@
 /**
- * Quorum arithmetic (protocol.md, Words). N voters, D of them with data; a commit waits for k
+ * Quorum arithmetic (protocol.md, Terminology). N voters, D of them with data; a commit waits for k
  * acknowledgements beside the primary itself, an election needs E votes. (k + 1) + E > N: every acknowledged
  * commit is in every winning electorate (I1).
  */

@@ -1,5 +1,5 @@
 /**
- * Two clusters with the same data, of which one takes writes (docs/design/protocol.md, A second site).
+ * Two clusters with the same data, of which one takes writes (docs/design/protocol.md, Standby clusters).
  * POST /v1/site: what the controller asks of the leader of either while the writer changes.
  */
 import { formatWriterEpoch, parseWriterEpoch } from "../kinds/siteRole";

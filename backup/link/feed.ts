@@ -1,7 +1,7 @@
 /**
  * What one receiver gets: all that the source has committed and the receiver lacks, in the order of the log,
  * without end. A transaction that no majority of the source's members has yet is held back: the source may
- * give it up, and nobody could take it back from here (docs/design/protocol.md, A second site).
+ * give it up, and nobody could take it back from here (docs/design/protocol.md, Standby clusters).
  *
  * Nothing is kept. When either side fails, the receiver asks anew with what it has then.
  */

@@ -1,6 +1,6 @@
 /**
  * `make applications-move`: MediaWiki runs on somebody's MySQL 8.0, and is moved into a cluster while people
- * edit pages, by the steps of docs/move-in.md. Its database has one name, which leads to whoever writes.
+ * edit pages, by the steps of docs/migration.md. Its database has one name, which leads to whoever writes.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -26,7 +26,7 @@ export const SECRETS: Right = {
   apiVersion: "v1",
   kinds: ["Secret"],
   verbs: KEEP,
-  why: "keeps the passwords and certificates of each cluster, and deletes them with its data. Where that is too much: [limit the account](security.md#the-controllers-account)",
+  why: "keeps the passwords and certificates of each cluster, and deletes them with its data. Where that is too much: [limit the account](security.md#restricting-the-controllers-serviceaccount)",
 };
 
 /**

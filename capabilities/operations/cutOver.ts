@@ -81,7 +81,7 @@ function done(situation: Situation): Decision<Effect> {
   const loss = recordedLoss(situation);
   const lost = loss === undefined ? "" : ` What may be lost: ${loss}`;
   const end = succeeded(
-    `${name} takes writes, and follows ${sourceOf(situation)} no longer. Leave that server closed; for a way back let it follow now (docs/move-in.md).${lost}`,
+    `${name} takes writes, and follows ${sourceOf(situation)} no longer. Leave that server closed; for a way back let it follow now (docs/migration.md).${lost}`,
   );
   return { steps: step("Succeeded", loss), effect: "finish", end };
 }

@@ -33,7 +33,7 @@ spec:
           annotations:
             summary: The controller completes no sweep over the clusters.
             description: 'Clusters fail over without it; changes wait. Read its log: kubectl -n pepr-system logs deployment/pepr-porpoise-watcher.'
-            page: docs/monitoring.md#probes-of-the-controller-and-of-admission
+            page: docs/monitoring.md#controller-and-admission-health-probes
         - alert: PorpoiseChangesWait
           expr: max(porpoise_queue_oldest_seconds) > 60
           for: 30s
@@ -51,7 +51,7 @@ spec:
           annotations:
             summary: 'The controller hears of changes late, by its sweeps alone: {{ $value }} watches are silent.'
             description: 'The API server answers it, but no watch gets through: a right is missing, or something between the two holds back long answers. Its log says which: kubectl -n pepr-system logs deployment/pepr-porpoise-watcher.'
-            page: docs/monitoring.md#probes-of-the-controller-and-of-admission
+            page: docs/monitoring.md#controller-and-admission-health-probes
         - alert: PorpoiseNamespaceRefused
           expr: porpoise_namespace_refused == 1
           for: 5m
@@ -60,7 +60,7 @@ spec:
           annotations:
             summary: The controller has no rights in {{ $labels.namespace }}, which it should look after.
             description: Give them back, or take the namespace off the list.
-            page: docs/security.md#when-a-chosen-namespace-is-deleted-or-added
+            page: docs/security.md#deleting-or-adding-a-watched-namespace
         - alert: PorpoiseControllerFails
           expr: sum by (concern) (increase(porpoise_concern_errors_total[5m])) > 3
           for: 10m
@@ -78,7 +78,7 @@ spec:
           annotations:
             summary: 'Admission fails: changes of clusters are refused.'
             description: 'Running clusters are not affected. See whether its pods run, and read their log: kubectl -n pepr-system logs deployment/pepr-porpoise.'
-            page: docs/troubleshooting.md#messages-of-kubectl
+            page: docs/troubleshooting.md#kubectl-errors-and-warnings
         - alert: PorpoiseWebhookCertificateEnds
           expr: min(porpoise_webhook_served_certificate_expiration_timestamp_seconds) - time() < 20 * 86400
           for: 1h
@@ -87,7 +87,7 @@ spec:
           annotations:
             summary: The webhooks' certificate ends in {{ $value | humanizeDuration }} and was not renewed.
             description: The controller renews it; a certificate of your own you renew yourself.
-            page: docs/monitoring.md#the-webhooks-certificate
+            page: docs/monitoring.md#webhook-certificate
 ---
 apiVersion: v1
 kind: ConfigMap

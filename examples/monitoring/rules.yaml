@@ -20,7 +20,7 @@ groups:
         annotations:
           summary: Nobody takes writes in {{ $labels.namespace }}/{{ $labels.cluster }}.
           description: See who is missing, and bring back a majority.
-          page: docs/failover.md#case-by-case
+          page: docs/failover.md#failure-scenarios
       - alert: PorpoiseCommitsWait
         expr: max by (namespace, cluster) (porpoise_commits_waiting) > 0 and sum by (namespace, cluster) (rate(porpoise_acknowledgement_waits_total[2m])) == 0
         for: 1m
@@ -101,7 +101,7 @@ groups:
         annotations:
           summary: The last good backup of {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} old.
           description: The newest MySQLBackup says why it failed.
-          page: docs/backup.md#watch-their-age
+          page: docs/backup.md#monitoring-backup-age
       - alert: PorpoiseNeverBackedUp
         expr: porpoise_last_good_backup_timestamp_seconds == 0
         for: 26h
@@ -110,7 +110,7 @@ groups:
         annotations:
           summary: '{{ $labels.namespace }}/{{ $labels.cluster }} has a schedule for backups, and no good backup.'
           description: The newest MySQLBackup says why it failed.
-          page: docs/backup.md#watch-their-age
+          page: docs/backup.md#monitoring-backup-age
       - alert: PorpoiseArchiveBehind
         expr: porpoise_archive_lag_seconds > 900
         for: 5m
@@ -119,7 +119,7 @@ groups:
         annotations:
           summary: The last {{ $value | humanizeDuration }} of {{ $labels.namespace }}/{{ $labels.cluster }} cannot be restored.
           description: 'Condition Recoverable says what keeps the archive: the store, or its pod.'
-          page: docs/archive.md#when-it-falls-behind
+          page: docs/archive.md#archive-lag
       - alert: PorpoiseArchiveGap
         expr: porpoise_cluster_trouble{condition="Recoverable",reason="ArchiveGap"} == 1
         for: 5m
@@ -128,7 +128,7 @@ groups:
         annotations:
           summary: 'The archive of {{ $labels.namespace }}/{{ $labels.cluster }} has a gap: not every moment can be restored.'
           description: Make a backup now; from it on every moment counts again.
-          page: docs/archive.md#a-gap
+          page: docs/archive.md#gaps-in-the-archive
       - alert: PorpoiseVolumeFullSoon
         expr: predict_linear(porpoise_volume_free_bytes[6h], 86400) < 0 and porpoise_volume_free_bytes / porpoise_volume_size_bytes < 0.4
         for: 30m
@@ -164,7 +164,7 @@ groups:
         annotations:
           summary: Clients have nearly all connections of {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }}.
           description: See which account has them, and raise max_connections or lower the pools.
-          page: docs/configure.md#when-all-connections-are-in-use
+          page: docs/configure.md#too-many-connections
       - alert: PorpoiseLocksHoldUp
         expr: mysql_global_status_innodb_row_lock_current_waits > 0 or sum by (namespace, cluster, instance, role) (mysql_info_schema_processlist_threads{state=~"waiting_for_table_.*lock"}) > 0
         for: 2m
@@ -191,7 +191,7 @@ groups:
         annotations:
           summary: Writes to {{ $labels.namespace }}/{{ $labels.cluster }} fail so often that a month's allowance (0.05 %) is gone within two days.
           description: The other alerts say why.
-          page: docs/monitoring.md#goals
+          page: docs/monitoring.md#availability-objective-slo
   - name: porpoise-installation
     rules:
       - alert: PorpoiseControllerSilent
@@ -202,7 +202,7 @@ groups:
         annotations:
           summary: The controller completes no sweep over the clusters.
           description: 'Clusters fail over without it; changes wait. Read its log: kubectl -n pepr-system logs deployment/pepr-porpoise-watcher.'
-          page: docs/monitoring.md#probes-of-the-controller-and-of-admission
+          page: docs/monitoring.md#controller-and-admission-health-probes
       - alert: PorpoiseChangesWait
         expr: max(porpoise_queue_oldest_seconds) > 60
         for: 30s
@@ -220,7 +220,7 @@ groups:
         annotations:
           summary: 'The controller hears of changes late, by its sweeps alone: {{ $value }} watches are silent.'
           description: 'The API server answers it, but no watch gets through: a right is missing, or something between the two holds back long answers. Its log says which: kubectl -n pepr-system logs deployment/pepr-porpoise-watcher.'
-          page: docs/monitoring.md#probes-of-the-controller-and-of-admission
+          page: docs/monitoring.md#controller-and-admission-health-probes
       - alert: PorpoiseNamespaceRefused
         expr: porpoise_namespace_refused == 1
         for: 5m
@@ -229,7 +229,7 @@ groups:
         annotations:
           summary: The controller has no rights in {{ $labels.namespace }}, which it should look after.
           description: Give them back, or take the namespace off the list.
-          page: docs/security.md#when-a-chosen-namespace-is-deleted-or-added
+          page: docs/security.md#deleting-or-adding-a-watched-namespace
       - alert: PorpoiseControllerFails
         expr: sum by (concern) (increase(porpoise_concern_errors_total[5m])) > 3
         for: 10m
@@ -247,7 +247,7 @@ groups:
         annotations:
           summary: 'Admission fails: changes of clusters are refused.'
           description: 'Running clusters are not affected. See whether its pods run, and read their log: kubectl -n pepr-system logs deployment/pepr-porpoise.'
-          page: docs/troubleshooting.md#messages-of-kubectl
+          page: docs/troubleshooting.md#kubectl-errors-and-warnings
       - alert: PorpoiseWebhookCertificateEnds
         expr: min(porpoise_webhook_served_certificate_expiration_timestamp_seconds) - time() < 20 * 86400
         for: 1h
@@ -256,4 +256,4 @@ groups:
         annotations:
           summary: The webhooks' certificate ends in {{ $value | humanizeDuration }} and was not renewed.
           description: The controller renews it; a certificate of your own you renew yourself.
-          page: docs/monitoring.md#the-webhooks-certificate
+          page: docs/monitoring.md#webhook-certificate

@@ -22,7 +22,7 @@ const PODS: Readonly<Record<string, string>> = {
   "discovery.k8s.io endpointslices named shop-primary, shop-replicas":
     "publish the addresses behind the Services. Delete is needed to restore their owner on OpenShift",
   "discovery.k8s.io endpointslices, endpointslices/restricted":
-    "create these slices: RBAC cannot limit that by name ([a policy can](security.md#a-shared-kubernetes-cluster))",
+    "create these slices: RBAC cannot limit that by name ([a policy can](security.md#multi-tenancy-and-network-policies))",
   "core, events.k8s.io events": "record events",
   "porpoise.dev mysqlclusters named shop": "read the UID that their events are about",
 };
@@ -32,12 +32,12 @@ export function rbacPage({ controller, admission }: DeclaredRights): string {
   return `# RBAC rules
 
 Every right that Porpoise has in Kubernetes, and what it does with it. What follows from that for your security, and how to
-limit the controller's account, is in [security.md](security.md#the-controllers-account).
+limit the controller's account, is in [security.md](security.md#restricting-the-controllers-serviceaccount).
 
 There are two accounts, both in the namespace \`${NAMESPACE}\`. Every user's requests reach the admission pods, so their
 account can only read, and little. No user's request reaches the controller, whose account writes.
 
-By default the rules of each account are a ClusterRole. With [chosen namespaces](install.md#some-namespaces-only) they are a Role
+By default the rules of each account are a ClusterRole. With [chosen namespaces](install.md#watching-specific-namespaces) they are a Role
 in each of these, and the ClusterRole has only what does not belong to a namespace.
 
 Neither account may \`exec\` into pods, create pods itself, or change nodes, namespaces, CRDs or other webhooks. To install

@@ -17,7 +17,7 @@ import {
 import { programOf, type ModuleProgram } from "./program";
 
 /**
- * Requests and limits; measured (docs/figures.md). Where every namespace has a ResourceQuota, a container
+ * Requests and limits; measured (docs/benchmarks.md). Where every namespace has a ResourceQuota, a container
  * without a limit of CPU gets no pod. Theirs is more than one thread of JavaScript takes: a throttled webhook
  * would be a slow `kubectl apply` for everybody, a throttled controller a late Service.
  */

@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { readPods, type ClusterRef } from "../../testkit/cluster/read";
 import { kubectl } from "../../sandbox/kube";
 
-/** An agent that waits so long for a core, and once more, has lost its lease (docs/figures.md). */
+/** An agent that waits so long for a core, and once more, has lost its lease (docs/benchmarks.md). */
 const STARVED_MS = 250;
 
 /** Fails when there were such elections since then (epoch, ms), and no agent had to wait for a core. */

@@ -1,4 +1,4 @@
-/** `topology: async` (protocol.md, Lossy clusters): what is lost is named, and no planned change loses any. */
+/** `topology: async` (protocol.md, Asynchronous clusters): what is lost is named, and no planned change loses any. */
 import { describe, expect, test } from "vitest";
 import { healthyCluster, newLeader } from "./healthyCluster";
 import { runSchedule, settle, shrink, transcript } from "./schedule";

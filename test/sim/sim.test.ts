@@ -1,5 +1,5 @@
 /**
- * Many small clusters full of trouble (protocol.md, How it is proven). A failure prints its seed, what is
+ * Many small clusters full of trouble (protocol.md, Verification). A failure prints its seed, what is
  * left of its faults after shrinking, and the story: `npm run sim -- --seed N` tells it again. The seeds are
  * fixed, and few: CI runs `make sim` from the first on; what nobody has seen before is looked for by hand.
  */

@@ -73,5 +73,5 @@ export function fail(cause: unknown, where: readonly string[]): void {
 /** Where to look when something failed. */
 export const LOOK = [
   "look at:  make shell, then: kubectl get mysql,pods -o wide; kubectl describe mysql; kubectl logs <pod>",
-  "          .sandbox/logs/ for the nodes; docs/quickstart.md, What if it fails",
+  "          .sandbox/logs/ for the nodes; docs/quickstart.md, Troubleshooting the quickstart",
 ];

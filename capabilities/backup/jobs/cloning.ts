@@ -16,7 +16,7 @@ export interface Cloning {
   readonly image?: string;
 }
 
-const BY_DUMP = "Begin with a dump of it (docs/second-site.md#blue-and-green).";
+const BY_DUMP = "Begin with a dump of it (docs/disaster-recovery.md#bluegreen-deployments).";
 
 export function cloningOf(
   cluster: Cluster,

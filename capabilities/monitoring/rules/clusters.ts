@@ -44,7 +44,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     isOfOne: true,
     summary: `Nobody tells how ${SHOP} is: no other alert about it can come.`,
     remedy: "See status.pending of the MySQLCluster, and whether Prometheus finds the pod of its exporter.",
-    page: "monitoring.md#when-there-are-no-metrics",
+    page: "monitoring.md#missing-metrics",
   },
   {
     name: "PorpoiseNobodyWrites",
@@ -53,7 +53,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     for: "1m",
     summary: `Nobody takes writes in ${SHOP}.`,
     remedy: "See who is missing, and bring back a majority.",
-    page: "failover.md#case-by-case",
+    page: "failover.md#failure-scenarios",
   },
   {
     name: "PorpoiseCommitsWait",
@@ -137,7 +137,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     for: "10m",
     summary: `The last good backup of ${SHOP} is {{ $value | humanizeDuration }} old.`,
     remedy: "The newest MySQLBackup says why it failed.",
-    page: "backup.md#watch-their-age",
+    page: "backup.md#monitoring-backup-age",
   },
   {
     name: "PorpoiseNeverBackedUp",
@@ -146,7 +146,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     for: "26h",
     summary: `${SHOP} has a schedule for backups, and no good backup.`,
     remedy: "The newest MySQLBackup says why it failed.",
-    page: "backup.md#watch-their-age",
+    page: "backup.md#monitoring-backup-age",
   },
   {
     name: "PorpoiseArchiveBehind",
@@ -155,7 +155,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     for: "5m",
     summary: `The last {{ $value | humanizeDuration }} of ${SHOP} cannot be restored.`,
     remedy: "Condition Recoverable says what keeps the archive: the store, or its pod.",
-    page: "archive.md#when-it-falls-behind",
+    page: "archive.md#archive-lag",
   },
   {
     name: "PorpoiseArchiveGap",
@@ -164,7 +164,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     for: "5m",
     summary: `The archive of ${SHOP} has a gap: not every moment can be restored.`,
     remedy: "Make a backup now; from it on every moment counts again.",
-    page: "archive.md#a-gap",
+    page: "archive.md#gaps-in-the-archive",
   },
   {
     name: "PorpoiseVolumeFullSoon",
@@ -200,7 +200,7 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     for: "5m",
     summary: `Clients have nearly all connections of ${MEMBER}.`,
     remedy: "See which account has them, and raise max_connections or lower the pools.",
-    page: "configure.md#when-all-connections-are-in-use",
+    page: "configure.md#too-many-connections",
   },
   {
     name: "PorpoiseLocksHoldUp",
@@ -227,6 +227,6 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     for: "2m",
     summary: `Writes to ${SHOP} fail so often that a month's allowance (0.05 %) is gone within two days.`,
     remedy: "The other alerts say why.",
-    page: "monitoring.md#goals",
+    page: "monitoring.md#availability-objective-slo",
   },
 ];

@@ -16,7 +16,7 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     for: "5m",
     summary: "The controller completes no sweep over the clusters.",
     remedy: `Clusters fail over without it; changes wait. Read its log: ${LOG}.`,
-    page: "monitoring.md#probes-of-the-controller-and-of-admission",
+    page: "monitoring.md#controller-and-admission-health-probes",
   },
   {
     name: "PorpoiseChangesWait",
@@ -38,7 +38,7 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     for: "30s",
     summary: "The controller hears of changes late, by its sweeps alone: {{ $value }} watches are silent.",
     remedy: `The API server answers it, but no watch gets through: a right is missing, or something between the two holds back long answers. Its log says which: ${LOG}.`,
-    page: "monitoring.md#probes-of-the-controller-and-of-admission",
+    page: "monitoring.md#controller-and-admission-health-probes",
   },
   {
     name: "PorpoiseNamespaceRefused",
@@ -47,7 +47,7 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     for: "5m",
     summary: "The controller has no rights in {{ $labels.namespace }}, which it should look after.",
     remedy: "Give them back, or take the namespace off the list.",
-    page: "security.md#when-a-chosen-namespace-is-deleted-or-added",
+    page: "security.md#deleting-or-adding-a-watched-namespace",
   },
   {
     name: "PorpoiseControllerFails",
@@ -67,7 +67,7 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     for: "2m",
     summary: "Admission fails: changes of clusters are refused.",
     remedy: `Running clusters are not affected. See whether its pods run, and read their log: ${LOGS}/pepr-porpoise.`,
-    page: "troubleshooting.md#messages-of-kubectl",
+    page: "troubleshooting.md#kubectl-errors-and-warnings",
   },
   {
     name: "PorpoiseWebhookCertificateEnds",
@@ -76,6 +76,6 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     for: "1h",
     summary: "The webhooks' certificate ends in {{ $value | humanizeDuration }} and was not renewed.",
     remedy: "The controller renews it; a certificate of your own you renew yourself.",
-    page: "monitoring.md#the-webhooks-certificate",
+    page: "monitoring.md#webhook-certificate",
   },
 ];

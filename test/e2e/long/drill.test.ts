@@ -1,4 +1,4 @@
-/** The drill of docs/second-site.md, line by line; then a site is really lost, with commits that only it has. */
+/** The drill of docs/disaster-recovery.md, line by line; then a site is really lost, with commits that only it has. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -44,8 +44,8 @@ scenario(
       [EAST, WEST].map(({ namespace }) => readSecret(namespace, "shop-app")),
     );
     expect(west["password"]).toBe(east["password"]);
-    const page = readFileSync(join(CHECKOUT, "docs/second-site.md"), "utf8");
-    const [, script = ""] = /## A drill\n[^]*?```sh\n([^]*?)```/.exec(page) ?? [];
+    const page = readFileSync(join(CHECKOUT, "docs/disaster-recovery.md"), "utf8");
+    const [, script = ""] = /## Disaster recovery drill\n[^]*?```sh\n([^]*?)```/.exec(page) ?? [];
     const { kubeconfig, kubectl: program } = admin();
     const PATH = [await buildPlugin(), dirname(program), process.env["PATH"]].join(":");
     const env = { ...process.env, KUBECONFIG: kubeconfig, PATH };

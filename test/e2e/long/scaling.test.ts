@@ -37,7 +37,7 @@ describe("scaling under writers", () => {
         expect(removed.map(({ message }) => message.split(" ")[0]).sort()).toEqual(["shop-3", "shop-4"]);
         expect(await claimsOf(SHOP)).toContain("persistentvolumeclaim/data-shop-3-0");
         // It led before those two came and went: it must not wait for what it never had from them. On two
-        // cores scaling may have cost the second its lease (docs/figures.md): then the first leads already,
+        // cores scaling may have cost the second its lease (docs/benchmarks.md): then the first leads already,
         // and the second led before, too.
         const { primary } = leadershipOf(await wholeShop());
         const again = Date.now();

@@ -1,7 +1,7 @@
 /**
  * The archive of binary logs by its own program, on real mysqlds: all that a cluster has committed and
  * nothing else, whoever leads, through kills of the archive, of primaries and of its store. Replayed over a
- * backup by the commands of docs/backup-by-hand.md it is the cluster again.
+ * backup by the commands of docs/manual-restore.md it is the cluster again.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
@@ -169,7 +169,7 @@ describe("a cluster of three", () => {
       );
     const env = { ...process.env, PATH: `${programs}:${process.env["PATH"]}`, KEY };
     const run = (mark: string, cwd: string): unknown =>
-      execFileSync("bash", ["-euo", "pipefail", "-c", commandsOf(mark, "backup-by-hand.md").join("\n")], {
+      execFileSync("bash", ["-euo", "pipefail", "-c", commandsOf(mark, "manual-restore.md").join("\n")], {
         cwd,
         env,
       });
@@ -178,7 +178,7 @@ describe("a cluster of three", () => {
     run("decrypt the archive", archive.folder);
     const server = spawn(
       "bash",
-      ["-c", `exec ${commandsOf("start to replay", "backup-by-hand.md").join("\n")}`],
+      ["-c", `exec ${commandsOf("start to replay", "manual-restore.md").join("\n")}`],
       {
         ...{ cwd: folder, env, stdio: "ignore" },
       },

@@ -1,7 +1,7 @@
 /**
  * Backups and restores by the programs that Jobs run, on real mysqlds: what was acknowledged before a
  * backup is in the cluster that begins with it, and in a plain mysqld by the commands of
- * docs/backup-by-hand.md. What goes wrong is told, and leaves nothing.
+ * docs/manual-restore.md. What goes wrong is told, and leaves nothing.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -163,7 +163,7 @@ describe.each([
     mkdirSync(programs);
     renameSync(mysqldScript(programs, cluster.install), join(programs, "mysqld"));
     const env = { ...process.env, PATH: `${programs}:${process.env["PATH"]}`, KEY };
-    const page = (mark: string): string => commandsOf(mark, "backup-by-hand.md").join("\n");
+    const page = (mark: string): string => commandsOf(mark, "manual-restore.md").join("\n");
     const unpack = page(members === 3 ? "decrypt" : "unpack");
     execFileSync("bash", ["-euo", "pipefail", "-c", unpack], { cwd: folder, env });
     const server = spawn("bash", ["-c", `exec ${page("start")}`], { cwd: folder, env, stdio: "ignore" });

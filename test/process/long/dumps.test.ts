@@ -1,6 +1,6 @@
 /**
  * Dumps by the programs that Jobs run, on real mysqlds: a database that has everything comes back as it was,
- * in a new cluster and in a plain mysqld by the commands of docs/dumps.md and docs/backup-by-hand.md. What is
+ * in a new cluster and in a plain mysqld by the commands of docs/dumps.md and docs/manual-restore.md. What is
  * dumped while clients write is one moment.
  */
 import { execFileSync } from "node:child_process";
@@ -187,7 +187,7 @@ describe("a dump of all databases, encrypted", () => {
   });
 
   test("loads into a plain mysqld, by the commands of the page", async () => {
-    const lines = commandsOf("load encrypted", "backup-by-hand.md");
+    const lines = commandsOf("load encrypted", "manual-restore.md");
     await inPlainServer(path, lines, async (connection) => {
       expect(await bitsOf(connection)).toEqual(await contents(primary, "shop"));
       const [rows] = await connection.query(PAIRS);

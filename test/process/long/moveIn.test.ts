@@ -1,5 +1,5 @@
 /**
- * A MySQL of somebody else's is moved in under writers, as docs/move-in.md tells it: by the real Job, link
+ * A MySQL of somebody else's is moved in under writers, as docs/migration.md tells it: by the real Job, link
  * and agent. `FROM=8.4,9.7-plain` takes other series; `-plain` is without GTIDs.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -334,8 +334,8 @@ describe.each(ORIGINS)("from %s", (origin) => {
     ])
       await primary.sql(statement);
     const [{ gtids } = {}] = await primary.sql("SELECT gtids FROM porpoise.site WHERE how = 'taken'");
-    const page = readFileSync(join(__dirname, "../../../docs/move-in.md"), "utf8");
-    const [, text = ""] = /## The way back\n[^]*?```sql\n([^]*?)```/.exec(page) ?? [];
+    const page = readFileSync(join(__dirname, "../../../docs/migration.md"), "utf8");
+    const [, text = ""] = /## Rolling back a migration\n[^]*?```sql\n([^]*?)```/.exec(page) ?? [];
     const ours = text.replace("<set>", String(gtids)).replace("<password>", "Back-1");
     const where = `'${primary.host}', SOURCE_PORT=${MEMBER.mysql}`;
     if (isPlain) await outside.run(WITH_GTIDS);

@@ -61,7 +61,7 @@ export const OF_ACCOUNTS = [
     says: "spec.name: fixed at creation. Make a new MySQLDatabase; delete this one with deletionPolicy: retain to keep its tables.",
   },
   {
-    what: "the whole server, roles or `adopt`, from [another namespace](security.md#other-namespaces)",
+    what: "the whole server, roles or `adopt`, from [another namespace](security.md#cross-namespace-access)",
     says: "spec.grants[0].scope: not for other namespaces; got *.*. Name databases of applications, or add retail to trustedNamespaces of platform/open.",
   },
 ];

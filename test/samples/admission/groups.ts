@@ -24,7 +24,7 @@ export const GROUPS: readonly Case[] = [
 /** Of docs/admission.md. */
 export const OF_GROUPS = [
   {
-    what: "a change to or from [a group](topologies.md#group)",
+    what: "a change to or from [a group](topologies.md#group-replication)",
     says: "spec.topology: cannot change to or from group; got raft -> group. Make a new cluster with replicaOf, promote it.",
   },
   {

@@ -24,7 +24,7 @@ const AFTER = `## When the webhooks do not answer
 - The controller checks the other rules again. If a change breaks one, the condition \`Stalled\` says so, and the
   change is not carried out. You can take it back.
 - The controller does not check the number of living voters again (the primary itself removes none that is needed),
-  nor the names of other clusters (their objects are [left alone](deletion.md#whose-an-object-is)).
+  nor the names of other clusters (their objects are [left alone](deletion.md#object-ownership)).
 
 A new release never refuses what an existing cluster already has: an option that it reserves keeps its value there.
 Nothing is refused because of something that admission cannot read within two seconds, except an operation on a

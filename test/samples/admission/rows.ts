@@ -40,7 +40,7 @@ export const OF_CLUSTERS: readonly Row[] = [
     waiver: "quorum-loss",
   },
   {
-    what: "a stop, or fewer instances, while a volume in use is [deleted](members.md#a-volume-that-is-being-deleted)",
+    what: "a stop, or fewer instances, while a volume in use is [deleted](members.md#accidental-pvc-deletion)",
     says: "spec.stopped: deleted volumes go with their pods: data-shop-0-0; got true. Wait until StorageHealthy is True.",
   },
   {
@@ -283,7 +283,7 @@ export const OF_OPERATIONS: readonly Row[] = [
     says: "spec.rebuild.instances: 2 of 3 voters live, all needed; got shop-2. Repair shop-0 first.",
   },
   {
-    what: "rebuild of the only instance whose volume is not [deleted](members.md#a-volume-that-is-being-deleted)",
+    what: "rebuild of the only instance whose volume is not [deleted](members.md#accidental-pvc-deletion)",
     says: "spec.rebuild.instances: has the only volume that is not deleted; got shop-2. Wait until StorageHealthy is True.",
   },
   {

@@ -13,7 +13,7 @@ export const OF_STORAGE = [
     says: "spec.storage.autoGrow.max: below the size 10Gi; got 5Gi. Set 10Gi or more.",
   },
   {
-    what: "what needs volumes, where the [data are in the pods](storage.md#data-in-the-pods)",
+    what: "what needs volumes, where the [data are in the pods](storage.md#ephemeral-storage-emptydir)",
     says: "spec.storage.storageClass: needs volumes, and storage.emptyDir has none; got fast. Remove one of the two.",
   },
   {
