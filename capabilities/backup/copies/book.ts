@@ -8,6 +8,7 @@
  */
 import { isOfAll, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { clusterKeyOf, type Admits } from "../../records/openRecords";
+import { storeIn } from "../jobs/source";
 import type { NoSnapshots } from "./snapshot";
 
 export interface EndedBackup {
@@ -17,6 +18,8 @@ export interface EndedBackup {
   readonly endedMs: number;
   /** The cluster's when it began; absent = it never began. */
   readonly clusterId?: string;
+  /** Name of its store; absent if it named none and never started. */
+  readonly store?: string;
   /** Of one that failed: why. */
   readonly failure?: string;
 }
@@ -24,6 +27,7 @@ export interface EndedBackup {
 /** Of one cluster. */
 export interface Summary {
   readonly good?: EndedBackup;
+  /** The newest failure that no good backup to the same store has followed. */
   readonly failed?: EndedBackup;
   /** The last good one of the data from before, where there is none of the present ones. */
   readonly former?: EndedBackup;
@@ -69,8 +73,10 @@ export class BackupBook {
     const endedMs = Date.parse(status?.endTime ?? "");
     const isOver = status?.phase === "Succeeded" || status?.phase === "Failed";
     const counts = metadata.deletionTimestamp === undefined && isOver && isOfAll(backup);
+    const store = storeNameOf(backup);
     if (!counts || Number.isNaN(endedMs)) all.delete(key);
-    else all.set(key, { key, name: metadata.name, endedMs, ...idIn(status?.path), ...failureOf(backup) });
+    else
+      all.set(key, { key, name: metadata.name, endedMs, store, ...idIn(status?.path), ...failureOf(backup) });
     if (all.size === 0) this.ended.delete(cluster);
     else this.ended.set(cluster, all);
   }
@@ -98,8 +104,11 @@ export class BackupBook {
     this.clusterIds.set(cluster, clusterId);
   }
 
-  /** Only backups of namespaces that the cluster admits count: anybody may name any cluster. */
-  of(cluster: string, isAdmitted: Admits): Summary {
+  /**
+   * Only backups of namespaces that the cluster admits count: anybody may name any cluster. `stores` are the
+   * names of the cluster's stores, the default first.
+   */
+  of(cluster: string, isAdmitted: Admits, stores: readonly string[] = []): Summary {
     const present = this.clusterIds.get(cluster);
     const all = [...(this.ended.get(cluster)?.values() ?? [])].filter(({ key }) =>
       isAdmitted(key.split("/")[0] ?? ""),
@@ -110,7 +119,7 @@ export class BackupBook {
     const newest = (found: readonly EndedBackup[]): EndedBackup | undefined =>
       found.reduce<EndedBackup | undefined>((a, b) => (a && a.endedMs >= b.endedMs ? a : b), undefined);
     const good = newest(own.filter(({ failure }) => failure === undefined));
-    const failed = newest(own.filter(({ failure }) => failure !== undefined));
+    const failed = newest(unresolvedFailures(own, stores));
     const former = good ? undefined : newest(all.filter((one) => one.failure === undefined && !isOwn(one)));
     const expected = (this.expectations.get(cluster) ?? [])
       .filter(({ namespace }) => isAdmitted(namespace))
@@ -133,6 +142,25 @@ export class BackupBook {
       return { cluster, endedSeconds: Math.floor((good?.endedMs ?? 0) / 1_000) };
     });
   }
+}
+
+const storeNameOf = (backup: MySQLBackup): string | undefined =>
+  backup.status?.store ? storeIn(backup).name : backup.spec.store;
+
+/** No backup can succeed in a store that the cluster does not have, so any later success resolves its failure. */
+function unresolvedFailures(
+  ended: readonly EndedBackup[],
+  stores: readonly string[],
+): readonly EndedBackup[] {
+  const all = ended.map((backup) => ({ ...backup, store: backup.store ?? stores[0] }));
+  const good = all.filter(({ failure }) => failure === undefined);
+  return all.filter(
+    ({ failure, store, endedMs }) =>
+      failure !== undefined &&
+      !good.some(
+        (later) => later.endedMs >= endedMs && (later.store === store || !stores.includes(store ?? "")),
+      ),
+  );
 }
 
 /** Paths begin with it (api/wire/backups.ts, backupPath). */

@@ -22,7 +22,8 @@ export async function reconcileBackups(context: Context, known: Backups): Promis
   const store = openStoreIn(context, known.open);
   const active = store && (await carryOn({ context, store, known }));
   known.book.know(key, clusterId);
-  const summary = known.book.isWhole ? { summary: known.book.of(key, admittedBy(key, cluster)) } : {};
+  const stores = cluster.spec.backup?.stores?.map((one) => one.name);
+  const summary = known.book.isWhole ? { summary: known.book.of(key, admittedBy(key, cluster), stores) } : {};
   const noSnapshots = known.book.noSnapshots(key) ?? cluster.status?.backup?.noSnapshots;
   const facts = { ...(final && { final }), ...(noSnapshots && { noSnapshots }) };
   return { backups: { ...summary, ...(active !== undefined && { active }), ...facts } };

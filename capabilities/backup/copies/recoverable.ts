@@ -25,9 +25,17 @@ export function recoverable({ cluster, observed }: Facts): readonly Finding[] {
 
 function judged({ good: last, failed, former, expectedSinceMs = 0 }: Summary, cluster: string): Finding {
   const known = last ? `The last good backup is ${textOf(last)}.` : lacking(cluster, former);
-  const isFailed = failed !== undefined && failed.endedMs > (last?.endedMs ?? 0);
-  if (isFailed)
-    return bad("Recoverable", "BackupFailed", `${failed.name}: ${sentence(failed.failure ?? "")} ${known}`);
+  if (failed) {
+    const remedy =
+      last && last.endedMs >= failed.endedMs
+        ? ` It is in another store. Make a backup to store ${failed.store}, or delete the failed MySQLBackups of that store.`
+        : "";
+    return bad(
+      "Recoverable",
+      "BackupFailed",
+      `${failed.name}: ${sentence(failed.failure ?? "")} ${known}${remedy}`,
+    );
+  }
   if (!last) return bad("Recoverable", "BackupOverdue", known);
   const since = rfc3339(new Date(expectedSinceMs));
   if (last.endedMs < expectedSinceMs)
