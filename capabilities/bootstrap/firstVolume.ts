@@ -2,6 +2,7 @@
  * A new cluster that begins with data. Before any instance is made a Job fills the data volume of the first
  * one; that one then begins with them, and the others copy from it.
  */
+import { beginsOutside, beginsWithData, beginsWithSql } from "../../api/kinds/bootstrap";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { membersOf } from "../../api/kinds/members";
 import { names } from "../../api/kinds/names";
@@ -18,7 +19,7 @@ import { recordEvents } from "../../kube/events";
 import type { KubeObject } from "../../kube/objects";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
-import { stuck, type Finding } from "../run/status/facts";
+import { stuck, type Facts, type Finding } from "../run/status/facts";
 
 export interface Filling extends VolumeFilling {
   /** As the beginning of a sentence: `The restore failed`. */
@@ -37,7 +38,7 @@ export interface Filling extends VolumeFilling {
 export type Sought = Filling | { readonly waitsFor: string } | { readonly failure: string };
 
 type FirstVolumeFacts = Partial<Observed>;
-/** A Job that has ended goes after an hour (jobs.ts), and then nobody remembers that it failed. */
+/** A Job that has ended goes after an hour (jobs.ts), and then a new one is created. */
 function wayOut(job: string, { isSeen, isRepeated }: Filling): string {
   if (isSeen === true) return "Correct it: it is tried again within a minute.";
   const when = isRepeated === true ? `within ${REPEAT_MS / 60_000} minutes` : "after an hour";
@@ -55,6 +56,8 @@ declare module "../run/observed" {
   interface Observed {
     /** What the first data of a new cluster wait for and a person must end, as a sentence. */
     readonly firstDataWait: string;
+    /** How the Job that fills the first volume has ended; without `error` it has succeeded. */
+    readonly bootstrapResult: { readonly error?: string };
   }
 }
 
@@ -68,7 +71,8 @@ export async function fillFirstVolume(
   const ref = volumeRef(context, instance);
   const claim = await context.kube.get<KubeObject>(ref);
   const volume = volumeOf(claim);
-  if (volume === "filled") return restoredIn(claim?.metadata.annotations?.[ANNOTATION.restoredData]);
+  if (volume === "filled")
+    return { ...restoredIn(claim?.metadata.annotations?.[ANNOTATION.restoredData]), bootstrapResult: {} };
   if (volume === "foreign") {
     const what = `Volume ${ref.name} is there already, and nothing is restored over it.`;
     return failing(`${what} Delete it, or choose another name for the cluster.`);
@@ -107,6 +111,9 @@ async function warn({ cluster, kube, log, now }: Context, { warning }: Filling):
   await recordEvents({ kube, ...(log && { log }) }, cluster, [{ reason: "BackupPassedOver", message }], now);
 }
 
+/** The limit of `status.bootstrapError` in the CRD. */
+const ERROR_LENGTH_MAX = 3_000;
+
 async function fill(
   context: Context,
   filling: Filling,
@@ -120,12 +127,14 @@ async function fill(
   const way = await fillVolume(context, target, filling).catch((error: unknown) =>
     withoutJob(filling, error),
   );
-  if (way.is === "filled") return {};
+  if (way.is === "filled") return { bootstrapResult: {} };
   if (way.is === "under way")
     return { restoring: { message: way.message }, ...(way.isHindered && { firstDataWait: way.message }) };
-  if (way.version === version) return failing(`${filling.failed}: ${way.why} ${wayOut(way.job, filling)}`);
+  const error = `${filling.failed}: ${way.why}`.slice(0, ERROR_LENGTH_MAX);
+  const bootstrapResult = { error };
+  if (way.version === version) return { ...failing(`${error} ${wayOut(way.job, filling)}`), bootstrapResult };
   await removeJob(kube, jobOf(context, target));
-  return { restoring: { message: "Tries again." } };
+  return { restoring: { message: "Tries again." }, bootstrapResult };
 }
 
 /** A quota on Jobs, or the Secret of a store elsewhere. @throws what no person can mend */
@@ -147,13 +156,22 @@ export async function readUnrecordedRestore(context: Context): Promise<FirstVolu
 const restoredIn = (note: string | undefined): FirstVolumeFacts =>
   note === undefined ? {} : { restored: JSON.parse(note) as Observed["restored"] };
 
-/** Condition Stalled of the feature: it has failed, or waits for a person. */
-export function standing(
-  { restoring, firstDataWait }: Partial<Observed>,
-  reason: "RestoreFailed" | "InitFailed",
-): readonly Finding[] {
+/** The status keeps the error, because a retry replaces the Job and, for a snapshot, the volume too. */
+export function bootstrapError({ cluster, initialised, observed }: Facts): string | undefined {
+  if (initialised || !beginsWithData(cluster.spec)) return undefined;
+  return observed.bootstrapResult ? observed.bootstrapResult.error : cluster.status?.bootstrapError;
+}
+
+/** Condition Stalled: the bootstrap has failed and no retry has succeeded yet, or it waits for a person. */
+export function bootstrapConditions(facts: Facts): readonly Finding[] {
+  const { spec } = facts.cluster;
+  const { restoring, firstDataWait } = facts.observed;
+  const reason = beginsWithSql(spec) || beginsOutside(spec) ? "InitFailed" : "RestoreFailed";
   if (restoring?.failure !== undefined) return [stuck(reason, restoring.failure)];
-  return firstDataWait === undefined ? [] : [stuck(reason, `${firstDataWait} It goes on by itself then.`)];
+  if (firstDataWait !== undefined) return [stuck(reason, `${firstDataWait} It goes on by itself then.`)];
+  const error = bootstrapError(facts);
+  if (error === undefined) return [];
+  return [stuck(reason, restoring ? `A retry is in progress after this error. ${error}` : error)];
 }
 
 const failing = (failure: string): FirstVolumeFacts => ({ restoring: { message: failure, failure } });

@@ -79,7 +79,7 @@ describe("SQL", () => {
     put("ConfigMap", "schema", { "1.sql": "CREATE TABLE t (a INT)" });
     await w.run();
     await w.run();
-    expect(w.condition("Stalled").status).toBe("False");
+    expect(w.condition("Stalled").message).toMatch(/^A retry is in progress .*ERROR 1064/);
     expect(w.jobs()).toHaveLength(1);
   });
 

@@ -22,7 +22,7 @@ import type { Concern } from "../run/concern";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { findOutside } from "../run/outside";
-import { fillFirstVolume, standing, type Sought } from "./firstVolume";
+import { fillFirstVolume, type Sought } from "./firstVolume";
 import { ofSql } from "./sqlOptions";
 
 const FOLDER = "/etc/porpoise/sql";
@@ -34,8 +34,6 @@ export const init: Concern = {
   only: "running",
   podsDependOnIt: true,
   reconcile: reconcileInit,
-  conditions: ({ observed }) =>
-    observed.restoring?.isCreation === true ? standing(observed, "InitFailed") : [],
 };
 
 export async function reconcileInit(context: Context): Promise<Partial<Observed>> {
@@ -43,14 +41,10 @@ export async function reconcileInit(context: Context): Promise<Partial<Observed>
   const wanted = cluster.spec.bootstrap?.init;
   const isMove = beginsOutside(cluster.spec);
   if (initialised || !(isMove || beginsWithSql(cluster.spec))) return {};
-  const { restoring, firstDataWait } = await fillFirstVolume(context, "init", () =>
+  const { restoring, ...facts } = await fillFirstVolume(context, "init", () =>
     isMove ? findCopy(context) : findFilling(context, wanted ?? {}),
   );
-  if (!restoring) return {};
-  return {
-    restoring: { ...restoring, isCreation: true },
-    ...(firstDataWait !== undefined && { firstDataWait }),
-  };
+  return restoring ? { ...facts, restoring: { ...restoring, isCreation: true } } : facts;
 }
 
 /** Of a cluster that begins as a copy of a server outside: the statements come from there. */

@@ -130,7 +130,7 @@ describe("a failure", () => {
     await w.run();
     await w.run();
     expect(w.configOf(w.jobs()[0])).toMatchObject({ store: { kind: "gcs", bucket: "right" } });
-    expect(w.condition("Stalled").status).toBe("False");
+    expect(w.condition("Stalled").message).toMatch(/^A retry is in progress .*No backup at this path/);
   });
 });
 

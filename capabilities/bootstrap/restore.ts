@@ -24,11 +24,12 @@ import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { findClone, findCopied, forgetAccess } from "./clone";
 import {
+  bootstrapConditions,
+  bootstrapError,
   fillFirstVolume,
   halfFilled,
   readUnrecordedRestore,
   repeated,
-  standing,
   type Filling,
   type Sought,
 } from "./firstVolume";
@@ -41,9 +42,12 @@ export const restore: Concern = {
   only: "running",
   podsDependOnIt: true,
   reconcile: reconcileRestore,
-  conditions: ({ observed }) =>
-    observed.restoring?.isCreation === true ? [] : standing(observed, "RestoreFailed"),
-  status: ({ observed, cluster }) => ({ restored: observed.restored ?? cluster.status?.restored }),
+  // The condition and the error also cover the Jobs of init.ts.
+  conditions: bootstrapConditions,
+  status: (facts) => ({
+    restored: facts.observed.restored ?? facts.cluster.status?.restored,
+    bootstrapError: bootstrapError(facts),
+  }),
 };
 
 export async function reconcileRestore(context: Context): Promise<Partial<Observed>> {

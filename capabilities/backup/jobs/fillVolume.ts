@@ -103,6 +103,10 @@ async function beginJob(context: Context, target: Target, filling: Filling): Pro
   const own = { ...made.metadata?.labels, [LABEL.cluster]: name, [LABEL.member]: instance };
   const { apiVersion, kind, ...claim } = volumeRef(context, instance);
   const marked = { ...claim, labels: own, annotations: { [ANNOTATION.restored]: BEGUN } };
+  // A deleted claim stays until the failed Job's pod is gone. A Job created now would never get a volume.
+  const existing = await kube.get<KubeObject>(volumeRef(context, instance));
+  if (existing?.metadata.deletionTimestamp !== undefined)
+    return { is: "under way", message: `Waits for volume ${claim.name} to be deleted.` };
   await kube.create({ ...made, apiVersion, kind, metadata: marked });
   const { command, config, place: store, doing } = filling;
   const input: JobInput = {

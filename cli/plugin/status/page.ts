@@ -29,6 +29,7 @@ const SHOWN: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   ...{ formerClusterIds: true, members: true, rollout: true, pending: true, endpoints: true, secrets: true },
   access: true,
   linkAccount: true,
+  bootstrapError: true,
   ...{ volumes: true, proxy: true, commits: true },
   ...{ lastFailover: true, backup: true, restored: true, tls: true, replicaOf: true, effective: true },
 };
