@@ -2,18 +2,26 @@
  * Every write of the controller during a restore fails once, before or after it has taken effect. The restore
  * must end as an undisturbed one does. Whole runs of the controller.
  */
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { GOOD } from "../../../api/kinds/conditions";
-import type { KubeObject } from "../../../kube/objects";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { names } from "../../../api/kinds/names";
+import type { KubeObject, Ref } from "../../../kube/objects";
 import { GOOD_RESULT, STORES } from "../../../testkit/controller/playedBackups";
 import { PlayedRestores } from "../../../testkit/controller/playedRestores";
 import { sample } from "../../../testkit/controller/fakes";
 import { VOTERS } from "../../../testkit/controller/playedCluster";
+import { reconcile } from "../../run/reconcile";
+import { SNAPSHOT } from "../jobs/snapshots";
 
 const RUNS_MAX = 40;
+/** Each write costs two whole restores. Small batches keep every test far below the time limit. */
+const WRITES_PER_TEST = 4;
 
 class InterruptedRestores extends PlayedRestores {
   writes = 0;
+  canFail: (written: KubeObject | Ref) => boolean = () => true;
   /** The answer of the next Job that ends. */
   answer: object = { ...GOOD_RESULT, refused: ["view shop.broken"] };
 
@@ -21,7 +29,7 @@ class InterruptedRestores extends PlayedRestores {
     const wrap = (target: object, method: string): void => {
       const original = Reflect.get(target, method).bind(target);
       Reflect.set(target, method, async (...parameters: unknown[]) => {
-        const fails = ++this.writes === number;
+        const fails = this.canFail(parameters[0] as Ref) && ++this.writes === number;
         if (fails && when === "before") throw new Error("injected");
         const result = await original(...parameters);
         if (fails) throw new Error("injected");
@@ -74,6 +82,53 @@ const newCluster: Scenario = async (w, arm) => {
   return Object.keys(w.cluster().status?.restored ?? {}).sort();
 };
 
+/**
+ * The first Job fails, and its retry succeeds. The scenario ends with the restore, because `newCluster` covers
+ * the creation of the instances. The controller does not tell a dump from a physical backup.
+ */
+async function fillAfterFailedJob(w: InterruptedRestores, spec: MySQLClusterSpec, arm: () => void) {
+  const volume = () => w.kube.find("PersistentVolumeClaim retail/data-shop-0-0");
+  const hasInstances = (): boolean => w.sets().includes("shop-0");
+  w.kube.put(sample(spec));
+  w.answer = { error: "The disk is full." };
+  arm();
+  await w.runUntil(() => w.cluster().status?.phase === "Failed");
+  expect(volume() === undefined, "only a snapshot's volume is replaced").toBe(spec.storage !== undefined);
+  w.answer = GOOD_RESULT;
+  w.kube.objects.delete(`Job retail/${w.jobs()[0].metadata.name}`);
+  w.collect();
+  await w.runUntil(hasInstances, () => {
+    if (volume()?.metadata.annotations?.[ANNOTATION.restored] === "begun")
+      expect(w.condition("Stalled").message).toContain("The disk is full.");
+  });
+  await w.runUntil(() => w.condition("Stalled").status === "False");
+  expect(w.kube.find(`Secret retail/${names.link("shop")}`)).toBeUndefined();
+  return volume()?.metadata.annotations?.[ANNOTATION.restored];
+}
+
+const fromSnapshot: Scenario = async (w, arm) => {
+  const metadata = { name: "monday", namespace: "retail" };
+  w.kube.put({ ...SNAPSHOT, metadata, status: { readyToUse: true } } as KubeObject);
+  w.canFail = isOfRestore;
+  const spec = { storage: { dataSource: { name: "monday" } } };
+  expect(await fillAfterFailedJob(w, spec, arm)).toBe("VolumeSnapshot monday");
+};
+
+const fromClone: Scenario = async (w, arm) => {
+  w.kube.put(sample({ instances: 1 }, { name: "donor", uid: "donor" }));
+  await reconcile(w.ports, "retail/donor");
+  w.kube.put({ ...w.kube.find("MySQLCluster retail/donor"), status: { primary: "donor-0" } } as never);
+  w.canFail = isOfRestore;
+  const spec = { bootstrap: { clone: { cluster: "donor" } } };
+  expect(await fillAfterFailedJob(w, spec, arm)).toBe("cluster retail/donor");
+};
+
+/** The cluster, its first volume, the Job with its companions, and the Secret with the donor's account. */
+function isOfRestore(written: KubeObject | Ref): boolean {
+  const { name } = "metadata" in written ? written.metadata : written;
+  return written.kind === "MySQLCluster" || name === names.link("shop") || /^(data|shop-restore)-/.test(name);
+}
+
 const inPlace =
   (conclude: Conclusion): Scenario =>
   async (w, arm) => {
@@ -124,29 +179,32 @@ const singleDatabases =
     return w.told("back");
   };
 
-test.each<[string, Scenario]>([
+describe.each<[string, Scenario]>([
   ["into a new cluster", newCluster],
+  ["from a snapshot", fromSnapshot],
+  ["by cloning another cluster", fromClone],
   ["in place that is accepted", inPlace("accept")],
   ["in place that is reverted", inPlace("revert")],
   ["of single databases that is accepted", singleDatabases("accept")],
   ["of single databases that is reverted", singleDatabases("revert")],
-])(
-  "a restore %s completes whichever write fails",
-  async (_, scenario) => {
-    const undisturbed = new InterruptedRestores();
-    const expected = await scenario(undisturbed, () => undisturbed.failWrite(0, "before"));
-    expect(undisturbed.writes).toBeGreaterThan(10);
-    for (let number = 1; number <= undisturbed.writes; number += 1)
-      for (const when of ["before", "after"] as const) {
-        const w = new InterruptedRestores();
-        await expect(
-          scenario(w, () => w.failWrite(number, when)),
-          `failure ${when} write ${number}`,
-        ).resolves.toEqual(expected);
-      }
-  },
-  300_000,
-);
+])("a restore %s", async (_, scenario) => {
+  const undisturbed = new InterruptedRestores();
+  const expected = await scenario(undisturbed, () => undisturbed.failWrite(0, "before"));
+  expect(undisturbed.writes).toBeGreaterThan(10);
+  for (let first = 1; first <= undisturbed.writes; first += WRITES_PER_TEST) {
+    const last = Math.min(first + WRITES_PER_TEST - 1, undisturbed.writes);
+    test(`completes when one of writes ${first} to ${last} fails`, async () => {
+      for (let number = first; number <= last; number += 1)
+        for (const when of ["before", "after"] as const) {
+          const w = new InterruptedRestores();
+          await expect(
+            scenario(w, () => w.failWrite(number, when)),
+            `failure ${when} write ${number}`,
+          ).resolves.toEqual(expected);
+        }
+    });
+  }
+});
 
 test("keeps the error of a failed exchange visible until a retry succeeds", async () => {
   const w = new InterruptedRestores();
