@@ -39,7 +39,8 @@ export async function adopt(
   const program = programOf(config, around.signal);
   const about = { path, version: await versionOf(program) };
   const done = await noteOn(target);
-  if (done?.path === path) return { ...about, gtids: done.gtids, dataBytes: 0, accounts: [] };
+  if (done?.path === path)
+    return { ...about, gtids: done.gtids, dataBytes: 0, accounts: done.accounts ?? [] };
   const partial = partialOf(target);
   const datadir = await dataOn(data);
   if (datadir === undefined)
@@ -49,7 +50,7 @@ export async function adopt(
   await recover(program, partial, { options });
   const { gtids, accounts } = await openData(program, partial, options);
   const dataBytes = (await entriesOf(partial)).reduce((sum, { bytes }) => sum + bytes, 0);
-  await conclude(target, { path, clusterId: "", gtids });
+  await conclude(target, { path, clusterId: "", gtids, accounts });
   return { ...about, gtids, dataBytes, accounts };
 }
 

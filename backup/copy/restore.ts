@@ -43,7 +43,7 @@ interface Goal extends Restored {
 
 /**
  * Fills the volume, or finds it filled by an attempt before this one. @throws Error with the reason; the
- * volume is empty then
+ * volume is empty then, unless it was created from a snapshot
  */
 export async function restore(config: RestoreConfig, around: Surroundings): Promise<Restored> {
   const key = await readKey(config.key);
@@ -68,7 +68,8 @@ export async function restore(config: RestoreConfig, around: Surroundings): Prom
     around.signal.throwIfAborted();
     throw error;
   } finally {
-    await rm(partial, { recursive: true, force: true });
+    // On a snapshot's own volume the folder tells the next attempt that the volume has been used.
+    if (!isThere(config)) await rm(partial, { recursive: true, force: true });
   }
 }
 

@@ -33,19 +33,23 @@ type Brought = Pick<Restored, "path" | "gtids" | "restoredTo"> & Pick<Restored, 
 export async function bringDatabases(config: DatabasesConfig, around: Surroundings): Promise<Brought> {
   const { id, databases } = config;
   const address = await readLogin(config.login, { signal: around.signal, clients: config.clients });
-  const isThere = await onPrimary(address, async (ask) => {
+  const loaded = await onPrimary(address, async (ask) => {
     await assertWritable(ask, databases);
     await assertClosed(ask, databases);
     await assertOurs(ask, databases);
-    return (await readRecord(ask, id)) !== undefined;
+    const found = await readRecord(ask, id);
+    // A killed Job may have loaded tables of an older backup or position, which this load would not replace.
+    if (!found) await discard(ask, id);
+    return found?.record;
   });
   const brought = await restoreWhole(config, around);
-  if (isThere) return brought;
+  // The newest backup or position may have moved on since an earlier Job loaded the databases.
+  if (loaded) return { ...(loaded.origin ?? brought), manifest: brought.manifest };
   const program = programOf(config, around.signal);
   const options = { ...brought.manifest.options, ...PASSING, max_allowed_packet: "1G" };
   const { server } = await serveCopy(program, targetOf(config).datadir, options);
   try {
-    await loadBeside(server, address, { config, around });
+    await loadBeside(server, address, { config, around, brought });
   } finally {
     await server.kill();
   }
@@ -63,16 +67,23 @@ async function restoreWhole(config: DatabasesConfig, around: Surroundings): Prom
 interface Loading {
   readonly config: DatabasesConfig;
   readonly around: Surroundings;
+  readonly brought: Brought;
 }
 
-async function loadBeside(server: Mysqld, address: Address, { config, around }: Loading): Promise<void> {
+async function loadBeside(
+  server: Mysqld,
+  address: Address,
+  { config, around, brought }: Loading,
+): Promise<void> {
   const { id, room, bytesPerSecond, clients } = config;
   const { progress, signal } = around;
   const chosen = await chosenOf(server, config.databases);
   const names = chosen.map(({ name }) => name);
   const bytes = chosen.reduce((sum, one) => sum + one.bytes, 0);
   assertRoom(bytes, room);
-  const record = await server.inOneSession((ask) => setApart(ask, id, names));
+  const objects = await server.inOneSession((ask) => setApart(ask, id, names));
+  const { path, gtids, restoredTo } = brought;
+  const record = { ...objects, origin: { path, gtids, restoredTo } };
   const beside = names.map((name) => asideName(id, "restored", name));
   const pace = paceOf(bytesPerSecond, signal);
   const statements = async function* (): AsyncGenerator<Buffer> {

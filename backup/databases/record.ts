@@ -4,6 +4,7 @@
  * (exchange.ts).
  */
 import { escape, escapeId } from "mysql2";
+import type { RestoredData } from "../../api/wire/backups";
 import type { Program } from "./programs";
 import type { Ask } from "./primary";
 
@@ -29,6 +30,8 @@ export interface BroughtDatabases {
   /** As the server writes their names. */
   readonly names: readonly string[];
   readonly restored: SchemaObjects;
+  /** The backup and position that were loaded. Absent in records of releases before 0.4.0. */
+  readonly origin?: Pick<RestoredData, "path" | "gtids" | "restoredTo">;
   /** Known when they were exchanged. */
   readonly former?: SchemaObjects;
   /** Programs of the data in use are being made. */

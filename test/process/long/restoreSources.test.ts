@@ -1,0 +1,289 @@
+/**
+ * A failure at every step of the Jobs that restore a dump, a snapshot or a clone, or that load single databases,
+ * on real mysqlds. Physical backups and the exchange of single databases are in restoreSteps.test.ts.
+ */
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { backupPath, type BackupConfig, type DatabasesConfig } from "../../../api/wire/backups";
+import { asideName } from "../../../api/wire/setAside";
+import { adopt } from "../../../backup/copy/adopt";
+import { backUp, type Surroundings } from "../../../backup/copy/backup";
+import { cloneCluster } from "../../../backup/copy/cloneCluster";
+import { FOREIGN_DATA, Mysqld, programOf } from "../../../backup/copy/mysqld";
+import { partialOf } from "../../../backup/copy/note";
+import { restore } from "../../../backup/copy/restore";
+import { proveSnapshot } from "../../../backup/copy/snapshot";
+import { targetOf } from "../../../backup/copy/target";
+import { bringDatabases } from "../../../backup/databases/bringDatabases";
+import { recordTable } from "../../../backup/databases/record";
+import { dump } from "../../../backup/dump/dump";
+import { restoreDump } from "../../../backup/dump/restore";
+import { openStore } from "../../../backup/store/open";
+import type { Store } from "../../../backup/store/store";
+import { Service } from "../../../testkit/applications/service";
+import { backupConfig } from "../../../testkit/process/backupJob";
+import { Cluster, PORTS, type Instance } from "../../../testkit/process/cluster";
+import { PATIENT } from "../../../testkit/process/options";
+import { clientPrograms } from "../../dumps/clients";
+import { declareLogin } from "../restoreLogin";
+
+const ROWS = [{ id: 1 }, { id: 2 }];
+const ATTEMPTS_MAX = 30;
+
+let cluster: Cluster;
+let primary: Instance;
+let base: BackupConfig;
+let undisturbed: Surroundings;
+let clients: Awaited<ReturnType<typeof clientPrograms>>;
+
+beforeAll(async () => {
+  clients = await clientPrograms();
+  cluster = await Cluster.start({ net: 186, template: true, members: 1, ...PATIENT });
+  primary = await cluster.settled({ ready: 1, limitMs: 300_000 });
+  await cluster.putIntent({ initialised: true });
+  await primary.sql("CREATE DATABASE shop");
+  await primary.sql("CREATE TABLE shop.t (id INT PRIMARY KEY)");
+  await primary.sql("INSERT INTO shop.t VALUES (1), (2)");
+  await primary.sql("CREATE USER joe IDENTIFIED BY 'Swordfish-1'");
+  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  base = backupConfig(cluster, primary, { store, uid: "11111111", clients });
+  undisturbed = {
+    store: await openStore(store),
+    signal: new AbortController().signal,
+    progress: { phase() {}, add() {}, at() {} },
+  };
+});
+afterAll(() => cluster?.close());
+
+const newFolder = (): string => mkdtempSync(join(cluster.directory, "volume-"));
+
+/** Fails the nth start of a program in an attempt, once for every n. Its arguments: folder, name, command. */
+const FAIL_ONCE = `folder=$1; name=$2; shift 2
+echo >> "$folder/starts/$name"
+if mkdir "$folder/failed/$name $(wc -l < "$folder/starts/$name")" 2> /dev/null; then
+  echo "[ERROR] injected" >&2; exit 1
+fi
+exec "$@"`;
+
+type Programs = Pick<BackupConfig, "mysqld" | "clients">;
+type Attempt<T> = (programs: Programs, around: Surroundings) => Promise<T>;
+
+/**
+ * Repeats `attempt` until it succeeds. Each phase, each read of the store and each start of a MySQL program fails
+ * once. @returns the steps that failed
+ */
+async function failEveryStep(attempt: Attempt<unknown>, afterFailure: () => unknown): Promise<string[]> {
+  const folder = newFolder();
+  mkdirSync(join(folder, "failed"));
+  writeFileSync(join(folder, "fail.sh"), FAIL_ONCE);
+  const failing = (name: string, command: readonly string[] = []) => [
+    "sh",
+    join(folder, "fail.sh"),
+    folder,
+    name,
+    ...command,
+  ];
+  const programs = {
+    mysqld: failing("mysqld", base.mysqld),
+    clients: { mysql: failing("mysql", clients.mysql), mysqldump: failing("mysqldump", clients.mysqldump) },
+  };
+  const failed = new Set<string>();
+  const failOnce = (step: string): void => {
+    if (failed.has(step)) return;
+    failed.add(step);
+    throw new Error(`injected at ${step}`);
+  };
+  const { store, signal } = undisturbed;
+  let phase = "";
+  const transfer = (): void => failOnce(`during ${phase}`);
+  const around: Surroundings = {
+    signal,
+    progress: { phase: (name) => failOnce((phase = name)), add: transfer, at: transfer },
+    store: {
+      list: (prefix: string) => (failOnce(`list ${prefix}`), store.list(prefix)),
+      get: async (key: string) => (failOnce(`get ${key}`), store.get(key)),
+    } as Store,
+  };
+  const steps = (): string[] => [...failed, ...readdirSync(join(folder, "failed"))];
+  for (let count = 0; count < ATTEMPTS_MAX; count += 1) {
+    rmSync(join(folder, "starts"), { recursive: true, force: true });
+    mkdirSync(join(folder, "starts"));
+    const before = steps();
+    const outcome = await attempt(programs, around).catch((error: unknown) => error);
+    if (!(outcome instanceof Error)) {
+      expect(steps(), "the successful attempt has ignored no failure").toEqual(before);
+      return before;
+    }
+    expect(outcome.message).toContain("injected");
+    await afterFailure();
+  }
+  throw new Error(`no success after failures at ${steps().join(", ")}`);
+}
+
+/** The volume is never marked as restored too early, and in the end it holds the rows. */
+async function expectRestored(
+  volume: { readonly data: string; readonly beside?: boolean },
+  steps: readonly string[],
+  attempt: Attempt<{ readonly accounts?: readonly string[] }>,
+  replaceVolume?: () => void,
+): Promise<void> {
+  const target = targetOf(volume);
+  const failed = await failEveryStep(attempt, () => {
+    expect(existsSync(target.note)).toBe(false);
+    if (replaceVolume) return replaceVolume();
+    expect(existsSync(target.datadir)).toBe(false);
+    // A Job that is killed does not clean up.
+    mkdirSync(join(partialOf(target), "leftover"), { recursive: true });
+  });
+  expect(failed).toEqual(expect.arrayContaining([...steps]));
+  expect(readdirSync(target.datadir)).not.toContain("leftover");
+  // The last step renames the note.
+  renameSync(target.note, `${target.note}.tmp`);
+  expect((await attempt({}, undisturbed)).accounts).toContain("joe@%");
+  expect(existsSync(target.note)).toBe(true);
+  const server = await Mysqld.start(programOf(base, undisturbed.signal), target.datadir, FOREIGN_DATA);
+  expect(await server.query("SELECT id FROM shop.t").finally(() => server.kill())).toEqual(ROWS);
+}
+
+test("restores a dump after a failure at every step", async () => {
+  const path = backupPath(base.clusterId, new Date(), "22222222", "dump");
+  const config = { ...base, path, data: newFolder() };
+  const manifest = await dump(config, undisturbed);
+  await expectRestored(config, ["mysqld 2", "during loading", "mysql 3"], (programs, around) =>
+    restoreDump({ path, manifest }, { ...config, ...programs }, around),
+  );
+});
+
+test("clones a cluster after a failure at every step", async () => {
+  const config = { ...base, data: newFolder(), primary: base.source };
+  await expectRestored(config, ["copying", "checking", "mysqld 3"], (programs, around) =>
+    cloneCluster({ ...config, ...programs }, around),
+  );
+});
+
+describe("a snapshot", () => {
+  let taken = "";
+  let path = "";
+
+  /** The controller gives each retry a new volume from the snapshot. */
+  function provision(volume = newFolder()): string {
+    rmSync(volume, { recursive: true });
+    execFileSync("cp", ["-a", taken, volume]);
+    return volume;
+  }
+
+  beforeAll(async () => {
+    taken = join(cluster.directory, "taken");
+    await primary.sql("FLUSH LOCAL ENGINE LOGS");
+    const pid = await primary.mysqldPid();
+    process.kill(pid, "SIGSTOP");
+    try {
+      execFileSync("cp", ["-a", join(primary.directory, "data"), taken]);
+    } finally {
+      process.kill(pid, "SIGCONT");
+    }
+    path = backupPath(base.clusterId, new Date(), "33333333", "snapshot");
+    await proveSnapshot(
+      { ...base, path, scratch: provision(), snapshot: "monday", takenOf: primary.name },
+      undisturbed,
+    );
+  });
+
+  const JOBS = {
+    "a MySQLBackup": (data: string) => (programs: Programs, around: Surroundings) =>
+      restore({ ...base, ...programs, path, data, snapshot: data }, around),
+    "spec.storage.dataSource": (data: string) => (programs: Programs, around: Surroundings) =>
+      adopt({ ...base, ...programs, data, snapshot: "monday", options: {} }, around),
+  };
+
+  describe.each(Object.entries(JOBS))("of %s", (_, jobOn) => {
+    test("is restored after a failure at every step", async () => {
+      const data = provision();
+      await expectRestored({ data }, ["checking", "mysqld 3"], jobOn(data), () => provision(data));
+    });
+
+    test("is refused, with the reason, on a volume that a killed Job has used", async () => {
+      const data = provision();
+      const target = targetOf({ data });
+      renameSync(target.datadir, partialOf(target));
+      for (let retry = 0; retry < 2; retry += 1)
+        await expect(jobOn(data)({}, undisturbed)).rejects.toThrow("has used this volume");
+      expect(existsSync(target.note)).toBe(false);
+    });
+  });
+
+  test("is copied beside the data in use after a failure at every step", async () => {
+    const config = { ...base, path, data: newFolder(), beside: true, snapshot: provision() };
+    await expectRestored(config, ["during copying", "checking", "mysqld 3"], (programs, around) =>
+      restore({ ...config, ...programs }, around),
+    );
+  });
+});
+
+describe("the load of single databases", () => {
+  let service: Service;
+  let login = "";
+
+  beforeAll(async () => {
+    service = await Service.open(async () => ({ host: primary.host, port: PORTS.mysql }));
+    login = await declareLogin(cluster, service.port);
+    await backUp(base, undisturbed);
+  });
+  afterAll(() => service?.close());
+
+  /** Restores the newest backup. Every Job has a new scratch volume. */
+  const configOf = (id: string): DatabasesConfig => ({
+    ...base,
+    path: base.clusterId,
+    id,
+    login,
+    databases: ["shop"],
+    data: newFolder(),
+  });
+  const aside = (id: string): string => asideName(id, "restored", "shop");
+  const tablesOf = (id: string) =>
+    primary.sql(
+      `SELECT table_name name FROM information_schema.tables WHERE CONCAT(table_schema, table_name) LIKE '%${id}%' ORDER BY 1`,
+    );
+
+  async function expectLoaded(id: string): Promise<void> {
+    expect(await tablesOf(id)).toEqual([{ name: `restore_${id}_ready` }, { name: "t" }]);
+    expect(await primary.sql(`SELECT id FROM ${aside(id)}.t`)).toEqual(ROWS);
+    expect(await primary.sql(`SELECT id FROM ${recordTable(id, "ready")}`)).toHaveLength(1);
+  }
+
+  test("leaves nothing after a failure at any step, and then completes", async () => {
+    const id = "aaaaaaaa";
+    const failed = await failEveryStep(
+      (programs, around) => bringDatabases({ ...configOf(id), ...programs }, around),
+      async () => {
+        expect(await tablesOf(id)).toEqual([]);
+        expect(await primary.sql("SELECT id FROM shop.t")).toEqual(ROWS);
+      },
+    );
+    expect(failed).toEqual(expect.arrayContaining(["mysqld 3", "during loading", "mysql 1", "mysqldump 1"]));
+    await expectLoaded(id);
+  });
+
+  test("keeps nothing that a killed Job had loaded from an older backup", async () => {
+    const id = "bbbbbbbb";
+    await primary.sql(`CREATE DATABASE ${aside(id)}`);
+    for (const table of ["t", "dropped_since"]) {
+      await primary.sql(`CREATE TABLE ${aside(id)}.${table} (id INT PRIMARY KEY)`);
+      await primary.sql(`INSERT INTO ${aside(id)}.${table} VALUES (9)`);
+    }
+    await primary.sql(`CREATE TABLE ${recordTable(id, "ready")} (id TINYINT PRIMARY KEY, text LONGTEXT)`);
+    await bringDatabases(configOf(id), undisturbed);
+    await expectLoaded(id);
+  });
+
+  test("reports what was loaded when the Job is repeated after a newer backup", async () => {
+    const id = "cccccccc";
+    const { path, gtids } = await bringDatabases(configOf(id), undisturbed);
+    await backUp({ ...base, path: backupPath(base.clusterId, new Date(), "44444444") }, undisturbed);
+    expect(await bringDatabases(configOf(id), undisturbed)).toMatchObject({ path, gtids });
+    await expectLoaded(id);
+  });
+});
