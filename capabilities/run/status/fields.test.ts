@@ -85,5 +85,14 @@ test("every field that is described is filled, and no other", () => {
   const cluster = { ...sample(), status: { ...former, access: { approvals } } };
   const status = statusOf(cluster, { ...ids, observed, settings, now: new Date("2026-11-21T12:00:00Z") });
   const wanted = described(schemaOf(crd).properties?.["status"] ?? {});
-  expect([...new Set(written(withApprovals(cluster, status)))].sort()).toEqual(wanted.sort());
+  // Only a cluster that has no data yet reports a bootstrap error.
+  const { bootstrapError } = statusOf(sample({ bootstrap: { restore: { backup: "nightly" } } }), {
+    ...ids,
+    initialised: false,
+    observed: { bootstrapResult: { error: "The store is unreachable." } },
+    settings,
+    now: new Date(at),
+  });
+  const filled = written({ ...withApprovals(cluster, status), bootstrapError });
+  expect([...new Set(filled)].sort()).toEqual(wanted.sort());
 });
