@@ -18,7 +18,7 @@ export default defineConfig({
         test: {
           name: "unit",
           include: [
-            "{api,agent,agentClient,backup,cli,kube,keyring,metrics,proxy,capabilities,webhooks,sandbox,images,quickstart,testkit,bench,scripts}/**/*.test.ts",
+            "{api,lib,agent,agentClient,backup,cli,kube,keyring,metrics,proxy,capabilities,webhooks,sandbox,images,quickstart,testkit,bench,scripts}/**/*.test.ts",
             "test/*.test.ts",
             "test/{sim,plan,sweep}/**/*.test.ts",
             "test/{faults,backupFaults}/*.test.ts",
