@@ -1,4 +1,7 @@
-/** Frequent looks share one timer: to wake a process that rests costs more than most of them. */
+/**
+ * Shared timer for frequent polls. Waking an idle process costs more CPU than a typical poll, so polls are
+ * batched.
+ */
 
 export const GLANCE_MS = 200;
 
