@@ -1,10 +1,12 @@
 /**
- * The programs of the Jobs: `backup.js
- * backup|snapshot|dump|restore|databases|exchange|init|move-in|clone|adopt|list|delete CONFIG`, and of the
- * archive and the link to another site, which run until they are ended: `backup.js archive|link CONFIG`.
- * CONFIG is the JSON file that the controller has made (api/wire/backups.ts, snapshots.ts, archive.ts,
- * link.ts), `-` for standard input. The answer, or the error in one sentence, is the termination message; the
- * exit code is 0 or 1.
+ * Entry point of the backup bundle.
+ *
+ * Jobs run `backup.js COMMAND CONFIG`, where COMMAND is backup, snapshot, dump, restore, databases, exchange,
+ * init, move-in, clone, adopt, list or delete. The commands `archive` (the binary log archiver) and `link`
+ * (the replication link) run until they are terminated.
+ *
+ * CONFIG is a JSON file written by the controller (see api/wire/), or `-` for standard input. The result or
+ * the error is written as JSON to the termination message, and the exit code is 0 or 1.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { ARCHIVE_ANNOTATION, type ArchiveState } from "../api/wire/archiveState";
@@ -45,15 +47,15 @@ import { findDump, restoreDump } from "./dump/restore";
 import { openStore } from "./store/open";
 import { LIMITS } from "./store/requests";
 
-/** Kubernetes takes 4,096 bytes. */
+/** Kubernetes limits a termination message to 4,096 bytes. */
 const MESSAGE_MAX = 3_000;
-/** Of that. */
+/** The share of the termination message that account names may use. */
 const ACCOUNTS_MAX = 600;
 const TERMINATION_LOG = "/dev/termination-log";
 
 interface StoreJob {
   readonly store: StoreConfig;
-  /** `delete`: the backup; `list`: only what is below it. */
+  /** For `delete`, the backup to delete. For `list`, the folder to list. */
   readonly path?: string;
   readonly parallel?: number;
 }
@@ -104,7 +106,7 @@ function resultOf(path: string, manifest: Manifest | DumpManifest): JobResult {
   return gtids.length > MESSAGE_MAX ? about : { ...about, gtids };
 }
 
-/** The first of them, where all would be too long. */
+/** Truncates the list of accounts so that it fits into the termination message. */
 function accountsIn(all: readonly string[] = []): { readonly accounts?: readonly string[] } {
   const accounts = all.filter((_, at) => JSON.stringify(all.slice(0, at + 1)).length <= ACCOUNTS_MAX);
   const left = all.length - accounts.length;
@@ -116,7 +118,7 @@ type Around = Pick<Surroundings, "progress" | "signal">;
 
 const log = (text: string): void => console.error(`${new Date().toISOString()} ${text}`);
 
-/** What needs no store, or not always. */
+/** Commands that need no store or open it themselves. */
 const WITHOUT_STORE = {
   async init(config: InitConfig, around: Around): Promise<object> {
     await init(config, { ...around, store: config.store && (await openStore(config.store)) });
@@ -136,12 +138,11 @@ const WITHOUT_STORE = {
   },
 } as const;
 
-/** These tell no progress. */
 const SILENT: readonly string[] = ["exchange", "archive", "link"];
 
 type Commands<Has> = Readonly<Record<string, (config: never, around: Has) => Promise<object>>>;
 
-/** Those of COMMANDS get their store opened. */
+/** Looks up a command. A store command is wrapped so that its store is opened first. */
 function commandOf(name: string): Commands<Around>[string] | undefined {
   const run = (COMMANDS as Commands<Surroundings>)[name];
   if (run === undefined) return (WITHOUT_STORE as Commands<Around>)[name];
@@ -174,12 +175,12 @@ async function asData(make: () => Promise<Cloned & Partial<Adopted>>): Promise<J
   return { ...about, ...held, ...accountsIn(accounts) };
 }
 
-/** Of the 30 s that Kubernetes gives a pod. */
+/** Must be shorter than the pod's termination grace period of 30 s. */
 const LAST_PIECE_MS = 20_000;
 
 /**
- * Ends with the signal, after a last piece if there is time for it: the next one finds what is missing in the
- * binary log.
+ * Runs the archiver until the signal aborts, then stores a final segment if time allows. Otherwise the next
+ * archiver reads the missing transactions from the binary log.
  */
 async function archive(config: ArchiveConfig, signal: AbortSignal): Promise<object> {
   const late = new Promise<void>((resolve) => {
@@ -201,7 +202,7 @@ function answer(result: object): void {
   try {
     writeFileSync(process.env["PORPOISE_TERMINATION_LOG"] ?? TERMINATION_LOG, JSON.stringify(result));
   } catch {
-    // Outside a pod there is none.
+    // The termination log does not exist outside a pod.
   }
 }
 

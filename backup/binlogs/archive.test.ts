@@ -1,4 +1,4 @@
-/** What the archiver reports when it cannot start. */
+/** Tests the state that the archiver reports when it cannot start. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,7 +1,6 @@
 /**
- * The program that archives binary logs: it keeps the committed history of a cluster in a store, whoever
- * leads, for as long as the cluster exists. Whatever fails, it says so, waits, and begins anew with what the
- * store has.
+ * The binary log archiver, which copies a cluster's committed transactions to a store across failovers. After
+ * any failure it reports the error, waits, and resumes from the state in the store.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ArchiveConfig } from "../../api/wire/archive";
@@ -26,17 +25,19 @@ import { tidyUp } from "./tidy";
 
 const PAUSE_MS = 1_000;
 const LONGEST_PAUSE_MS = 30_000;
-/** New backups are looked for so often: they close gaps. */
+/** How often to check for new backups, which may close a gap. */
 const BASES_MS = 60_000;
 const TIDY_MS = 3_600_000;
 
 export interface Around {
-  /** The end of the program. */
+  /** Aborts when the process is terminated. */
   readonly signal: AbortSignal;
   tell(state: ArchiveState): Promise<void>;
 }
 
-/** Resolves when the signal has come and all that was committed until then is archived, or cannot be. */
+/**
+ * Resolves after the signal aborts, once everything committed until then is archived or archiving has failed.
+ */
 export async function keepArchive(config: ArchiveConfig, around: Around): Promise<void> {
   const archiver = new Archiver(config, around);
   const { signal } = around;
@@ -65,7 +66,7 @@ class Archiver {
     this.elsewhere = new OtherMembersLogs(config);
   }
 
-  /** Archives until something fails, and tells it. @returns how many rounds went well */
+  /** Archives until an error occurs, and reports that error. @returns the number of successful rounds */
   async attempt(): Promise<number> {
     const { config, around } = this;
     let rounds = 0;
@@ -75,14 +76,15 @@ class Archiver {
       const key = await readKey(config.key);
       const store = await openStore(config.store);
       pieces = new Pieces(store, config.clusterId, key);
-      // Without a primary there is no reason to list a store with thousands of objects.
+      // Check that a primary exists before listing a store that may hold thousands of objects.
       await readCommitted(config);
       const common = { pieces, key, signal: around.signal };
       let beginning: Beginning;
       do {
         this.standing = await readArchiveProgress(pieces);
         await this.readBases(store);
-        // The primary is asked after the store, because another archiver may have been writing until now.
+        // Query the primary after reading the store, because another archiver may have been writing until
+        // now.
         checked?.close();
         checked = await Committed.open(config);
         beginning = await this.continuity.findBeginning(this.standing.last, this.bases);
@@ -95,7 +97,7 @@ class Archiver {
       checked.close();
       for (let isLast = false; !isLast; rounds += 1) {
         isLast = around.signal.aborted;
-        // What has come together since the last attempt need not wait.
+        // The first round immediately stores the backlog from before this attempt.
         await session.round(rounds === 0 ? 0 : config.intervalMs);
         this.standing = session.standing;
         await this.lookAfter(store, pieces, key);
@@ -107,7 +109,7 @@ class Archiver {
     } finally {
       checked?.close();
       session?.close();
-      // A store that is out of order has just said so.
+      // If the store is failing, that error has already been reported.
       await pieces?.marks.settle().catch(() => undefined);
       await spool?.close();
     }
@@ -147,7 +149,7 @@ class Archiver {
     );
   }
 
-  /** Never rejects: the archive goes on, whoever hears of it. */
+  /** Never rejects: archiving continues even if its state cannot be reported. */
   private async tell(problem?: string): Promise<void> {
     const { bytes, last } = this.standing;
     // An empty window would tell the controller that there is no gap and that every backup may be deleted.

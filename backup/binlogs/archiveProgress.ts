@@ -1,4 +1,4 @@
-/** What an archive and the backups beside it have, as one attempt finds it in the store and carries it on. */
+/** The state of an archive and its base backups, which each attempt reads from the store and then updates. */
 import type { ArchivedPiece, ArchiveReached } from "../../api/wire/archive";
 import { formatGtidSet, parseGtidSet, unionGtid, type GtidSet } from "../../api/mysql/gtid";
 import type { Base, Outline } from "../../api/plan/retention";
@@ -8,15 +8,15 @@ import type { Store } from "../store/store";
 import { numbersIn, type Pieces } from "./pieces";
 
 export interface ArchiveProgress {
-  /** Newest piece, and the oldest from which none is missing; absent = there is none. */
+  /** The first and last segments of the newest consecutively numbered run. Absent if the archive is empty. */
   readonly first?: ArchivedPiece;
   readonly last?: ArchivedPiece;
   readonly reached?: ArchiveReached;
-  /** Of all that is in the archive's folder. */
+  /** The total size of the archive's folder. */
   readonly bytes: number;
 }
 
-/** @throws Error when somebody has changed a piece that the archive goes on from */
+/** @throws Error if the first or last segment has been modified */
 export async function readArchiveProgress(pieces: Pieces): Promise<ArchiveProgress> {
   const objects = await pieces.list();
   const numbers = numbersIn(objects);
@@ -33,14 +33,14 @@ export async function readArchiveProgress(pieces: Pieces): Promise<ArchiveProgre
 export const knownBefore = ({ before, lost = "" }: ArchivedPiece): GtidSet =>
   unionGtid(parseGtidSet(before), parseGtidSet(lost));
 
-/** Holes that lie before the first piece count no longer: what it begins after tells enough. */
+/** Omits gaps before the first segment, because `begins` already covers them. */
 export function outlineOf({ first, last, reached }: ArchiveProgress): Outline {
   const gaps = last?.gaps?.filter(({ number }) => number > (first?.number ?? 0)) ?? [];
   const begins = first ? formatGtidSet(knownBefore(first)) : (reached?.gtids ?? "");
   return { begins, startedAt: first?.timeline?.startedAt, gaps, reached };
 }
 
-/** The last moment that is archived: what a hole begins after. */
+/** Returns the latest archived point in time, which is where a new gap would start. */
 export function lastMoment({ last, reached }: ArchiveProgress): string | undefined {
   const isOfLast = reached !== undefined && reached.number === (last?.number ?? 0);
   return isOfLast && reached.at > (last?.lastCommit ?? "") ? reached.at : last?.lastCommit;
@@ -53,11 +53,11 @@ export const withPiece = (standing: ArchiveProgress, piece: ArchivedPiece): Arch
   bytes: standing.bytes + piece.bytes,
 });
 
-/** The complete backups of the cluster. Each manifest is read once. */
+/** Lists a cluster's complete backups, reading each manifest only once. */
 export class Bases {
   private known = new Map<string, Base>();
 
-  /** Oldest first. */
+  /** Returns the backups, oldest first. */
   async read(store: Store, clusterId: string): Promise<readonly Base[]> {
     const found = new Map<string, Base>();
     for (const path of await basesIn(store, clusterId)) {
@@ -69,7 +69,7 @@ export class Bases {
   }
 }
 
-/** @returns undefined where there is none, or one that cannot be restored anyway */
+/** @returns undefined if the manifest is missing or invalid, since such a backup cannot be restored */
 async function readBase(store: Store, path: string): Promise<Base | undefined> {
   try {
     const manifest = await readManifest(store, path);

@@ -1,4 +1,4 @@
-/** Where an archive begins, or goes on. Pure. */
+/** Pure functions that decide where archiving starts or resumes. */
 import type { ArchivedPiece } from "../../api/wire/archive";
 import type { ForkCause } from "../../api/wire/archiveState";
 import type { CommitStamp, Timeline } from "../../api/wire/timeline";
@@ -11,20 +11,20 @@ import {
   type GtidSet,
 } from "../../api/mysql/gtid";
 
-/** All that the archive knows of when this piece is there. */
+/** Returns every GTID that the archive accounts for up to and including this segment, gaps included. */
 export const knownAfter = ({ before, lost = "", gtids }: ArchivedPiece): GtidSet =>
   [before, lost, gtids].map(parseGtidSet).reduce(unionGtid);
 
 export interface Primary {
-  /** All that it has committed. */
+  /** The transactions that the primary has committed. */
   readonly gtids: GtidSet;
-  /** What its binary logs no longer have. */
+  /** The transactions that are no longer in its binary logs. */
   readonly purged: GtidSet;
 }
 
 export interface Beginning {
   readonly before: GtidSet;
-  /** A hole behind `before`: the next piece says it. */
+  /** A gap after `before`, which the next segment records. */
   readonly lost: GtidSet;
   /** Archived transactions that the primary does not have. If there are any, the timeline cannot continue. */
   readonly undone: GtidSet;
@@ -32,13 +32,13 @@ export interface Beginning {
   readonly previous?: CommitStamp;
   /** No member could confirm the last archived transaction, so the gap after it must not be filled. */
   readonly isUnverified?: boolean;
-  /** The next piece starts this timeline. */
+  /** The next segment starts this timeline. */
   readonly fork?: { readonly timeline: Timeline; readonly cause: ForkCause };
 }
 
 /**
- * @param known what is archived; undefined = nothing yet
- * @param bases what the complete backups hold, oldest first
+ * @param known the archived transactions, or undefined if the archive is empty
+ * @param bases the GTID sets of the complete backups, oldest first
  */
 export function beginningOf(
   known: GtidSet | undefined,

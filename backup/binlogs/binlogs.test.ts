@@ -1,4 +1,6 @@
-/** From the server's packets to a piece: by a file that mysqld 9.7.4 has written, and by generated input. */
+/**
+ * Tests the path from network packets to a segment, using a binary log from mysqld 9.7.4 and generated input.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,7 +16,6 @@ const SERVER = "03e720b1-e5ba-11f1-ab5e-02fc00000001";
 const FOREIGN = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
 const FILE = readFileSync(join(__dirname, "../../agent/binlog/testdata/tagged.000001"));
 
-/** The file's events. */
 const events = ((): readonly Buffer[] => {
   const found: Buffer[] = [];
   for (let at = 4; at < FILE.length; at += found.at(-1)?.length ?? 0)
@@ -22,12 +23,15 @@ const events = ((): readonly Buffer[] => {
   return found;
 })();
 const [description = Buffer.alloc(0), previous = Buffer.alloc(0), ...others] = events;
-/** The last event leads to the next file. */
+/** Omits the last event, which is the rotation to the next file. */
 const transactions = others.slice(0, -1);
 
 const PACKET_MAX = 0xffffff;
 
-/** As a server sends a payload: cut at 16 MiB, and an empty packet behind one that is just as long. */
+/**
+ * Splits a payload as a server does: at 16 MiB, with an empty packet after a final packet of exactly that
+ * size.
+ */
 function packets(payload: Buffer): Buffer {
   const found: Buffer[] = [];
   for (let at = 0; at <= payload.length; at += PACKET_MAX) {
@@ -53,8 +57,8 @@ function readIn(stream: Buffer, next: Random, chunkMax: number): Sent[] {
 const bytesOf = (sent: readonly Sent[]): Buffer =>
   Buffer.concat(sent.map((one) => (one.type === undefined ? one.bytes : one.event)));
 
-describe("events", () => {
-  test("however the stream is cut: all of the transactions, the description and the GTIDs as a whole", () => {
+describe("binary log event reader", () => {
+  test("returns all transactions, with complete format and GTID events, however the stream is split", () => {
     const stream = Buffer.concat(events.map(sending));
     for (let seed = 1; seed <= 100; seed += 1) {
       const next = random(seed);
@@ -65,7 +69,7 @@ describe("events", () => {
   });
 
   test.each([PACKET_MAX - 1, PACKET_MAX, 2 * PACKET_MAX + 5])(
-    "a payload of %i bytes comes in several packets, and is passed on piece by piece",
+    "streams a payload of %i bytes that spans several packets",
     (length) => {
       const event = Buffer.alloc(length - 1, 7);
       event.writeUInt8(30, 4);
@@ -76,25 +80,25 @@ describe("events", () => {
     },
   );
 
-  test("the server's refusal has its number and its words", () => {
+  test("throws the server's error with its number and message", () => {
     const error = Buffer.concat([Buffer.from([0xff, 0xd4, 0x04]), Buffer.from("#HY000purged")]);
     for (const chunk of [1, 3, 100])
       expect(() => readIn(packets(error), () => 0.99, chunk)).toThrow(new ReplicationRefused(1236, "purged"));
   });
 
-  test("the end of the log is an error: it was asked for without end", () => {
+  test("throws when the server ends the binary log stream", () => {
     expect(() => new EventReader().read(packets(Buffer.of(0xfe, 0, 0, 0, 0)))).toThrow(/has ended/);
   });
 });
 
-describe("what is written", () => {
+describe("binary log encoding", () => {
   const sets = ["", `${SERVER}:1-3:7`, `${SERVER}:1-3,${SERVER}:foo:1:5-9,${FOREIGN}:7`];
-  test.each(sets)("the set %j comes back from PREVIOUS_GTIDS", (text) => {
+  test.each(sets)("round-trips the GTID set %j through PREVIOUS_GTIDS", (text) => {
     const set = parseGtidSet(text);
     expect(formatGtidSet(previousGtids(encodeGtidSet(set)))).toBe(formatGtidSet(set));
   });
 
-  test("the set in mysqld's own file is written byte by byte as it was", () => {
+  test("encodes a GTID set to the same bytes as mysqld", () => {
     expect(encodeGtidSet(new Map())).toEqual(previous.subarray(HEADER_BYTES, -4));
     const second = readFileSync(join(__dirname, "../../agent/binlog/testdata/tagged.000002"));
     const at = 4 + eventHeader(second.subarray(4)).length;
@@ -102,13 +106,13 @@ describe("what is written", () => {
     expect(encodeGtidSet(previousGtids(body))).toEqual(body);
   });
 
-  test("a request names no file and the whole set", () => {
+  test("encodes a dump request with the complete GTID set and no file name", () => {
     const command = dumpCommand(parseGtidSet(`${SERVER}:1-3`), 7);
     expect([command.readUInt8(0), command.readUInt32LE(3), command.readUInt32LE(7)]).toEqual([0x1e, 7, 0]);
     expect(command.readUInt32LE(19)).toBe(command.length - 23);
   });
 
-  test("the head of a piece is that of a log that was closed, and tells what came before", () => {
+  test("writes a segment header that marks the log as closed and lists the previous GTIDs", () => {
     const head = pieceHead(description, parseGtidSet(`${SERVER}:1-3`));
     const own = head.subarray(4, 4 + description.length);
     expect(isSameFormat(own, description)).toBe(true);
@@ -118,12 +122,12 @@ describe("what is written", () => {
   });
 });
 
-describe("the spool", () => {
+describe("transaction spool", () => {
   let folder = "";
   beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "spool-"))));
   afterEach(() => rmSync(folder, { recursive: true }));
   const stream = Buffer.concat(events.map(sending));
-  test("a disk that becomes full in the midst of a write is noticed, though the write reports no error", async () => {
+  test("detects a full disk from a short write that reports no error", async () => {
     const taking = (bytesWritten: number) => ({
       writev: () => Promise.resolve({ bytesWritten, buffers: [] }),
     });
@@ -138,7 +142,7 @@ describe("the spool", () => {
     return Buffer.concat(chunks);
   };
 
-  test("whenever it is cut, the pieces joined are the transactions, each whole and in order", async () => {
+  test("yields complete transactions in order, wherever segments are cut", async () => {
     for (let seed = 1; seed <= 25; seed += 1) {
       const next = random(seed);
       const spool = await Spool.open(folder);
@@ -164,7 +168,7 @@ describe("the spool", () => {
     }
   });
 
-  test("nobody else can read what lies on the disk", async () => {
+  test("encrypts the spool file on disk", async () => {
     const spool = await Spool.open(folder);
     await spool.append(new EventReader().read(stream));
     const [file] = readdirSync(folder);
@@ -174,7 +178,7 @@ describe("the spool", () => {
     await spool.close();
   });
 
-  test("events that belong to no transaction, or to two, are not kept", async () => {
+  test("rejects events outside a transaction and nested transactions", async () => {
     const spool = await Spool.open(folder);
     const begin = { type: 33, event: transactions[0] ?? Buffer.alloc(0) };
     await spool.append([{ type: EVENT.formatDescription, event: description }]);
@@ -194,11 +198,11 @@ describe("the spool", () => {
     ["nothing behind one that waits", [transaction("2"), transaction("3")], "1:3", 0],
     ["up to a change of the format", [transaction("1"), transaction("2", Buffer.alloc(1))], "1-9", 1],
   ];
-  test.each(cases)("a piece is %s", (_, all, committed, count) => {
+  test.each(cases)("selects for a segment %s", (_, all, committed, count) => {
     expect(pieceOf(all, parseGtidSet(`${SERVER}:${committed}`))).toEqual(all.slice(0, count));
   });
 
-  test("the set of any transactions, in any order", () => {
+  test("builds the GTID set of transactions in any order", () => {
     for (let seed = 1; seed <= 200; seed += 1) {
       const next = random(seed);
       const names = Array.from(
@@ -210,7 +214,7 @@ describe("the spool", () => {
     }
   });
 
-  test("a time to the microsecond", () => {
+  test("formats a commit time with microseconds", () => {
     expect(timeOf(1_795_272_254_000_549)).toBe("2026-11-21T14:44:14.000549Z");
   });
 });

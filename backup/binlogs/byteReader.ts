@@ -1,4 +1,4 @@
-/** Reads a stream by counts of bytes, however it is cut. */
+/** Reads exact numbers of bytes from a stream, regardless of its chunk boundaries. */
 export class ByteReader {
   offset = 0;
   private chunk: Buffer = Buffer.alloc(0);
@@ -8,7 +8,7 @@ export class ByteReader {
     this.chunks = source[Symbol.asyncIterator]();
   }
 
-  /** @returns undefined at the end */
+  /** @returns undefined if the stream ends first */
   async take(count: number): Promise<Buffer | undefined> {
     const parts: Buffer[] = [];
     for (let left = count; left > 0;) {
@@ -31,7 +31,7 @@ export class ByteReader {
     }
   }
 
-  /** Whoever stops early leaves a stream open otherwise. */
+  /** Closes the source, which would otherwise stay open when the caller stops early. */
   async close(): Promise<void> {
     await this.chunks.return?.();
   }

@@ -1,6 +1,6 @@
 /**
- * What the source has committed, asked again and again over one connection. It is closed as soon as the
- * source is: a mysqld that stops waits ten seconds for others' sessions.
+ * Polls the source's committed GTID set over a single connection. The connection must be closed as soon as
+ * the source becomes read-only, because a stopping mysqld waits ten seconds for open sessions.
  */
 import { EMPTY, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { connect, type Session, type Where } from "./source";
@@ -26,14 +26,18 @@ export class Committed {
     }
   }
 
-  /** @throws Error when that is another server than the one whose log is read */
+  /** @throws Error if the polled server is not the one whose binary log is being read */
   assertSame(uuid: string): void {
     if (uuid !== this.uuid) throw new Error("another server has become the primary");
   }
 
-  /** @throws Error when the source is closed or gone: then it may give up what it told */
+  /**
+   * @throws Error if the source is unreachable or read-only, in which case it may later discard transactions
+   * that it reports
+   */
   async ask(): Promise<void> {
-    // In this order: a server that is open at the end had not given up what it waits for (source.ts).
+    // The order matters: a server that is still writable afterwards cannot have reported unacknowledged
+    // transactions (see source.ts).
     const { gtids } = await this.session.ask("SELECT @@GLOBAL.gtid_executed gtids");
     const { closed } = await this.session.ask("SELECT @@GLOBAL.super_read_only closed");
     if (Number(closed) !== 0) throw new Error("the source leads to a server that is no primary");

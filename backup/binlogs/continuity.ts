@@ -9,7 +9,10 @@ import { findCommit, readLastCommit, type CommitSearch, type ExpectedCommit } fr
 import { MEMBER_WAIT_MS, resolveMembers, type Members } from "./otherMembersLogs";
 import { readCommitted, type Committed } from "./source";
 
-/** A primary that lacks archived transactions may have been deposed, in which case it closes within seconds. */
+/**
+ * A primary that is missing archived transactions may have been deposed, in which case it becomes read-only
+ * within seconds.
+ */
 const DEPOSED_WAIT_MS = 60_000;
 
 export interface ContinuityFacts {
@@ -28,7 +31,6 @@ export type ContinuityDecision =
   | { readonly action: "wait"; readonly message: string }
   | { readonly action: "fork"; readonly cause: ForkCause };
 
-/** Pure. */
 export function decideContinuity({ missing, hasGap, search, waitedMs }: ContinuityFacts): ContinuityDecision {
   if (search === "different" || (missing > 0 && waitedMs > DEPOSED_WAIT_MS))
     return { action: "fork", cause: "diverged" };
@@ -51,7 +53,7 @@ const expectStamp = ({ gtid, committedAt }: CommitStamp): ExpectedCommit => ({
   committedAt,
 });
 
-/** Uses only fields that every release has written, unless the piece holds no transaction. */
+/** Uses only fields that every release has written, unless the segment holds no transaction. */
 function lastCommitOf({ gtids, lastCommit, previous }: ArchivedPiece): ExpectedCommit | undefined {
   if (gtids !== "") return { among: parseGtidSet(gtids), committedAt: lastCommit };
   return previous && expectStamp(previous);

@@ -1,4 +1,4 @@
-/** What is written in the binary-log format: GTID sets, the request for a log, the head of a piece. Pure. */
+/** Pure encoders for the binary log format: GTID sets, dump requests and segment headers. */
 import { crc32 } from "node:zlib";
 import { EVENT, HEADER_BYTES, MAGIC } from "../../api/mysql/binlog";
 import type { GtidSet } from "../../api/mysql/gtid";
@@ -6,8 +6,8 @@ import type { GtidSet } from "../../api/mysql/gtid";
 const CHECKSUM_BYTES = 4;
 const CRC32 = 1;
 /**
- * Where the time of a format description lies, behind version and the server's name; 0 = not the first log of
- * a server's life.
+ * The offset of the creation time in a format description event, after the format and server versions. A time
+ * of 0 means that the log is not the first since the server started.
  */
 const CREATED_AT = HEADER_BYTES + 52;
 
@@ -17,7 +17,9 @@ function whole(value: number): Buffer {
   return bytes;
 }
 
-/** As `Gtid_set::encode` does: byte 7 tells the shape that knows tags, and only a set with tags has it. */
+/**
+ * Matches `Gtid_set::encode`. Byte 7 marks the tagged format, which is used only for sets that contain tags.
+ */
 export function encodeGtidSet(set: GtidSet): Buffer {
   const isTagged = [...set.keys()].some((source) => source.includes(":"));
   const count = whole(set.size);
@@ -36,7 +38,7 @@ export function encodeGtidSet(set: GtidSet): Buffer {
 
 const BINLOG_DUMP = 0x12;
 
-/** The command for all from a place on, and without end. */
+/** Encodes a request to stream the binary log indefinitely from a file position. */
 export function dumpCommandAt(file: string, position: number, serverId: number): Buffer {
   const head = Buffer.alloc(11);
   head.writeUInt8(BINLOG_DUMP, 0);
@@ -46,25 +48,25 @@ export function dumpCommandAt(file: string, position: number, serverId: number):
 }
 
 const BINLOG_DUMP_GTID = 0x1e;
-/** The set counts, not a position. */
+/** Selects transactions by GTID set instead of by position. */
 const THROUGH_GTID = 4;
 
-/** The command for all that is not in `known`, from whatever file, and without end. */
+/** Encodes a request to stream, indefinitely, every transaction that is not in `known`. */
 export function dumpCommand(known: GtidSet, serverId: number): Buffer {
   const set = encodeGtidSet(known);
   const head = Buffer.alloc(23);
   head.writeUInt8(BINLOG_DUMP_GTID, 0);
   head.writeUInt16LE(THROUGH_GTID, 1);
   head.writeUInt32LE(serverId, 3);
-  // No name of a file; position 4, behind the magic.
+  // The file name is empty, and the position is 4, just after the magic number.
   head.writeUInt32LE(MAGIC.length, 11);
   head.writeUInt32LE(set.length, 19);
   return Buffer.concat([head, set]);
 }
 
 /**
- * Whether what follows one of these events is read as what follows the other: the same release, sizes and
- * checksums.
+ * Checks whether two format description events have the same server version, header sizes and checksum
+ * algorithm.
  */
 export function isSameFormat(one: Buffer, other: Buffer): boolean {
   const said = (event: Buffer): Buffer[] => [
@@ -75,8 +77,9 @@ export function isSameFormat(one: Buffer, other: Buffer): boolean {
 }
 
 /**
- * The beginning of a binary log of its own: format description and PREVIOUS_GTIDS. `description` is the event
- * that the server has sent; whether its file was open, and when the server began, is not true of a piece.
+ * Encodes the start of a standalone binary log: a format description and PREVIOUS_GTIDS. `description` is the
+ * event that the server sent. Its in-use flag and server start time do not apply to a segment and are
+ * cleared.
  */
 export function pieceHead(description: Buffer, previous: GtidSet): Buffer {
   const own = Buffer.from(description);
@@ -91,9 +94,9 @@ function previousGtids(description: Buffer, set: Buffer): Buffer {
   const hasChecksum = description.readUInt8(description.length - CHECKSUM_BYTES - 1) === CRC32;
   const length = HEADER_BYTES + set.length + (hasChecksum ? CHECKSUM_BYTES : 0);
   const header = Buffer.alloc(HEADER_BYTES);
-  description.copy(header, 0, 0, 4); // When.
+  description.copy(header, 0, 0, 4); // Timestamp.
   header.writeUInt8(EVENT.previousGtids, 4);
-  description.copy(header, 5, 5, 9); // By which server.
+  description.copy(header, 5, 5, 9); // Server ID.
   header.writeUInt32LE(length, 9);
   header.writeUInt32LE(MAGIC.length + description.length + length, 13);
   header.writeUInt16LE(IGNORABLE, 17);
@@ -104,5 +107,5 @@ function previousGtids(description: Buffer, set: Buffer): Buffer {
   return Buffer.concat([event, checksum]);
 }
 
-/** A server that does not know this event may go on without it. */
+/** Marks an event that a server may skip if it does not recognise it. */
 const IGNORABLE = 0x80;

@@ -1,16 +1,16 @@
 /**
- * What a server sends after a request for its binary log: events in MySQL's packets. An event may have a
- * gigabyte (a large row, a compressed transaction): it is passed on in the pieces in which it comes. Pure.
+ * Parses the packets of a binary log stream into events, without I/O. An event can be a gigabyte long (a
+ * large row or a compressed transaction), so it is forwarded in chunks as they arrive.
  */
 import { EVENT, eventHeader, HEADER_BYTES } from "../../api/mysql/binlog";
 
 export type Sent =
-  /** One that says something about others, as a whole: header, body, checksum. */
+  /** A complete metadata event, with header, body and checksum. */
   | { readonly type: number; readonly event: Buffer }
   /** The next bytes of any other event. */
   | { readonly type?: undefined; readonly bytes: Buffer };
 
-/** The server ends the log with an error. */
+/** The server ended the binary log stream with an error packet. */
 export class ReplicationRefused extends Error {
   constructor(
     readonly errno: number,
@@ -20,7 +20,7 @@ export class ReplicationRefused extends Error {
   }
 }
 
-/** About files and connections: they belong to no transaction. Rotation, end of a server, heartbeats. */
+/** Events that belong to no transaction: stop, rotate, heartbeat and previous GTIDs. */
 export const ABOUT_FILES: ReadonlySet<number> = new Set([3, EVENT.rotate, 27, 41, EVENT.previousGtids]);
 const KEPT_WHOLE: ReadonlySet<number> = new Set([
   EVENT.formatDescription,
@@ -31,16 +31,15 @@ const KEPT_WHOLE: ReadonlySet<number> = new Set([
 
 const isPassedOn = (type: number): boolean => !ABOUT_FILES.has(type) && !KEPT_WHOLE.has(type);
 
-/** One that is longer continues in the next. */
+/** A longer payload continues in the next packet. */
 const PACKET_MAX = 0xffffff;
 const [OK, ERROR] = [0x00, 0xff];
 
-/** Bytes until there are enough of them. */
 class Gathered {
   private parts: Buffer[] = [];
   private have = 0;
 
-  /** Takes what is missing to `wanted`. @returns all of them, once they are there */
+  /** Accumulates bytes up to a total of `wanted`. @returns them in `all` once the total is reached */
   take(from: Buffer, wanted: number): { readonly all?: Buffer; readonly rest: Buffer } {
     const taken = from.subarray(0, wanted - this.have);
     this.parts.push(taken);
@@ -58,17 +57,17 @@ export class EventReader {
   private readonly packetHead = new Gathered();
   private packetLeft = 0;
   private continues = false;
-  /** Of the payload's first packet. */
+  /** The length of the payload's first packet. */
   private payloadBytes = 0;
   private readonly held = new Gathered();
-  /** Undefined = the first byte of a payload comes next. */
+  /** The payload's status byte, or undefined if that byte comes next. */
   private status: number | undefined;
   private event: { readonly header: Buffer; readonly type: number; left: number } | undefined;
 
-  /** `aboutFiles`: those come too, each as a whole. */
+  /** With `aboutFiles`, the reader also returns complete control events. */
   constructor(private readonly wanted: { readonly aboutFiles?: boolean } = {}) {}
 
-  /** @throws Refused; Error when the bytes make no sense */
+  /** @throws BinlogStreamError for an error packet, or Error for any other unexpected packet */
   read(chunk: Buffer): Sent[] {
     const sent: Sent[] = [];
     for (let rest = chunk; rest.length > 0;) {
@@ -132,7 +131,7 @@ export class EventReader {
     return bytes.subarray(body.length);
   }
 
-  /** Number, `#` and five characters of a state, then the text. */
+  /** An error packet holds the error number, `#`, a five-character SQLSTATE and the message. */
   private readError(bytes: Buffer): void {
     const { all } = this.held.take(bytes, this.payloadBytes - 1);
     if (all) throw new ReplicationRefused(all.readUInt16LE(0), all.subarray(8).toString("utf8"));

@@ -1,6 +1,6 @@
 /**
  * Finds backups of a history that the archive does not have. They must not count towards the restorable
- * window, nor decide which pieces are deleted (docs/adr/0044).
+ * window, nor decide which segments are deleted (docs/adr/0044).
  */
 import { hasGtid } from "../../api/mysql/gtid";
 import { beganAfter, windowOf, type Base } from "../../api/plan/retention";
@@ -16,7 +16,10 @@ function isStoreUnavailable(error: unknown): boolean {
 }
 
 export class ForeignBackups {
-  /** By path. A check may read a whole piece, so each backup is checked once, and only when it is relied on. */
+  /**
+   * Results by backup path. A check may read a whole segment, so each backup is checked once, and only when
+   * it is relied on.
+   */
   private readonly isForeign = new Map<string, boolean>();
 
   /** Checks the backups that the window relies on. */
@@ -44,7 +47,8 @@ export class ForeignBackups {
       const timeline = timelineAt(timelines, base.begunAt ?? base.endedAt) ?? timelines[0];
       const isContained = await containsCommit(timeline, base.lastTransaction).catch((error: unknown) => {
         if (isStoreUnavailable(error)) throw error;
-        // An old piece that is damaged, or has a former key, must not stop the archiving of new ones.
+        // An old segment that is damaged or uses a previous key must not stop new segments from being
+        // archived.
         return undefined;
       });
       this.isForeign.set(base.path, isContained === false);

@@ -1,4 +1,4 @@
-/** Where an archive begins, which moments it leads to, and what goes when: rules over generated histories. */
+/** Tests the archive's start point, recovery window and pruning on generated histories. */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,7 +17,7 @@ import { firstNeeded, goneOf, rivalsIn, tidyUp } from "./tidy";
 const A = "aaaaaaaa-0000-0000-0000-000000000001";
 const B = "bbbbbbbb-0000-0000-0000-000000000002";
 
-describe("where it begins", () => {
+describe("archive start point", () => {
   const cases: readonly {
     readonly name: string;
     readonly known?: string;
@@ -63,7 +63,7 @@ describe("where it begins", () => {
   });
 });
 
-describe("any history", () => {
+describe("recovery window of a generated history", () => {
   const seeds = Array.from({ length: 500 }, (_, at) => at + 1);
   const told = (seed: number) => {
     const next = random(seed);
@@ -75,7 +75,7 @@ describe("any history", () => {
     return { ...made, standing, since, all, window: windowOf(made.bases, outlineOf(standing), since) };
   };
 
-  test("every moment from the first to the last that it names can be restored, and none behind", () => {
+  test("every point in the window is restorable, and no later point is", () => {
     for (const seed of seeds) {
       const { bases, pieces, all, window } = told(seed);
       const can = all.filter((each) => isRestorable(each, bases, pieces)).map(committedAt);
@@ -89,7 +89,7 @@ describe("any history", () => {
     }
   });
 
-  test("the backups that it needs, and the pieces that stay, lead to every moment since then as before", async () => {
+  test("pruning keeps every point in the retention period restorable", async () => {
     let gone = 0;
     for (const seed of seeds) {
       const { bases, pieces, all, since, standing, window } = told(seed);
@@ -107,7 +107,7 @@ describe("any history", () => {
     expect(gone).toBeGreaterThan(seeds.length);
   });
 
-  test("a gap is told until a backup has what was lost", () => {
+  test("reports a gap until a backup contains the lost transactions", () => {
     const { bases, window, standing } = told(seeds.find((seed) => told(seed).window.gap !== undefined) ?? 0);
     const { gap } = window;
     const later = {
@@ -120,8 +120,8 @@ describe("any history", () => {
   });
 });
 
-describe("what is taken away", () => {
-  test("in a store: the pieces that no moment needs, and data that killed writers left", async () => {
+describe("archive pruning", () => {
+  test("deletes unneeded segments and the leftovers of killed archivers from a store", async () => {
     const path = mkdtempSync(join(tmpdir(), "archive-"));
     try {
       const { pieces, bases, reached } = story(random(20));
@@ -159,14 +159,14 @@ describe("what is taken away", () => {
   const data = (number: number, id = "aa"): string => `000000000${number}-${id}.binlog.zst`;
   const json = (number: number): string => `000000000${number}.json`;
 
-  test("pieces below the first that is needed, data whose piece has gone, and nothing else", () => {
+  test("selects only segments before the first needed one and data without a manifest", () => {
     const there = objects(data(1), json(2), data(2), json(3), data(3), data(4), "reached.json", "mine.txt");
     expect(goneOf(there, 3)).toEqual({ manifests: [json(2)], data: [data(1), data(2)] });
     expect(goneOf(there, 0)).toEqual({ manifests: [], data: [data(1)] });
     expect(goneOf([], 3)).toEqual({ manifests: [], data: [] });
   });
 
-  test("data that are there twice are looked at, but not those of the next piece", () => {
+  test("finds segments that have more than one data object", () => {
     const there = objects(json(1), data(1), data(1, "bb"), json(2), data(2), data(3), data(3, "bb"));
     expect([...rivalsIn(there, 0)]).toEqual([
       [1, [data(1), data(1, "bb")]],

@@ -1,7 +1,4 @@
-/**
- * What the store learns of an archive's end: seldom in quiet hours, whatever its policies, and nothing that
- * others made up.
- */
+/** Tests archive checkpoints: their frequency when idle, retention policies, and forged objects. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,7 +19,7 @@ const [KEY, FORMER] = ["a", "b"].map((digit) => Buffer.from(digit.repeat(64), "h
 
 let folder: string;
 let store: Store;
-/** Of each object that was written, in order. */
+/** The keys of the written objects, in order. */
 let written: string[];
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), "marks-"));
@@ -42,7 +39,7 @@ const namesOf = async (where: Store): Promise<string[]> => {
 const reached = (second: number, last = 1): ArchiveReached => ({
   ...{ format: 1, at: `2026-11-22T02:30:0${second}.123456Z`, gtids: `${SERVER}:1-${last}`, number: 0 },
 });
-/** Of one transaction. */
+/** Stores a segment with a single transaction. */
 async function store1(pieces: Pieces, number: number): Promise<ArchivedPiece | undefined> {
   const at = reached(number).at;
   const data = Readable.from([Buffer.from(`piece ${number}`)]) as AsyncIterable<Buffer>;
@@ -51,7 +48,7 @@ async function store1(pieces: Pieces, number: number): Promise<ArchivedPiece | u
   return pieces.add(number, { data, facts: { ...facts, serverUuid: SERVER, version: "9.7.4" } });
 }
 
-test("while nothing is committed the store is seldom told, and at the end it knows all", async () => {
+test("skips checkpoints while nothing is committed and stores the latest one on flush", async () => {
   const pieces = new Pieces(store, ID);
   for (const second of [1, 2, 3]) await pieces.marks.write(reached(second));
   expect(written).toHaveLength(1);
@@ -66,7 +63,7 @@ test("while nothing is committed the store is seldom told, and at the end it kno
   expect(await new Pieces(store, ID).reached()).toEqual(reached(5, 2));
 });
 
-test("a store that forbids to overwrite and to delete gets a new object each time, and keeps the archive going", async () => {
+test("writes a new checkpoint object each time when the store forbids overwriting and deleting", async () => {
   let isKept = true;
   const refuse = (): Promise<never> => Promise.reject(new Kept("not before tomorrow"));
   const strict: Store = Object.assign(Object.create(store) as Store, {
@@ -86,15 +83,15 @@ test("a store that forbids to overwrite and to delete gets a new object each tim
   const base = { path: "b", gtids: `${SERVER}:1-2`, endedAt: reached(2).at };
   await tidyUp(pieces, standing, base);
   expect(await namesOf(strict)).toHaveLength(9);
-  isKept = false; // Its time is over.
+  isKept = false; // The retention period has expired.
   await tidyUp(pieces, standing, base);
   expect((await namesOf(strict)).slice(2)).toEqual([names[1], "reached.json"]);
 });
 
-describe("with a key", () => {
+describe("encrypted archive", () => {
   const copy = async (from: string, to: string): Promise<void> => store.put(to, await store.get(from));
 
-  test("an end that somebody else has written does not count", async () => {
+  test("ignores a checkpoint that is unsigned or copied from another cluster", async () => {
     const pieces = new Pieces(store, ID, KEY);
     await store1(pieces, 1);
     await new Pieces(store, ID).marks.write(reached(9));
@@ -106,7 +103,7 @@ describe("with a key", () => {
     expect((await readArchiveProgress(new Pieces(store, ID, KEY))).reached).toMatchObject(reached(2));
   });
 
-  test("what another key has sealed counts until the archive has a piece of its own", async () => {
+  test("trusts a checkpoint signed with the previous key until a segment uses the new key", async () => {
     const before = new Pieces(store, ID, FORMER);
     await store1(before, 1);
     await before.marks.write(reached(1));
@@ -115,7 +112,7 @@ describe("with a key", () => {
     expect((await readArchiveProgress(new Pieces(store, ID, KEY))).reached).toBeUndefined();
   });
 
-  test("the archive does not go on from a piece that was changed, or is another cluster's", async () => {
+  test("does not resume from a segment that was modified or belongs to another cluster", async () => {
     const pieces = new Pieces(store, ID, KEY);
     const piece = await store1(pieces, 1);
     const path = `${LOG}/0000000001.json`;

@@ -1,6 +1,6 @@
 /**
- * How far the archive is, as its store knows it: one object that is replaced, or, where a policy of the store
- * forbids that, a new one each time.
+ * Checkpoints record in the store how far archiving has progressed. Normally one object is overwritten. If a
+ * retention policy forbids that, each checkpoint is a new object.
  */
 import { Readable } from "node:stream";
 import { REACHED, type ArchivedPiece, type ArchiveReached } from "../../api/wire/archive";
@@ -11,25 +11,25 @@ import { readText } from "../copy/storedBackups";
 import { Kept, NoObject, type Store } from "../store/store";
 
 /**
- * While nothing is committed the store learns so often that this is so: each time is a write, and an object
- * for good where versions are kept. A restore waits longer than that for a moment that the store does not
- * know yet (replay/way.ts).
+ * The checkpoint interval while nothing is committed. Each checkpoint costs a write, and a permanent object
+ * in a versioned bucket. A restore waits longer than this for a target time that is not archived yet
+ * (replay/planReplay.ts).
  */
 const QUIET_MS = 90_000;
 
 const START = REACHED.replace(".json", "");
 
-/** `reached-20261122T023000.123456Z.json`: names sort as the marks follow each other. */
+/** Returns a name such as `reached-20261122T023000.123456Z.json`, which sorts chronologically. */
 const nameOf = ({ at }: ArchiveReached): string => `${START}-${at.replace(/[-:]/g, "")}.json`;
 
 const hasNews = (one: ArchiveReached | undefined, other: ArchiveReached): boolean =>
   one?.gtids !== other.gtids || one.number !== other.number;
 
 export class Marks {
-  /** What this process has stored. */
+  /** The last checkpoint that this process stored. */
   private stored: ArchiveReached | undefined;
   private storedAt = -Infinity;
-  /** What is known since, and the store does not know. */
+  /** A newer checkpoint that is not stored yet. */
   private newer: ArchiveReached | undefined;
   private isForbidden = false;
 
@@ -39,7 +39,7 @@ export class Marks {
     private readonly key: Buffer | undefined,
   ) {}
 
-  /** The latest; undefined = there is none. */
+  /** Returns the latest checkpoint, if there is one. */
   async read(): Promise<ArchiveReached | undefined> {
     if (this.newer) return this.newer;
     const names = [REACHED, ...(await this.dated()).slice(-1)];
@@ -52,7 +52,7 @@ export class Marks {
     if (hasNews(this.stored, reached) || performance.now() - this.storedAt >= QUIET_MS) await this.settle();
   }
 
-  /** The store learns what it does not know yet. */
+  /** Stores the pending checkpoint. */
   async settle(): Promise<void> {
     const { newer } = this;
     if (newer === undefined) return;
@@ -61,7 +61,9 @@ export class Marks {
     [this.stored, this.storedAt, this.newer] = [newer, performance.now(), undefined];
   }
 
-  /** All but the latest, in their order: names within the folder. */
+  /**
+   * Returns the names of all dated checkpoints except the latest, oldest first and relative to the folder.
+   */
   async former(): Promise<readonly string[]> {
     return (await this.dated()).slice(0, -1);
   }
@@ -79,7 +81,7 @@ export class Marks {
     await this.store.put(path, Readable.from([Buffer.from(`${JSON.stringify(whole, undefined, 1)}\n`)]));
   }
 
-  /** undefined also for one that was changed, or copied from elsewhere. */
+  /** Returns undefined for a checkpoint that is missing, was modified, or was copied from another path. */
   private async get(name: string): Promise<ArchiveReached | undefined> {
     const path = keyOf(this.folder, name);
     try {
@@ -102,15 +104,15 @@ function opens(path: string, mark: ArchiveReached, key: Buffer | undefined): boo
 }
 
 /**
- * Whether a mark counts beside the last piece: it is sealed as that is. One without a seal beside a piece
- * that proves its place was put there by somebody else. Pure.
+ * A checkpoint is trusted if it is signed in the same way as the last segment. An unsigned checkpoint next to
+ * a segment with a signed path was not written by the archiver.
  */
 export function isBelieved(mark: ArchiveReached, last: ArchivedPiece | undefined, key?: Buffer): boolean {
   if (key === undefined || isOfKey(mark, key)) return true;
   return mark.encrypted === undefined ? last?.path === undefined : last === undefined || !isOfKey(last, key);
 }
 
-/** @returns true for what a policy forbids */
+/** Returns true if a retention policy caused the error, and rethrows any other error. */
 export function unlessKept(error: unknown): true {
   if (error instanceof Kept) return true;
   throw error;

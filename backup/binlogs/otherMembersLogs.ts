@@ -1,6 +1,6 @@
 /**
- * Binary logs that the primary does not have, and another member has: one that was copied a moment ago, and
- * leads now, has none from before its copy.
+ * Archives transactions from another member when the primary's binary logs do not contain them. A member that
+ * was cloned shortly before it became the primary has no binary logs from before the clone.
  */
 import { lookup } from "node:dns/promises";
 import type { ArchiveConfig } from "../../api/wire/archive";
@@ -13,7 +13,7 @@ import type { ArchiveProgress } from "./archiveProgress";
 
 export type Members = Where & Pick<ArchiveConfig, "members" | "scratch">;
 
-/** A member may be on its way back: it is awaited for so long before a hole is told. */
+/** How long to wait for a member that may be restarting before a gap is recorded. */
 export const MEMBER_WAIT_MS = 300_000;
 
 /** The address of every member whose name resolves. */
@@ -28,15 +28,14 @@ export async function resolveMembers({ members = [], account, tls }: Members): P
   return (await Promise.allSettled(all)).flatMap((one) => (one.status === "fulfilled" ? one.value : []));
 }
 
-/** Closes a hole, where a member can. */
 export class OtherMembersLogs {
   private since: number | undefined;
 
   constructor(private readonly members: Members) {}
 
   /**
-   * @returns whether the store has more now: then it tells where to go on. @throws Error while a member may
-   * yet have it
+   * @returns true if segments were stored, in which case the caller must read the archive's progress again
+   * @throws Error while waiting for a member that has the missing transactions
    */
   async fill(
     options: Omit<SessionOptions, "where" | "spool">,
@@ -57,10 +56,10 @@ export class OtherMembersLogs {
     return true;
   }
 
-  /** The one that has the most of it. */
+  /** Finds the member that has the most of the missing transactions. */
   private async find(lost: GtidSet): Promise<Holder | undefined> {
     const places = await resolveMembers(this.members);
-    // A witness has no mysqld, and one that is down does not answer.
+    // Failures are expected: a witness has no mysqld, and a member may be down.
     const asked = await Promise.allSettled(places.map((where) => holderAt(where, lost)));
     const [best] = asked
       .flatMap((one) => (one.status === "fulfilled" ? [one.value] : []))
@@ -72,7 +71,7 @@ export class OtherMembersLogs {
 interface Holder {
   readonly where: Where;
   readonly server: Committed;
-  /** What of the hole its binary logs have. */
+  /** The part of the gap that is in this member's binary logs. */
   readonly has: GtidSet;
 }
 
@@ -98,7 +97,7 @@ async function takeFrom(
   let session: Session | undefined;
   try {
     session = await Session.begin({ ...options, where, spool }, standing, rest);
-    // They are the primary's, too: so they are committed, whatever else this member has.
+    // The primary has executed these transactions too, so they are committed whatever else this member has.
     await session.take({ ...server, gtids: has });
   } finally {
     session?.close();

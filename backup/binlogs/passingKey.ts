@@ -1,9 +1,9 @@
-/** What lies on a disk for a moment, and is read by nobody but this process: its key is only in memory. */
+/** Encrypts temporary files that only this process reads. The key exists only in memory. */
 import { createCipheriv, randomBytes, type Cipher } from "node:crypto";
 
 const BLOCK = 16;
 
-/** Encrypts, or decrypts, what follows from this byte on. No byte may be written twice. */
+/** Returns a cipher that encrypts or decrypts from a byte offset onwards. No offset may be written twice. */
 export type CipherFrom = (offset: number) => Cipher;
 
 export function passingKey(): CipherFrom {

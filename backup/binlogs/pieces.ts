@@ -1,4 +1,4 @@
-/** The pieces of an archive in its store: what is there, and the next one. */
+/** Lists, reads, adds and deletes the segments of a binary log archive. */
 import { randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -13,7 +13,7 @@ import { compressed } from "../copy/zstd";
 import { NoObject, type Store, type StoredObject } from "../store/store";
 import { isBelieved, Marks, unlessKept } from "./marks";
 
-/** What a piece says of itself, but for its number and its data. */
+/** A segment's manifest without the fields that are filled in when it is stored. */
 export type PieceFacts = Omit<
   ArchivedPiece,
   "format" | "number" | "data" | "bytes" | "sha256" | "iv" | "encrypted" | "path"
@@ -25,7 +25,7 @@ export class Pieces {
   readonly marks: Marks;
   private readonly folder: string;
 
-  /** @param key of the user; absent = what is written is not encrypted */
+  /** @param key the user's encryption key. Without it, segments are stored unencrypted. */
   constructor(
     private readonly store: Store,
     clusterId: string,
@@ -35,13 +35,13 @@ export class Pieces {
     this.marks = new Marks(store, this.folder, key);
   }
 
-  /** Names within the archive's folder. */
+  /** Lists the objects with keys relative to the archive's folder. */
   async list(): Promise<readonly StoredObject[]> {
     const objects = await objectsIn(this.store, this.folder);
     return objects.map(({ key, ...about }) => ({ ...about, key: key.slice(this.folder.length + 1) }));
   }
 
-  /** @returns undefined when there is none */
+  /** @returns undefined if the segment does not exist */
   async read(number: number): Promise<ArchivedPiece | undefined> {
     const path = this.pathOf(number);
     try {
@@ -52,15 +52,15 @@ export class Pieces {
     }
   }
 
-  /** How far the archive is, if that fits its last piece. */
+  /** Returns the latest checkpoint if it can be trusted, given the last segment. */
   async reached(last?: ArchivedPiece): Promise<ArchiveReached | undefined> {
     const mark = await this.marks.read();
     return mark && isBelieved(mark, last, this.key) ? mark : undefined;
   }
 
   /**
-   * One that the archive goes on from. Of another key's nothing can be said. @throws Error when it was
-   * changed
+   * Reads a segment from which archiving resumes, and verifies it unless it was signed with another key.
+   * @throws Error if the segment was modified
    */
   async readProven(number: number): Promise<ArchivedPiece | undefined> {
     const piece = await this.read(number);
@@ -77,8 +77,8 @@ export class Pieces {
   }
 
   /**
-   * Stores a piece: its data, then what it says of itself. @returns undefined when another archive was
-   * quicker: nothing of this one is left
+   * Stores a segment's data and then its manifest.
+   * @returns undefined, after deleting the data, if another archiver stored this segment first
    */
   async add(
     number: number,
@@ -111,7 +111,7 @@ export class Pieces {
     return undefined;
   }
 
-  /** What a policy of the store keeps stays until it is asked again. */
+  /** Objects under a retention policy stay until a later call. */
   async remove(names: readonly string[]): Promise<void> {
     await this.store.delete(names.map((name) => keyOf(this.folder, name))).catch(unlessKept);
   }
@@ -121,7 +121,7 @@ export class Pieces {
   }
 }
 
-/** Of the pieces among these objects. */
+/** Returns the numbers of the segments that have a manifest, in ascending order. */
 export const numbersIn = (objects: readonly StoredObject[]): number[] =>
   objects
     .flatMap(({ key }) => MANIFEST.exec(key)?.[1] ?? [])
