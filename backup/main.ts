@@ -94,7 +94,8 @@ const COMMANDS = {
     return { backups: backups.length, bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0) };
   },
   async delete({ path }: StoreJob, { store }: Surroundings): Promise<object> {
-    if (path === undefined || path === "") throw new Error("delete: the path of a backup is missing");
+    if (path === undefined || path === "")
+      throw new Error("the delete command requires the path of a backup");
     await deleteBackup(store, path);
     return {};
   },
@@ -160,7 +161,7 @@ async function main([command = "", file]: readonly string[]): Promise<object> {
     );
   const ending = new AbortController();
   for (const signal of ["SIGTERM", "SIGINT"] as const)
-    process.once(signal, () => ending.abort(new Error(`the Job was ended by ${signal}`)));
+    process.once(signal, () => ending.abort(new Error(`the Job was terminated by ${signal}`)));
   const config = JSON.parse(readFileSync(file === "-" ? 0 : file, "utf8")) as never;
   const progress = new Reporter(tellPod(process.env));
   if (SILENT.includes(command)) progress.close();
@@ -189,7 +190,8 @@ async function archive(config: ArchiveConfig, signal: AbortSignal): Promise<obje
   const tellAll = tellPod(process.env, ARCHIVE_ANNOTATION);
   let known: string | undefined;
   const tell = (state: ArchiveState): Promise<void> => {
-    if (state.problem !== known) console.error(`${state.at} ${state.problem ?? "The archive goes on"}`);
+    if (state.problem !== known)
+      console.error(`${state.at} ${state.problem ?? "binary log archiving has resumed"}`);
     known = state.problem;
     return tellAll(state);
   };

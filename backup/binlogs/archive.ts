@@ -23,8 +23,7 @@ import { Spool } from "./spool";
 import { Bases, outlineOf, readArchiveProgress, type ArchiveProgress } from "./archiveProgress";
 import { tidyUp } from "./tidy";
 
-const PAUSE_MS = 1_000;
-const LONGEST_PAUSE_MS = 30_000;
+const RETRY_BACKOFF = { initialMs: 1_000, maxMs: 30_000 };
 /** How often to check for new backups, which may close a gap. */
 const BASES_MS = 60_000;
 const TIDY_MS = 3_600_000;
@@ -41,10 +40,10 @@ export interface Around {
 export async function keepArchive(config: ArchiveConfig, around: Around): Promise<void> {
   const archiver = new Archiver(config, around);
   const { signal } = around;
-  for (let pauseMs = PAUSE_MS; !signal.aborted;) {
+  for (let failures = 0; !signal.aborted;) {
     const rounds = await archiver.attempt();
-    pauseMs = rounds > 0 ? PAUSE_MS : Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
-    await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
+    failures = rounds > 0 ? 0 : failures + 1;
+    await sleep(computeBackoffMs(RETRY_BACKOFF, failures), undefined, { signal }).catch(() => undefined);
   }
 }
 

@@ -87,7 +87,9 @@ describe("binary log event reader", () => {
   });
 
   test("throws when the server ends the binary log stream", () => {
-    expect(() => new EventReader().read(packets(Buffer.of(0xfe, 0, 0, 0, 0)))).toThrow(/has ended/);
+    expect(() => new EventReader().read(packets(Buffer.of(0xfe, 0, 0, 0, 0)))).toThrow(
+      /ended the binary log stream/,
+    );
   });
 });
 
@@ -132,7 +134,9 @@ describe("transaction spool", () => {
       writev: () => Promise.resolve({ bytesWritten, buffers: [] }),
     });
     const data = [Buffer.alloc(60), Buffer.alloc(40)];
-    await expect(writeWhole(taking(99), data)).rejects.toThrow("the disk took 99 of 100 bytes: it is full");
+    await expect(writeWhole(taking(99), data)).rejects.toThrow(
+      "the disk is full: wrote only 99 of 100 bytes",
+    );
     await writeWhole(taking(100), data);
   });
 
@@ -182,9 +186,9 @@ describe("transaction spool", () => {
     const spool = await Spool.open(folder);
     const begin = { type: 33, event: transactions[0] ?? Buffer.alloc(0) };
     await spool.append([{ type: EVENT.formatDescription, event: description }]);
-    await expect(spool.append([{ bytes: Buffer.alloc(5) }])).rejects.toThrow("belong to no transaction");
+    await expect(spool.append([{ bytes: Buffer.alloc(5) }])).rejects.toThrow("outside a transaction");
     await spool.append([begin]);
-    await expect(spool.append([begin])).rejects.toThrow("begins inside another one");
+    await expect(spool.append([begin])).rejects.toThrow("starts inside another transaction");
     await spool.close();
   });
 
@@ -192,11 +196,21 @@ describe("transaction spool", () => {
     ...{ gtid: `${SERVER}:${gtid}`, end: 0, committed: 0, description: format },
   });
   const cases: readonly [string, readonly Transaction[], string, number][] = [
-    ["nothing", [], "1-9", 0],
-    ["all that is committed", [transaction("1"), transaction("2")], "1-9", 2],
-    ["up to the first that is not", [transaction("1"), transaction("2"), transaction("3")], "1:3", 1],
-    ["nothing behind one that waits", [transaction("2"), transaction("3")], "1:3", 0],
-    ["up to a change of the format", [transaction("1"), transaction("2", Buffer.alloc(1))], "1-9", 1],
+    ["nothing from an empty spool", [], "1-9", 0],
+    ["all committed transactions", [transaction("1"), transaction("2")], "1-9", 2],
+    [
+      "the transactions before the first uncommitted one",
+      [transaction("1"), transaction("2"), transaction("3")],
+      "1:3",
+      1,
+    ],
+    ["nothing after an uncommitted transaction", [transaction("2"), transaction("3")], "1:3", 0],
+    [
+      "the transactions before a format change",
+      [transaction("1"), transaction("2", Buffer.alloc(1))],
+      "1-9",
+      1,
+    ],
   ];
   test.each(cases)("selects for a segment %s", (_, all, committed, count) => {
     expect(pieceOf(all, parseGtidSet(`${SERVER}:${committed}`))).toEqual(all.slice(0, count));

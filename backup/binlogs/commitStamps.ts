@@ -84,7 +84,9 @@ async function* readStamps(where: Where, executed: GtidSet, wanted: GtidSet): As
     for await (const { gtid, committed } of transactionsOf(asBinaryLog(dump))) {
       // Anything else was committed after `executed` was read, so it follows everything that is wanted.
       if (!hasGtid(wanted, gtid))
-        throw new Error(`${where.source.host} did not send ${remaining} transactions of its binary log`);
+        throw new Error(
+          `${where.source.host} did not send ${formatCount(remaining, "requested transaction")} from its binary log`,
+        );
       yield { gtid, committedAt: timeOf(committed) };
       remaining -= 1;
       if (remaining === 0) return;

@@ -40,7 +40,7 @@ export class Committed {
     // transactions (see source.ts).
     const { gtids } = await this.session.ask("SELECT @@GLOBAL.gtid_executed gtids");
     const { closed } = await this.session.ask("SELECT @@GLOBAL.super_read_only closed");
-    if (Number(closed) !== 0) throw new Error("the source leads to a server that is no primary");
+    if (Number(closed) !== 0) throw new Error("the source server is read-only, so it is not the primary");
     this.known = parseGtidSet(String(gtids));
   }
 

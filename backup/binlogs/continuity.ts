@@ -37,14 +37,14 @@ export function decideContinuity({ missing, hasGap, search, waitedMs }: Continui
   if (missing > 0)
     return {
       action: "wait",
-      message: `the primary lacks ${missing} transactions that are archived: if that lasts for a minute, the archive starts a new timeline`,
+      message: `the primary is missing ${formatCount(missing, "archived transaction")}. If this lasts for a minute, the archive starts a new timeline`,
     };
   // No restore crosses a gap, whether or not the history forked within it.
   if (search !== "unavailable" || hasGap) return { action: "continue" };
   if (waitedMs > MEMBER_WAIT_MS) return { action: "fork", cause: "unverified" };
   return {
     action: "wait",
-    message: `no member has the last archived transaction in its binary logs: if that lasts for ${MEMBER_WAIT_MS / 60_000} minutes, the archive starts a new timeline`,
+    message: `no member has the last archived transaction in its binary logs. If this lasts for ${MEMBER_WAIT_MS / 60_000} minutes, the archive starts a new timeline`,
   };
 }
 

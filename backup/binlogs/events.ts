@@ -101,7 +101,7 @@ export class EventReader {
       rest = rest.subarray(1);
     }
     if (this.status === ERROR) return this.readError(rest);
-    if (this.status !== OK) throw new Error("the server has ended its binary log");
+    if (this.status !== OK) throw new Error("the server ended the binary log stream unexpectedly");
     while (rest.length > 0)
       rest = this.event ? this.readBody(this.event, rest, sent) : this.readHeader(rest, sent);
   }

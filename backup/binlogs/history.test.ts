@@ -27,22 +27,22 @@ describe("archive start point", () => {
     readonly expected: { readonly before: string; readonly lost?: string; readonly undone?: string };
   }[] = [
     {
-      name: "with the oldest backup from which the primary still has everything",
+      name: "starts after the oldest backup that the primary's binary logs continue",
       ...{ bases: [`${A}:1-3`, `${A}:1-5`, `${A}:1-7`], executed: `${A}:1-9`, purged: `${A}:1-4` },
       expected: { before: `${A}:1-5` },
     },
     {
-      name: "with the present, where no backup leads on",
+      name: "starts at the current position when the binary logs continue no backup",
       ...{ bases: [`${A}:1-3`, `${B}:1`], executed: `${A}:1-9`, purged: `${A}:1-4` },
       expected: { before: `${A}:1-9` },
     },
     {
-      name: "where it ended, whoever leads",
+      name: "resumes after the last archived transaction when the primary has changed",
       ...{ known: `${A}:1-5`, bases: [`${A}:1-3`], executed: `${A}:1-6,${B}:1-2`, purged: `${A}:1-4` },
       expected: { before: `${A}:1-5` },
     },
     {
-      name: "behind what was purged",
+      name: "records purged transactions as a gap",
       ...{ known: `${A}:1-5`, executed: `${A}:1-9,${B}:1-2`, purged: `${A}:1-7` },
       expected: { before: `${A}:1-5`, lost: `${A}:6-7` },
     },

@@ -119,7 +119,7 @@ describe("encrypted archive", () => {
     const changed = JSON.stringify({ ...piece, gtids: `${SERVER}:1-9` });
     await store.put(path, Readable.from([Buffer.from(changed)]));
     await expect(readArchiveProgress(pieces)).rejects.toThrow(
-      /was changed after it was written: .* Then delete \S+0000000001.json, and the archive stores it anew/,
+      /was modified after it was written .* Then delete \S+0000000001.json so that the segment is archived again/,
     );
     await store1(new Pieces(store, OTHER, KEY), 1);
     await copy(`${OTHER}/log/0000000001.json`, path);

@@ -50,7 +50,7 @@ export class OtherMembersLogs {
     const holder = await this.find(lost);
     if (!holder || (beginning.isUnverified === true && containsGtid(holder.has, lost)))
       throw new Error(
-        `the primary does not have the binary logs of ${countGtid(lost)} transactions that are not archived: a member that has them is awaited for ${MEMBER_WAIT_MS / 60_000} minutes`,
+        `the primary's binary logs are missing ${formatCount(countGtid(lost), "unarchived transaction")}. Waiting up to ${MEMBER_WAIT_MS / 60_000} minutes for a member that still has those binary logs`,
       );
     await takeFrom(holder, { options, standing, beginning, scratch: this.members.scratch });
     return true;

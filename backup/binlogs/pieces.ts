@@ -70,7 +70,7 @@ export class Pieces {
       return piece;
     } catch (error) {
       throw new Error(
-        `${errorText(error)}. Whoever did so can write to the store: give it other credentials. Then delete ${this.pathOf(number)}, and the archive stores it anew`,
+        `${errorText(error)}. Someone else has write access to the store, so rotate its credentials. Then delete ${this.pathOf(number)} so that the segment is archived again`,
         { cause: error },
       );
     }
@@ -101,7 +101,7 @@ export class Pieces {
         };
       },
     );
-    if (about === undefined) throw new Error("a piece without data");
+    if (about === undefined) throw new Error(`binary log segment ${number} has no data`);
     const piece: ArchivedPiece = { format: 1, number, data: name, ...about, ...facts };
     const path = this.pathOf(number);
     const whole = key === undefined ? piece : sealed({ ...piece, path }, key);
