@@ -1,7 +1,7 @@
 /**
- * One connection to the primary, from what the store has until something fails. Nothing is kept beyond it:
- * the next one begins with what the store has then, so a failover, a full disk and a second archive are all
- * the same.
+ * An archive session uses one connection to the primary and lasts until something fails. It leaves no state
+ * outside the store, so a failover, a full disk and a concurrent archiver are all handled by starting a new
+ * session.
  */
 import type { ArchivedPiece } from "../../api/wire/archive";
 import type { ArchiveGap } from "../../api/wire/archiveState";
@@ -24,13 +24,16 @@ import { Dump, readCommitted, type Committed, type Where } from "./source";
 import { gtidsOf, pieceOf, timeOf, type Spool, type Transaction } from "./spool";
 import { lastMoment, outlineOf, withPiece, type ArchiveProgress } from "./archiveProgress";
 
-/** A piece has at most this, and the transaction that crosses the limit. */
+/** A segment ends with the transaction that crosses this size. */
 export const PIECE_BYTES = 64 * 2 ** 20;
-/** How soon the end of the program is noticed. */
+/** Bounds how long it takes to notice a shutdown. */
 const LOOK_MS = 500;
-/** The log brings what is committed at once; a large transaction counts as long as its bytes come. */
+/**
+ * Committed transactions should arrive immediately. A large one does not time out while its bytes keep
+ * arriving.
+ */
 const STUCK_MS = 60_000;
-/** Between two looks while nothing of what has come together is committed. */
+/** The poll interval while none of the spooled transactions is committed. */
 const UNCOMMITTED_MS = 1_000;
 
 export interface SessionOptions {
@@ -38,20 +41,20 @@ export interface SessionOptions {
   readonly pieces: Pieces;
   readonly spool: Spool;
   readonly key?: Buffer;
-  /** The end of the program: one more piece, then none. */
+  /** Aborts on shutdown, after which one final segment is stored. */
   readonly signal: AbortSignal;
 }
 
 type SessionStart = Pick<Beginning, "before" | "lost" | "previous" | "fork">;
 
 export class Session {
-  /** All that is archived. */
+  /** The archived transactions. */
   private before: GtidSet;
-  /** The hole behind it, until a piece has told it. */
+  /** The gap after `before`, until a segment has recorded it. */
   private lost: GtidSet;
-  /** The last transaction before the next piece. */
+  /** The last transaction before the next segment. */
   private previous: CommitStamp | undefined;
-  /** Set until the first piece of a new timeline is stored. */
+  /** Set until the first segment of a new timeline is stored. */
   private fork: Beginning["fork"];
 
   private constructor(
@@ -71,7 +74,7 @@ export class Session {
     return this.dump.uuid;
   }
 
-  /** `passed`: what need not come though it is not archived. */
+  /** `passed` lists transactions that the server need not send although they are not archived. */
   static async begin(
     options: SessionOptions,
     standing: ArchiveProgress,
@@ -83,8 +86,8 @@ export class Session {
   }
 
   /**
-   * Stores these transactions alone, which are committed, from a member that has them. @throws Error when
-   * they do not come
+   * Archives exactly these committed transactions from a member that has them.
+   * @throws Error if the member does not send them
    */
   async take(committed: Committed): Promise<void> {
     while (!containsGtid(this.before, committed.gtids)) {
@@ -94,11 +97,15 @@ export class Session {
     }
   }
 
-  /** Waits so long, or until enough has come, and stores it. @throws Error when the session is over */
+  /**
+   * Receives for `waitMs` or until a segment is full, then stores the segment. @throws Error if the session
+   * cannot continue
+   */
   async round(waitMs: number): Promise<void> {
     const { spool, where } = this.options;
     await this.gather(waitMs, () => spool.wholeBytes >= PIECE_BYTES);
-    // A gap is stored in the first round, and even a piece without transactions needs the format description.
+    // A gap is stored in the first round, and even a segment without transactions needs the format
+    // description.
     if (this.lost.size > 0) await this.gather(STUCK_MS, () => spool.description !== undefined);
     const committed = await readCommitted(where);
     if (committed.uuid !== this.dump.uuid) throw new Error("another server has become the primary");
@@ -123,7 +130,7 @@ export class Session {
       await spool.append(await this.dump.read(Math.min(left, LOOK_MS)));
   }
 
-  /** Until all that is committed has come, or enough for a piece. */
+  /** Receives until all committed transactions have arrived or a segment is full. */
   private async catchUp(committed: GtidSet): Promise<void> {
     const { spool } = this.options;
     const missing = subtractGtid(committed, unionGtid(this.before, this.lost));
@@ -198,7 +205,7 @@ export class Session {
       };
       return { lost, gaps: [...gaps, { gtids: lost, ...about, ...forked }] };
     }
-    // One key does not open both sides.
+    // A key change counts as a gap, because no single key decrypts the segments on both sides.
     if (this.hasOtherKey())
       return { gaps: [...gaps, { gtids: formatGtidSet(this.before), ...about, isOtherKey: true }] };
     return gaps.length > 0 ? { gaps } : {};

@@ -1,9 +1,9 @@
 /**
- * The server that serves as primary: its binary log, which also has what no replica has acknowledged yet, and
- * what of it is committed.
+ * Reads the primary's binary log, which includes transactions that no replica has acknowledged yet, and
+ * queries which transactions are committed.
  *
- * Only the reader of the log stays connected. A mysqld that stops waits ten seconds for any other session,
- * and for readers only after that.
+ * Only the binary log reader stays connected. A stopping mysqld waits ten seconds for any other session, and
+ * deals with binary log readers only afterwards.
  */
 import { randomUUID } from "node:crypto";
 import { lookup } from "node:dns/promises";
@@ -22,59 +22,64 @@ import { EventReader, type Sent } from "./events";
 const CONNECT_MS = 10_000;
 const ANSWER_MS = 15_000;
 const GOODBYE_MS = 1_000;
-/** An idle server says so often that it is there. */
+/** How often an idle server sends a heartbeat. */
 const HEARTBEAT_MS = 5_000;
 const SILENT_MS = 30_000;
-/** The server waits so long for a reader that is busy with a slow store. */
+/** How long the server waits for a reader that is held up by a slow store. */
 const BUSY_S = 3_600;
 /**
- * mysqld tells readers apart by their UUID. Nothing else is done with this number, but 0 would mean "to the
- * end, then stop".
+ * mysqld identifies readers by UUID, so any ID works except 0, which would end the stream at the end of the
+ * log.
  */
 export const SERVER_ID = 4_294_967_295;
 
 export type Where = Pick<ArchiveConfig, "source" | "account" | "tls"> & { readonly connectMs?: number };
 
-/** What the primary had committed. */
+/** A server's GTID sets at one point in time. */
 export interface Committed {
-  /** The server's. */
+  /** The value of `server_uuid`. */
   readonly uuid: string;
   readonly version: string;
-  /** By its clock, as 2026-11-21T02:30:00.123456Z: whatever was acknowledged before is in `gtids`. */
+  /**
+   * The server's time, such as 2026-11-21T02:30:00.123456Z. Every commit acknowledged earlier is in `gtids`.
+   */
   readonly at: string;
   readonly gtids: GtidSet;
-  /** What of it its binary logs no longer have. */
+  /** The part of `gtids` that is no longer in the binary logs. */
   readonly purged: GtidSet;
 }
 
 type Row = Readonly<Record<string, unknown>>;
 
 export interface Session {
-  /** The first row. */
+  /** Runs a statement and returns its first row. */
   readonly ask: (statement: string) => Promise<Row>;
   rows(statement: string): Promise<readonly Row[]>;
   readonly socket: Duplex;
-  /** Says goodbye first: a server logs each connection that just ends. */
+  /** Sends COM_QUIT first, because the server logs every aborted connection. */
   close(): void;
 }
 
-/** @throws Error that says why there is no primary to ask */
+/** @throws Error if the server is unreachable or is not the primary */
 export async function readCommitted(where: Where): Promise<Committed> {
   const { isClosed, ...committed } = await readServer(where);
   if (isClosed) throw new Error(`${where.source.host} leads to a server that is no primary`);
   return committed;
 }
 
-/** What any member has executed. Of a closed one it need not be committed. */
+/**
+ * Reads what any member has executed. On a read-only member (`isClosed`), this may include uncommitted
+ * transactions.
+ */
 export async function readServer(where: Where): Promise<Committed & { readonly isClosed: boolean }> {
   const { ask, socket } = await connect(where);
   try {
     const { uuid, version, at } = await ask(
       "SELECT @@server_uuid uuid, VERSION() version, DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at",
     );
-    // In this order: a commit that is acknowledged after the first answer may be missing, none before. And a
-    // server that is open at the end had not given up what it waits for when it was asked: a deposed one
-    // commits its tail, closed.
+    // The order matters. The time is read first, so every commit acknowledged before it is in the GTID set.
+    // super_read_only is read last, because a deposed primary becomes read-only before it commits its
+    // unacknowledged transactions: if the server is still writable, the set contains none of them.
     const { gtids, purged } = await ask("SELECT @@GLOBAL.gtid_executed gtids, @@GLOBAL.gtid_purged purged");
     const { closed } = await ask("SELECT @@GLOBAL.super_read_only closed");
     return {
@@ -87,15 +92,15 @@ export async function readServer(where: Where): Promise<Committed & { readonly i
   }
 }
 
-/** The binary logs of a server, by their numbers. */
+/** A server's binary log files, addressed by number. */
 export interface Logs {
-  /** The oldest that is there. */
+  /** The number of the oldest file. */
   readonly first: number;
-  /** What was logged before this one; undefined = it is not there. */
+  /** Returns the GTIDs logged before a file, or undefined if the file does not exist. */
   before(number: number): Promise<GtidSet | undefined>;
 }
 
-/** Their beginnings alone. */
+/** Gives `work` access to the headers of the server's binary log files. */
 export async function readLogs<T>(where: Where, work: (logs: Logs) => Promise<T>): Promise<T> {
   const { ask, socket } = await connect(where);
   try {
@@ -104,7 +109,7 @@ export async function readLogs<T>(where: Where, work: (logs: Logs) => Promise<T>
     const before = async (number: number): Promise<GtidSet | undefined> => {
       const file = `${base}.${String(number).padStart(digits.length, "0")}`;
       try {
-        // The second event of each.
+        // PREVIOUS_GTIDS is the second event of every file.
         const { Info: gtids } = await ask(`SHOW BINLOG EVENTS IN '${file}' LIMIT 1, 1`);
         return parseGtidSet(String(gtids));
       } catch (error) {
@@ -121,13 +126,13 @@ export async function readLogs<T>(where: Where, work: (logs: Logs) => Promise<T>
 /** `Error when executing command SHOW BINLOG EVENTS: Could not find target log`. */
 const NO_LOG = 1220;
 
-/** Of what a session has thrown. */
+/** Returns the MySQL error number from an error thrown by a source connection. */
 export function errnoIn(error: unknown): number | undefined {
   const cause = error instanceof Error ? error.cause : undefined;
   return cause instanceof Error && "errno" in cause ? Number(cause.errno) : undefined;
 }
 
-/** To the primary; where the host is everyone, to the member that is open. */
+/** Connects to the source. If its host name resolves to all members, selects the writable one. */
 export async function connect(where: Where): Promise<Session> {
   if (where.source.isEveryone !== true) return connectTo(where, where.source.host);
   const refused: string[] = [];
@@ -151,7 +156,7 @@ async function connectTo(where: Where, host: string): Promise<Session> {
   try {
     const options = { host, port: source.port, user, password, ssl, connectTimeout: connectMs };
     const connection = await createConnection(options);
-    connection.on("error", () => undefined); // Whoever uses it learns it, too.
+    connection.on("error", () => undefined); // The caller receives the same error.
     const read = async (sql: string): Promise<readonly Row[]> => {
       const asking = connection.query<RowDataPacket[]>({ sql, timeout: ANSWER_MS });
       const [rows] = await asking.catch((error: unknown) => Promise.reject(unread(host, error)));
@@ -169,21 +174,21 @@ async function connectTo(where: Where, host: string): Promise<Session> {
 }
 
 function unread(host: string, cause: unknown): Error {
-  // A host with several addresses fails with a code and no words.
+  // For a host with several addresses, the error has a code but no message.
   const reason = errorText(cause) || String((cause as NodeJS.ErrnoException).code);
   return new Error(`${host} cannot be read: ${reason}`, { cause });
 }
 
 /**
- * mysql2's types leave it out. Its own `destroy` only says that no more will be sent, and the server would go
- * on sending.
+ * Returns the socket, which mysql2's types omit. mysql2's own `destroy` only half-closes the connection, so
+ * the server would keep sending.
  */
 export const socketOf = (connection: Connection): Duplex =>
   (connection as unknown as { readonly connection: { readonly stream: Duplex } }).connection.stream;
 
 /**
- * The server's answer to the request for its binary log. mysql2 would gather each packet in memory, and an
- * event may have a gigabyte: once the request is sent, the socket is read here.
+ * A binary log stream. mysql2 buffers each packet in memory and an event can be a gigabyte long, so this
+ * class reads the socket directly once the request is sent.
  */
 export class Dump {
   private readonly chunks: AsyncIterator<Buffer>;
@@ -191,19 +196,19 @@ export class Dump {
 
   private constructor(
     private readonly socket: Duplex,
-    /** The server's. */
+    /** The server's UUID. */
     readonly uuid: string,
     private readonly reader: EventReader,
   ) {
     this.chunks = socket[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   }
 
-  /** Asks for all that is not in `known`, from whatever file, and without end. */
+  /** Streams, indefinitely, every transaction that is not in `known`. */
   static async begin(where: Where, known: GtidSet): Promise<Dump> {
     return Dump.over(await connect(where), dumpCommand(known, SERVER_ID));
   }
 
-  /** The session is its own from then on. `identity`: what tells the server from others. */
+  /** Takes ownership of the connection. `identity` is an SQL expression that identifies the server. */
   static async over(
     { ask, socket }: Pick<Session, "ask" | "socket">,
     command: Buffer,
@@ -227,7 +232,8 @@ export class Dump {
   }
 
   /**
-   * What the server sends next; nothing when the time is up. @throws Refused; Error when the server is gone
+   * Returns the next chunks, or an empty list if none arrives within `withinMs`.
+   * @throws BinlogStreamError if the server sends an error, or Error if the connection is lost
    */
   async read(withinMs: number): Promise<readonly Sent[]> {
     this.next ??= { chunk: this.chunks.next(), since: performance.now() };
@@ -249,7 +255,7 @@ export class Dump {
   }
 }
 
-/** @returns undefined when the time is up; the work goes on */
+/** @returns undefined on timeout, without cancelling the work */
 async function within<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<undefined>((resolve) => {

@@ -1,6 +1,6 @@
 /**
- * What the primary has sent since the last piece, in a file that nobody else can read: whole transactions,
- * and perhaps the beginning of one that is on its way.
+ * Buffers what the primary has sent since the last segment in an encrypted file: complete transactions,
+ * possibly followed by the start of one that is still arriving.
  */
 import { createReadStream } from "node:fs";
 import { open, rename, rm, type FileHandle } from "node:fs/promises";
@@ -13,17 +13,17 @@ import { passingKey } from "./passingKey";
 
 export interface Transaction {
   readonly gtid: string;
-  /** The first byte of the file behind it. */
+  /** The file offset just after the transaction. */
   readonly end: number;
-  /** Microseconds since 1970. */
+  /** The commit time in microseconds since the Unix epoch. */
   readonly committed: number;
-  /** The event that says how to read it: the same object as long as nothing has changed. */
+  /** The format description event. Transactions share one object until the format changes. */
   readonly description: Buffer;
 }
 
 /**
- * What may become a piece: the first transactions that are committed. It ends at one that is not, since the
- * order of the log is kept, and where the format changes. Pure.
+ * Selects the transactions for the next segment. To preserve log order, it stops at the first uncommitted
+ * transaction. It also stops at a format change.
  */
 export function pieceOf(transactions: readonly Transaction[], committed: GtidSet): readonly Transaction[] {
   const format = transactions[0]?.description;
@@ -33,7 +33,7 @@ export function pieceOf(transactions: readonly Transaction[], committed: GtidSet
   return end < 0 ? transactions : transactions.slice(0, end);
 }
 
-/** Their set. Neighbours are joined first: there may be hundreds of thousands. */
+/** Merges consecutive GTIDs before parsing, because there may be hundreds of thousands. */
 export function gtidsOf(transactions: readonly Transaction[]): GtidSet {
   const runs: { readonly source: string; readonly first: number; last: number }[] = [];
   for (const { gtid } of transactions) {
@@ -46,22 +46,22 @@ export function gtidsOf(transactions: readonly Transaction[]): GtidSet {
   return parseGtidSet(runs.map(({ source, first, last }) => `${source}:${first}-${last}`).join(","));
 }
 
-/** As 2026-11-21T02:30:00.123456Z. */
+/** Returns a time such as 2026-11-21T02:30:00.123456Z. */
 export function timeOf(micros: number): string {
   const seconds = new Date(Math.floor(micros / 1e6) * 1_000).toISOString().slice(0, 19);
   return `${seconds}.${String(micros % 1e6).padStart(6, "0")}Z`;
 }
 
 export class Spool {
-  /** Whole ones, in the order of the log. */
+  /** The complete transactions, in log order. */
   transactions: Transaction[] = [];
-  /** Of what comes next. */
+  /** The format description that applies to the next transaction. */
   description: Buffer | undefined;
-  /** Of the file: with what has come of a transaction that is not whole. */
+  /** The size of the file, including an incomplete last transaction. */
   bytes = 0;
   private coming: Transaction | undefined;
   private readonly cipherFrom = passingKey();
-  /** Before the first byte of the file. */
+  /** The number of bytes removed from the start of the file so far. */
   private dropped = 0;
 
   private constructor(
@@ -74,12 +74,12 @@ export class Spool {
     return new Spool(path, await open(path, "w"));
   }
 
-  /** Of the whole transactions. */
+  /** The size of the complete transactions. */
   get wholeBytes(): number {
     return this.transactions.at(-1)?.end ?? 0;
   }
 
-  /** @throws Error when there is no room, or the events do not follow each other as they must */
+  /** @throws Error if the disk is full or the events are out of sequence */
   async append(sent: readonly Sent[]): Promise<void> {
     const cipher = this.cipherFrom(this.dropped + this.bytes);
     const data = sent.flatMap((one) => this.take(one) ?? []).map((bytes) => cipher.update(bytes));
@@ -121,7 +121,7 @@ export class Spool {
     this.coming = { gtid, committed, description, end: this.bytes + bytes };
   }
 
-  /** The bytes of the first transactions, up to `end`. */
+  /** Reads the file up to the offset `end`. */
   async *read(end: number): AsyncGenerator<Buffer> {
     if (end === 0) return;
     const cipher = this.cipherFrom(this.dropped);
@@ -129,7 +129,7 @@ export class Spool {
       yield cipher.update(chunk as Buffer);
   }
 
-  /** The first transactions are stored: forgets so many, and makes room. */
+  /** Removes the first `count` transactions after they have been stored, and frees their disk space. */
   async drop(count: number): Promise<void> {
     const cut = this.transactions[count - 1]?.end;
     if (cut === undefined) return;
@@ -145,8 +145,8 @@ export class Spool {
   }
 
   /**
-   * What begins at this byte, in a file of its own. @throws Error when there is no room for both; then it
-   * takes none
+   * Copies everything from `start` onwards to a new file.
+   * @throws Error, after deleting the new file, if the disk has no space for both
    */
   private async rest(start: number): Promise<FileHandle> {
     const path = restOf(this.path);
@@ -172,9 +172,9 @@ export class Spool {
 const restOf = (path: string): string => `${path}.rest`;
 
 /**
- * A disk that becomes full takes the first bytes and reports no error: the transactions would be stored
- * without their end.
- * @throws Error then
+ * A disk that fills up accepts part of a write without reporting an error, which would truncate archived
+ * transactions.
+ * @throws Error on a short write
  */
 export async function writeWhole(file: Pick<FileHandle, "writev">, data: readonly Buffer[]): Promise<void> {
   const bytes = data.reduce((sum, { length }) => sum + length, 0);

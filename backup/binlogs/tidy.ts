@@ -1,4 +1,4 @@
-/** Takes away what no moment of the window needs, and what killed writers have left. */
+/** Deletes segments that the recovery window does not need, and the leftovers of killed archivers. */
 import { pieceNumber, type ArchivedPiece } from "../../api/wire/archive";
 import { containsGtid, parseGtidSet } from "../../api/mysql/gtid";
 import { beganAfter, type Base } from "../../api/plan/retention";
@@ -7,7 +7,7 @@ import { numbersIn, type Pieces } from "./pieces";
 import { knownBefore, outlineOf, type ArchiveProgress } from "./archiveProgress";
 
 /**
- * @param base the oldest backup that the window needs: it leads to every piece that stays. Absent = all stay
+ * @param base the oldest backup that the window needs. Segments after it are kept. Without it, all are kept.
  */
 export async function tidyUp(
   pieces: Pieces,
@@ -17,7 +17,7 @@ export async function tidyUp(
   const objects = await pieces.list();
   const from = base && (await firstNeeded((number) => pieces.read(number), standing, base));
   const { manifests, data } = goneOf(objects, from ?? 0);
-  // What is left of a piece without its manifest is none, and goes the next time.
+  // Manifests go first. If pruning is interrupted, the orphaned data is ignored and is deleted next time.
   await pieces.remove(manifests);
   await pieces.remove(data);
   await pieces.remove(await pieces.marks.former());
@@ -28,8 +28,8 @@ export async function tidyUp(
 }
 
 /**
- * The number of the first piece after the backup. Asks for few of them: whatever was committed before a piece
- * was committed before the next, too, but for where the history began anew, and that is a gap.
+ * Returns the number of the first segment after the backup. A binary search works because the previous GTIDs
+ * only grow from one segment to the next, except where the history restarts, which is recorded as a gap.
  */
 export async function firstNeeded(
   read: (number: number) => Promise<ArchivedPiece | undefined>,
@@ -59,8 +59,7 @@ const numberOf = (name: string): number | undefined => {
 };
 
 /**
- * All that belongs to a piece below `from`, and data below the first piece: their manifest has gone before
- * them. Pure.
+ * Selects all objects of segments before `from`, and older data objects whose manifest is already deleted.
  */
 export function goneOf(
   objects: readonly StoredObject[],
@@ -74,7 +73,7 @@ export function goneOf(
   };
 }
 
-/** Pieces whose data are there more than once: a writer was killed, or another one was quicker. Pure. */
+/** Finds segments with several data objects, which are left by an archiver that was killed or lost a race. */
 export function rivalsIn(
   objects: readonly StoredObject[],
   from: number,

@@ -1,4 +1,4 @@
-/** Which transactions without effect belong to data, by a binary log that mysqld 9.7.4 has written. */
+/** Tests which no-op transactions belong to a snapshot, using a binary log from mysqld 9.7.4. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -10,9 +10,9 @@ import { beforeLastLog, ineffectiveBefore } from "./withoutEffect";
 const SERVER = "d5ed638b-fe6f-11f1-9414-02fc00000001";
 const OTHER = "11111111-1111-4111-8111-111111111111";
 /**
- * What InnoDB named after a crash, of 23 transactions and two empty ones of another server. The others are
- * DROP TABLE, USER and VIEW IF EXISTS, CREATE TABLE, DATABASE and USER IF NOT EXISTS, FLUSH, ANALYZE,
- * OPTIMIZE and a second GRANT.
+ * The GTIDs that InnoDB had recorded after a crash, out of 23 transactions and two empty ones from another
+ * server. The rest are DROP TABLE, USER and VIEW IF EXISTS, CREATE TABLE, DATABASE and USER IF NOT EXISTS,
+ * FLUSH, ANALYZE, OPTIMIZE and a repeated GRANT.
  */
 const NAMED = "1-3:5:7:9:13-14:19:21-23";
 const FILE = readFileSync(join(__dirname, "testdata/ineffective.000001"));
@@ -21,26 +21,26 @@ const own = (numbers: string) => parseGtidSet(`${SERVER}:${numbers}`);
 const text = (set: ReturnType<typeof own>): string =>
   formatGtidSet(set).replace(SERVER, "own").replace(OTHER, "other");
 
-/** As the server sends them to one who knows these. */
+/** Yields what the server would send to a reader that already has `known`. */
 async function* sentBut(known: ReturnType<typeof own>, size = 50): AsyncGenerator<Buffer> {
   for await (const { gtid, offset, end } of transactionsOf(Readable.from([FILE])))
     if (!hasGtid(known, gtid))
       for (let at = offset; at < end; at += size) yield FILE.subarray(at, Math.min(end, at + size));
 }
 
-describe("without effect, and before the end of the data", () => {
+describe("no-op transactions in a snapshot", () => {
   test.each([
     { held: NAMED, end: "23", found: "other:1-2,own:4:6:8:10-12:15-18:20" },
     { held: "1-3:5:7:9", end: "9", found: "own:4:6:8" },
     { held: "1-3", end: "3", found: "" },
-  ])("of $held: $found", async ({ held, end, found }) => {
+  ])("finds $found when InnoDB recorded $held", async ({ held, end, found }) => {
     for (const size of [1, 50, 10_000]) {
       const known = subtractGtid(own(held), own(end));
       expect(text(await ineffectiveBefore(own(end), sentBut(known, size)))).toBe(found);
     }
   });
 
-  test("rows that the data lack are no such thing", async () => {
+  test("rejects a snapshot that is missing a transaction with row changes", async () => {
     const known = own("1-3:7");
     await expect(ineffectiveBefore(own("9"), sentBut(known))).rejects.toThrow(
       `the snapshot lacks ${SERVER}:5,`,
@@ -48,8 +48,8 @@ describe("without effect, and before the end of the data", () => {
   });
 });
 
-describe("the log with the last of the data", () => {
-  /** By number, from 7 on: what was logged before each. */
+describe("binary log file with a snapshot's last transaction", () => {
+  /** Builds files numbered from 7, given the previous GTIDs of each. */
   const logs = (...before: readonly string[]) => ({
     first: 7,
     before: (number: number) => Promise.resolve(before[number - 7]).then((gtids) => gtids && own(gtids)),
@@ -76,7 +76,7 @@ describe("the log with the last of the data", () => {
     expect(text(await beforeLastLog(all, own(held)))).toBe(before);
   });
 
-  test("that is gone", async () => {
+  test("throws when the file has been purged", async () => {
     const gone = beforeLastLog(logs("1-20"), own("1-3:5"));
     await expect(gone).rejects.toThrow(`do not name ${SERVER}:4:6-20. Make another backup`);
   });

@@ -1,8 +1,8 @@
 /**
- * Transactions that change nothing in InnoDB, such as DROP USER IF EXISTS of nobody. Until the next
- * rotation mysqld keeps their GTIDs in the binary log alone, so data without their logs do not name them
- * (docs/adr/0019). A member that has gone on since still has the logs, and InnoDB commits in their order:
- * what lies before the last transaction of the data belongs to them.
+ * Finds transactions that change nothing in InnoDB, such as DROP USER IF EXISTS for an unknown user. Until
+ * the next rotation, mysqld records their GTIDs only in the binary log, so a data directory without its logs
+ * omits them (docs/adr/0019). The source member still has the logs, and InnoDB commits in log order, so
+ * everything before the data's last transaction belongs to the data.
  */
 import { EVENT, eventHeader, HEADER_BYTES, transactionHead } from "../../api/mysql/binlog";
 import {
@@ -19,8 +19,9 @@ import { ByteReader } from "./byteReader";
 import { Dump, readLogs, type Logs, type Where } from "./source";
 
 /**
- * All transactions that the data are the outcome of. `held`: those that InnoDB names. @throws Error when
- * the binary logs of the member do not tell it
+ * Completes `held`, the GTIDs that InnoDB has recorded, with the no-op transactions that belong to the same
+ * data.
+ * @throws Error if the member's binary logs are not sufficient to determine them
  */
 export async function withIneffective(where: Where, held: GtidSet): Promise<GtidSet> {
   const before = await readLogs(where, (logs) => beforeLastLog(logs, held));
@@ -35,7 +36,7 @@ export async function withIneffective(where: Where, held: GtidSet): Promise<Gtid
   }
 }
 
-/** What was logged before the log with the last transaction of `held`. */
+/** Returns the GTIDs logged before the file that contains the last transaction of `held`. */
 export async function beforeLastLog(logs: Logs, held: GtidSet): Promise<GtidSet> {
   const { first } = logs;
   const purged = (await logs.before(first)) ?? EMPTY;
@@ -46,7 +47,7 @@ export async function beforeLastLog(logs: Logs, held: GtidSet): Promise<GtidSet>
       `the binary logs of the time of the snapshot are gone, and its data do not name ${rest}. Make another backup`,
     );
   }
-  // Each log begins with more than the one before.
+  // An exponential search works because the previous GTIDs grow from one file to the next.
   let found = { number: first, before: purged };
   for (let step = 1; step >= 1;) {
     const number = found.number + step;
@@ -58,7 +59,7 @@ export async function beforeLastLog(logs: Logs, held: GtidSet): Promise<GtidSet>
   return found.before;
 }
 
-/** One of them is the last in the order of the log. */
+/** Returns the highest GTID of each source. One of them is the set's last transaction in log order. */
 export const lastOfEach = (set: GtidSet): GtidSet =>
   new Map(
     [...set].map(([source, intervals]) => [source, intervals.slice(-1).map(([, last]) => [last, last])]),
@@ -67,7 +68,7 @@ export const lastOfEach = (set: GtidSet): GtidSet =>
 const LOOK_MS = 500;
 const SILENT_MS = 60_000;
 
-/** Their bytes alone. */
+/** Yields the bytes of transactions, without format description events. */
 export async function* transactionsFrom(dump: Dump): AsyncGenerator<Buffer> {
   for (let since = performance.now(); ;) {
     const sent = await dump.read(LOOK_MS);
@@ -80,12 +81,12 @@ export async function* transactionsFrom(dump: Dump): AsyncGenerator<Buffer> {
   }
 }
 
-/** An event with a statement, or with BEGIN or COMMIT. */
+/** The type of an event that holds a statement, BEGIN or COMMIT. */
 const STATEMENT = 2;
 
 /**
- * Those that come before the last of `ends`. @throws Error for one with rows: then the data are not what
- * the log has made
+ * Returns the GTIDs of the other transactions that precede the last of `ends`.
+ * @throws Error if one of them changes rows, because the data then does not match the log
  */
 export async function ineffectiveBefore(
   ends: GtidSet,

@@ -20,21 +20,21 @@ const MANIFEST_1: Manifest = {
   ],
 };
 
-describe("layout", () => {
-  test("a backup's path says when it began, and of which cluster and object it is", () =>
+describe("store layout", () => {
+  test("a backup's path contains the cluster ID, start time and MySQLBackup UID", () =>
     expect(PATH).toBe(`${UUID}/base/20261221T023000Z-0f1e2d3c`));
 
-  test("only what has a manifest is a backup", () => {
+  test("lists only folders with a manifest as backups", () => {
     const keys = ["b/data.0000.tar.zst", "a/manifest.json", "a/data.0000.tar.zst", "c/x/manifest.json"];
     expect(backupsAmong([...keys, "manifest.json", "d/old-manifest.json"])).toEqual(["a", "c/x"]);
   });
 
-  test("parts sort as they follow each other", () => {
+  test("part names sort in numerical order", () => {
     const names = Array.from({ length: 1_200 }, (_, at) => partName(at));
     expect([...names].sort()).toEqual(names);
   });
 
-  test("what is missing or cut short is named", () => {
+  test("reports missing and truncated parts", () => {
     const stored = (bytes: readonly number[]) =>
       bytes.map((each, at) => ({ key: keyOf(PATH, partName(at)), bytes: each }));
     expect(missingOf(PATH, MANIFEST_1, stored([20, 10]))).toEqual([]);
@@ -45,8 +45,8 @@ describe("layout", () => {
   });
 });
 
-describe("manifest", () => {
-  test("is read as it was written", () =>
+describe("backup manifest", () => {
+  test("round-trips through formatting and parsing", () =>
     expect(parseManifest(PATH, formatManifest(MANIFEST_1))).toEqual(MANIFEST_1));
 
   test.each<[string, object | string, RegExp]>([
@@ -69,7 +69,7 @@ describe("manifest", () => {
     ["a part elsewhere", { parts: [{ name: "../x", bytes: 1, sha256 }] }, /names \.\.\/x where/],
     ["a foreign cipher", { encrypted: { cipher: "rot13" } }, /in "encrypted", expected cipher/],
     ["a time that is none", { begunAt: "yesterday" }, /in "begunAt", expected a time/],
-  ])("%s is refused with the reason", (_, change, reason) => {
+  ])("rejects %s and gives the reason", (_, change, reason) => {
     const text = typeof change === "string" ? change : JSON.stringify({ ...MANIFEST_1, ...change });
     expect(() => parseManifest("x", text)).toThrow(reason);
   });
@@ -81,7 +81,7 @@ describe("manifest", () => {
     { innodb_page_size: "32768" },
     { innodb_data_file_path: "ibdata1:50M;more/ibdata2:1G:autoextend:max:10G" },
     { innodb_data_file_path: "ibdata1:12582912:autoextend" },
-  ])("the options that data need are read: %j", (options) =>
+  ])("accepts the data format options %j", (options) =>
     expect(parseManifest("x", withOptions(options)).options).toEqual(options),
   );
 
@@ -95,26 +95,26 @@ describe("manifest", () => {
     ["innodb_data_file_path", "/etc/passwd:12M"],
     ["innodb_data_file_path", "ibdata1:12M;a/../../b:12M"],
     ["innodb_data_file_path", 12],
-  ])("any other is refused by its name: %s=%s", (name, value) =>
+  ])("rejects the option %s=%s and names it", (name, value) =>
     expect(() => parseManifest("x", withOptions({ [name]: value }))).toThrow(
       new RegExp(`option "?${name}"? of mysqld.*restore another backup`),
     ),
   );
 });
 
-describe("encryption", () => {
+describe("backup encryption", () => {
   const [key, other] = [parseKey(`${"ab".repeat(32)}\n`), parseKey("cd".repeat(32))];
   const secret = sealed(MANIFEST_1, key);
 
-  test("a key that is none is refused, and not repeated in the message", () => {
+  test("rejects an invalid key without quoting it", () => {
     expect(() => parseKey("swordfish")).toThrow("64 hexadecimal digits; got 9 characters");
     expect(() => parseKey("swordfish")).not.toThrow(/swordfish/);
   });
 
-  test("the right key opens a manifest that was written and read again", () =>
+  test("verifies a stored manifest with the correct key", () =>
     expect(() => assertKey(PATH, parseManifest(PATH, formatManifest(secret)), key)).not.toThrow());
 
-  test("another key, none, and one too many are told apart", () => {
+  test("distinguishes a wrong key, a missing key and an unexpected key", () => {
     expect(() => assertKey("x", secret, other)).toThrow(`encrypted with key ${keyIdOf(key)}; got key`);
     expect(() => assertKey("x", secret, undefined)).toThrow("no key was given");
     expect(() => assertKey("x", MANIFEST_1, key)).toThrow("x is not encrypted");
@@ -124,11 +124,11 @@ describe("encryption", () => {
     ["a part's digest", { parts: MANIFEST_1.parts.map((part) => ({ ...part, sha256: "0".repeat(64) })) }],
     ["the end left out", { parts: MANIFEST_1.parts.slice(0, 1) }],
     ["other GTIDs", { gtids: "" }],
-  ])("%s: a change is found out", (_, change) =>
+  ])("detects %s in a signed manifest", (_, change) =>
     expect(() => assertKey("x", { ...secret, ...change }, key)).toThrow("was changed after it was written"),
   );
 
-  test("a backup that was copied over another one is told, whatever both are", () => {
+  test("detects a backup that was copied over another backup", () => {
     const placed = sealed({ ...MANIFEST_1, path: PATH }, key);
     const newer = backupPath(UUID, new Date("2026-12-22T02:30:00Z"), "1f1e2d3c-aaaa");
     for (const prefixed of [PATH, `team/shop/${PATH}`, PATH.slice(UUID.length + 1)])
@@ -155,12 +155,12 @@ describe("encryption", () => {
     ],
     ["over another cluster's", PATH.replace("aaaaaaaa", "bbbbbbbb"), `is a backup of cluster ${UUID}`],
     ["over a newer one", PATH.replace("1221T", "1222T"), "is an older backup, of 2026-12-21T02:30:00Z"],
-  ])("one that does not say where it was stored: %s", (_, at, said) =>
+  ])("checks the location of a backup that records no path: %s", (_, at, said) =>
     expect(foreignAt(at, MANIFEST_1)).toBe(said),
   );
 });
 
-describe("what a server can take", () => {
+describe("restore compatibility", () => {
   const of = { version: "9.7.4", dataBytes: 2 ** 30 };
   const free = 2 ** 31;
   test.each([
@@ -173,13 +173,13 @@ describe("what a server can take", () => {
       { version: "9.7.4", freeBytes: 2 ** 30 },
       /needs 1.06 GiB, and the volume has 1.00 GiB free/,
     ],
-  ])("%s", (_, server, reason) => {
+  ])("checks a target server with %s", (_, server, reason) => {
     const said = unsuitable("x", of, server);
     if (reason === undefined) expect(said).toBeUndefined();
     else expect(said).toMatch(reason);
   });
 
-  test("data of 8.0 go to the next series, and not over it", () => {
+  test("allows restoring an 8.0 backup to the next series but not beyond it", () => {
     const said = (version: string) =>
       unsuitable("x", { ...of, version: "8.0.33" }, { version, freeBytes: free });
     expect(["8.0.33", "8.4.2", "9.7.4"].map(said)).toEqual([

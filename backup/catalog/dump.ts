@@ -1,17 +1,16 @@
-/** What a dump says of itself, and the names of its objects. Pure. */
+/** Pure functions for the manifest and object names of a logical backup. */
 import { createHash } from "node:crypto";
 import type { BackupPart, DumpFile, DumpManifest } from "../../api/wire/backups";
 import { badManifest, isFields, isText, jsonIn, readFields } from "./manifest";
 
 type What = Pick<DumpFile, "holds" | "database">;
 
-/** Of the text alone: as much of a database's name as every store and every shell takes. */
+/** Characters in a database name that some store or shell does not accept. */
 const SAFE = /[^A-Za-z0-9_-]/g;
 
 /**
- * `databases/shop.0000.sql.zst`. Parts of one file sort as they follow each other, and the folder holds
- * databases alone, so that `cat` finds what belongs together. A name that is written otherwise gets a digest:
- * no two are the same.
+ * Returns a name such as `databases/shop.0000.sql.zst`. Parts sort in order and the folder holds only
+ * databases, so `cat` can join a file's parts. A sanitised database name gets a digest to keep it unique.
  */
 export function dumpPartName({ holds, database = "" }: What, number: number): string {
   const end = `.${String(number).padStart(4, "0")}.sql.zst`;
@@ -21,17 +20,20 @@ export function dumpPartName({ holds, database = "" }: What, number: number): st
   return `databases/${readable === database ? database : `${readable}~${digest}`}${end}`;
 }
 
-/** As a person calls it. */
+/** Names a dump file in messages. */
 export const dumpFileTitle = ({ holds, database = "" }: What): string =>
   holds === "database" ? `database ${database}` : holds;
 
-/** Whether this manifest is of a dump, and not of a copy. */
+/** Checks whether a manifest describes a logical backup rather than a physical one. */
 export function isDump(text: string): boolean {
   const parsed = jsonIn(text);
   return isFields(parsed) && parsed["files"] !== undefined;
 }
 
-/** @param path the backup's, for the message. @throws BadManifest naming what is wrong */
+/**
+ * @param path the backup's path, for error messages
+ * @throws InvalidManifestError
+ */
 export function parseDump(path: string, text: string): DumpManifest {
   const manifest = readFields(path, text, 2) as unknown as DumpManifest;
   const { files, parts, administrators, lostDefiners } = manifest;
@@ -55,7 +57,6 @@ function isFile(value: unknown): value is DumpFile {
     : ["accounts", "structure", "grants"].includes(String(holds));
 }
 
-/** The parts of one file. */
 export function partsOf({ parts }: DumpManifest, file: DumpFile): BackupPart[] {
   const names = new Set(file.parts);
   return parts.filter(({ name }) => names.has(name));

@@ -9,17 +9,14 @@ import { sortedJson } from "../../api/kinds/sortedJson";
 import type { Manifest } from "../../api/wire/backups";
 import { foreignAt, type Placed } from "./place";
 
-/**
- * What says of itself that it is encrypted: the manifest of a backup, a piece of the archive, how far that
- * is.
- */
+/** An object that can be signed: a backup manifest, a segment manifest or an archive checkpoint. */
 type Sealed = Pick<Manifest, "encrypted"> & Placed;
 
 export const CIPHER = "aes-256-ctr";
 
 export class BadKey extends Error {}
 
-/** The key of a file's text. @throws BadKey when it is none */
+/** Parses the contents of a key file. @throws BackupKeyError if the key is invalid */
 export function parseKey(text: string): Buffer {
   const digits = text.trim();
   if (!/^[0-9a-fA-F]{64}$/.test(digits))
@@ -29,24 +26,24 @@ export function parseKey(text: string): Buffer {
   return Buffer.from(digits, "hex");
 }
 
-/** From the file that a Job is told of; without one nothing is encrypted. @throws BadKey */
+/** Reads the Job's key file. Without a file, nothing is encrypted. @throws BackupKeyError */
 export const readKey = async (file: string | undefined): Promise<Buffer | undefined> =>
   file === undefined ? undefined : parseKey(await readFile(file, "utf8"));
 
 const code = (key: Buffer, text: string): Buffer => createHmac("sha256", key).update(text).digest();
 
-/** Tells one key from another, and nothing of either. */
+/** Identifies a key without revealing anything about it. */
 export const keyIdOf = (key: Buffer): string => code(key, "porpoise backup key").toString("hex").slice(0, 16);
 
-/** The manifest of an encrypted backup, with its proof. It is to have its `path`. */
+/** Adds the key ID and MAC to a manifest, whose `path` should already be set. */
 export function sealed<T extends Sealed>(manifest: T, key: Buffer): T {
   const encrypted = { cipher: CIPHER, keyId: keyIdOf(key) } as const;
   return { ...manifest, encrypted: { ...encrypted, mac: macOf(manifest, key) } };
 }
 
 /**
- * Checks that this key opens the backup, or that it needs none. @throws BadKey naming which is needed;
- * Error when the manifest was changed
+ * Checks that the key matches the backup, or that the backup is unencrypted if there is no key.
+ * @throws BackupKeyError for a wrong key or path, or Error if the manifest was modified
  */
 export function assertKey(path: string, manifest: Sealed, key: Buffer | undefined): void {
   const { encrypted } = manifest;
@@ -70,7 +67,7 @@ export function assertKey(path: string, manifest: Sealed, key: Buffer | undefine
     );
 }
 
-/** Whether this key has sealed it. Of what another key has sealed nothing can be said. */
+/** Checks whether the manifest names this key. A manifest signed with another key cannot be verified. */
 export const isOfKey = ({ encrypted }: Sealed, key: Buffer | undefined): boolean =>
   key !== undefined && encrypted?.keyId === keyIdOf(key);
 

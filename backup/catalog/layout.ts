@@ -1,29 +1,29 @@
-/** Where a backup's objects lie in a store. Pure. */
+/** Pure functions for the layout of backups in a store. */
 import type { BackupPart } from "../../api/wire/backups";
 
 export const MANIFEST = "manifest.json";
 
-/** Names sort as the parts follow each other: `cat data.*` is the whole archive. */
+/** Part names sort in order, so `cat data.*` produces the complete archive. */
 export const partName = (number: number): string => `data.${String(number).padStart(4, "0")}.tar.zst`;
 
 export const keyOf = (path: string, name: string): string => `${path}/${name}`;
 
-/** The paths of all backups among these keys: of what has no manifest nothing can be restored. */
+/** Returns the paths that have a manifest. A backup without one cannot be restored. */
 export function backupsAmong(keys: readonly string[]): string[] {
   const end = `/${MANIFEST}`;
   return keys.flatMap((key) => (key.endsWith(end) ? [key.slice(0, -end.length)] : [])).sort();
 }
 
-/** The folder of the cluster that the backup at this path is of. Such a folder is its own. */
+/** Returns the cluster folder that contains a backup. Given a cluster folder, returns that folder. */
 export const clusterFolder = (path: string): string => path.replace(/\/(base|snapshot)(\/.*)?$|\/$/, "");
 
-/** Whether it is the path of one backup, and not the folder of a cluster. */
+/** Checks whether a path names one backup rather than a cluster folder. */
 export const isOfOne = (path: string): boolean => /\/(base|snapshot)\//.test(path);
 
-/** Folders of a cluster with backups that a moment can be reached from. */
+/** The folders whose backups can be the base of a point-in-time recovery. */
 export const BASES = ["base", "snapshot"] as const;
 
-/** Oldest first: the names of their own folders begin with the time. */
+/** Sorts oldest first, using the timestamp at the start of each backup's folder name. */
 export const byAge = (paths: readonly string[]): string[] => {
   const nameOf = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
   return [...paths].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
@@ -34,7 +34,7 @@ interface Stored {
   readonly bytes: number;
 }
 
-/** What of a backup is not in the store as its manifest says, in sentences. */
+/** Returns a message for each part that is missing from the store or has the wrong size. */
 export function missingOf(
   path: string,
   { parts }: { readonly parts: readonly BackupPart[] },

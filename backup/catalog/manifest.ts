@@ -1,4 +1,4 @@
-/** `manifest.json`: what a backup says of itself. Pure. */
+/** Formats, parses and validates a backup's `manifest.json`, without I/O. */
 import type { BackupPart, DumpManifest, Manifest } from "../../api/wire/backups";
 import { isGtids } from "../../api/mysql/gtid";
 import { partName } from "./layout";
@@ -9,7 +9,10 @@ export class BadManifest extends Error {}
 export const formatManifest = (manifest: Manifest | DumpManifest): string =>
   `${JSON.stringify(manifest, undefined, 1)}\n`;
 
-/** @param path the backup's, for the message. @throws BadManifest naming what is wrong */
+/**
+ * @param path the backup's path, for error messages
+ * @throws InvalidManifestError
+ */
 export function parseManifest(path: string, text: string): Manifest {
   const manifest = readFields(path, text, isOfSnapshot(text) ? 3 : 1) as unknown as Manifest;
   if (manifest.format === 3) return ofSnapshot(path, manifest);
@@ -19,7 +22,7 @@ export function parseManifest(path: string, text: string): Manifest {
   return manifest;
 }
 
-/** Its data are where the cluster's volumes are. */
+/** A snapshot backup keeps its data in a VolumeSnapshot, not in the store. */
 function isOfSnapshot(text: string): boolean {
   const parsed = jsonIn(text);
   return isFields(parsed) && parsed["snapshot"] !== undefined;
@@ -34,7 +37,7 @@ function ofSnapshot(path: string, manifest: Manifest): Manifest {
 export const badManifest = (path: string, what: string): BadManifest =>
   new BadManifest(`the manifest of ${path} ${what}`);
 
-/** What all formats have. @throws BadManifest */
+/** Validates the fields that all manifest formats share. @throws InvalidManifestError */
 export function readFields(path: string, text: string, format: number): Fields {
   const wrong = (what: string): BadManifest => badManifest(path, what);
   const parsed = jsonIn(text);
@@ -59,8 +62,8 @@ export function readFields(path: string, text: string, format: number): Fields {
 }
 
 /**
- * undefined = it is none. JavaScript's own error would quote the text, which may be of a file that was put
- * there to be read.
+ * Returns undefined for invalid JSON. JavaScript's own error would quote the text, and so could leak a file
+ * that an attacker substituted for the manifest.
  */
 export function jsonIn(text: string): unknown {
   try {

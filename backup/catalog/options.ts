@@ -1,16 +1,15 @@
 /**
- * What a manifest may have mysqld started with. Whoever can write to a store can change the manifest of a
- * backup that is not encrypted: any other option would let him load a library, or run statements, in the Job
- * that restores it. Pure.
+ * The mysqld options that a manifest may set. Anyone with write access to a store can edit the manifest of an
+ * unencrypted backup, and other options would let them load a library or run statements in the restore Job.
  */
 
-/** Of the form of the data: a mysqld with another value does not open them. */
+/** Options that define the on-disk format. mysqld cannot open the data with different values. */
 export type DataOption = "lower_case_table_names" | "innodb_page_size" | "innodb_data_file_path";
 
 /** `ibdata1:12M:autoextend:max:10G` */
 const DATA_FILE = /^[^:;]+:\d+[KMG]?(:autoextend(:max:\d+[KMG]?)?)?$/i;
 
-/** Of a list of files below the data directory. */
+/** Checks that every listed file is inside the data directory. */
 const areDataFiles = (value: string): boolean =>
   value
     .split(";")
@@ -22,10 +21,7 @@ const IS_VALUE: Readonly<Record<DataOption, (value: string) => boolean>> = {
   innodb_data_file_path: areDataFiles,
 };
 
-/**
- * What is wrong with the options of a manifest, as the rest of a sentence that begins with it; undefined =
- * nothing.
- */
+/** Describes the first invalid option, or returns undefined if all are valid. */
 export function wrongOption(options: Readonly<Record<string, unknown>>): string | undefined {
   for (const [name, value] of Object.entries(options)) {
     if (!Object.hasOwn(IS_VALUE, name))

@@ -1,4 +1,4 @@
-/** `<number>.json` and `reached.json` as the archive has them. Pure. */
+/** Parses an archive's segment manifests (`<number>.json`) and checkpoints (`reached.json`). */
 import { pieceNumber, type ArchivedPiece, type ArchiveReached } from "../../api/wire/archive";
 import { isGtids } from "../../api/mysql/gtid";
 import { isCommitStamp, isEncryption, isFields, isPart, isPath, isTime, jsonIn, NO_JSON } from "./manifest";
@@ -13,7 +13,10 @@ const SEAL: readonly Check[] = [
 const isTimeline = (value: unknown): boolean =>
   value === undefined || (isFields(value) && Number.isSafeInteger(value["id"]) && isTime(value["startedAt"]));
 
-/** @param name of the object, for the message. @throws Error naming what is wrong */
+/**
+ * @param name the object's name, for error messages
+ * @throws Error if the manifest is invalid
+ */
 export function parsePiece(name: string, text: string): ArchivedPiece {
   const fields = read(name, text, [
     ["number", (value) => typeof value === "number" && name.endsWith(`${pieceNumber(value)}.json`)],

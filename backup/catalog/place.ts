@@ -1,9 +1,9 @@
 /**
- * What is encrypted says where it was stored, and its code proves that: an older backup, or another
- * cluster's, that somebody copies over a newer one is told from it. Pure.
+ * An encrypted object records its path under its MAC. This detects an older backup, or another cluster's,
+ * that was copied over a newer one.
  */
 
-/** `path` is absent where it was not written; then a backup's path can be compared with what else it says. */
+/** If the manifest has no `path`, its cluster ID and start time are compared with its location instead. */
 export interface Placed {
   readonly path?: string;
   readonly clusterId?: string;
@@ -11,19 +11,18 @@ export interface Placed {
 }
 
 /**
- * As `backupPath` makes it (api/wire/backups.ts): the cluster's id, and when the controller chose the path.
+ * Matches a generated backup path (api/wire/backups.ts): the cluster ID and the time at which the controller
+ * chose the path.
  */
 const OF_BACKUP = /(?:^|\/)([0-9a-f-]{36})\/(?:base|dump)\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-/;
-/** A Job begins after its path was chosen; clocks of nodes may differ. */
+/** A Job starts after its path is chosen, but node clocks may differ. */
 const CLOCKS_MS = 3_600_000;
 
-/** Whoever restores may reach the store by a longer or a shorter prefix. */
+/** A restore may address the store with a longer or shorter prefix. */
 const isSame = (one: string, other: string): boolean =>
   `/${one}`.endsWith(`/${other}`) || `/${other}`.endsWith(`/${one}`);
 
-/**
- * What lies at this path instead of what was stored there, as "is … of …"; undefined = it is in its place.
- */
+/** Describes why a manifest does not belong at this path, or returns undefined if it does. */
 export function foreignAt(at: string, { path, clusterId, begunAt }: Placed): string | undefined {
   if (path !== undefined) return isSame(path, at) ? undefined : `was stored at ${path}`;
   const [, cluster, ...time] = OF_BACKUP.exec(at) ?? [];

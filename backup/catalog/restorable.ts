@@ -1,15 +1,15 @@
-/** Whether a backup suits a server, before anything is fetched. Pure. */
+/** Checks that a backup can be restored on a server before anything is downloaded. */
 import type { Manifest } from "../../api/wire/backups";
 import { seriesBetween } from "../../api/mysql/series";
 import { compareSeries, seriesOf } from "../../api/mysql/versions";
 
 const GIB = 2 ** 30;
-/** For what mysqld adds to the data: redo and undo logs, temporary tables. */
+/** Space for the redo logs, undo logs and temporary tables that mysqld adds. */
 const MARGIN_BYTES = 64 * 2 ** 20;
 
 const gib = (bytes: number): string => `${(bytes / GIB).toFixed(2)} GiB`;
 
-/** Why this server cannot take it, in a sentence with the remedy; undefined = it can. */
+/** Returns why the server cannot restore the backup and what to do, or undefined if it can. */
 export function unsuitable(
   path: string,
   { version, dataBytes }: Pick<Manifest, "version" | "dataBytes">,

@@ -1,6 +1,6 @@
 /**
- * A new cluster on a volume that was made of somebody's VolumeSnapshot (spec.storage.dataSource): of an
- * instance of ours, or of any MySQL server that keeps its data in one file system.
+ * Bootstraps a cluster from a volume created from a user's VolumeSnapshot (spec.storage.dataSource). The
+ * snapshot may be of a Porpoise instance or of any MySQL server that keeps its data in one file system.
  */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -19,16 +19,18 @@ export interface Adopted {
   readonly gtids: GtidText;
   readonly version: string;
   readonly dataBytes: number;
-  /** Of people, as user@host. */
+  /** The user accounts, as user@host. */
   readonly accounts: readonly string[];
 }
 
-/** The dictionary of every MySQL since 8.0; other names of other folders do not matter. */
+/**
+ * The data dictionary, which identifies a data directory of MySQL 8.0 or newer whatever the folder is called.
+ */
 const DICTIONARY = "mysql.ibd";
-/** Images of others keep the data in a folder of a folder. */
+/** Third-party images keep the data directory up to two levels deep. */
 const DEPTH = 2;
 
-/** Opens the data where they are, or finds that done. @throws Error with the reason */
+/** Recovers the data in place, unless an earlier attempt has already done so. */
 export async function adopt(
   config: AdoptConfig,
   around: Pick<Surroundings, "progress" | "signal">,
@@ -54,13 +56,13 @@ export async function adopt(
   return { ...about, gtids, dataBytes, accounts };
 }
 
-/** On a volume of ours other folders may have a dictionary, too: data that were set aside. */
+/** Tries the standard location first, because a Porpoise volume may also hold data that was set aside. */
 async function dataOn(volume: string): Promise<string | undefined> {
   const own = datadirOn(volume);
   return (await findData(own, 0)) ?? findData(volume);
 }
 
-/** The folder with a data dictionary, the nearest first. */
+/** Finds a folder with a data dictionary, checking each folder before its subfolders. */
 async function findData(folder: string, depth = DEPTH): Promise<string | undefined> {
   const names = await readdir(folder).catch((): string[] => []); // A file, or a folder that only root may read.
   if (names.includes(DICTIONARY)) return folder;

@@ -1,4 +1,4 @@
-/** A data directory as a tar stream, and back. */
+/** Packs a data directory into a tar stream and unpacks it. */
 import { createReadStream } from "node:fs";
 import { mkdir, readdir, stat } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
@@ -7,28 +7,28 @@ import { writeFlushed } from "../store/flushed";
 import { syncPath } from "../../api/wire/syncPath";
 
 const CHUNK_BYTES = 2 ** 20;
-/** A schema may have thousands of small ones. */
+/** Files are synced concurrently, because a schema may have thousands of small ones. */
 const FILES_LATE = 16;
 
 /**
- * What belongs to one server and not to its data, or is made anew by each start. With its `auto.cnf` two
- * restored servers would have one UUID; old doublewrite files put pages into new data (docs/design/mysql.md,
- * Clone).
+ * Files that belong to one server rather than to its data, or that every start recreates. A copied `auto.cnf`
+ * would give two servers the same UUID, and old doublewrite files would write stale pages into new data
+ * (docs/design/mysql.md, Clone).
  */
 const OWN =
   /^(auto\.cnf|mysqld-auto\.cnf|.*\.pem|ib_buffer_pool|ibtmp\d+|#innodb_temp|#clone|#ib_.*dblwr|binlog\..*|relay\..*|.*\.(sock|lock|pid|err))$/;
 
-/** Whether a name in the data directory itself belongs into an archive. */
+/** Checks a top-level name in the data directory. */
 export const isOfData = (name: string): boolean => !OWN.test(name);
 
 export interface Entry {
-  /** Below the directory, with slashes. */
+  /** The slash-separated path relative to the data directory. */
   readonly name: string;
   readonly bytes: number;
   readonly isDirectory: boolean;
 }
 
-/** All that is archived of a data directory; folders before what is in them. */
+/** Lists everything to back up, with each folder before its contents. */
 export async function entriesOf(directory: string): Promise<Entry[]> {
   const found: Entry[] = [];
   const walk = async (below: string): Promise<void> => {
@@ -49,7 +49,7 @@ export async function entriesOf(directory: string): Promise<Entry[]> {
   return found;
 }
 
-/** The entries as tar. Nothing may write to them meanwhile. */
+/** Streams the entries as a tar archive. The files must not change in the meantime. */
 export async function* archive(directory: string, entries: readonly Entry[]): AsyncGenerator<Buffer> {
   const tar = pack();
   const filling = fill(tar, directory, entries).catch((error: unknown) =>
@@ -91,7 +91,7 @@ interface Emitter {
 const drained = (stream: Emitter): Promise<void> =>
   new Promise((resolve) => stream.once("drain", () => resolve()));
 
-/** Rejects when the stream is closed: it drains no more. */
+/** Rejects when the stream closes, because it will never drain after that. */
 function closeOf(stream: Emitter): Promise<never> {
   const closed = new Promise<never>((_, reject) => {
     stream.once("close", () => reject(new Error("the archive was closed before its end")));
@@ -101,8 +101,8 @@ function closeOf(stream: Emitter): Promise<never> {
 }
 
 /**
- * Unpacks into an empty directory. All is on disk when it resolves. `mostBytes`: what its files may have, all
- * in all. @throws Error for an entry that leads elsewhere, or has more
+ * Unpacks into an empty directory and syncs everything to disk.
+ * @throws Error if an entry is outside the directory or the files exceed `maxBytes` in total
  */
 export async function unpack(
   source: AsyncIterable<Buffer>,
@@ -113,7 +113,6 @@ export async function unpack(
   const feeding = feed(source, tar);
   feeding.catch((error: Error) => tar.destroy(error));
   const folders = new Set([directory]);
-  /** Files on their way to the disk. */
   const late: Promise<void>[] = [];
   let bytes = 0;
   for await (const entry of tar) {

@@ -1,6 +1,6 @@
 /**
- * A base backup: the data of one instance by remote CLONE, opened once to prove them, then stored in parts
- * with the manifest last. The instance's own mysqld does no more than send.
+ * Takes a physical backup: clones one instance with remote CLONE, verifies the copy by starting mysqld on it,
+ * and uploads it in parts with the manifest last. The instance's own mysqld only sends the data.
  */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -28,25 +28,25 @@ import { AS_IT_IS, compressed } from "./zstd";
 export interface Surroundings {
   readonly store: Store;
   readonly progress: Progress;
-  /** The end of the Job. */
+  /** Aborts when the Job is terminated. */
   readonly signal: AbortSignal;
 }
 
-/** For taking away what a failed backup has stored, ms: the pod may be ending. */
+/** Limits the deletion of a failed backup's objects, because the pod may be terminating. */
 const CLEAR_MS = 5_000;
 
 export const backUp = (config: BackupConfig, around: Surroundings): Promise<Manifest> =>
   madeOnce(config, around, { read: readManifest, make: copyAndStore });
 
-/** What a kind of backup does in its own way. */
+/** The steps that differ between backup methods. */
 interface Kind<Of extends BackupConfig, Made> {
   read(store: Store, path: string): Promise<Made | undefined>;
   make(work: Work<Of>): Promise<Made>;
 }
 
 /**
- * Makes the backup, or finds it made by an attempt before this one. After a failure nothing of it is left,
- * neither here nor in the store. @throws Error with the reason
+ * Takes the backup unless an earlier attempt completed it. After a failure, removes its data from the scratch
+ * folder and the store.
  */
 export async function madeOnce<Of extends BackupConfig, Made>(
   config: Of,
@@ -75,8 +75,8 @@ export async function madeOnce<Of extends BackupConfig, Made>(
 }
 
 /**
- * Before an instance is asked for anything. What an attempt before this one has left goes, too. Where a
- * policy forbids to delete, the proof stays.
+ * Tests write access before any instance is contacted, and deletes the leftovers of an earlier attempt. The
+ * test object stays if a retention policy forbids deleting it.
  */
 async function assertWritable(store: Store, path: string): Promise<void> {
   const begun = keyOf(path, "begun");
@@ -96,12 +96,12 @@ export interface Work<Of extends BackupConfig = BackupConfig> {
 }
 
 export interface Copied extends Pick<Donor, "version" | "options"> {
-  /** What opens the copy. */
+  /** The mysqld that can open the copy. */
   readonly program: Program;
   readonly begunAt: string;
 }
 
-/** Fills `data` with those of the source. @throws Error naming it, and the reason */
+/** Clones the source instance into `data`. */
 export async function copySource({ config, around, account, data }: Work): Promise<Copied> {
   const { progress, signal } = around;
   const begunAt = new Date().toISOString();
@@ -138,7 +138,7 @@ async function copyAndStore(work: Work): Promise<Manifest> {
 
 type Storing = Pick<Work, "config" | "around" | "key">;
 
-/** The manifest comes last: without it there is no backup. @returns it, sealed where there is a key */
+/** Stores the manifest, which completes the backup. @returns the manifest, signed if there is a key */
 export async function conclude<Made extends Manifest | DumpManifest>(
   manifest: Made,
   { config: { path }, around: { store, signal }, key }: Storing,
@@ -152,7 +152,7 @@ export async function conclude<Made extends Manifest | DumpManifest>(
   return whole;
 }
 
-/** Packs it, and stores it in parts. */
+/** Compresses a stream and uploads it in parts. */
 export async function storeStream(
   data: AsyncIterable<Buffer>,
   { config, around, key, nameOf }: Storing & Pick<PartsOptions, "nameOf">,
