@@ -93,7 +93,10 @@ export class Session {
     while (!containsGtid(this.before, committed.gtids)) {
       await this.catchUp(committed.gtids);
       const piece = await this.store(pieceOf(this.options.spool.transactions, committed.gtids), committed);
-      if (!piece) throw new Error("a member does not send the binary logs that it has");
+      if (!piece)
+        throw new Error(
+          `the member at ${this.options.where.source.host} did not send the requested transactions from its binary logs`,
+        );
     }
   }
 
@@ -110,7 +113,7 @@ export class Session {
     const committed = await readCommitted(where);
     if (committed.uuid !== this.dump.uuid) throw new Error("another server has become the primary");
     if (!containsGtid(committed.gtids, this.before))
-      throw new Error("the primary no longer has all transactions that are archived");
+      throw new Error("the primary no longer has all archived transactions");
     await this.catchUp(committed.gtids);
     const piece = await this.store(pieceOf(spool.transactions, committed.gtids), committed);
     if (this.lost.size === 0 && containsGtid(this.before, committed.gtids))
@@ -146,7 +149,7 @@ export class Session {
       if (spool.bytes !== moved.bytes) moved = { bytes: spool.bytes, at: now };
       if (now - moved.at > STUCK_MS)
         throw new Error(
-          `the primary has committed ${all - came} transactions that its binary log does not bring`,
+          `timed out waiting for the primary to send ${formatCount(all - came, "committed transaction")} from its binary log`,
         );
     }
   }
@@ -176,7 +179,8 @@ export class Session {
       ...{ serverUuid: uuid, version },
     };
     const piece = await pieces.add(number, { data: data(), facts });
-    if (piece === undefined) throw new Error(`another archive of this cluster has stored piece ${number}`);
+    if (piece === undefined)
+      throw new Error(`another archiver for this cluster has already stored binary log segment ${number}`);
     await spool.drop(transactions.length);
     this.before = knownAfter(piece);
     this.lost = EMPTY;

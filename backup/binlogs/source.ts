@@ -63,7 +63,7 @@ export interface Session {
 /** @throws Error if the server is unreachable or is not the primary */
 export async function readCommitted(where: Where): Promise<Committed> {
   const { isClosed, ...committed } = await readServer(where);
-  if (isClosed) throw new Error(`${where.source.host} leads to a server that is no primary`);
+  if (isClosed) throw new Error(`the server at ${where.source.host} is read-only, so it is not the primary`);
   return committed;
 }
 
@@ -146,7 +146,7 @@ export async function connect(where: Where): Promise<Session> {
       refused.push(errorText(error));
     }
   }
-  throw new Error([`${where.source.host} leads to no primary`, ...refused].join("; "));
+  throw new Error([`no primary was found at ${where.source.host}`, ...refused].join("; "));
 }
 
 async function connectTo(where: Where, host: string): Promise<Session> {
@@ -176,7 +176,7 @@ async function connectTo(where: Where, host: string): Promise<Session> {
 function unread(host: string, cause: unknown): Error {
   // For a host with several addresses, the error has a code but no message.
   const reason = errorText(cause) || String((cause as NodeJS.ErrnoException).code);
-  return new Error(`${host} cannot be read: ${reason}`, { cause });
+  return new Error(`cannot read from ${host}: ${reason}`, { cause });
 }
 
 /**
@@ -241,7 +241,7 @@ export class Dump {
     const got = await within(withinMs, chunk);
     if (got === undefined) {
       if (performance.now() - since > SILENT_MS)
-        throw new Error(`the primary has been silent for ${SILENT_MS / 1_000} s`);
+        throw new Error(`the primary has sent no binary log events or heartbeats for ${SILENT_MS / 1_000} s`);
       return [];
     }
     this.next = undefined;

@@ -88,7 +88,7 @@ export class Spool {
       await writeWhole(this.file, data);
     } catch (error) {
       const needed = this.coming ? `a transaction of ${this.coming.end} bytes` : `${this.bytes} bytes`;
-      throw new Error(`${needed} cannot be kept in ${this.path}: give the archive more room`, {
+      throw new Error(`cannot buffer ${needed} in ${this.path}: give the archiver more scratch space`, {
         cause: error,
       });
     }
@@ -105,7 +105,7 @@ export class Spool {
     const { coming } = this;
     this.bytes += bytes.length;
     if (coming === undefined || this.bytes > coming.end)
-      throw new Error("the primary sends events that belong to no transaction");
+      throw new Error("the primary sent binary log events outside a transaction");
     if (this.bytes === coming.end) {
       this.transactions.push(coming);
       this.coming = undefined;
@@ -116,7 +116,7 @@ export class Spool {
   private begin(type: number, event: Buffer): void {
     const { description } = this;
     if (type === EVENT.anonymous || description === undefined || this.coming !== undefined)
-      throw new Error("the primary sends a transaction that has no GTID, or begins inside another one");
+      throw new Error("the primary sent a transaction that has no GTID or starts inside another transaction");
     const { gtid, bytes, committed } = transactionHead(type, event.subarray(HEADER_BYTES));
     this.coming = { gtid, committed, description, end: this.bytes + bytes };
   }
@@ -179,5 +179,5 @@ const restOf = (path: string): string => `${path}.rest`;
 export async function writeWhole(file: Pick<FileHandle, "writev">, data: readonly Buffer[]): Promise<void> {
   const bytes = data.reduce((sum, { length }) => sum + length, 0);
   const { bytesWritten } = await file.writev(data);
-  if (bytesWritten < bytes) throw new Error(`the disk took ${bytesWritten} of ${bytes} bytes: it is full`);
+  if (bytesWritten < bytes) throw new Error(`the disk is full: wrote only ${bytesWritten} of ${bytes} bytes`);
 }

@@ -43,7 +43,7 @@ describe("no-op transactions in a snapshot", () => {
   test("rejects a snapshot that is missing a transaction with row changes", async () => {
     const known = own("1-3:7");
     await expect(ineffectiveBefore(own("9"), sentBut(known))).rejects.toThrow(
-      `the snapshot lacks ${SERVER}:5,`,
+      `the snapshot is missing transaction ${SERVER}:5,`,
     );
   });
 });
@@ -57,17 +57,22 @@ describe("binary log file with a snapshot's last transaction", () => {
   const many = Array.from({ length: 1_000 }, (_, each) => `1-${10 * (each + 1)}`);
 
   test.each([
-    { what: "the only one", held: "1-3:5", all: logs("1-2"), before: "own:1-2" },
+    { what: "is found when it is the only file", held: "1-3:5", all: logs("1-2"), before: "own:1-2" },
     {
-      what: "one in the middle",
+      what: "is found between other files",
       held: "1-4:6-15",
       all: logs("1-10", "1-14", "1-20", "1-30"),
       before: "own:1-14",
     },
-    { what: "the newest", held: "1-35", all: logs("1-10", "1-20", "1-30"), before: "own:1-30" },
-    { what: "one of many", held: "1-7777", all: logs(...many), before: "own:1-7770" },
     {
-      what: "of a member that was copied, and had nothing since",
+      what: "is found when it is the newest file",
+      held: "1-35",
+      all: logs("1-10", "1-20", "1-30"),
+      before: "own:1-30",
+    },
+    { what: "is found among 1,000 files", held: "1-7777", all: logs(...many), before: "own:1-7770" },
+    {
+      what: "is not needed right after a clone",
       held: "1-9",
       all: logs("1-9"),
       before: "own:1-9",
@@ -78,6 +83,6 @@ describe("binary log file with a snapshot's last transaction", () => {
 
   test("throws when the file has been purged", async () => {
     const gone = beforeLastLog(logs("1-20"), own("1-3:5"));
-    await expect(gone).rejects.toThrow(`do not name ${SERVER}:4:6-20. Make another backup`);
+    await expect(gone).rejects.toThrow(`does not record the GTIDs ${SERVER}:4:6-20. Take another backup`);
   });
 });

@@ -44,7 +44,7 @@ export async function beforeLastLog(logs: Logs, held: GtidSet): Promise<GtidSet>
     if (containsGtid(held, purged)) return purged;
     const rest = formatGtidSet(subtractGtid(purged, held));
     throw new Error(
-      `the binary logs of the time of the snapshot are gone, and its data do not name ${rest}. Make another backup`,
+      `the binary logs from the time of the snapshot have been purged, and the snapshot does not record the GTIDs ${rest}. Take another backup`,
     );
   }
   // An exponential search works because the previous GTIDs grow from one file to the next.
@@ -77,7 +77,9 @@ export async function* transactionsFrom(dump: Dump): AsyncGenerator<Buffer> {
     const now = performance.now();
     if (sent.length > 0) since = now;
     if (now - since > SILENT_MS)
-      throw new Error(`the binary log has not brought what was executed for ${SILENT_MS / 1_000} s`);
+      throw new Error(
+        `timed out after ${SILENT_MS / 1_000} s waiting for the server to send executed transactions from its binary log`,
+      );
   }
 }
 
@@ -106,7 +108,7 @@ export async function ineffectiveBefore(
       else if (await hasOnlyStatements(bytes, end)) found.push(gtid);
       else
         throw new Error(
-          `the snapshot lacks ${gtid}, which was committed before its end. Make another backup`,
+          `the snapshot is missing transaction ${gtid}, although it contains later ones. Take another backup`,
         );
       await bytes.skipTo(end);
     }

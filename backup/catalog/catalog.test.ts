@@ -51,24 +51,28 @@ describe("backup manifest", () => {
 
   test.each<[string, object | string, RegExp]>([
     [
-      "no JSON, without a word of it",
+      "invalid JSON, which is not quoted,",
       "root:x:0:0",
-      /x is not JSON: it was cut off, or something else [^:]+$/,
+      /x is not valid JSON: it was truncated or replaced [^:]+$/,
     ],
     ["a list", "[]", /is not a JSON object/],
-    ["a newer format", { format: 2 }, /has format 2, and this release reads format 1/],
+    ["a newer format", { format: 2 }, /has format 2, but this release supports format 1/],
     ["no format", { format: undefined }, /has format undefined/],
-    ["no GTID set", { gtids: "abc" }, /has "abc" in "gtids", expected a GTID set/],
+    ["an invalid GTID set", { gtids: "abc" }, /has "abc" in "gtids", expected a GTID set/],
     ["no parts", { parts: [] }, /has \[\] in "parts"/],
     ["a part without a digest", { parts: [{ name: partName(0), bytes: 1 }] }, /in "parts"/],
     [
-      "a part left out",
+      "a missing part",
       { parts: MANIFEST_1.parts.slice(1) },
-      /names data.0001.\S+ where data.0000.\S+ belongs/,
+      /lists part data.0001.\S+ instead of data.0000.\S+/,
     ],
-    ["a part elsewhere", { parts: [{ name: "../x", bytes: 1, sha256 }] }, /names \.\.\/x where/],
-    ["a foreign cipher", { encrypted: { cipher: "rot13" } }, /in "encrypted", expected cipher/],
-    ["a time that is none", { begunAt: "yesterday" }, /in "begunAt", expected a time/],
+    [
+      "a part outside the backup",
+      { parts: [{ name: "../x", bytes: 1, sha256 }] },
+      /lists part \.\.\/x instead of/,
+    ],
+    ["an unknown cipher", { encrypted: { cipher: "rot13" } }, /in "encrypted", expected cipher/],
+    ["an invalid time", { begunAt: "yesterday" }, /in "begunAt", expected a time/],
   ])("rejects %s and gives the reason", (_, change, reason) => {
     const text = typeof change === "string" ? change : JSON.stringify({ ...MANIFEST_1, ...change });
     expect(() => parseManifest("x", text)).toThrow(reason);
@@ -97,7 +101,7 @@ describe("backup manifest", () => {
     ["innodb_data_file_path", 12],
   ])("rejects the option %s=%s and names it", (name, value) =>
     expect(() => parseManifest("x", withOptions({ [name]: value }))).toThrow(
-      new RegExp(`option "?${name}"? of mysqld.*restore another backup`),
+      new RegExp(`mysqld option "?${name}"?.*restore another backup`),
     ),
   );
 });
@@ -115,17 +119,22 @@ describe("backup encryption", () => {
     expect(() => assertKey(PATH, parseManifest(PATH, formatManifest(secret)), key)).not.toThrow());
 
   test("distinguishes a wrong key, a missing key and an unexpected key", () => {
-    expect(() => assertKey("x", secret, other)).toThrow(`encrypted with key ${keyIdOf(key)}; got key`);
-    expect(() => assertKey("x", secret, undefined)).toThrow("no key was given");
+    expect(() => assertKey("x", secret, other)).toThrow(
+      `encrypted with key ${keyIdOf(key)}, but the supplied key is`,
+    );
+    expect(() => assertKey("x", secret, undefined)).toThrow("no key was supplied");
     expect(() => assertKey("x", MANIFEST_1, key)).toThrow("x is not encrypted");
   });
 
   test.each<[string, Partial<Manifest>]>([
-    ["a part's digest", { parts: MANIFEST_1.parts.map((part) => ({ ...part, sha256: "0".repeat(64) })) }],
-    ["the end left out", { parts: MANIFEST_1.parts.slice(0, 1) }],
-    ["other GTIDs", { gtids: "" }],
+    [
+      "a changed part digest",
+      { parts: MANIFEST_1.parts.map((part) => ({ ...part, sha256: "0".repeat(64) })) },
+    ],
+    ["a removed last part", { parts: MANIFEST_1.parts.slice(0, 1) }],
+    ["changed GTIDs", { gtids: "" }],
   ])("detects %s in a signed manifest", (_, change) =>
-    expect(() => assertKey("x", { ...secret, ...change }, key)).toThrow("was changed after it was written"),
+    expect(() => assertKey("x", { ...secret, ...change }, key)).toThrow("was modified after it was written"),
   );
 
   test("detects a backup that was copied over another backup", () => {
@@ -134,27 +143,35 @@ describe("backup encryption", () => {
     for (const prefixed of [PATH, `team/shop/${PATH}`, PATH.slice(UUID.length + 1)])
       expect(() => assertKey(prefixed, placed, key)).not.toThrow();
     expect(() => assertKey(newer, placed, key)).toThrow(
-      `${newer} was stored at ${PATH}: somebody has copied`,
+      `${newer} was stored at ${PATH}, so it must have been copied`,
     );
     expect(() => assertKey(newer, { ...placed, path: newer }, key)).toThrow(
-      "was changed after it was written",
+      "was modified after it was written",
     );
     const { path: _, ...without } = placed;
-    expect(() => assertKey(newer, without, key)).toThrow("was changed after it was written");
+    expect(() => assertKey(newer, without, key)).toThrow("was modified after it was written");
   });
 
   test.each([
-    ["in its place", PATH, undefined],
-    ["in a place of the user's", "yearly/2026", undefined],
-    ["begun hours after its path was chosen", PATH.replace("T0230", "T0001"), undefined],
-    ["by a clock that is behind", PATH.replace("T0230", "T0300"), undefined],
+    ["at its original path", PATH, undefined],
+    ["at a path chosen by the user", "yearly/2026", undefined],
+    ["started hours after its path was chosen", PATH.replace("T0230", "T0001"), undefined],
+    ["taken on a node whose clock is behind", PATH.replace("T0230", "T0300"), undefined],
     [
-      "over a newer one, by a longer prefix",
+      "copied over a newer backup under a longer prefix",
       `a/${PATH.replace("1221T", "1222T")}`,
-      "is an older backup, of 2026-12-21T02:30:00Z",
+      `a/${PATH.replace("1221T", "1222T")} contains an older backup from 2026-12-21T02:30:00Z`,
     ],
-    ["over another cluster's", PATH.replace("aaaaaaaa", "bbbbbbbb"), `is a backup of cluster ${UUID}`],
-    ["over a newer one", PATH.replace("1221T", "1222T"), "is an older backup, of 2026-12-21T02:30:00Z"],
+    [
+      "copied over another cluster's backup",
+      PATH.replace("aaaaaaaa", "bbbbbbbb"),
+      `${PATH.replace("aaaaaaaa", "bbbbbbbb")} contains a backup of cluster ${UUID}`,
+    ],
+    [
+      "copied over a newer backup",
+      PATH.replace("1221T", "1222T"),
+      `${PATH.replace("1221T", "1222T")} contains an older backup from 2026-12-21T02:30:00Z`,
+    ],
   ])("checks the location of a backup that records no path: %s", (_, at, said) =>
     expect(foreignAt(at, MANIFEST_1)).toBe(said),
   );
@@ -167,11 +184,15 @@ describe("restore compatibility", () => {
     ["the same version", { version: "9.7.4", freeBytes: free }, undefined],
     ["an older patch", { version: "9.7.3", freeBytes: free }, undefined],
     ["a newer series", { version: "10.2.0", freeBytes: free }, undefined],
-    ["an older series", { version: "8.4.9", freeBytes: free }, /no data of a newer series/],
+    [
+      "an older series",
+      { version: "8.4.9", freeBytes: free },
+      /cannot read data from a newer release series/,
+    ],
     [
       "a full volume",
       { version: "9.7.4", freeBytes: 2 ** 30 },
-      /needs 1.06 GiB, and the volume has 1.00 GiB free/,
+      /needs 1.06 GiB, but the volume has only 1.00 GiB free/,
     ],
   ])("checks a target server with %s", (_, server, reason) => {
     const said = unsuitable("x", of, server);
@@ -185,7 +206,7 @@ describe("restore compatibility", () => {
     expect(["8.0.33", "8.4.2", "9.7.4"].map(said)).toEqual([
       undefined,
       undefined,
-      "x is of MySQL 8.0.33, and this is 9.7.4: MySQL skips no series. Restore it into a cluster of 8.4, and upgrade that",
+      "backup x is from MySQL 8.0.33, but the target runs 9.7.4, and an upgrade cannot skip a release series. Restore it into a MySQL 8.4 cluster, then upgrade that cluster",
     ]);
   });
 });

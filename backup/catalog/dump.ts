@@ -38,13 +38,13 @@ export function parseDump(path: string, text: string): DumpManifest {
   const manifest = readFields(path, text, 2) as unknown as DumpManifest;
   const { files, parts, administrators, lostDefiners } = manifest;
   if (![administrators, lostDefiners].every((names) => Array.isArray(names) && names.every(isText)))
-    throw badManifest(path, "does not say whose accounts it needs");
+    throw new BadManifest(`the manifest of ${path} has no valid "administrators" or "lostDefiners" list`);
   if (!Array.isArray(files) || files.length === 0 || !files.every(isFile))
-    throw badManifest(path, "does not say what its files hold");
+    throw new BadManifest(`the manifest of ${path} has no valid "files" list`);
   const named = files.flatMap((file) => file.parts);
   const unlike = parts.findIndex(({ name }, at) => name !== named[at]);
   if (unlike >= 0 || named.length !== parts.length)
-    throw badManifest(path, "names other parts in its files than it has");
+    throw new BadManifest(`the manifest of ${path} lists different parts in "files" and "parts"`);
   return manifest;
 }
 

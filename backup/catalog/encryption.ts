@@ -21,7 +21,7 @@ export function parseKey(text: string): Buffer {
   const digits = text.trim();
   if (!/^[0-9a-fA-F]{64}$/.test(digits))
     throw new BadKey(
-      `the key must be 64 hexadecimal digits; got ${digits.length} characters. Make one by: openssl rand -hex 32`,
+      `the backup encryption key must be 64 hexadecimal digits; got ${formatCount(digits.length, "character")}. Generate a key with: openssl rand -hex 32`,
     );
   return Buffer.from(digits, "hex");
 }
@@ -50,20 +50,24 @@ export function assertKey(path: string, manifest: Sealed, key: Buffer | undefine
   if (encrypted === undefined) {
     if (key !== undefined)
       throw new BadKey(
-        `${path} is not encrypted: anybody could have made it. Restore it without a key, if you trust it`,
+        `${path} is not encrypted, so its origin cannot be verified. If you trust it, restore it without an encryption key`,
       );
     return;
   }
   if (key === undefined)
-    throw new BadKey(`${path} is encrypted (key ${encrypted.keyId}), and no key was given`);
+    throw new BadKey(`${path} is encrypted with key ${encrypted.keyId}, but no key was supplied`);
   if (keyIdOf(key) !== encrypted.keyId)
-    throw new BadKey(`${path} is encrypted with key ${encrypted.keyId}; got key ${keyIdOf(key)}`);
+    throw new BadKey(
+      `${path} is encrypted with key ${encrypted.keyId}, but the supplied key is ${keyIdOf(key)}`,
+    );
   if (!timingSafeEqual(Buffer.from(encrypted.mac, "hex"), Buffer.from(macOf(manifest, key), "hex")))
-    throw new Error(`the manifest of ${path} was changed after it was written: its code does not fit`);
+    throw new Error(
+      `${path} failed its integrity check: the manifest was modified after it was written (MAC mismatch)`,
+    );
   const foreign = foreignAt(path, manifest);
   if (foreign !== undefined)
     throw new BadKey(
-      `${path} ${foreign}: somebody has copied it there. Copy it back, and restore it from its own place, or take another one`,
+      `${foreign}, so it must have been copied to its current path. Copy it back and restore it from its original path, or restore another backup`,
     );
 }
 

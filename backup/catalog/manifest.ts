@@ -18,7 +18,7 @@ export function parseManifest(path: string, text: string): Manifest {
   if (manifest.format === 3) return ofSnapshot(path, manifest);
   const unlike = manifest.parts.findIndex(({ name }, at) => name !== partName(at));
   if (unlike >= 0)
-    throw badManifest(path, `names ${manifest.parts[unlike]?.name} where ${partName(unlike)} belongs`);
+    throw badManifest(path, `lists part ${manifest.parts[unlike]?.name} instead of ${partName(unlike)}`);
   return manifest;
 }
 
@@ -30,34 +30,36 @@ function isOfSnapshot(text: string): boolean {
 
 function ofSnapshot(path: string, manifest: Manifest): Manifest {
   if (!isText(manifest.snapshot)) throw badManifest(path, "does not name its VolumeSnapshot");
-  if (manifest.parts.length > 0) throw badManifest(path, "is of a snapshot, and names parts in the store");
+  if (manifest.parts.length > 0)
+    throw badManifest(path, "describes a volume snapshot but also lists parts in the store");
   return manifest;
 }
 
-export const badManifest = (path: string, what: string): BadManifest =>
+const badManifest = (path: string, what: string): BadManifest =>
   new BadManifest(`the manifest of ${path} ${what}`);
 
 /** Validates the fields that all manifest formats share. @throws InvalidManifestError */
 export function readFields(path: string, text: string, format: number): Fields {
   const wrong = (what: string): BadManifest => badManifest(path, what);
   const parsed = jsonIn(text);
-  if (parsed === undefined) throw wrong(NO_JSON);
+  if (parsed === undefined) throw wrong("is not valid JSON: it was truncated or replaced by another file");
   if (!isFields(parsed)) throw wrong("is not a JSON object");
   if (parsed["format"] !== format)
     throw wrong(
       parsed["files"] === undefined
-        ? `has format ${JSON.stringify(parsed["format"])}, and this release reads format ${format}`
-        : "is of a dump: it holds statements, and this reads copies of a data directory",
+        ? `has format ${JSON.stringify(parsed["format"])}, but this release supports format ${format}`
+        : "describes a logical backup (SQL dump), but a physical backup is required",
     );
   for (const [name, is, expected] of FIELDS)
     if (!is(parsed[name]))
       throw wrong(`has ${JSON.stringify(parsed[name])} in "${name}", expected ${expected}`);
   const { encrypted, parts, options } = parsed as unknown as Manifest;
-  if (parts.length === 0 && format !== 3) throw wrong('has [] in "parts", expected those of its data');
+  if (parts.length === 0 && format !== 3) throw wrong('has [] in "parts", expected at least one part');
   const refused = wrongOption(options);
-  if (refused !== undefined) throw wrong(refused);
+  if (refused !== undefined)
+    throw wrong(`is invalid: ${refused}. It may have been tampered with, so restore another backup`);
   if (encrypted !== undefined && parts.some(({ iv }) => iv === undefined))
-    throw wrong("is of an encrypted backup and lacks the iv of a part");
+    throw wrong('describes an encrypted backup, but one of its parts has no "iv"');
   return parsed;
 }
 
@@ -72,8 +74,6 @@ export function jsonIn(text: string): unknown {
     return undefined;
   }
 }
-
-export const NO_JSON = "is not JSON: it was cut off, or something else lies in its place";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -115,20 +115,20 @@ const FIELDS: readonly (readonly [
   is: (value: unknown) => boolean,
   expected: string,
 ])[] = [
-  ["clusterId", isText, "a text"],
-  ["cluster", isText, "a text"],
-  ["namespace", isText, "a text"],
-  ["backup", isText, "a text"],
+  ["clusterId", isText, "a non-empty string"],
+  ["cluster", isText, "a non-empty string"],
+  ["namespace", isText, "a non-empty string"],
+  ["backup", isText, "a non-empty string"],
   ["gtids", isGtids, "a GTID set"],
   ["lastTransaction", isCommitStamp, "gtid and committedAt"],
   ["version", isVersion, "a version such as 9.7.4"],
-  ["source", isText, "a text"],
+  ["source", isText, "a non-empty string"],
   ["begunAt", isTime, "a time"],
   ["endedAt", isTime, "a time"],
   ["dataBytes", isCount, "a number of bytes"],
   ["storedBytes", isCount, "a number of bytes"],
   ["parts", isParts, "a list of parts with name, bytes and sha256"],
-  ["options", isFields, "options of mysqld"],
+  ["options", isFields, "a map of mysqld options"],
   ["encrypted", isEncryption, "cipher aes-256-ctr, keyId and mac"],
   ["closedBy", isClosedBy, "salt and keyId"],
   ["path", isPath, "a path"],

@@ -25,9 +25,9 @@ const IS_VALUE: Readonly<Record<DataOption, (value: string) => boolean>> = {
 export function wrongOption(options: Readonly<Record<string, unknown>>): string | undefined {
   for (const [name, value] of Object.entries(options)) {
     if (!Object.hasOwn(IS_VALUE, name))
-      return `asks for option ${JSON.stringify(name)} of mysqld, which no backup needs. Somebody may have changed it: restore another backup`;
+      return `the mysqld option ${JSON.stringify(name)} is not allowed in a backup`;
     if (typeof value !== "string" || !IS_VALUE[name as DataOption](value))
-      return `has ${JSON.stringify(value)} for option ${name} of mysqld, which is no value of it. Somebody may have changed it: restore another backup`;
+      return `${JSON.stringify(value)} is not a valid value for the mysqld option ${name}`;
   }
   return undefined;
 }

@@ -29,7 +29,7 @@ export function parsePiece(name: string, text: string): ArchivedPiece {
     ...SEAL,
   ]);
   if (!isPart({ ...fields, name: fields["data"] }))
-    throw new Error(`${name} does not say what its data are: data, bytes and sha256 are needed`);
+    throw new Error(`${name} must have valid "data", "bytes" and "sha256" fields`);
   return fields as unknown as ArchivedPiece;
 }
 
@@ -44,14 +44,16 @@ export function parseReached(name: string, text: string): ArchiveReached {
 
 function read(name: string, text: string, checks: readonly Check[]): Readonly<Record<string, unknown>> {
   const parsed = jsonIn(text);
-  if (parsed === undefined) throw new Error(`${name} ${NO_JSON}`);
+  if (parsed === undefined)
+    throw new Error(`${name} is not valid JSON: it was truncated or replaced by another file`);
   if (!isFields(parsed)) throw new Error(`${name} is not a JSON object`);
   const fields = parsed;
   if (fields["format"] !== 1)
     throw new Error(
-      `${name} has format ${JSON.stringify(fields["format"])}, and this release reads format 1`,
+      `${name} has format ${JSON.stringify(fields["format"])}, but this release supports format 1`,
     );
   const wrong = checks.find(([field, is]) => !is(fields[field]));
-  if (wrong) throw new Error(`${name} has ${JSON.stringify(fields[wrong[0]])} in "${wrong[0]}"`);
+  if (wrong)
+    throw new Error(`${name} has the invalid value ${JSON.stringify(fields[wrong[0]])} in "${wrong[0]}"`);
   return fields;
 }

@@ -24,11 +24,13 @@ const isSame = (one: string, other: string): boolean =>
 
 /** Describes why a manifest does not belong at this path, or returns undefined if it does. */
 export function foreignAt(at: string, { path, clusterId, begunAt }: Placed): string | undefined {
-  if (path !== undefined) return isSame(path, at) ? undefined : `was stored at ${path}`;
+  if (path !== undefined) return isSame(path, at) ? undefined : `${at} was stored at ${path}`;
   const [, cluster, ...time] = OF_BACKUP.exec(at) ?? [];
   if (cluster === undefined || clusterId === undefined || begunAt === undefined) return undefined;
-  if (cluster !== clusterId) return `is a backup of cluster ${clusterId}`;
+  if (cluster !== clusterId) return `${at} contains a backup of cluster ${clusterId}`;
   const [year = 0, month = 1, ...rest] = time.map(Number);
   const chosenMs = Date.UTC(year, month - 1, ...rest);
-  return Date.parse(begunAt) < chosenMs - CLOCKS_MS ? `is an older backup, of ${begunAt}` : undefined;
+  return Date.parse(begunAt) < chosenMs - CLOCKS_MS
+    ? `${at} contains an older backup from ${begunAt}`
+    : undefined;
 }

@@ -16,12 +16,12 @@ export function unsuitable(
   server: { readonly version: string; readonly freeBytes: number; readonly spareBytes?: number },
 ): string | undefined {
   if (compareSeries(seriesOf(version), seriesOf(server.version)) > 0)
-    return `${path} is of MySQL ${version}, and this is ${server.version}: MySQL reads no data of a newer series`;
+    return `backup ${path} is from MySQL ${version}, but the target runs ${server.version}, which cannot read data from a newer release series. Restore it into a MySQL ${seriesOf(version)} cluster`;
   const [next] = seriesBetween(seriesOf(version), seriesOf(server.version));
   if (next !== undefined)
-    return `${path} is of MySQL ${version}, and this is ${server.version}: MySQL skips no series. Restore it into a cluster of ${next}, and upgrade that`;
+    return `backup ${path} is from MySQL ${version}, but the target runs ${server.version}, and an upgrade cannot skip a release series. Restore it into a MySQL ${next} cluster, then upgrade that cluster`;
   const needed = dataBytes + MARGIN_BYTES + (server.spareBytes ?? 0);
   if (server.freeBytes < needed)
-    return `${path} needs ${gib(needed)}, and the volume has ${gib(server.freeBytes)} free. Use a larger volume`;
+    return `backup ${path} needs ${gib(needed)}, but the volume has only ${gib(server.freeBytes)} free. Use a larger volume`;
   return undefined;
 }

@@ -46,7 +46,7 @@ export async function adopt(
   const partial = partialOf(target);
   const datadir = await dataOn(data);
   if (datadir === undefined)
-    throw new Error(`${path} has no data of MySQL 8.0 or newer: none of its folders has ${DICTIONARY}`);
+    throw new Error(`${path} contains no data directory of MySQL 8.0 or newer: ${DICTIONARY} was not found`);
   around.progress.phase("checking");
   await takeOver(data, partial, datadir);
   await recover(program, partial, { options });

@@ -42,7 +42,10 @@ export async function entriesOf(directory: string): Promise<Entry[]> {
         await walk(name);
       } else if (each.isFile())
         found.push({ name, bytes: (await stat(join(directory, name))).size, isDirectory: false });
-      else throw new Error(`${join(directory, name)} is neither a file nor a folder`);
+      else
+        throw new Error(
+          `cannot back up ${join(directory, name)}: it is neither a regular file nor a directory`,
+        );
     }
   };
   await walk("");
@@ -94,7 +97,7 @@ const drained = (stream: Emitter): Promise<void> =>
 /** Rejects when the stream closes, because it will never drain after that. */
 function closeOf(stream: Emitter): Promise<never> {
   const closed = new Promise<never>((_, reject) => {
-    stream.once("close", () => reject(new Error("the archive was closed before its end")));
+    stream.once("close", () => reject(new Error("the tar stream was closed prematurely")));
   });
   closed.catch(() => undefined);
   return closed;
@@ -121,7 +124,7 @@ export async function unpack(
     bytes += size;
     if (bytes > mostBytes)
       throw new Error(
-        `the archive holds more than the ${mostBytes} bytes that its manifest tells. Somebody may have changed it: restore another backup`,
+        `the backup contains more than the ${mostBytes} bytes stated in its manifest. It may have been tampered with, so restore another backup`,
       );
     if (type === "directory") {
       await mkdir(path, { recursive: true, mode: 0o750 });
@@ -130,7 +133,10 @@ export async function unpack(
       await mkdir(dirname(path), { recursive: true, mode: 0o750 });
       late.push((await writeFlushed(path, entry as AsyncIterable<Buffer>, 0o640)).onDisk);
       if (late.length > FILES_LATE) await late.shift();
-    } else throw new Error(`the archive has a ${String(type)}, ${name}: it is none of a data directory`);
+    } else
+      throw new Error(
+        `the backup contains ${name} of type ${String(type)}, but only files and directories are allowed`,
+      );
     folders.add(dirname(path));
   }
   await feeding;
@@ -141,7 +147,7 @@ export async function unpack(
 function placeOf(directory: string, name: string): string {
   const inside = normalize(name);
   if (inside.startsWith("/") || inside.split("/").includes(".."))
-    throw new Error(`the archive has an entry outside of it: ${name}`);
+    throw new Error(`the backup contains a path outside the data directory: ${name}`);
   return join(directory, inside);
 }
 

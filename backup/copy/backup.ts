@@ -144,11 +144,11 @@ export async function conclude<Made extends Manifest | DumpManifest>(
   { config: { path }, around: { store, signal }, key }: Storing,
 ): Promise<Made> {
   const missing = missingOf(path, manifest, await objectsIn(store, path));
-  if (missing.length > 0) throw new Error(`the store has lost what it took: ${missing.join("; ")}`);
+  if (missing.length > 0) throw new Error(`the store has lost uploaded data: ${missing.join("; ")}`);
   signal.throwIfAborted();
   const whole = key === undefined ? manifest : sealed({ ...manifest, path }, key);
   if (!(await store.putIfAbsent(keyOf(path, MANIFEST), Buffer.from(formatManifest(whole)))))
-    throw new Error(`another backup was stored at ${path} meanwhile`);
+    throw new Error(`another backup was stored at ${path} while this backup was running`);
   return whole;
 }
 
