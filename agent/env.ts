@@ -1,6 +1,6 @@
 /**
- * Where the agent is: its names, paths and ports. The controller's pod template sets POD_ENV; every path and
- * port can be overridden, so that the same agent runs outside a pod (process tests, several on one machine).
+ * The agent's names, paths and ports. The controller's pod template sets POD_ENV. Every path and port can be
+ * overridden so that the agent can run outside a pod, as in process tests with several agents on one machine.
  */
 import { readFileSync } from "node:fs";
 import * as path from "node:path";
@@ -9,7 +9,7 @@ import { AGENT_PORT, HEALTH_PORT, MYSQL_PORT } from "../api/wire/agent";
 import { instanceHost, names } from "../api/kinds/names";
 import { POD_ENV, POD_PATHS, type EncryptionEnv } from "../api/wire/paths";
 
-/** Overrides of POD_PATHS and ports; none of them is set in a pod. */
+/** Environment variables that override POD_PATHS and the ports. None of them is set in a pod. */
 export const LOCAL_ENV = {
   data: "PORPOISE_DATA",
   run: "PORPOISE_RUN",
@@ -20,22 +20,22 @@ export const LOCAL_ENV = {
   keyringSecret: "PORPOISE_KEYRING_SECRET",
   keyring: "PORPOISE_KEYRING",
   supervisorSocket: "PORPOISE_SUPERVISOR_SOCKET",
-  /** Address that the two servers listen on; all addresses when absent. */
+  /** The address that the agent's two HTTP servers listen on. Defaults to all addresses. */
   listen: "PORPOISE_LISTEN",
   agentPort: "PORPOISE_AGENT_PORT",
   healthPort: "PORPOISE_HEALTH_PORT",
   mysqlPort: "PORPOISE_MYSQL_PORT",
-  /** JSON, instance name → address; replaces the pods' DNS names. */
+  /** A JSON object that maps instance names to addresses, which replace the pods' DNS names. */
   hosts: "PORPOISE_HOSTS",
-  /** Directory for the file publisher; absent = publish to Kubernetes. */
+  /** The directory for the file publisher. By default the agent publishes to Kubernetes. */
   publishDir: "PORPOISE_PUBLISH_DIR",
   /**
-   * Milliseconds after which a message to a peer is given up; default 500: agents stall for 100-300 ms on a
-   * starved machine.
+   * The timeout for a message to a peer. Defaults to 500 ms, because agents stall for 100-300 ms on a
+   * CPU-starved machine.
    */
   peerTimeoutMs: "PORPOISE_PEER_TIMEOUT_MS",
   logLevel: "PORPOISE_LOG_LEVEL",
-  /** JSON array: program and leading arguments of mysqld; default ["mysqld"]. */
+  /** A JSON array with the mysqld executable and its leading arguments. Defaults to ["mysqld"]. */
   mysqld: "PORPOISE_MYSQLD",
 } as const;
 
@@ -66,7 +66,7 @@ export interface AgentEnv {
   readonly podIp: string;
   readonly node?: string;
   readonly serverId: number;
-  /** Memory limit in bytes; undefined = no limit known. */
+  /** The memory limit, if one is known. */
   readonly memoryBytes?: number;
   readonly paths: AgentPaths;
   readonly listen?: string;
@@ -79,20 +79,20 @@ export interface AgentEnv {
   readonly logLevel: string;
   readonly mysqld: readonly string[];
   readonly durability: "process" | "disk";
-  /** Absent = the data are not encrypted. */
+  /** Absent if the data is not encrypted. */
   readonly encryption?: EncryptionEnv;
-  /** A witness: no mysqld, no data. */
+  /** True for a witness, which has no mysqld and no data. */
   readonly dataless: boolean;
-  /** The proven bundle that the supervisor starts the agent from; undefined = it does not. */
+  /** The known-good bundle that the supervisor starts the agent from, if it uses one. */
   readonly bundle?: string;
-  /** Absent = its members elect by Raft. */
+  /** Absent if the members elect a leader with Raft. */
   readonly topology?: "group";
   readonly version: string;
 }
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Reads the environment. @throws Error that names the variable which is missing or not a number. */
+/** @throws Error naming the variable that is missing or invalid. */
 export function readEnv(env: Variables): AgentEnv {
   const instance = required(env, POD_ENV.instance);
   const cluster = required(env, POD_ENV.cluster);
@@ -125,14 +125,14 @@ export function readEnv(env: Variables): AgentEnv {
   };
 }
 
-/** With the places of its keys. */
+/** Combines the encryption settings with the paths of the keys. */
 export const encryptionOf = ({ encryption, paths }: AgentEnv, rotation: () => string | undefined) =>
   encryption && {
     ...{ ...encryption, secret: paths.keyringSecret, folder: paths.keyring, rotation },
     beside: [paths.former, paths.prepared],
   };
 
-/** Address of an instance: the override, else the pod's DNS name. */
+/** Returns the instance's address override, or its pod's DNS name if there is none. */
 export function hostOf(env: AgentEnv, instance: string): string {
   return env.hosts[instance] ?? instanceHost(env.cluster, instance, env.namespace);
 }

@@ -3,7 +3,7 @@ import { glance } from "./glance";
 
 afterEach(() => vi.useRealTimers());
 
-test("looks of one period share a timer, which ends with the last of them", () => {
+test("polls with the same interval share a timer, which is cleared when the last poll stops", () => {
   vi.useFakeTimers();
   const [first, second] = [vi.fn(), vi.fn()];
   const endFirst = glance(first, 100);

@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { atMost, sizeOf } from "./hostStats";
 
-test("between two measurements its own part grows by all that the volume does, and never shrinks", () => {
+test("the directory size estimate grows with the volume's usage and never drops below the last sample", () => {
   const then = { bytes: 200, usedBytes: 5_000 };
   expect([5_000, 5_300, 4_000].map((used) => atMost(then, used))).toEqual([200, 500, 200]);
 });
 
-test("what a directory takes of the disk: files at every depth, and nothing that lies elsewhere", async () => {
+test("the directory size includes nested files and does not follow symbolic links", async () => {
   const directory = mkdtempSync(join(tmpdir(), "porpoise-figures-"));
   try {
     mkdirSync(join(directory, "mysql", "app"), { recursive: true });

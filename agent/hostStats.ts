@@ -1,4 +1,7 @@
-/** Numbers for status and metrics that are too slow to read on each request: sampled every few seconds. */
+/**
+ * Disk and memory usage for the status and metrics. These are too slow to read on each request, so they are
+ * sampled every few seconds.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import { opendir, readFile, stat, statfs } from "node:fs/promises";
 import { join, relative } from "node:path";
@@ -7,23 +10,23 @@ import { POD_PATHS } from "../api/wire/paths";
 
 export interface HostStats {
   disk(): MemberStatus["disk"];
-  /** Of the parent process, which in a pod is the supervisor. */
+  /** The resident memory of the parent process, which in a pod is the supervisor. */
   supervisorRssBytes(): number | undefined;
   close(): void;
 }
 
 const PAGE_BYTES = 4096;
 const BLOCK_BYTES = 512;
-/** Share of the volume in use from which it matters what uses it: the status warns from 80 % on. */
+/** Above this usage it matters which files fill the volume, because the status warns from 80%. */
 const FILLING = 0.75;
-/** Some databases have a hundred thousand tables, a file each. */
+/** Measuring is expensive: some databases have 100,000 tables, each in its own file. */
 const OWN_EVERY_MS = 300_000;
-/** Below that only a backup asks, which needs as much room again. */
+/** While the volume has enough space, the size is used only to estimate the space that a backup needs. */
 const OWN_SELDOM_MS = 3_600_000;
-/** A bound that is so much above the last measure is worth another one. */
+/** The directory is measured again when the estimate exceeds the last measurement by this factor. */
 const ROUGH = 1.2;
 
-/** Samples the volume that `directory` lies on, and the parent's memory. */
+/** Samples the volume that contains `directory`, and the memory of the parent process. */
 export function watchHostStats(directory: string, everyMs = 10_000): HostStats {
   let disk: MemberStatus["disk"];
   let supervisor: number | undefined;
@@ -52,8 +55,8 @@ export function watchHostStats(directory: string, everyMs = 10_000): HostStats {
 }
 
 /**
- * Memory that a process has for itself, without what it shares or has mapped of files; undefined = it is
- * gone.
+ * Returns a process's resident memory without shared and file-mapped pages, or undefined if the process has
+ * exited.
  */
 export function privateBytes(pid: number): number | undefined {
   try {
@@ -71,18 +74,15 @@ interface Volume {
 
 export interface Measured {
   readonly bytes: number;
-  /** Of the whole volume, then. */
+  /** The usage of the whole volume at the time of the sample. */
   readonly usedBytes: number;
 }
 
-/**
- * What its own files take by now: no more than then, and all that the volume has been filled with since.
- * Pure.
- */
+/** Returns an upper bound for the directory's size: the last sample plus the volume's growth since then. */
 export const atMost = (then: Measured, usedBytes: number): number =>
   then.bytes + Math.max(0, usedBytes - then.usedBytes);
 
-/** Measures more often where others fill the volume, too, or where it is full soon. */
+/** The estimator measures more often if the volume is nearly full or is also being filled by others. */
 function shareOf(measure: () => Promise<number>): (volume: Volume) => number | undefined {
   let last: Measured | undefined;
   let askedAt = -Infinity;
@@ -96,13 +96,13 @@ function shareOf(measure: () => Promise<number>): (volume: Volume) => number | u
       askedAt = now;
       void measure()
         .then((measured) => (last = { bytes: measured, usedBytes }))
-        .catch(() => undefined); // A directory that is removed meanwhile.
+        .catch(() => undefined); // A directory may be removed during the measurement.
     }
     return isFilling ? last?.bytes : bytes;
   };
 }
 
-/** The last measure, undefined before the first; asking for an old one starts another measurement. */
+/** Returns a getter for the last measurement, if any. Reading a stale value starts a new measurement. */
 function measuredNowAndThen(measure: () => Promise<number>): () => number | undefined {
   let last: number | undefined;
   let askedAt = -Infinity;
@@ -112,13 +112,13 @@ function measuredNowAndThen(measure: () => Promise<number>): () => number | unde
       askedAt = now;
       void measure()
         .then((bytes) => (last = bytes))
-        .catch(() => undefined); // A directory that is removed meanwhile.
+        .catch(() => undefined); // A directory may be removed during the measurement.
     }
     return last;
   };
 }
 
-/** The disk space of all files below. Files that are removed meanwhile or cannot be read are not counted. */
+/** Sums the disk usage of all files under `directory`, skipping files that vanish or cannot be read. */
 export async function sizeOf(directory: string): Promise<number> {
   let bytes = 0;
   const folder = await opendir(directory).catch(() => undefined);

@@ -1,7 +1,7 @@
 /**
- * JSON requests to one server over kept-alive TLS connections; peers/ and publish/ add their identities. A
- * request that fails or times out closes its connection, so that after a network failure no connection is
- * reused that the other side has forgotten.
+ * Sends JSON requests to one server over keep-alive TLS connections. peers/ and publish/ supply the
+ * credentials. A request that fails or times out closes its connection, so that a half-open connection is not
+ * reused after a network failure.
  */
 import type * as https from "node:https";
 import { exchange, type Reply } from "../api/wire/exchange";
@@ -15,9 +15,9 @@ export interface RequestOptions {
 }
 
 export interface HttpsClient {
-  /** @throws Error with a `code`, "ETIMEDOUT" when the time is out. */
+  /** @throws Error with a `code`, which is "ETIMEDOUT" for a timeout. */
   request(address: string, options: RequestOptions): Promise<Reply>;
-  /** Ends all connections; the next request makes new ones. */
+  /** Closes all connections. The next request opens a new one. */
   reset(): void;
   close(): void;
 }
@@ -26,17 +26,16 @@ export interface ClientOptions {
   readonly port: number;
   readonly newAgent: () => https.Agent;
   /**
-   * A failure ends all connections, not only its own. For a server that gets one request at a time, each dead
-   * connection would otherwise cost its timeout. Wrong for peers: they stall on a busy machine, and new
-   * handshakes make that worse.
+   * Whether a failure closes all connections. With a server that gets one request at a time, each dead
+   * connection would otherwise cost a timeout. Do not set this for peers: they stall on a busy machine, and
+   * new handshakes make that worse.
    */
   readonly resetOnFailure: boolean;
 }
 
-/** Connections that may turn out to be closed before a new one is made. */
+/** How often a request is retried when a reused connection turns out to be closed. */
 const STALE_MAX = 3;
 
-/** A client for one server. */
 export function createHttpsClient({ port, newAgent, resetOnFailure }: ClientOptions): HttpsClient {
   let agent = newAgent();
   const reset = (): void => {
@@ -51,8 +50,8 @@ export function createHttpsClient({ port, newAgent, resetOnFailure }: ClientOpti
           return await exchange(used, { ...request, address, port });
         } catch (error) {
           if (resetOnFailure && used === agent) reset();
-          // The server closed an idle connection while we wrote to it: it got nothing, another one gets
-          // through.
+          // If the server closed an idle connection as the request was written, it received nothing, so the
+          // request can be retried on another connection.
           if (!isStale(error) || tries === STALE_MAX) throw error;
         }
       }

@@ -1,4 +1,4 @@
-/** When a pod ends that led a moment ago, clients still connect to it. */
+/** Handles clients that still connect to a terminating pod shortly after it was the primary. */
 import type { AgentEnv } from "./env";
 import { forwardClients } from "./forward/forward";
 import { isOpenAt } from "./forward/probe";
@@ -9,7 +9,10 @@ import type { PublishTarget } from "./publish";
 import { sleep } from "./sleep";
 import type { Topology } from "./topology/topology";
 
-/** A successor opens within a fraction of it; a cluster that is deleted has none. */
+/**
+ * A new primary normally opens in a fraction of this time, but a cluster that is being deleted never gets
+ * one.
+ */
 const SUCCESSOR_MS = 2_000;
 
 export interface LateClients {
@@ -19,11 +22,11 @@ export interface LateClients {
   readonly target: PublishTarget;
   readonly intents: IntentStore;
   readonly topology: Pick<Topology, "history">;
-  /** Monotonic ms. */
+  /** Returns monotonic time in milliseconds. */
   readonly now: () => number;
 }
 
-/** Passes them on to the new primary until none arrive. Never throws. */
+/** Forwards late clients to the new primary until no more arrive. Never throws. */
 export async function forwardLateClients(parts: LateClients): Promise<void> {
   const { env, log, peers, target, intents, topology, now } = parts;
   const { lateMs } = target;
@@ -43,10 +46,10 @@ export async function forwardLateClients(parts: LateClients): Promise<void> {
   });
 }
 
-/** A mysqld that stops takes CPU and disk, which on a small machine its successor needs to open. */
+/** Stopping mysqld uses CPU and disk that, on a small machine, the new primary needs in order to open. */
 const OPENING_MS = 400;
 
-/** Returns at once where this member has not just led. */
+/** Returns immediately unless this member has just been the leader. */
 export async function letSuccessorOpen({
   topology,
   now,

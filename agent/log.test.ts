@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
-/** The messages that a process prints, which does that with its `log`. */
+/** Runs `script` in a child process that has a `log` variable, and returns the logged messages. */
 async function printed(does: string): Promise<string[]> {
   const made = `const log = require(${JSON.stringify(join(__dirname, "log.ts"))}).createLog({ level: "info", instance: "x" })`;
   const { stdout } = await promisify(execFile)(process.execPath, [
@@ -21,6 +21,6 @@ test.each([
   ["with a warning", `log.info({}, "a"); log.warn({}, "b"); ${DIES}`],
   ["when the process ends", `log.info({}, "a"); log.info({}, "b"); process.exit(70)`],
   ["after a while", `log.info({}, "a"); log.info({}, "b"); setTimeout(() => ${DIES}, 300)`],
-])("what was gathered is written %s", async (_when, does) => {
+])("buffered log lines are written %s", async (_when, does) => {
   expect(await printed(does)).toEqual(["a", "b"]);
 });

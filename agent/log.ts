@@ -1,4 +1,4 @@
-/** The agent's log: JSON lines on stdout, with the names a reader greps for on each line. */
+/** The agent's logger. It writes JSON lines to stdout, each with the instance name for searching. */
 import pino from "pino";
 
 export interface Log {
@@ -8,10 +8,16 @@ export interface Log {
   error(fields: object, message: string): void;
 }
 
-/** A hand-over logs a dozen lines, and each write wakes the supervisor and the container's runtime. */
+/**
+ * Lines are batched because a switchover logs a dozen, and each write wakes the supervisor and the container
+ * runtime.
+ */
 const GATHER_MS = 200;
 
-/** Warnings and errors are written at once, with all before them; the rest soon, or when the process ends. */
+/**
+ * Info lines are buffered for a short time or until the process exits. Any other line flushes the buffer
+ * immediately.
+ */
 export function createLog(options: { readonly level: string; readonly instance: string }): Log {
   const out = pino.destination({ fd: 1, sync: true });
   let gathered = "";
@@ -37,5 +43,5 @@ export function createLog(options: { readonly level: string; readonly instance: 
   );
 }
 
-/** A log that says nothing, for tests. */
+/** A logger for tests that discards everything. */
 export const silentLog: Log = { debug() {}, info() {}, warn() {}, error() {} };

@@ -1,6 +1,6 @@
 /**
- * The agent: connects the topology with everything around it. Runs next to mysqld under the supervisor, in a
- * pod or, with LOCAL_ENV set, anywhere.
+ * The agent's entry point, which connects the topology to its dependencies. The agent runs alongside mysqld
+ * under the supervisor, either in a pod or, with AGENT_OVERRIDE_ENV, anywhere else.
  */
 import * as path from "node:path";
 import { errorText } from "../api/kinds/errorText";
@@ -58,16 +58,21 @@ import { isDiskFull } from "./store/diskFull";
 import { openStore, type Store } from "./store/store";
 import type { Topology } from "./topology/topology";
 
-/** A leader asked to be renewed hands over first; with no successor it ends all the same. */
+/**
+ * A leader switches over before its agent restarts. After this time the agent exits even without a new
+ * leader.
+ */
 const RENEW_LIMIT_MS = 8_000;
 /**
- * By then the supervisor has received its signal, too, where every process gets one, and has notified this
- * agent.
+ * If all processes were signalled together, the supervisor's shutdown notice reaches the agent within this
+ * time.
  */
 const NOTICE_MS = 2_000;
-/** For proxies to hold their clients before a planned change: they are told in some 10 ms. */
+/**
+ * How long proxies get to pause their clients before a switchover. Notifying them takes tens of milliseconds.
+ */
 const HOLD_MS = 300;
-/** For an answer to leave before the process ends. */
+/** The time allowed for a response to be sent before the process exits. */
 const ANSWERED_MS = 200;
 async function main(): Promise<void> {
   const env = readEnv(process.env);
@@ -108,7 +113,7 @@ async function main(): Promise<void> {
   const { mysql } = member;
   peers.tellPort(() => mysql.snapshot().membersPort);
   const target = await createTarget(env);
-  // The supervisor counts the starts of a bundle on trial: what it says changes only with the agent.
+  // The supervisor counts the starts of a new bundle, so its response changes only when the agent restarts.
   const [sha256, refused] = await Promise.all([runningSha(), mysql.refusedBundle()]);
   const around = { env, log, store, intents, peers, certificates, holders };
   const insides = wire({ ...around, ...member, target, fatal, sha256, refused });
@@ -142,13 +147,13 @@ async function main(): Promise<void> {
   log.info({ memberId, term, version: env.version }, "agent started");
 }
 
-/** Of those whose certificates open port 9443. */
+/** Lists the hosts whose certificates are accepted on port 9443. */
 function knownHosts(env: AgentEnv, intents: IntentStore): string[] {
   const members = (intents.current()?.members ?? []).map(({ name }) => name);
   return [env.instance, ...members].map((instance) => hostOf(env, instance));
 }
 
-/** Instead of all else: fence/fencedMember.ts. */
+/** Runs the minimal agent of a fenced member instead of the normal agent. See fence/fencedMember.ts. */
 async function stayFenced(
   parts: Pick<Parts, "env" | "log" | "store" | "intents" | "certificates">,
   fence: FencedInstance,
@@ -163,7 +168,7 @@ async function stayFenced(
       ...{ fence: fenceOf(intents.current(), instance) ?? fence, intent: intents.current() },
       ...{ pid: process.pid, rssBytes: process.memoryUsage.rss() },
     });
-  // The controller hears the answer first.
+  // The exit is delayed so that the controller receives the response first.
   const unfenced = (): void => {
     log.warn({}, "unfenced: begins anew, and starts mysqld");
     setTimeout(() => process.exit(0), ANSWERED_MS);
@@ -179,7 +184,7 @@ async function stayFenced(
   log.warn(fence, "fenced: mysqld stays off");
 }
 
-/** Prints what `spec.logs` asks for, and cuts MySQL's logs. */
+/** Prints the logs that `spec.logs` enables, and limits the size of MySQL's logs. */
 function watchLogs(
   { cluster, instance, paths }: AgentEnv,
   { mysql, intents, log }: Pick<Parts, "mysql" | "intents" | "log">,
@@ -211,7 +216,7 @@ interface Parts extends MemberOfTopology {
   readonly refused?: string;
 }
 
-/** The topology and all that looks at it. */
+/** Creates the topology and the components that depend on it. */
 function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
   const { env, log, store, intents, peers, certificates, mysql, target, fatal, sha256, refused } = parts;
   const { holders } = parts;
@@ -273,7 +278,10 @@ function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
   return { ...view, topology, proxies, onIntent, metrics, transferCheck, ...others };
 }
 
-/** What a person or the controller may ask of this member, apart from the core's own work. */
+/**
+ * Creates the handlers for requests from an administrator or the controller that the topology does not handle
+ * itself.
+ */
 function createPersonRequests(
   parts: Parts & { readonly topology: Topology; readonly transferCheck: TransferCheck },
 ): Pick<AgentParts, "recovery" | "renewal" | "restoring" | "verification" | "statements"> {
@@ -340,9 +348,9 @@ function createTarget(env: AgentEnv): Promise<PublishTarget> {
 }
 
 /**
- * SIGTERM to the agent alone renews it: a leader hands over first. When the pod ends, the supervisor sends a
- * notice. A node that is shut down without a drain signals all processes at once: then this agent is needed
- * until mysqld has stopped.
+ * Handles SIGTERM. If only the agent is signalled, it exits to be restarted, after a switchover if it is the
+ * leader. If the pod is terminating, the supervisor sends a shutdown notice. A node that shuts down without a
+ * drain signals all processes at once, and the agent must then keep running until mysqld has stopped.
  */
 async function renew(topology: Topology, log: Log): Promise<void> {
   log.info({}, "asked to end");
@@ -351,7 +359,7 @@ async function renew(topology: Topology, log: Log): Promise<void> {
   const waits = (ms: number): boolean =>
     ms < NOTICE_MS || (topology.member().mayWrite && ms < RENEW_LIMIT_MS);
   while (waits(performance.now() - askedAt)) {
-    if (topology.member().isEnding) return; // It ends with mysqld.
+    if (topology.member().isEnding) return; // The agent will exit once mysqld has stopped.
     await sleep(50);
   }
   log.info({}, "ends for its successor; mysqld serves on");

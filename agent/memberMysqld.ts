@@ -1,4 +1,4 @@
-/** The member's mysqld, as the environment describes it; a witness has none. */
+/** Configures the member's mysqld from the environment. A witness has no mysqld. */
 import * as path from "node:path";
 import { instanceOfMember } from "../api/kinds/names";
 import { readsScrypt } from "../api/wire/earlierReleases";
@@ -17,7 +17,7 @@ export interface MysqldSurroundings {
   readonly intents: IntentStore;
   readonly peers: Peers;
   readonly log: Log;
-  /** Before a planned change. */
+  /** Pauses clients at the proxies before a switchover. */
   readonly holdClients: () => Promise<boolean>;
 }
 

@@ -1,4 +1,4 @@
-/** A member's mysqld together with the topology that decides what it does. */
+/** Creates a member's mysqld together with the topology that controls it. */
 import { ADMIN_PORT } from "../api/wire/agent";
 import { hostOf, type AgentEnv } from "./env";
 import { createGroupMysqld } from "./groupReplication";
@@ -9,7 +9,7 @@ import { createRaftTopology, type RaftOptions } from "./raftTopology/topology";
 import type { MemberMysqld } from "./replication/control";
 import type { Topology } from "./topology/topology";
 
-/** What every topology needs. */
+/** The dependencies that all topologies share. */
 type Around = Omit<RaftOptions & GroupOptions, "mysql" | "mysqld" | "dataless" | "addressOf" | "tls" | "ip">;
 
 export interface MemberOfTopology {
@@ -17,7 +17,7 @@ export interface MemberOfTopology {
   createTopology(around: Around): Topology;
 }
 
-/** Another topology is another branch here. */
+/** To support another topology, add a branch here. */
 export async function createMember(env: AgentEnv, near: MysqldSurroundings): Promise<MemberOfTopology> {
   if (env.topology === "group") return createGroupMember(env, near);
   const mysql = await createMemberMysqld(env, near);
@@ -29,7 +29,8 @@ async function createGroupMember(env: AgentEnv, near: MysqldSurroundings): Promi
   const mysqld = createGroupMysqld({
     ...(await mysqlOptions(env, near)),
     config: GROUP_OPTIONS,
-    // With a parent that it knows of, mysqld ends when it has taken a copy. Else it would stay half-way.
+    // mysqld exits after a clone only if it knows of a parent process. Otherwise the clone would stay
+    // unfinished.
     environment: { MYSQLD_PARENT_PID: String(process.ppid) },
   });
   const addressOf = (instance: string): string => `${hostOf(env, instance)}:${ADMIN_PORT}`;

@@ -1,4 +1,4 @@
-/** Work that must not overlap: each begins when the one before has ended, well or not. */
+/** Runs tasks in order. Each starts when the previous one has succeeded or failed. */
 
 type InTurn = <T>(work: () => Promise<T>) => Promise<T>;
 

@@ -1,4 +1,4 @@
-/** What this agent asks of the others, apart from the topology's own messages. */
+/** Requests to other agents, apart from the topology's own messages. */
 import type { MemberStatus } from "../api/wire/memberStatus";
 import type { PublishRequest } from "../api/wire/publish";
 import { messageInText } from "../api/wire/schema";
@@ -8,14 +8,17 @@ import type { Peers } from "./peers";
 import type { PublishOutcome } from "./publish";
 import { OldMember, type Others } from "./verify/compare";
 
-/** @throws when it does not answer */
+/** @throws Error if the peer does not respond successfully. */
 export async function askStatus(peers: Peers, instance: string): Promise<MemberStatus> {
   const reply = await peers.request(instance, { method: "GET", path: "/v1/status", timeoutMs: 2_000 });
   if (reply.status !== 200) throw new Error(`${instance} answered ${reply.status}`);
   return JSON.parse(reply.body) as MemberStatus;
 }
 
-/** Members that are to have all that this one has. */
+/**
+ * Selects the members that should have the same data as this one, which excludes witnesses and delayed
+ * replicas.
+ */
 export function comparedWith(self: string, intents: Pick<IntentStore, "current">, peers: Peers): Others {
   const members = intents.current()?.members ?? [];
   const names = members
@@ -24,10 +27,10 @@ export function comparedWith(self: string, intents: Pick<IntentStore, "current">
   return { names, ask: (instance, request) => askChecksum(peers, instance, request) };
 }
 
-/** It waits until it has executed what the request names, then reads. */
+/** The time allowed for reading the rows, after the peer has executed the requested GTIDs. */
 const READING_MS = 40_000;
 
-/** @throws when it does not answer; OldMember */
+/** @throws Error if the peer does not respond successfully or is too old to compute checksums. */
 async function askChecksum(
   peers: Peers,
   instance: string,
@@ -45,7 +48,7 @@ async function askChecksum(
   return answer;
 }
 
-/** Has another member write a slice. @throws when it cannot be reached */
+/** Has another member write an EndpointSlice. @throws Error if that member is unreachable. */
 export async function askToPublish(
   peers: Peers,
   instance: string,

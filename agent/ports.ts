@@ -1,35 +1,36 @@
 /**
- * What the runner needs apart from mysqld, as interfaces. The rest of the agent implements them, tests fake
- * them.
+ * Interfaces for the runner's dependencies other than mysqld. The rest of the agent implements them, and
+ * tests use fakes.
  */
 import type { Durable, Event, Input, MemberId, Message, State, Step, Term, Announcement } from "./raft/types";
 import type { Publications } from "./topology/surroundings";
 
-/** agent/raft, as arguments: the runner is tested with a core that does one thing. */
+/** The functions of agent/raft. They are injected so that the runner can be tested with a scripted core. */
 export interface CorePort {
   step(state: State, event: Event, input: Input): Step;
   nextDeadline(state: State): number | undefined;
 }
 
 export interface StorePort {
-  /** Resolves when the state is on disk: file and directory fsynced (I3, I4). */
+  /** Resolves once the state has been flushed to disk (I3, I4). */
   save(durable: Durable): Promise<void>;
 }
 
 export interface PeersPort {
-  /** One-way, best effort, never waits, never throws. */
+  /** Sends a one-way message on a best-effort basis. Never blocks or throws. */
   send(to: MemberId, message: Message): void;
-  /** The same for a member whose id is not known yet. */
+  /** Like `send`, for a member whose ID is not known yet. */
   sendByName(instance: string, message: Message): void;
 }
 
 export interface PublisherPort extends Omit<Publications, "announce"> {
-  /** Something for people, in addition to the log line that the runner writes. */
+  /** Reports an event to users, in addition to the log line that the runner writes. */
   announce(event: Announcement): void;
 }
 
 /**
- * What proxies and probes ask; closed at once when the core says so, opened only by a published leadership.
+ * The gate that proxies and probes check. It closes as soon as the core requests it, and opens only when a
+ * leadership is published.
  */
 export interface GatePort {
   open(term: Term): void;
@@ -37,11 +38,11 @@ export interface GatePort {
 }
 
 export interface ClockPort {
-  /** Monotonic milliseconds. */
+  /** Returns monotonic time in milliseconds. */
   now(): number;
-  /** In [0, 1). */
+  /** Returns a random number in [0, 1). */
   chance(): number;
-  /** Calls back after `ms`; returns the cancellation. */
+  /** Calls `callback` after `ms`. Returns a function that cancels the timer. */
   after(ms: number, callback: () => void): () => void;
 }
 

@@ -1,13 +1,11 @@
 /**
- * Keeps one external value equal to the newest one wanted: one attempt at a time, the newest value wins,
- * failed attempts are repeated with growing pauses, successful ones keep a minimum distance.
+ * Keeps an external value equal to the latest desired value. Only one attempt runs at a time. Failed attempts
+ * are retried with backoff, and successful ones are rate-limited.
  */
 export interface Reconciler<T> {
-  /** The value wanted from now on. A value equal to the one in force costs nothing. */
+  /** Sets the desired value. Does no work if that value has already been applied. */
   want(value: T): void;
-  /**
-   * Applies the value in force again unless `isThere` says that it is still there. @throws as `isThere` does
-   */
+  /** Reapplies the value unless `isInEffect` confirms it. Errors from `isInEffect` propagate. */
   check(isThere: (value: T) => Promise<boolean>): Promise<void>;
   close(): void;
 }
@@ -15,11 +13,11 @@ export interface Reconciler<T> {
 export interface ReconcilerOptions<T> {
   readonly apply: (value: T) => Promise<void>;
   readonly same: (a: T, b: T) => boolean;
-  /** Milliseconds between the starts of two attempts with different values. */
+  /** The minimum time between the starts of two attempts with different values. */
   readonly everyMs: number;
-  /** Milliseconds that a value waits for a newer one; default none. */
+  /** How long to wait for a newer value before applying one. Defaults to 0. */
   readonly settleMs?: number;
-  /** Milliseconds that a value found missing waits before it is applied again; default none. */
+  /** How long to wait before reapplying a value that was found missing. Defaults to 0. */
   readonly missingMs?: number;
   readonly onError: (error: unknown, tries: number) => void;
   readonly retryMaxMs?: number;
@@ -27,7 +25,6 @@ export interface ReconcilerOptions<T> {
 
 const RETRY_MS = 200;
 
-/** A reconciler that has no value yet. */
 export function createReconciler<T>(options: ReconcilerOptions<T>): Reconciler<T> {
   let wanted: { readonly value: T } | undefined;
   let inForce: { readonly value: T } | undefined;
@@ -55,7 +52,7 @@ export function createReconciler<T>(options: ReconcilerOptions<T>): Reconciler<T
     tries = error === undefined ? 0 : tries + 1;
     if (error === undefined) inForce = target;
     else {
-      inForce = undefined; // Half done is not done.
+      inForce = undefined; // A failed attempt may have been partly applied.
       options.onError(error, tries);
     }
     if (error !== undefined)
@@ -72,7 +69,7 @@ export function createReconciler<T>(options: ReconcilerOptions<T>): Reconciler<T
     async check(isThere) {
       const found = inForce;
       if (!found || (await isThere(found.value))) return;
-      if (inForce !== found || busy) return; // What was looked at is older than what is wanted by now.
+      if (inForce !== found || busy) return; // The checked value has been superseded.
       inForce = undefined;
       schedule(Math.max(pause(), options.missingMs ?? 0));
     },

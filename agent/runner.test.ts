@@ -13,17 +13,17 @@ const send = (to: string): Action => ({ do: "send", to, message: hello });
 
 interface World {
   readonly runner: Runner;
-  /** What reached the ports, in order. */
+  /** The calls that the ports received, in order. */
   readonly seen: string[];
   readonly timers: { ms: number; fire: () => void; cancelled: boolean }[];
   readonly fatal: unknown[];
   saved(): void;
   now: number;
-  /** What the publisher says of the nodes' proxies. */
+  /** How long the publisher reports the node proxies to be busy. */
   proxiesBusyMs: number;
 }
 
-/** A runner on a core that answers each event with the next script line. */
+/** Creates a runner whose core responds to each event with the next entry of `script`. */
 function world(
   script: readonly (readonly [Partial<State>, readonly Action[]])[],
   deadlines: (number | undefined)[] = [],
@@ -95,7 +95,7 @@ function world(
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test("I3, I4: nothing leaves before the state is on disk, and no later event overtakes it", async () => {
+test("I3, I4: later messages and events wait until the state is on disk", async () => {
   const { runner, seen, saved } = world([
     [{}, [send("a"), { do: "persist", durable: { ...start.durable, term: 7 } }, send("b")]],
     [{}, [send("c")]],
@@ -109,7 +109,7 @@ test("I3, I4: nothing leaves before the state is on disk, and no later event ove
   expect(seen).toEqual(["step timer", "send a", "save 7", "send b", "step shutdown", "send c"]);
 });
 
-test("a planned hand-over waits until the Services can follow it at once; nothing else does", async () => {
+test("only a switchover is deferred until the Services can be updated without delay", async () => {
   const made = world([
     [{}, []],
     [{}, []],
@@ -126,7 +126,7 @@ test("a planned hand-over waits until the Services can follow it at once; nothin
   expect(seen).toEqual(["step timer", "step transfer"]);
 });
 
-test("a verb is started at its place and not waited for", async () => {
+test("a mysqld action is started in order but not awaited", async () => {
   const { runner, seen } = world([
     [
       {},
@@ -143,7 +143,7 @@ test("a verb is started at its place and not waited for", async () => {
   expect(seen).toEqual(["step timer", "verb stopReceiver 3", "send b", "gate close", "beat 9"]);
 });
 
-test("I7: mysqld is not opened before the watchdog is in force; disarming is not waited for", async () => {
+test("I7: arming the watchdog is awaited before mysqld opens, but disarming is not awaited", async () => {
   const { runner, seen, saved } = world([
     [
       {},
@@ -172,7 +172,7 @@ test("a higher term kills older statements before any action", async () => {
   expect(seen).toEqual(["step timer", "supersede 4", "send b"]);
 });
 
-test("one timer stands at the next deadline, and is set anew only when that moves", async () => {
+test("the runner keeps one timer for the next deadline and resets it only when the deadline changes", async () => {
   const w = world(
     [
       [{}, []],
@@ -200,7 +200,7 @@ test("one timer stands at the next deadline, and is set anew only when that move
   expect(w.timers.length).toBe(2);
 });
 
-test("a publication opens the gate, and the loop goes on while mysqld stops", async () => {
+test("publishing opens the gate, and the loop keeps running while mysqld stops", async () => {
   const { runner, seen } = world([
     [
       {},
@@ -219,7 +219,7 @@ test("a publication opens the gate, and the loop goes on while mysqld stops", as
   expect(seen.slice(4)).toEqual(["step timer", "send the leader"]);
 });
 
-test("a bug in the core ends the process, and nothing is carried out after it", async () => {
+test("an exception in the core is fatal and stops all further processing", async () => {
   const { runner, seen, fatal } = world([]);
   runner.post({ type: "timer" });
   await turn();
@@ -229,7 +229,7 @@ test("a bug in the core ends the process, and nothing is carried out after it", 
   expect(seen).toEqual(["step timer"]);
 });
 
-test("the history has the election by phase, and who was primary before", async () => {
+test("the history records the duration of each election phase and the previous primary", async () => {
   const leader = (phase: string): Partial<State> =>
     ({
       role: { role: "leader", phase, peers: {}, cause: "leader-silent", reason: "the leader was silent" },

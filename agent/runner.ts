@@ -1,10 +1,10 @@
 /**
- * The loop between the pure core and everything else: one event at a time, its actions in their order.
+ * The event loop around the pure Raft core. It handles one event at a time and executes its actions in order.
  *
- * It keeps what agent/raft/types.ts asks of its caller: `persist` is on disk before any later action runs
- * (1), verbs are started and not waited for (2), statements of a lost term are killed before anything else
- * (3), one timer is set to the core's next deadline (4), time is monotonic (6). An exception in here is a
- * bug: the process ends and the supervisor's watchdog fences.
+ * It fulfils the caller's contract in agent/raft/types.ts: `persist` is on disk before any later action runs
+ * (1), mysqld actions are started but not awaited (2), statements from a lost term are killed before anything
+ * else (3), one timer is set to the core's next deadline (4), and time is monotonic (6). An exception here is
+ * a bug: the process exits and the supervisor's watchdog fences mysqld.
  */
 import { errorText } from "../api/kinds/errorText";
 import type { MysqlPort } from "./replication/port";
@@ -24,13 +24,13 @@ export interface RunnerPorts {
   readonly gate: GatePort;
   readonly clock: ClockPort;
   readonly log: Log;
-  /** Stops mysqld, then ends the process. */
+  /** Stops mysqld, then exits the process. */
   readonly exit: (clean: boolean) => Promise<void>;
-  /** A bug: log it and end the process. */
+  /** Logs an internal error and exits the process. */
   readonly fatal: (error: unknown) => void;
-  /** Counters; called on every event and every action. */
+  /** Observes every event and action, for metrics. */
   readonly watch?: RunnerWatch;
-  /** Called after each step that changed the state; cheap. */
+  /** Called after each step that changed the state, so it must be cheap. */
   readonly onState?: (state: State) => void;
 }
 
@@ -40,17 +40,20 @@ export interface RunnerWatch {
 }
 
 export interface Runner {
-  /** Queues an event, a planned hand-over when the Services can follow it; returns at once. */
+  /**
+   * Queues an event and returns immediately. A switchover is queued only once the Services can be updated
+   * without delay.
+   */
   post(event: Event): void;
   snapshot(): State;
   history(): History;
-  /** Monotonic ms since which the loop works on one event; undefined when it is idle. */
+  /** Returns the monotonic time at which the current event started, or undefined if the loop is idle. */
   busySince(): number | undefined;
-  /** Ends the timer and drops what is queued. */
+  /** Cancels the timer and drops all queued events. */
   stop(): void;
 }
 
-/** Starts the loop on `initial`. Nothing happens until the first `post`. */
+/** Creates the loop with the state `initial`. Nothing happens until the first `post`. */
 export function createRunner(initial: State, ports: RunnerPorts): Runner {
   return new Loop(initial, ports);
 }
@@ -59,9 +62,9 @@ export function createRunner(initial: State, ports: RunnerPorts): Runner {
 const SLOW_DISK_MS = 100;
 
 /**
- * A hand-over that can wait while this member serves. A restarted replica has just come back to its Service:
- * a new primary would be published within the same second, and clients would wait for the rest of it. Not at
- * the pod's end, for which it may have two seconds in all.
+ * A switchover can wait while this member keeps serving. If a restarted replica has just rejoined its
+ * Service, the new primary would be published within the same second, and clients would wait for the rest of
+ * that second. A shutdown is never deferred, because the pod may have only two seconds left.
  */
 const isPatient = ({ type }: Event): boolean => type === "transfer";
 
@@ -135,7 +138,7 @@ class Loop implements Runner {
       if (this.stopped) return;
       watch?.action(action);
       const pending = this.carryOut(action);
-      if (pending) await pending; // Only actions that must be in force first take a turn of the event loop.
+      if (pending) await pending; // Yield only for actions that must complete first.
     }
     if (before !== after) {
       publisher.follow();
@@ -145,7 +148,7 @@ class Loop implements Runner {
     this.workingSince = undefined;
   }
 
-  /** Everything waits for it, heartbeats too: the log must name the disk as the cause. */
+  /** A slow write blocks everything, including heartbeats, so the log must identify the disk as the cause. */
   private async save(saved: Promise<void>): Promise<void> {
     const { clock, log } = this.ports;
     const startedAt = clock.now();
@@ -155,12 +158,12 @@ class Loop implements Runner {
       log.warn({ ms }, "the disk is slow or was full: state.json was long in reaching it");
   }
 
-  /** Starts the action; a promise when the ones behind it must wait. */
+  /** Starts the action. Returns a promise if later actions must wait for it. */
   private carryOut(action: Action): Promise<void> | undefined {
     const { store, peers, mysql, gate, publisher } = this.ports;
     switch (action.do) {
       case "persist":
-        return this.save(store.save(action.durable)); // I3, I4: on disk before any answer leaves.
+        return this.save(store.save(action.durable)); // I3, I4: persisted before any response is sent.
       case "send":
         return void peers.send(action.to, action.message);
       case "sendByName":
@@ -185,7 +188,7 @@ class Loop implements Runner {
     }
   }
 
-  /** The loop continues: while mysqld stops, the member answers its leader. */
+  /** The loop keeps running so that the member responds to its leader while mysqld stops. */
   private exit(clean: boolean): undefined {
     this.ports.exit(clean).catch((error: unknown) => {
       this.stop();
@@ -200,7 +203,7 @@ class Loop implements Runner {
     return undefined;
   }
 
-  /** Arming is waited for: mysqld may open only under a watchdog that is in force (I7). */
+  /** Arming is awaited because mysqld may open only while the watchdog is active (I7). */
   private setWatchdog(armed: boolean): Promise<void> | undefined {
     const done = this.ports.mysql.watchdog(armed);
     if (armed) return done;
@@ -248,7 +251,7 @@ class Loop implements Runner {
   }
 }
 
-/** Notes the tail that a rewind or a clone discarded. */
+/** Records the transactions that a rewind or clone discarded. */
 function withDiscarded(history: History, told: Announcement): History {
   if (told.what !== "Rewound" && told.what !== "TransactionsDiscarded") return history;
   const how = told.what === "Rewound" ? "rewind" : "clone";

@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import { silentLog } from "./log";
 import { watchStalls } from "./stalls";
 
-test("a long turn is reported, with what it was spent on", async () => {
+test("an event loop stall is logged with a breakdown of where the time went", async () => {
   const warn = vi.fn();
   const end = watchStalls({ ...silentLog, warn }, 100, 50);
   try {
@@ -12,7 +12,7 @@ test("a long turn is reported, with what it was spent on", async () => {
     await vi.waitFor(() => expect(warn).toHaveBeenCalled(), 10_000);
     const [{ stalledMs, userMs, systemMs, queuedMs }] = warn.mock.calls[0] as [Record<string, number>];
     expect(stalledMs).toBeGreaterThan(200);
-    // Busy, or in the queue for a core: nearly all of it is accounted for.
+    // CPU time and run queue time account for nearly all of the stall.
     expect((userMs ?? 0) + (systemMs ?? 0) + (queuedMs ?? 0)).toBeGreaterThan(200);
   } finally {
     end();

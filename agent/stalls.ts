@@ -1,21 +1,21 @@
-/** Turns of the event loop that take too long: they delay heartbeats, and may cost a leader its lease. */
+/** Detects event loop stalls, which delay heartbeats and can cost a leader its lease. */
 import { openSync, readSync } from "node:fs";
 import { glance, GLANCE_MS } from "./glance";
 import type { Log } from "./log";
 
-/** All in ms, since the process began. */
+/** All values are in milliseconds since the process started. */
 interface Spent {
   readonly at: number;
   readonly user: number;
   readonly system: number;
-  /** Ready to run, while others had the cores. */
+  /** Time spent runnable but waiting for a CPU. */
   readonly queued: number;
 }
 
 /**
- * Reports turns that hold up a look for longer than `limitMs`, as all do that could cost a lease, and where
- * they went: the process was at work itself, it waited for a core (`queuedMs`: the pod needs more CPU), or
- * for something else, most likely a disk. Returns the end of the watch.
+ * Logs stalls that delay a poll by more than `limitMs`, which includes all stalls that could cost a lease.
+ * The log shows where the time went: the process was running, waiting for a CPU (`queuedMs`, so the pod needs
+ * more CPU), or waiting for something else, most likely a disk. Returns a function that stops watching.
  */
 export function watchStalls(log: Log, limitMs = 100, everyMs = GLANCE_MS): () => void {
   let last = spent();
@@ -36,7 +36,10 @@ function spent(): Spent {
   return { at: performance.now(), user: user / 1_000, system: system / 1_000, queued: queuedMs() };
 }
 
-/** Held open, because opening it for every look costs eight times as much. Undefined: a kernel without it. */
+/**
+ * The file is kept open, because opening it for every poll costs eight times as much. Returns undefined if
+ * the kernel does not provide it.
+ */
 function openSchedstat(): number | undefined {
   try {
     return openSync("/proc/self/schedstat", "r");
@@ -49,7 +52,8 @@ const schedstat = openSchedstat();
 const buffer = Buffer.alloc(64);
 
 /**
- * Of the main thread: the second number of its schedstat, in ns (Documentation/scheduler/sched-stats.rst).
+ * Reads the main thread's run queue time. It is the second field of schedstat, in nanoseconds
+ * (Documentation/scheduler/sched-stats.rst).
  */
 function queuedMs(): number {
   if (schedstat === undefined) return 0;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { startAgent } from "./startup";
 
-test("nobody can call before the topology has seen what the supervisor has", async () => {
+test("the agent listens only after the topology has obtained mysqld's state from the supervisor", async () => {
   const seen: string[] = [];
   let started: () => void = () => undefined;
   const done = startAgent({

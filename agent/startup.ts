@@ -1,17 +1,18 @@
-/** The first steps of an agent, in order. */
+/** The agent's startup sequence. */
 import type { Topology } from "./topology/topology";
 
 export interface StartupSteps {
   readonly topology: Pick<Topology, "start">;
-  /** Carries out the intent that was kept on disk, if there is one. */
+  /** Applies the intent that is stored on disk, if there is one. */
   readonly recall: () => void;
   /** Opens the port that peers and the controller call. */
   readonly listen: () => Promise<unknown>;
 }
 
 /**
- * No peer can call before the topology knows what the supervisor has: it would take mysqld for down.
- * @throws Error when the supervisor does not answer or the port cannot be opened
+ * The port opens only after the topology has obtained mysqld's state from the supervisor. Until then the
+ * topology would assume that mysqld is down.
+ * @throws Error if the supervisor does not respond or the port cannot be opened.
  */
 export async function startAgent({ topology, recall, listen }: StartupSteps): Promise<void> {
   await topology.start();

@@ -1,6 +1,9 @@
-/** Time limits of promises. */
+/** Timeouts for promises. */
 
-/** What `work` gives. @throws what `late` makes when `limitMs` have passed; the work itself continues. */
+/**
+ * Resolves with the result of `work`, or rejects with `createError()` after `limitMs`. The work is not
+ * cancelled.
+ */
 export async function withTimeout<T>(work: Promise<T>, limitMs: number, late: () => Error): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const limit = new Promise<never>((_, reject) => {
@@ -10,8 +13,8 @@ export async function withTimeout<T>(work: Promise<T>, limitMs: number, late: ()
 }
 
 /**
- * What is left, in ms, of a limit that several waits share; from now on. Never 0: the last one is refused by
- * its own.
+ * Starts a time budget that several waits share, and returns a getter for the remaining milliseconds. The
+ * getter never returns 0, so the last wait fails with its own timeout error.
  */
 export function timeLimit(limitMs: number): () => number {
   const endsAt = performance.now() + limitMs;

@@ -1,6 +1,7 @@
 /**
- * What a member has discarded lies encrypted beside its data, and its keys are among theirs. After a restore
- * in place these data are set aside, and go one day: so the restored ones take the keys over.
+ * Discarded transactions are stored encrypted next to the data directory, and their keys are in that
+ * directory's keyring. An in-place restore moves the directory aside and eventually deletes it, so the keys
+ * are copied to the restored keyring.
  */
 import { KeyringKeeper } from "../../keyring/keeper";
 import { encryptionOf, type AgentEnv } from "../env";

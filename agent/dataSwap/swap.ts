@@ -1,7 +1,7 @@
 /**
- * A restore in place exchanges the data directory by one that lies beside it: the data of a backup, or those
- * from before. The order lies on the volume, and is carried out before the agent reads anything else there.
- * So a kill at any moment leaves nothing half done: the next start goes on where this one ended.
+ * An in-place restore swaps the data directory with another on the same volume: either restored data or, for
+ * a rollback, the previous data. The request is stored on the volume and executed before the agent reads
+ * anything else there. The agent can therefore be killed at any point, and the next start resumes the swap.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
@@ -17,11 +17,11 @@ export interface SwapOrder extends Pick<RestoreSwap, "take" | "clusterId"> {
   readonly format: 1;
 }
 
-/** Folders and files of a restore on the data volume. */
+/** The directories and files that a restore uses on the data volume. */
 export interface RestorePaths {
   readonly datadir: string;
   readonly agentState: string;
-  /** Data that a restore has prepared, and the note that says that they are whole. */
+  /** The data that a restore has prepared. `preparedNote` is the marker file that shows it to be complete. */
   readonly prepared: string;
   readonly preparedNote: string;
   /** Data from before the restore. */
@@ -30,22 +30,22 @@ export interface RestorePaths {
 
 const ownPaths = ({ prepared }: RestorePaths) => ({
   order: join(dirname(prepared), "order.json"),
-  /** Data that were taken back. */
+  /** Restored data that was rolled back. */
   undone: join(dirname(prepared), "undone"),
 });
 
-/** What is where, while an order is carried out. */
+/** Which directories exist at some point during a swap. */
 export interface Places {
-  /** The data that are to be taken are still beside. */
+  /** The replacement data has not been moved in yet. */
   readonly source: boolean;
   readonly current: boolean;
-  /** The data that were in use lie where they are to go. */
+  /** The previously used data has been moved aside. */
   readonly aside: boolean;
 }
 
 export type SwapStep = "setAside" | "moveIn" | "begin";
 
-/** The next of three steps. Pure. @throws Error where no order leaves it so */
+/** @throws Error if no swap could have left the directories in this state. */
 export function nextStep({ source, current, aside }: Places): SwapStep {
   if (!source && !current)
     throw new Error("a restore is under way, but its data and the data directory are both missing");
@@ -55,11 +55,11 @@ export function nextStep({ source, current, aside }: Places): SwapStep {
   throw new Error("there are three data directories, and a restore under way: nobody knows which is in use");
 }
 
-/** What is done to the volume; each is on disk when it resolves. */
+/** The changes that a swap makes to the volume. Each is on disk when its promise resolves. */
 export interface SwapFiles {
   move(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
-  /** The member goes on alone, as this new cluster. */
+  /** Makes this member the only member of a new cluster with the given ID. */
   begin(agentState: string, clusterId: string): Promise<void>;
 }
 
@@ -75,11 +75,11 @@ export const swapFiles: SwapFiles = {
   begin: (agentState, clusterId) => changeRecord(agentState, (record) => begunOnce(record, clusterId)),
 };
 
-/** After a kill the record may say so already. */
+/** After an interrupted swap, the record may already have the new cluster ID. */
 const begunOnce = (record: Parameters<typeof exchangedRecord>[0], clusterId: string) =>
   record.durable.clusterId === clusterId ? record : exchangedRecord(record, clusterId);
 
-/** Whether this very exchange is under way: the order may come twice. */
+/** Checks whether this particular swap is already pending, since the request may arrive twice. */
 export function isOrdered(paths: RestorePaths, clusterId: string): boolean {
   const { order } = ownPaths(paths);
   return existsSync(order) && readOrder(order).clusterId === clusterId;
@@ -87,23 +87,23 @@ export function isOrdered(paths: RestorePaths, clusterId: string): boolean {
 
 const readOrder = (file: string): SwapOrder => JSON.parse(readFileSync(file, "utf8")) as SwapOrder;
 
-/** Writes the order down. The next start of the agent carries it out. */
+/** Stores the request. The agent executes it when it next starts. */
 export async function orderSwap(
   paths: RestorePaths,
   { take, clusterId }: Omit<SwapOrder, "format">,
 ): Promise<void> {
   const { order, undone } = ownPaths(paths);
   const text: SwapOrder = { format: 1, take, clusterId };
-  await rm(undone, { recursive: true, force: true }); // Of a restore that was taken back before.
+  await rm(undone, { recursive: true, force: true }); // Left over from an earlier rollback.
   await mkdir(dirname(order), { recursive: true, mode: 0o750 });
   await replaceFile(order, JSON.stringify(text), { synced: "contentAndName" });
 }
 
 /**
- * Carries out what was ordered. `endMysqld` resolves when no mysqld runs on the volume. `afterMove` runs before
- * the order is removed, so an interruption repeats it.
- * @returns the order; undefined = there was none
- * @throws Error of the file system: then nothing else of the volume may be used
+ * Executes the pending swap. `stopMysqld` must resolve once no mysqld is running on the volume. `afterMove`
+ * runs before the request is removed, so it is repeated after an interruption.
+ * @returns the request, or undefined if there was none.
+ * @throws Error from the file system, after which nothing else on the volume may be used.
  */
 export async function finishSwap(
   paths: RestorePaths,
@@ -128,7 +128,7 @@ export async function finishSwap(
   for (let step = nextStep(places()); step !== "begin"; step = nextStep(places())) {
     if (step === "setAside") await files.move(datadir, aside);
     else {
-      // What its server would write next may have been written and undone: it gets a new identity.
+      // The next GTIDs of this server UUID may already have been used and undone, so mysqld gets a new UUID.
       await files.remove(join(source, "auto.cnf"));
       await files.move(source, datadir);
     }
@@ -140,11 +140,11 @@ export async function finishSwap(
   return wanted;
 }
 
-/** Deletes what lies beside the data in use; there may be nothing. */
+/** Deletes the prepared or previous data, if it exists. */
 export async function discard(paths: RestorePaths, what: "prepared" | "former"): Promise<void> {
   const { undone } = ownPaths(paths);
   const { prepared, preparedNote, former } = paths;
-  // The note first: half of the data must never be taken for whole.
+  // The marker file is deleted first, so that partial data is never mistaken for complete data.
   const all = what === "prepared" ? [preparedNote, `${preparedNote}.tmp`, prepared] : [former, undone];
   for (const path of all) await swapFiles.remove(path);
 }
