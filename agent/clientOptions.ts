@@ -20,6 +20,6 @@ export async function writeClientOptions(runDirectory: string, log: Log): Promis
     await mkdir(directory, { recursive: true });
     await writeFile(join(directory, "my.cnf"), CLIENT_OPTIONS, { mode: 0o644 });
   } catch (error) {
-    log.warn({ error: errorText(error) }, "Could not write the option file for the mysql client");
+    log.warn({ error: errorText(error) }, "failed to write the option file for the mysql client");
   }
 }

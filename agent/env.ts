@@ -179,13 +179,13 @@ const readEncryption = (text: string | undefined): EncryptionEnv | undefined =>
 
 function readRole(text: string | undefined): "witness" | undefined {
   if (!text) return undefined;
-  if (text !== "witness") throw new Error(`${POD_ENV.role} is neither absent nor "witness": ${text}`);
+  if (text !== "witness") throw new Error(`${POD_ENV.role} must be unset or "witness", but is ${text}`);
   return text;
 }
 
 function readTopology(text: string | undefined): "group" | undefined {
   if (!text) return undefined;
-  if (text !== "group") throw new Error(`${POD_ENV.topology} is neither absent nor "group": ${text}`);
+  if (text !== "group") throw new Error(`${POD_ENV.topology} must be unset or "group", but is ${text}`);
   return text;
 }
 
@@ -202,7 +202,9 @@ function required(env: Variables, name: string): string {
 }
 
 function missing(name: string): never {
-  throw new Error(`the environment lacks ${name}; the controller's pod template sets it`);
+  throw new Error(
+    `the environment variable ${name} is missing; it is normally set by the controller's pod template`,
+  );
 }
 
 function optionalNumber(env: Variables, name: string): number | undefined {

@@ -5,17 +5,21 @@
 
 export const GLANCE_MS = 200;
 
-const byPeriod = new Map<number, { readonly looks: Set<() => void>; readonly timer: NodeJS.Timeout }>();
+const timersByInterval = new Map<
+  number,
+  { readonly polls: Set<() => void>; readonly timer: NodeJS.Timeout }
+>();
 
-/** Calls `look` every `everyMs`, the first time within that. Returns the end of it. */
-export function glance(look: () => void, everyMs = GLANCE_MS): () => void {
-  const looks = byPeriod.get(everyMs)?.looks ?? new Set();
+/** Calls `poll` at each interval; the first call may come sooner. Returns a function that stops polling. */
+export function glance(poll: () => void, intervalMs = GLANCE_MS): () => void {
+  const polls = timersByInterval.get(intervalMs)?.polls ?? new Set();
   const timer =
-    byPeriod.get(everyMs)?.timer ?? setInterval(() => looks.forEach((one) => one()), everyMs).unref();
-  byPeriod.set(everyMs, { looks: looks.add(look), timer });
+    timersByInterval.get(intervalMs)?.timer ??
+    setInterval(() => polls.forEach((run) => run()), intervalMs).unref();
+  timersByInterval.set(intervalMs, { polls: polls.add(poll), timer });
   return () => {
-    if (!looks.delete(look) || looks.size > 0) return;
+    if (!polls.delete(poll) || polls.size > 0) return;
     clearInterval(timer);
-    byPeriod.delete(everyMs);
+    timersByInterval.delete(intervalMs);
   };
 }

@@ -18,9 +18,9 @@ async function printed(does: string): Promise<string[]> {
 const DIES = "process.kill(process.pid, 'SIGKILL')";
 
 test.each([
-  ["with a warning", `log.info({}, "a"); log.warn({}, "b"); ${DIES}`],
-  ["when the process ends", `log.info({}, "a"); log.info({}, "b"); process.exit(70)`],
-  ["after a while", `log.info({}, "a"); log.info({}, "b"); setTimeout(() => ${DIES}, 300)`],
+  ["before a warning", `log.info({}, "a"); log.warn({}, "b"); ${DIES}`],
+  ["when the process exits", `log.info({}, "a"); log.info({}, "b"); process.exit(70)`],
+  ["after the flush delay", `log.info({}, "a"); log.info({}, "b"); setTimeout(() => ${DIES}, 300)`],
 ])("buffered log lines are written %s", async (_when, does) => {
   expect(await printed(does)).toEqual(["a", "b"]);
 });

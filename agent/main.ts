@@ -80,7 +80,9 @@ async function main(): Promise<void> {
   const fatal = (error: unknown): never => {
     log.error(
       { error: errorText(error), stack: error instanceof Error ? error.stack : undefined },
-      isDiskFull(error) ? "the agent ends: its disk is full" : "the agent ends: a bug",
+      isDiskFull(error)
+        ? "the agent is exiting because its disk is full"
+        : "the agent is exiting because of an internal error",
     );
     process.exit(70);
   };
@@ -90,7 +92,7 @@ async function main(): Promise<void> {
   const exchanged = await finishSwap(env.paths, () => endMysqld(env.paths.supervisorSocket), {
     afterMove: (order) => keepLogKeys(env, order, log),
   });
-  if (exchanged) log.warn(exchanged, "restore in place: the data were exchanged");
+  if (exchanged) log.warn(exchanged, "swapped the data directory for an in-place restore");
   const store = await openStore(env.paths.agentState, env.instance);
   const intents = await openIntentStore(env.paths.agentState, () => store.durable.clusterId);
   const certificates = await watchCertificates(env.paths.agentTls, log);
@@ -170,7 +172,7 @@ async function stayFenced(
     });
   // The exit is delayed so that the controller receives the response first.
   const unfenced = (): void => {
-    log.warn({}, "unfenced: begins anew, and starts mysqld");
+    log.warn({}, "the instance was unfenced; restarting the agent to start mysqld");
     setTimeout(() => process.exit(0), ANSWERED_MS);
   };
   const ports = { instance, intents, status, unfenced };
@@ -181,7 +183,7 @@ async function stayFenced(
   );
   await listenSecure(secure, certificates, { host, port: env.agentPort });
   process.on("SIGTERM", () => process.exit(0));
-  log.warn(fence, "fenced: mysqld stays off");
+  log.warn(fence, "the instance is fenced; mysqld stays stopped");
 }
 
 /** Prints the logs that `spec.logs` enables, and limits the size of MySQL's logs. */
@@ -264,7 +266,7 @@ function wire(parts: Parts): AgentParts & { readonly metrics: Metrics } {
     log,
     fatal,
     async exit(clean) {
-      log.info({ clean }, "stops mysqld and ends");
+      log.info({ clean }, "stopping mysqld and exiting");
       if (clean) await letSuccessorOpen({ topology, now });
       const stopped = mysql.stop({ clean });
       await Promise.all([stopped, forwardLateClients({ ...parts, topology, now })]);
@@ -326,7 +328,7 @@ function takeIntent(
 ): void {
   const { epoch, generation, members, initialised, stopped, onlineConfig } = intent;
   const { remoteRoot = false, readOnly = false, logs } = intent;
-  log.info({ epoch, generation, members, initialised }, "intent taken");
+  log.info({ epoch, generation, members, initialised }, "applying the desired state from the controller");
   peers.setInstances(members.map(({ name }) => name));
   mysql.applyOnlineConfig(onlineConfig);
   mysql.setRootAccess({ remote: remoteRoot });
@@ -353,8 +355,8 @@ function createTarget(env: AgentEnv): Promise<PublishTarget> {
  * drain signals all processes at once, and the agent must then keep running until mysqld has stopped.
  */
 async function renew(topology: Topology, log: Log): Promise<void> {
-  log.info({}, "asked to end");
-  topology.transfer({ reason: "the agent is renewed" });
+  log.info({}, "received SIGTERM");
+  topology.transfer({ reason: "the agent is restarting" });
   const askedAt = performance.now();
   const waits = (ms: number): boolean =>
     ms < NOTICE_MS || (topology.member().mayWrite && ms < RENEW_LIMIT_MS);
@@ -362,7 +364,7 @@ async function renew(topology: Topology, log: Log): Promise<void> {
     if (topology.member().isEnding) return; // The agent will exit once mysqld has stopped.
     await sleep(50);
   }
-  log.info({}, "ends for its successor; mysqld serves on");
+  log.info({}, "exiting so that the agent can restart; mysqld keeps running");
   process.exit(0);
 }
 
@@ -370,6 +372,6 @@ const [, , command, file = ""] = process.argv;
 if (process.argv.includes(CHECK_ARGUMENT)) process.stdout.write(`${CHECK_ANSWER}\n`);
 else
   (command === "binlog" ? printLog(readEnv(process.env), file) : main()).catch((error: unknown) => {
-    process.stderr.write(`the agent did not start: ${errorText(error)}\n`);
+    process.stderr.write(`the agent failed to start: ${errorText(error)}\n`);
     process.exit(78);
   });

@@ -11,7 +11,7 @@ import { OldMember, type Others } from "./verify/compare";
 /** @throws Error if the peer does not respond successfully. */
 export async function askStatus(peers: Peers, instance: string): Promise<MemberStatus> {
   const reply = await peers.request(instance, { method: "GET", path: "/v1/status", timeoutMs: 2_000 });
-  if (reply.status !== 200) throw new Error(`${instance} answered ${reply.status}`);
+  if (reply.status !== 200) throw new Error(`the agent of ${instance} responded with HTTP ${reply.status}`);
   return JSON.parse(reply.body) as MemberStatus;
 }
 
@@ -42,9 +42,11 @@ async function askChecksum(
     body: JSON.stringify(request),
     timeoutMs: request.waitMs + READING_MS,
   });
-  if (status === 404) throw new OldMember(`the agent of ${instance} is of an older release`);
+  if (status === 404)
+    throw new OldMember(`the agent of ${instance} runs an older release that cannot compute checksums`);
   const answer = messageInText(CHECKSUM_ANSWER, body);
-  if (status !== 200 || typeof answer === "string") throw new Error(`${instance} answered ${status}`);
+  if (status !== 200 || typeof answer === "string")
+    throw new Error(`the agent of ${instance} returned no valid checksum (HTTP ${status})`);
   return answer;
 }
 
@@ -62,5 +64,5 @@ export async function askToPublish(
   });
   if (reply.status === 204) return { result: "written" };
   if (reply.status === 409) return JSON.parse(reply.body) as PublishOutcome;
-  return { result: "unreachable", reason: `${instance} answered ${reply.status}` };
+  return { result: "unreachable", reason: `the agent of ${instance} responded with HTTP ${reply.status}` };
 }

@@ -56,7 +56,9 @@ export function createReconciler<T>(options: ReconcilerOptions<T>): Reconciler<T
       options.onError(error, tries);
     }
     if (error !== undefined)
-      return schedule(Math.min(options.retryMaxMs ?? 10_000, RETRY_MS * 2 ** (tries - 1)));
+      return schedule(
+        computeBackoffMs({ initialMs: RETRY_MS, maxMs: options.retryMaxMs ?? 10_000 }, tries - 1),
+      );
     if (wanted && !options.same(wanted.value, target.value)) schedule(pause());
   };
   const pause = (): number => Math.max(0, lastStart + options.everyMs - performance.now());

@@ -155,7 +155,7 @@ class Loop implements Runner {
     await saved;
     const ms = Math.round(clock.now() - startedAt);
     if (ms > SLOW_DISK_MS)
-      log.warn({ ms }, "the disk is slow or was full: state.json was long in reaching it");
+      log.warn({ ms }, "writing state.json took a long time; the disk is slow or was full");
   }
 
   /** Starts the action. Returns a promise if later actions must wait for it. */
@@ -198,7 +198,7 @@ class Loop implements Runner {
   }
 
   private startVerb(term: Term, verb: Verb): undefined {
-    this.ports.log.info({ verb: verb.verb, term }, "verb started");
+    this.ports.log.info({ verb: verb.verb, term }, "starting a mysqld action");
     this.ports.mysql.start(term, verb);
     return undefined;
   }
@@ -207,7 +207,9 @@ class Loop implements Runner {
   private setWatchdog(armed: boolean): Promise<void> | undefined {
     const done = this.ports.mysql.watchdog(armed);
     if (armed) return done;
-    done.catch((error: unknown) => this.ports.log.warn({ error: errorText(error) }, "watchdog not disarmed"));
+    done.catch((error: unknown) =>
+      this.ports.log.warn({ error: errorText(error) }, "failed to disarm the watchdog"),
+    );
     return undefined;
   }
 
@@ -232,7 +234,7 @@ class Loop implements Runner {
       this.ports.log.info({ term }, `mysqld ${before.mysqld} -> ${after.mysqld}`);
     const leader = leaderOf(after);
     if (after.role.role === "follower" && leader !== undefined && leader !== leaderOf(before))
-      this.ports.log.info({ term, leader }, "leader known");
+      this.ports.log.info({ term, leader }, "discovered the primary");
   }
 
   private arm(): void {

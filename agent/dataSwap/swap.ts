@@ -48,11 +48,15 @@ export type SwapStep = "setAside" | "moveIn" | "begin";
 /** @throws Error if no swap could have left the directories in this state. */
 export function nextStep({ source, current, aside }: Places): SwapStep {
   if (!source && !current)
-    throw new Error("a restore is under way, but its data and the data directory are both missing");
+    throw new Error(
+      "a restore is in progress, but the restored data and the data directory are both missing",
+    );
   if (!source) return "begin";
   if (!current) return "moveIn";
   if (!aside) return "setAside";
-  throw new Error("there are three data directories, and a restore under way: nobody knows which is in use");
+  throw new Error(
+    "a restore is in progress, but the volume has three data directories, so the agent cannot determine which one to use",
+  );
 }
 
 /** The changes that a swap makes to the volume. Each is on disk when its promise resolves. */
