@@ -1,6 +1,5 @@
 /**
- * An exchange of data directories is finished whatever killed it, at each change of the volume and between
- * them.
+ * A data directory swap must complete even if the agent is killed before or after any change to the volume.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -44,7 +43,7 @@ const put = (folder: string, whose: string): void => {
 const whose = (folder: string): string | undefined =>
   existsSync(join(folder, "data")) ? readFileSync(join(folder, "data"), "utf8") : undefined;
 
-/** Dies at its n-th change of the volume: before it, or when it is done. */
+/** Simulates a kill before or after the nth change to the volume. */
 function dyingAt(at: number, when: "before" | "after"): SwapFiles {
   let changes = 0;
   const mortal =
@@ -64,38 +63,41 @@ const kills = Array.from({ length: CHANGES }, (_, at) => at + 1).flatMap((at) =>
   (["before", "after"] as const).map((when) => ({ at, when })),
 );
 
-describe.each(kills)("killed $when change $at", ({ at, when }) => {
-  test.each(["prepared", "former"] as const)("the %s data are in use, the others aside", async (take) => {
-    put(paths.datadir, "current");
-    put(paths[take], "wanted");
-    if (take === "prepared") writeFileSync(paths.preparedNote, "{}");
-    await orderSwap(paths, { take, clusterId: NEXT });
-    let ends = 0;
-    const endMysqld = async (): Promise<void> => void (ends += 1);
-    await expect(finishSwap(paths, endMysqld, { files: dyingAt(at, when) })).rejects.toThrow("killed");
-    // After its last change there is nothing left to do.
-    const isOver = at === CHANGES && when === "after";
-    expect(await finishSwap(paths, endMysqld)).toEqual(
-      isOver ? undefined : { format: 1, take, clusterId: NEXT },
-    );
-    expect(ends).toBe(isOver ? 1 : 2);
-    const aside = take === "prepared" ? paths.former : join(dirname(paths.former), "undone");
-    expect([whose(paths.datadir), whose(aside)]).toEqual(["wanted", "current"]);
-    expect(existsSync(join(paths.datadir, "auto.cnf"))).toBe(false);
-    expect(readdirSync(dirname(paths.former))).toEqual([take === "prepared" ? "former" : "undone"]);
-    const { durable, host } = await openStore(paths.agentState, "shop-0");
-    const { memberId } = durable;
-    expect(durable).toMatchObject({
-      ...{ clusterId: NEXT, former: [FORMER], term: 5, vote: memberId, tail: false },
-      config: { term: 5, version: 1, voters: [memberId], witnesses: [], k: 0 },
-      left: [{ member: "shop-1.x", address: "" }],
-    });
-    expect(host).toEqual({ bootId: "b", relaxed: false, running: false, oldAccounts: true });
-    expect(await finishSwap(paths, endMysqld)).toBeUndefined();
-  });
+describe.each(kills)("a swap that is killed $when change $at", ({ at, when }) => {
+  test.each(["prepared", "former"] as const)(
+    "resumes, moves the %s data in and moves the current data aside",
+    async (take) => {
+      put(paths.datadir, "current");
+      put(paths[take], "wanted");
+      if (take === "prepared") writeFileSync(paths.preparedNote, "{}");
+      await orderSwap(paths, { take, clusterId: NEXT });
+      let ends = 0;
+      const endMysqld = async (): Promise<void> => void (ends += 1);
+      await expect(finishSwap(paths, endMysqld, { files: dyingAt(at, when) })).rejects.toThrow("killed");
+      // After the last change there is nothing left to resume.
+      const isOver = at === CHANGES && when === "after";
+      expect(await finishSwap(paths, endMysqld)).toEqual(
+        isOver ? undefined : { format: 1, take, clusterId: NEXT },
+      );
+      expect(ends).toBe(isOver ? 1 : 2);
+      const aside = take === "prepared" ? paths.former : join(dirname(paths.former), "undone");
+      expect([whose(paths.datadir), whose(aside)]).toEqual(["wanted", "current"]);
+      expect(existsSync(join(paths.datadir, "auto.cnf"))).toBe(false);
+      expect(readdirSync(dirname(paths.former))).toEqual([take === "prepared" ? "former" : "undone"]);
+      const { durable, host } = await openStore(paths.agentState, "shop-0");
+      const { memberId } = durable;
+      expect(durable).toMatchObject({
+        ...{ clusterId: NEXT, former: [FORMER], term: 5, vote: memberId, tail: false },
+        config: { term: 5, version: 1, voters: [memberId], witnesses: [], k: 0 },
+        left: [{ member: "shop-1.x", address: "" }],
+      });
+      expect(host).toEqual({ bootId: "b", relaxed: false, running: false, oldAccounts: true });
+      expect(await finishSwap(paths, endMysqld)).toBeUndefined();
+    },
+  );
 });
 
-test("there are no more changes than the table kills", async () => {
+test("the crash cases cover every change that a swap makes", async () => {
   put(paths.datadir, "current");
   put(paths.prepared, "wanted");
   await orderSwap(paths, { take: "prepared", clusterId: NEXT });
@@ -116,19 +118,19 @@ test("repeats the step after the move when it was interrupted", async () => {
   expect(seen).toEqual(["wanted", "wanted"]);
 });
 
-test("refuses to begin a cluster without a data directory", () => {
+test("refuses to start a new cluster without a data directory", () => {
   expect(() => nextStep({ source: false, current: false, aside: true })).toThrow(/both missing/);
 });
 
-test("three data directories are nobody's doing: nothing is guessed", () => {
+test("a swap fails instead of guessing when there are three data directories", () => {
   expect(() => nextStep({ source: true, current: true, aside: true })).toThrow(/three data directories/);
 });
 
-test("data that are gone are no reason not to take the others", () => {
+test("a swap moves the replacement data in even if the current data is missing", () => {
   expect(nextStep({ source: true, current: false, aside: false })).toBe("moveIn");
 });
 
-test("what is discarded leaves the rest", async () => {
+test("deleting prepared or previous data leaves the other directories intact", async () => {
   put(paths.datadir, "current");
   put(paths.prepared, "wanted");
   writeFileSync(paths.preparedNote, "{}");

@@ -1,14 +1,13 @@
 /**
- * A member that is fenced by a person (`MySQLOperation fence`): its mysqld is off and stays off, its pod
- * runs. To the others it is as silent as one whose machine is gone, so they need no rule of their own for
- * it. The word is in the intent, which lies on the volume: it outlives agent and pod.
+ * Administrative fencing (`MySQLOperation fence`): mysqld is stopped and stays stopped while the pod keeps
+ * running. To the other members this looks like a failed machine, so they need no special handling. The
+ * request is part of the intent, which is stored on the volume and so survives agent and pod restarts.
  */
 import type { FencedInstance, Intent } from "../../api/wire/intent";
 import { glance } from "../glance";
 import type { Log } from "../log";
 import type { Topology } from "../topology/topology";
 
-/** Pure. */
 export const fenceOf = (intent: Intent | undefined, instance: string): FencedInstance | undefined =>
   intent?.fenced?.find(({ name }) => name === instance);
 
@@ -20,8 +19,8 @@ export interface WatchedFence {
 }
 
 /**
- * Stops mysqld and ends the agent when it is told to; the next one stays in fencedMember.ts. Never one that
- * leads: the controller does not ask that, but an election may have come in between.
+ * Stops mysqld and exits once the instance is fenced. The next agent runs as in fencedMember.ts. A leader is
+ * never stopped: the controller does not fence one, but the member may have been elected since the request.
  */
 export function obeyFence({ instance, intent, topology, log }: WatchedFence): void {
   const end = glance(() => {

@@ -1,7 +1,6 @@
 /**
- * The agent of a fenced member: it answers for itself, takes the controller's word, and does nothing else. As
- * soon as it is unfenced it ends; the supervisor starts it anew, and the member returns like any other that
- * was away.
+ * The agent of a fenced member, which only reports its status and accepts intents. It exits as soon as it is
+ * unfenced. The supervisor then restarts it, and the member rejoins as it would after any outage.
  */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { ROUTE_HOLD_MS, type Route } from "../../api/wire/route";
@@ -18,14 +17,14 @@ export interface FencedPorts {
   readonly instance: string;
   readonly intents: IntentStore;
   readonly status: () => MemberStatus;
-  /** It is fenced no more. */
+  /** Called when the fence is lifted. */
   readonly unfenced: () => void;
 }
 
 const REASON = "it is fenced: unfence it first";
 const refused = { status: 409, reason: REASON } as const;
 
-/** Port 9443. */
+/** The API on port 9443. */
 export function fencedApi({ instance, intents, status, unfenced }: FencedPorts): AgentApi {
   return {
     status,
@@ -36,7 +35,7 @@ export function fencedApi({ instance, intents, status, unfenced }: FencedPorts):
       return result;
     },
     membersPort: () => undefined,
-    // As if nobody were there.
+    // Peers must treat this member as unavailable.
     raft: () => ({ status: 503, refused: REASON }),
     transfer: () => ({ accepted: false, reason: REASON }),
     publish: async () => ({ result: "unreachable", reason: REASON }),
@@ -55,7 +54,7 @@ export function fencedApi({ instance, intents, status, unfenced }: FencedPorts):
   };
 }
 
-/** Port 8080. */
+/** The probes on port 8080. */
 export function fencedProbes({ status }: Pick<FencedPorts, "status">): Probes {
   const no = (): boolean => false;
   const metrics = createMetrics({
@@ -65,7 +64,7 @@ export function fencedProbes({ status }: Pick<FencedPorts, "status">): Probes {
     waiting: () => undefined,
   });
   return {
-    live: () => true, // Kubernetes is not to restart the container under whoever works on the files.
+    live: () => true, // Kubernetes must not restart the container while someone works on the files.
     ready: no,
     primary: no,
     replica: no,
@@ -76,7 +75,7 @@ export function fencedProbes({ status }: Pick<FencedPorts, "status">): Probes {
   };
 }
 
-/** No client comes here, and it knows nothing of the others. */
+/** A fenced member accepts no clients and knows nothing about the other members. */
 async function fencedRoute(status: MemberStatus, after: string | undefined): Promise<Route> {
   const { name: instance, clusterId = "", formerClusterIds = [], term } = status;
   const tag = `fenced-${term}`;
@@ -86,8 +85,8 @@ async function fencedRoute(status: MemberStatus, after: string | undefined): Pro
 }
 
 /**
- * Whether no mysqld runs: else the ordinary agent has to end it in order first. Hears from then on when the
- * pod ends.
+ * Checks that no mysqld is running. If one is, the normal agent must first stop it cleanly. Otherwise the
+ * connection to the supervisor stays open, and `onShutdown` is called when the pod terminates.
  */
 export async function mysqldIsOff(socket: string, end: () => void): Promise<boolean> {
   const ignore = (): void => undefined;

@@ -1,4 +1,4 @@
-/** What a fenced member says of itself. Pure. */
+/** Builds the status of a fenced member. */
 import type { FencedInstance, Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { SAFETY_LEVEL } from "../../api/wire/safetyFixes";
@@ -8,7 +8,7 @@ export interface FencedFacts {
   readonly version: string;
   readonly fence: FencedInstance;
   readonly intent?: Intent;
-  /** Of the volume's record. */
+  /** The persistent state from `state.json`. */
   readonly durable: {
     readonly memberId: string;
     readonly clusterId: string;
@@ -45,7 +45,7 @@ export function fencedStatus({ durable, intent, fence, ...facts }: FencedFacts):
     disk: facts.disk,
     pid: { agent: facts.pid },
     rssBytes: { agent: facts.rssBytes },
-    // Nobody is to recover the cluster without it, as if it held nothing.
+    // Quorum loss recovery must not treat this member as if it had no data.
     waitsForOthers: true,
     safetyLevel: SAFETY_LEVEL,
     readsScrypt: true,

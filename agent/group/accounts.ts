@@ -1,9 +1,13 @@
-/** What follows from several accounts together. One member's word proves nothing (docs/adr/0033). */
+/**
+ * Conclusions from the reports of several members. A single member's report proves nothing (docs/adr/0033).
+ */
 import { containsGtid, parseGtidSet, subtractGtid, formatGtidSet, type GtidText } from "../../api/mysql/gtid";
 import { instanceOfMember } from "../../api/kinds/names";
 import type { Account, Heard, LastGroup, MemberId, Wanted } from "./types";
 
-/** Accounts come several times a second. After so long the member may have gone on without being heard. */
+/**
+ * Reports arrive several times per second. After this long without one, the member's state may have changed.
+ */
 export const SILENT_MS = 3_000;
 
 export const recent = <T extends Heard>(others: readonly T[], now: number): readonly T[] =>
@@ -15,8 +19,8 @@ export const isNewer = (
 ): boolean => b === undefined || a.term > b.term || (a.term === b.term && a.view > b.view);
 
 /**
- * The newest group that anybody remembers, with all that are named as its members; undefined = nobody was
- * ever in one.
+ * Returns the newest group that any member remembers, with the union of its reported members. Returns
+ * undefined if no member has ever been in a group.
  */
 export function newestGroup(accounts: readonly Account[]): LastGroup | undefined {
   let newest: LastGroup | undefined;
@@ -29,10 +33,9 @@ export function newestGroup(accounts: readonly Account[]): LastGroup | undefined
   return newest;
 }
 
-/** Whether anybody can tell what would be lost without its data. */
+/** Checks whether it is known what would be lost without this member's data. */
 export const isKnown = ({ has, isCopying }: Account): boolean => has !== undefined || isCopying === true;
 
-/** Whether these are more than half of the members that are wanted. */
 export function isMajority(ids: readonly MemberId[], { members }: Pick<Wanted, "members">): boolean {
   const instances = new Set(ids.map(instanceOfMember));
   return 2 * members.filter((name) => instances.has(name)).length > members.length;
@@ -41,7 +44,7 @@ export function isMajority(ids: readonly MemberId[], { members }: Pick<Wanted, "
 export const contains = (has: GtidText, other: GtidText): boolean =>
   containsGtid(parseGtidSet(has), parseGtidSet(other));
 
-/** What `has` lacks of `other`, short enough for a sentence. */
+/** Formats the GTIDs of `other` that are missing from `has`, truncated to fit in a message. */
 export function lacking(has: GtidText, other: GtidText): string {
   const text = formatGtidSet(subtractGtid(parseGtidSet(other), parseGtidSet(has)));
   return text.length <= 200 ? text : `${text.slice(0, 200)}...`;

@@ -1,6 +1,7 @@
 /**
- * Whether a member agrees that another begins the group. Its agreement is written down, and from then on it
- * knows of no group but that one: so the choice stands until it has succeeded, or a person changes it.
+ * Decides whether a member votes for another member to bootstrap the group. The vote is persisted and
+ * replaces the group that the voter remembers, so it stands until the bootstrap succeeds or an administrator
+ * overrides it.
  */
 import { contains, isKnown, isNewer, newestGroup, recent } from "./accounts";
 import type { Account, Heard, LastGroup, MemberId, Term } from "./types";
@@ -8,7 +9,7 @@ import type { Account, Heard, LastGroup, MemberId, Term } from "./types";
 export interface Agreement {
   readonly term: Term;
   readonly to: MemberId;
-  /** What takes the place of the last group that it remembers. */
+  /** Replaces the last group that the voter remembers. */
   readonly group: LastGroup;
 }
 
@@ -18,10 +19,12 @@ export const agreementOn = (to: MemberId, term: Term): Agreement => ({
   group: { term, view: 0, members: [to] },
 });
 
-/** `others`: everybody heard, the asking ones among them. `now`: monotonic ms. */
+/**
+ * `others` has the reports of all peers, including the candidates. `now` is monotonic time in milliseconds.
+ */
 export function agree(self: Account, others: readonly Heard[], now: number): Agreement | undefined {
   const present = recent(others, now);
-  // A group that anybody is in is joined, never replaced.
+  // A group that still has a member must be joined, never replaced.
   if (self.standing !== "out" || !isKnown(self)) return undefined;
   if (present.some(({ standing }) => standing === "in" || standing === "joins")) return undefined;
   const asking = present
@@ -32,9 +35,10 @@ export function agree(self: Account, others: readonly Heard[], now: number): Agr
 
 function mayHave(self: Account, { asks, has, standing }: Heard): boolean {
   if (asks === undefined || has === undefined || standing !== "out") return false;
-  // An old term founds nothing.
+  // A request from an old term cannot bootstrap a group.
   if (asks.term <= self.term || !contains(has, self.has ?? "")) return false;
-  // It may not know of the group that this member was in last, and so not have asked those in it.
+  // A candidate that does not know this member's last group has not requested the votes of that group's
+  // members.
   const own = newestGroup([self]);
   return own === undefined || (asks.since !== undefined && !isNewer(own, asks.since));
 }

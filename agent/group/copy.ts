@@ -1,17 +1,17 @@
-/** Whether a member that joins takes a whole copy of the data, or what it lacks from the binary logs. */
+/** Decides whether a joining member is cloned or catches up from the binary logs. */
 import { countGtid, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
 import { contains } from "./accounts";
 
-/** More than that is replayed no faster than it is copied. */
+/** Above this number of transactions, replaying is no faster than cloning. */
 const REPLAY_MAX = 10_000;
 
 export interface Inside {
   readonly has?: GtidText;
-  /** What its binary logs no longer have; absent = not known. */
+  /** The GTIDs that have been purged from the member's binary logs, if known. */
   readonly purged?: GtidText;
 }
 
-/** `has`: absent = its own data are no whole copy. */
+/** `has` is undefined if the joining member's data is incomplete. */
 export function takesCopy(has: GtidText | undefined, inside: readonly Inside[]): boolean {
   if (has === undefined) return true;
   if (inside.every(({ purged = "" }) => !contains(has, purged))) return true;

@@ -1,4 +1,4 @@
-/** What a member does next. Pure: a function of what it is itself, and of what it has heard of the others. */
+/** Decides a member's next step, as a pure function of its own state and its peers' reports. */
 import { instanceOfMember } from "../../api/kinds/names";
 import { contains, isMajority, lacking, recent } from "./accounts";
 import { foundOrWait, wait } from "./found";
@@ -6,13 +6,13 @@ import type { Account, Heard, Order, Wanted } from "./types";
 
 export interface Moment {
   readonly self: Account;
-  /** Everybody heard since this agent started. */
+  /** The latest report from every peer since this agent started. */
   readonly others: readonly Heard[];
-  /** Absent until the controller has said it. */
+  /** Absent until the controller has sent an intent. */
   readonly wanted?: Wanted;
-  /** Monotonic ms. */
+  /** Monotonic time in milliseconds. */
   readonly now: number;
-  /** MySQL has expelled this member, or given up on the others: it does not come back by itself. */
+  /** MySQL has expelled this member or stopped waiting for the others, and will not rejoin automatically. */
   readonly expelled?: boolean;
 }
 
@@ -38,12 +38,12 @@ export function decide(moment: Moment): Order {
   }
 }
 
-/** A group's members leave it within a second or two of each other. */
+/** When a group dissolves, its members leave within a second or two of each other. */
 const OVER_MS = 2_000;
 
 /**
- * Whether the group that a member is about to enter has ended meanwhile. MySQL would try for a minute, and
- * the others would wait as long before they begin a new one.
+ * Checks whether the group that a member is joining no longer exists. MySQL would keep trying for a minute,
+ * and the other members would wait that long before bootstrapping a new group.
  */
 export function isJoinInVain(others: readonly Heard[], now: number): boolean {
   const present = recent(others, now);
@@ -52,7 +52,10 @@ export function isJoinInVain(others: readonly Heard[], now: number): boolean {
   return present.some(isOutside) && !present.some(({ standing }) => standing === "in");
 }
 
-/** One after the other while all are there, the primary last: it hands over before. */
+/**
+ * Members with an outdated password rejoin one at a time, and only while all members are in the group. The
+ * primary goes last, after a switchover.
+ */
 function isTurn({ self, others, now }: Moment, { members }: Wanted): boolean {
   const inside = [self, ...recent(others, now)].filter(({ standing }) => standing === "in");
   if (self.isOutdated !== true || members.length < 2 || inside.length < members.length) return false;
@@ -65,8 +68,8 @@ const isWanted = ({ from }: Account, { members }: Wanted): boolean =>
   members.includes(instanceOfMember(from));
 
 /**
- * While the others may only be out of reach, it stays: the group mends itself. A rest that waits for members
- * which are known to be in no group would wait for ever.
+ * The member stays while the others may merely be unreachable, because the group then recovers automatically.
+ * It leaves if they are known to be in no group, because it would otherwise wait forever.
  */
 function leaveOrWait({ self, others, now, expelled }: Moment, wanted: Wanted): Order {
   if (expelled) return { do: "leave", reason: "the group goes on without it, or cannot be reached" };
@@ -87,7 +90,10 @@ function joinOrFound({ self, others, now }: Moment, wanted: Wanted): Order {
   return foundOrWait({ self, others: present, wanted, now });
 }
 
-/** One with more data never joins a group with less: what it has would be overwritten, or block the group. */
+/**
+ * A member never joins a group that is missing some of its transactions. They would be overwritten or would
+ * block the group.
+ */
 function joinOrWait(self: Account, inside: readonly Heard[]): Order {
   const has = self.has ?? "";
   if (!inside.some((other) => contains(other.has ?? "", has))) {

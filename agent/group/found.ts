@@ -1,21 +1,21 @@
-/** Nobody is in a group: who may begin one, and what it waits for until then. */
+/** When no member is in a group, decides which member may bootstrap one and what it must wait for. */
 import { instanceOfMember } from "../../api/kinds/names";
 import type { GtidText } from "../../api/mysql/gtid";
 import { contains, isKnown, isMajority, isNewer, lacking, namesOf, newestGroup } from "./accounts";
 import type { Account, Heard, LastGroup, MemberId, Order, Request, Wanted } from "./types";
 
-/** A view that changes is no ground to act on. */
+/** Reports must be unchanged for this long before a member acts on them. */
 const STEADY_MS = 1_000;
 
-/** An account of a member that is in no group: its data stand still. */
+/** The report of a member that is in no group, so its GTID set cannot change. */
 type Still = Account & { readonly has: GtidText };
 
 export interface Outage {
   readonly self: Account;
-  /** Heard lately. */
+  /** Recent reports only. */
   readonly others: readonly Heard[];
   readonly wanted: Wanted;
-  /** Monotonic ms. */
+  /** Monotonic time in milliseconds. */
   readonly now: number;
 }
 
@@ -42,7 +42,7 @@ export function foundOrWait(outage: Outage): Order {
   return askOrFound(outage, { group, needed });
 }
 
-/** Who must be there when the cluster has never had a group; or why that cannot be the case. */
+/** Returns the members needed for the cluster's first bootstrap, or the reason why it cannot happen. */
 function firstMembers({ self, others, wanted }: Outage): readonly MemberId[] | string {
   if (wanted.initialised)
     return "has an empty volume, and so have the others that it hears: waits for one with the cluster's data";
@@ -63,7 +63,7 @@ function whoIsUnsettled(all: readonly Account[], needed: readonly MemberId[]): s
   return undefined;
 }
 
-/** The member that begins; or why none may. */
+/** Returns the member that should bootstrap the group, or the reason why none may. */
 function bestOf(
   still: readonly Still[],
   needed: readonly MemberId[],
@@ -91,7 +91,10 @@ function differences(still: readonly Still[]): string {
     .join("; ");
 }
 
-/** Once all that are needed agree in this very term. The order is given to this process, and to no file. */
+/**
+ * Bootstraps once all required members have voted for this member in the requested term. The request exists
+ * only in this process and is never persisted.
+ */
 function askOrFound(outage: Outage, known: Known): Order {
   const { self, others, wanted } = outage;
   const { asks } = self;
@@ -115,7 +118,10 @@ function requestOf({ self, others }: Outage, { group, needed }: Known): Request 
   return { term, needed, ...(group && { since: { term: group.term, view: group.view } }) };
 }
 
-/** Somebody has agreed to another since, or remembers a group that the request did not know of. */
+/**
+ * A request is outdated if a member has since voted for another, or remembers a group that is newer than the
+ * one in the request.
+ */
 function isOutdated(asks: Request, { self, others }: Outage): boolean {
   if (self.term !== asks.term || others.some(({ term }) => term > asks.term)) return true;
   const unconvinced = others.filter(({ agreedTo }) => agreedTo !== self.from);

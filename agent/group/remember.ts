@@ -1,19 +1,19 @@
-/** What a member in a group writes down of it. */
+/** Computes the record of its group that a member persists. */
 import { instanceOfMember } from "../../api/kinds/names";
 import { recent } from "./accounts";
 import type { Heard, LastGroup, MemberId, Term, Wanted } from "./types";
 
 export interface Seen {
-  /** In which the group was founded, as its members say. */
+  /** The term in which the group was bootstrapped, according to its members. */
   readonly term: Term;
   readonly view: number;
-  /** Whom it lists; undefined = one whose agent was never heard. */
+  /** The members that the group lists. An entry is undefined if that member's agent has never reported. */
   readonly lists: readonly (MemberId | undefined)[];
 }
 
 /**
- * Those whom the group lists, and those who may join it at any moment: a member joins only once those inside
- * have written it down. Else it could be the last one left, and nobody would know.
+ * Includes the listed members and those that may join at any time. A member joins only after the current
+ * members have recorded it. Otherwise it could become the last survivor without any other member knowing.
  */
 export function remember(
   before: LastGroup | undefined,

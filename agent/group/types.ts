@@ -1,112 +1,115 @@
 /**
- * The words of a cluster whose members form a group by MySQL's Group Replication.
+ * Types for clusters that use MySQL Group Replication.
  *
- * The group itself decides who is primary and which commits count, as long as more than half of it is there.
- * What it leaves to an administrator is decided here, by a pure function of what each member says of itself:
- * who may begin a group, who joins it, who leaves what is left of one.
+ * While it has a majority, the group itself chooses the primary and decides which commits count. This folder
+ * decides what MySQL leaves to an administrator: which member bootstraps a group, which joins it, and which
+ * leaves a group that has lost its majority. Each decision is a pure function of the members' reports.
  *
- * The caller owes it: a promise is on disk before anybody hears of it; an order is carried out once, and the
- * next one asked for afterwards; accounts of others carry the moment at which they came.
+ * The caller must persist a vote before reporting it, execute each action once before requesting the next,
+ * and stamp each peer's report with its arrival time.
  */
 import type { GtidText } from "../../api/mysql/gtid";
 
-/** `<instance>.<nonce>`: a volume's identity. An emptied volume is a new member. */
+/** `<instance>.<nonce>`, which identifies a volume. An instance with a wiped volume is a new member. */
 export type MemberId = string;
 
-/** Numbers the beginnings of a group, and within a group the changes of its primary. It only grows. */
+/** Increases with each bootstrap of a group and each change of primary. It never decreases. */
 export type Term = number;
 
 /**
- * The group as a member last knew it. Any commit of that group, and of what it became, is held by one of
- * these. Ordered by (term, view).
+ * The group as a member last knew it. Every commit of that group, including its later views, is stored on one
+ * of these members. Groups are ordered by (term, view).
  */
 export interface LastGroup {
-  /** In which it was founded. */
+  /** The term in which the group was bootstrapped. */
   readonly term: Term;
-  /** The group's own count of its changes. */
+  /** MySQL's view number, which counts the group's membership changes. */
   readonly view: number;
   readonly members: readonly MemberId[];
 }
 
 /**
- * down: nobody can tell what its data hold. out: mysqld runs and is in no group, so its data stand still.
- * joins: it is on its way in. in: in a group, of which more than half is there. lost: in what is left of a
- * group, or expelled from it.
+ * - down: the member's GTID set is unknown.
+ * - out: mysqld is running outside any group, so its data cannot change.
+ * - joins: the member is joining a group.
+ * - in: the member is in a group that has a majority.
+ * - lost: the member's group has lost its majority or has expelled the member.
  */
 export type Standing = "down" | "out" | "joins" | "in" | "lost";
 
-/** A member asks the others to agree that it begins the group. */
+/** A member's request for votes to bootstrap the group. */
 export interface Request {
   readonly term: Term;
-  /** The newest group that it knows of; absent = the cluster never had one. */
+  /** The newest group that the candidate knows of. Absent if the cluster never had one. */
   readonly since?: Pick<LastGroup, "term" | "view">;
-  /** Whom it knows to have been in that: each has to agree. */
+  /** The known members of that group. Every one of them must vote for the candidate. */
   readonly needed: readonly MemberId[];
 }
 
-/** What a member says of itself. */
+/** The state that a member reports to its peers. */
 export interface Account {
   readonly from: MemberId;
-  /** The highest it knows. */
+  /** The highest term that the member knows. */
   readonly term: Term;
   readonly standing: Standing;
-  /** All that it has executed or received; absent = nobody can tell. */
+  /** The GTIDs that the member has executed or received. Absent if unknown. */
   readonly has?: GtidText;
   /**
-   * It has given up its data for a copy: a group had all of them then, or a person has replaced the cluster.
-   * Nothing is there alone.
+   * The member has discarded its data for a clone, either because a group had all of it or because an
+   * administrator replaced the cluster. No transaction exists only on this member.
    */
   readonly isCopying?: boolean;
-  /** Absent = it never belonged to a group. */
+  /** Absent if the member has never belonged to a group. */
   readonly group?: LastGroup;
-  /** Of the group that it is in: whom that lists, whatever their state. */
+  /** The members that its current group lists, in any state. */
   readonly lists?: readonly MemberId[];
-  /** Of the group that it is in. */
+  /** The primary of its current group. */
   readonly primary?: MemberId;
   /**
-   * It entered the group with a password that has been replaced since: after the next replacement nobody
-   * would let it in again.
+   * The member joined with a password that has since been rotated. After one more rotation, it could no
+   * longer log in to the other members.
    */
   readonly isOutdated?: boolean;
   /**
-   * It makes accounts, for which every login waits. They wait for most members, and one that joins is among
-   * these before it has logged in. Or it changes how many members take writes.
+   * The member is creating accounts or switching between single-primary and multi-primary mode. Creating
+   * accounts blocks all logins until a majority responds, and a joining member counts towards that majority
+   * before it has logged in.
    */
   readonly isBusy?: boolean;
   readonly asks?: Request;
-  /** Whom it has agreed to, in its term. */
+  /** The candidate that the member voted for in `term`. */
   readonly agreedTo?: MemberId;
 }
 
-/** Another member's account, as it came last. */
+/** The latest report received from a peer. */
 export interface Heard extends Account {
-  /** Monotonic ms of this member's clock. */
+  /** The arrival time on this member's monotonic clock, in milliseconds. */
   readonly at: number;
-  /** Since when it has said the same of its standing and its data. */
+  /** When the peer's `standing` or GTID set last changed. */
   readonly since: number;
 }
 
-/** What the controller wants of the cluster. */
+/** The state that the controller requests for the group. */
 export interface Wanted {
-  /** Instance names in their order. */
+  /** The instance names, in order. */
   readonly members: readonly string[];
   /** The cluster has had data. */
   readonly initialised: boolean;
-  /** Nobody leads. */
+  /** The cluster is stopped, so no member may be the leader. */
   readonly stopped: boolean;
-  /** The cluster begins with the data of a backup, which this member's volume lacks. */
+  /** The cluster is bootstrapped from a backup that has not been restored onto this member's volume. */
   readonly lacksBackup: boolean;
-  /** What the cluster was last seen to hold; "" = nobody has seen it. */
+  /** The last GTID set that was observed on the cluster, or "" if none was. */
   readonly published: GtidText;
 }
 
 export type Order =
-  /** For people: the end of a sentence that begins with the member's name. */
+  /** Each `reason` is shown to users as the member's phase. */
   | { readonly do: "wait"; readonly reason: string }
   | { readonly do: "ask"; readonly request: Request }
   | { readonly do: "found"; readonly term: Term }
   | { readonly do: "join" }
   | { readonly do: "leave"; readonly reason: string }
-  /** It is in the group, and clients may come: to write where it is primary, else to read. */
+  /** The member is in the group and may accept clients: for writes on a primary, otherwise for reads. */
   | { readonly do: "open" }
   | { readonly do: "close"; readonly reason: string };

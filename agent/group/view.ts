@@ -1,4 +1,4 @@
-/** What MySQL's own list of the group's members says of this one. */
+/** Derives this member's state from MySQL's list of group members. */
 import type { Standing } from "./types";
 
 /** A row of performance_schema.replication_group_members. */
@@ -11,11 +11,11 @@ export interface Listed {
 
 export interface View {
   readonly standing: Standing;
-  /** It does not come back by itself. */
+  /** The member will not rejoin automatically. */
   readonly isExpelled: boolean;
-  /** Empty unless it is in a group. */
+  /** Empty unless the member is in a group. */
   readonly members: readonly Listed[];
-  /** Absent where every member is one. */
+  /** Absent if there are several primaries. */
   readonly primary?: Listed;
 }
 
@@ -27,7 +27,7 @@ export function viewOf(listed: readonly Listed[], self: string): View {
   if (own.state === "ERROR") return { standing: "lost", isExpelled: true, members: [] };
   if (own.state === "RECOVERING") return { standing: "joins", isExpelled: false, members: listed };
   const there = listed.filter(({ state }) => state !== "UNREACHABLE");
-  // The others' silence shows within seconds; until then its commits wait.
+  // MySQL takes a few seconds to mark members as unreachable. Until then, this member's commits block.
   const isMost = 2 * there.length > listed.length;
   const [primary, second] = there.filter(({ isPrimary }) => isPrimary);
   return {

@@ -18,11 +18,11 @@ test.each([
     ],
     undefined,
   ],
-])("who leads several writers: %s", (_, listed, leader) => {
+])("the leader of a multi-primary group is %s", (_, listed, leader) => {
   expect(leaderAmong(listed, C)).toBe(leader);
 });
 
-test("members number their rows by their place, whatever their ordinals are", () => {
+test("AUTO_INCREMENT offsets follow the members' positions, not their ordinals", () => {
   const members = ["shop-0", "shop-9", "shop-18"];
   expect(members.map((name) => slotOf(`${name}.a`, { members }))).toEqual([1, 2, 3]);
 });

@@ -1,20 +1,21 @@
 /**
- * A group in which every member takes writes (docs/adr/0035). MySQL elects nobody there, and still one member
- * has to publish, make accounts and run scheduled events: the one that a row of the data names.
+ * Multi-primary groups (docs/adr/0035). MySQL elects no primary in this mode, but one member must still
+ * publish endpoints, create accounts and run scheduled events. A replicated row names that leader.
  */
 import { instanceOfMember } from "../../api/kinds/names";
 import type { MemberId, Wanted } from "./types";
 
-/** A member of the group's list. */
+/** An entry in the group's member list. */
 export interface Seat {
-  /** undefined = its agent was never heard. */
+  /** Undefined if the member's agent has never reported. */
   readonly id: MemberId | undefined;
   readonly state: string;
 }
 
 /**
- * Whom the row names, until the group has expelled it; then the first of the others, which writes its own
- * name there. Two that try at once conflict, and the group lets one commit. undefined = nobody can tell.
+ * Returns the member that the row names, until the group expels it. After that, returns the first online
+ * member, which writes its own name to the row. Concurrent attempts conflict, and the group commits only one.
+ * Returns undefined if the leader cannot be determined.
  */
 export function leaderAmong(seats: readonly Seat[], named: MemberId): MemberId | undefined {
   const holder = seats.find(({ id }) => id === named);
@@ -23,9 +24,11 @@ export function leaderAmong(seats: readonly Seat[], named: MemberId): MemberId |
   return seats.flatMap(({ id, state }) => (state === "ONLINE" ? (id ?? []) : [])).sort()[0];
 }
 
-/** A group has no more members. */
 export const SLOTS = 9;
 
-/** Of every nine numbers of AUTO_INCREMENT a member gives this one, from 1: no two inserts get the same. */
+/**
+ * Returns which of every nine AUTO_INCREMENT values the member uses, starting at 1, so that inserts never
+ * collide.
+ */
 export const slotOf = (self: MemberId, { members }: Pick<Wanted, "members">): number =>
   Math.max(0, members.indexOf(instanceOfMember(self))) + 1;

@@ -1,4 +1,4 @@
-/** The GroupPort over a real mysqld. */
+/** Implements GroupMysqldPort for a real mysqld. */
 import { rm } from "node:fs/promises";
 import { errorText } from "../../api/kinds/errorText";
 import { parseGtidSet } from "../../api/mysql/gtid";
@@ -42,14 +42,14 @@ import {
 } from "./sql";
 
 const LOOK_MS = 2_000;
-/** MySQL gives up after a minute; a copy of all data is not part of it. */
+/** MySQL's own timeout is one minute, which does not include a clone. */
 const START_MS = 90_000;
-/** Most take three seconds. One that waits for members which are gone would take half a minute. */
+/** Leaving a group usually takes three seconds, but half a minute if it waits for failed members. */
 const STOP_MS = 5_000;
-/** Transactions under way get so many seconds to end. */
+/** The time that running transactions get to finish during a switchover. */
 const HAND_OVER_S = 5;
 const HAND_OVER_MS = 15_000;
-/** The others must hear of this member meanwhile. */
+/** This timeout is short because the member must keep reporting to its peers. */
 const ROW_MS = 500;
 
 export function createGroupMysqld(options: MysqlOptions): GroupPort {
@@ -60,7 +60,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   private listener: GroupListener | undefined;
   private epoch: Epoch | undefined;
   private entered: { readonly password: string; replacedAt?: number } | undefined;
-  /** The user's options, and this member's share of AUTO_INCREMENT. */
+  /** The user's dynamic MySQL options, which are applied together with the AUTO_INCREMENT offset. */
   private online: Readonly<Record<string, string>> = {};
   private slot: number | undefined;
   private lag = UNKNOWN_LAG;
@@ -85,7 +85,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
 
   async inspect(): Promise<boolean> {
     const state = await this.server.state();
-    if (state.kind === "initialise") await this.server.kill(); // Of an agent that died; begun again.
+    if (state.kind === "initialise") await this.server.kill(); // Left by a crashed agent; it is redone.
     if (state.kind !== "serve") return false;
     await this.server.endPreviousAgent();
     await openFenceSessions(this.server);
@@ -116,7 +116,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   }
 
   async empty(): Promise<void> {
-    // Nobody starts it anew before the last file is gone.
+    // Hide the exit so that mysqld is not restarted before the last file has been deleted.
     await this.server.withoutExitReports(() => this.server.kill());
     this.forget();
     await rm(this.options.paths.datadir, { recursive: true, force: true }).finally(() =>
@@ -127,7 +127,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   async look(): Promise<Look> {
     const look = lookOf(await this.server.session("observe").batch(LOOK, LOOK_MS));
     this.note(look);
-    await this.counts.look().catch(() => undefined); // The next look counts again.
+    await this.counts.look().catch(() => undefined); // The next poll tries again.
     if (!look.isMulti || look.standing !== "in") return look;
     this.named = await this.readNamed("named", ROW_MS).catch(() => this.named);
     return { ...look, named: this.named };
@@ -141,7 +141,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     await this.prepare(place);
     const session = this.server.session("group");
     await session.query(beginGroup(true));
-    // Else the next START, perhaps of another day, would begin a second group.
+    // Always clear the flag. Otherwise the next START, perhaps days later, would bootstrap a second group.
     await this.enter().finally(() => session.query(beginGroup(false), LOOK_MS));
   }
 
@@ -162,7 +162,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     await this.server.session("group").batch(statements, LOOK_MS);
   }
 
-  /** Among the options that are asked for: all others are taken back. */
+  /** The AUTO_INCREMENT options must be among the requested options, because all others are reset. */
   override applyOnlineConfig(config: Readonly<Record<string, string>>): void {
     this.online = config;
     super.applyOnlineConfig({ ...config, ...numbering(this.slot) });
@@ -187,10 +187,10 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     await this.server.session("group").query(startGroup(account), START_MS);
   }
 
-  /** Not at once: the others may not have the new Secret yet. */
+  /** A new password counts only after a delay, because the other members may not have the new Secret yet. */
   async isOutdated(): Promise<boolean> {
     const { password } = replicationAccount(await this.options.secrets());
-    // The agent before this one has started the group, most likely with the password of now.
+    // If a previous agent joined the group, it most likely used the current password.
     const entered = (this.entered ??= { password });
     if (entered.password === password) return false;
     entered.replacedAt ??= performance.now();
@@ -202,7 +202,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     try {
       await this.server.session("group").query(STOP_GROUP, STOP_MS);
     } catch (error) {
-      // Whoever waits for its commit there has heard no OK.
+      // Killing is safe because no client with a waiting commit has received OK.
       this.options.log("mysqld does not get out of its group: killing it", { error: errorText(error) });
       await this.server.kill();
     }
@@ -210,7 +210,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
 
   async claim(self: MemberId, above: Epoch, seen?: Named): Promise<Epoch> {
     const session = this.server.session("open");
-    // Clients come only when it has applied all that was committed before.
+    // Clients are accepted only after this member has applied all earlier commits.
     const now = namedIn((await session.batch([AFTER_BACKLOG, READ_TERM], START_MS))[1]);
     const from = seen ?? now;
     const epoch = Math.max(above, from.epoch) + 1;
@@ -235,7 +235,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     this.leads(epoch);
   }
 
-  /** @returns whether another site has the writes */
+  /** @returns whether another cluster is the active one. */
   private async readSite(): Promise<boolean> {
     const { server } = this;
     await readDeposed(server);
@@ -282,7 +282,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
 
   async serve(terms?: Terms): Promise<void> {
     await this.endLeadership();
-    // Those who came to write are still led here for a moment: being told so, they connect again.
+    // Writers are still routed here for a short time. Staying offline makes them reconnect.
     if (this.server.lateMs === 0) await this.admit(terms, terms ? [refuseWrites(terms.refusesWrites)] : []);
   }
 
@@ -302,7 +302,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
     await this.leaveSite();
   }
 
-  /** MySQL changes no primary that has a channel of its own. */
+  /** MySQL cannot change the primary while the primary has its own replication channel. */
   private leaveSite(): Promise<void> {
     return leaveOtherSite({ server: this.server, check: () => undefined }).catch(() => undefined);
   }
@@ -352,7 +352,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
 
   private note(look: Look): void {
     const { executed, received, readOnly, standing, uuid } = look;
-    // One of several writers is behind the others as a replica is.
+    // In a multi-primary group, a member that is not the leader has lag like a replica.
     const writable = !readOnly && (!look.isMulti || this.epoch !== undefined);
     this.lag = afterLook(this.lag, {
       at: performance.now(),

@@ -1,37 +1,37 @@
-/** What one look at mysqld shows of its group and its data. Pure. */
+/** Parses the group and GTID state from one poll of mysqld. */
 import { formatGtidSet, parseGtidSet, unionGtid, type GtidText } from "../../api/mysql/gtid";
 import { viewOf, type Listed, type View } from "../group/view";
 import { clean } from "../mysqld/server";
 import type { Row } from "../mysqld/session";
 
-/** The row of the data that says who leads. */
+/** The replicated row that names the leader. */
 export interface Named {
-  /** 0 = there is no row yet. */
+  /** 0 if the row does not exist yet. */
   readonly epoch: number;
   readonly holder: string;
 }
 
 export interface Look extends View {
-  /** Every member of its group takes writes. */
+  /** The group is in multi-primary mode. */
   readonly isMulti: boolean;
-  /** Read only where it decides who leads: in such a group. */
+  /** The leader row. It is read only in multi-primary mode, where it determines the leader. */
   readonly named?: Named;
   readonly certifying: number;
   readonly conflicts: number;
-  /** The group's own count of its changes. */
+  /** MySQL's count of the group's membership changes. */
   readonly viewNumber: number;
   readonly uuid: string;
   readonly version: string;
   readonly executed: GtidText;
-  /** With what it has not applied yet. */
+  /** The executed GTIDs and those that are still waiting to be applied. */
   readonly received: GtidText;
   readonly purged: GtidText;
-  /** Nobody may write, not even the agents. */
+  /** `super_read_only` is on, so not even the agents can write. */
   readonly readOnly: boolean;
   readonly offline: boolean;
 }
 
-/** Of the answers to LOOK. */
+/** Parses the results of GROUP_STATUS_QUERIES. */
 export function lookOf([
   members = [],
   stats = [],
@@ -58,7 +58,7 @@ export function lookOf([
   };
 }
 
-/** Of the answer to READ_TERM. */
+/** Parses the result of READ_LEADER_ROW_SQL. */
 export const namedIn = ([row]: readonly Row[] = []): Named => ({
   epoch: Number(row?.["epoch"] ?? 0),
   holder: String(row?.["holder"] ?? ""),
@@ -71,5 +71,5 @@ const listedIn = ({ uuid, host, state, role }: Row): Listed => ({
   isPrimary: role === "PRIMARY",
 });
 
-/** MySQL writes `<time of the group's beginning>:<number>`. */
+/** A view ID has the form `<bootstrap time>:<number>`. */
 const viewNumberIn = (view: unknown): number => Number(/:(\d+)$/.exec(String(view))?.[1] ?? 0);

@@ -1,73 +1,82 @@
-/** mysqld as a member of a group. `agent/groupReplication` has the only implementation. */
+/**
+ * The interface to a mysqld that uses Group Replication. `agent/groupReplication` has the only
+ * implementation.
+ */
 import type { MemberMysqld } from "../replication/control";
 import type { Epoch, MemberId } from "../topology/member";
 import type { Look, Named } from "./look";
 import type { Consistency, Place } from "./sql";
 
 export interface GroupListener {
-  /** mysqld has ended, whoever ended it. */
+  /** mysqld has exited, for any reason. */
   exited(): void;
-  /** The pod ends. */
+  /** The pod is terminating. */
   shutdown(): void;
 }
 
-/** On which clients are let in where every member takes writes. */
+/** The settings under which a member of a multi-primary group accepts clients. */
 export interface Terms {
-  /** agent/group/writers.ts */
+  /** The member's `auto_increment_offset` (agent/group/writers.ts). */
   readonly slot: number;
   /** `spec.readOnly` */
   readonly refusesWrites: boolean;
 }
 
-/** Each order ends before the next one begins. All @throw the server's error. */
+/** Each operation must finish before the next one starts. Unless stated otherwise, MySQL errors propagate. */
 export interface GroupPort extends MemberMysqld {
   listen(listener: GroupListener): void;
-  /** Whether a mysqld runs already: it is taken over as it is. */
+  /** Returns whether a mysqld is already running. If so, it is adopted unchanged. */
   inspect(): Promise<boolean>;
   /**
-   * Starts mysqld, which lets no client in. `isGivenUp`: on no data, if it does not on those that it has.
-   * `copied`: on a whole copy of the data. @throws DataLost
+   * Starts mysqld closed to clients. With `isGivenUp`, it starts empty if it cannot start on its data.
+   * `copied` means that it started on a completed clone.
+   * @throws Error if the member's data is unexpectedly missing.
    */
   start(data: { readonly isGivenUp: boolean }): Promise<{ readonly copied: boolean }>;
-  /** Ends mysqld and deletes its data: MySQL copies to nobody who has what the group lacks. */
+  /**
+   * Stops mysqld and deletes its data, because MySQL does not clone onto a member with errant transactions.
+   */
   empty(): Promise<void>;
   look(): Promise<Look>;
-  /** Whether the password with which it entered the group has long been replaced. */
+  /** Checks whether the password that the member joined with was rotated some time ago. */
   isOutdated(): Promise<boolean>;
-  /** Begins the group with what this member has. */
+  /** Bootstraps the group with this member's data. */
   found(place: Place): Promise<void>;
   join(place: Place): Promise<void>;
-  /** In the midst of `join`, which nothing else ends: kills mysqld. Never throws. */
+  /** Kills mysqld, which is the only way to interrupt `join`. Never throws. */
   abandon(): Promise<void>;
-  /** Afterwards it is in no group. A mysqld that does not get out of it is killed. */
+  /** Leaves the group. mysqld is killed if it fails to leave. */
   leave(): Promise<void>;
   /**
-   * The group has elected this member: writes the next epoch into the data. Only the primary of a majority
-   * can. `above`: the highest epoch that it knows. `seen`: only if the row is still this one.
+   * Writes the next epoch to the leader row after the group has elected this member. Only the primary of a
+   * majority can do so. `above` is the highest known epoch. If `seen` is given, the row must still match it.
    */
   claim(self: MemberId, above: Epoch, seen?: Named): Promise<Epoch>;
-  /** Changes the row that says who leads, unless another member has changed it before. */
+  /** Updates the leader row, unless another member has changed it first. */
   name(from: Named, to: Named): Promise<void>;
-  /** Lets writers in. `terms`: absent = it is the only one that takes writes. */
+  /** Opens mysqld for writes. `writerSettings` is absent in single-primary mode. */
   open(epoch: Epoch, terms?: Terms): Promise<void>;
-  /** Of a primary that its group has left closed, for it follows another site: the agents may write there. */
+  /** Allows the agents to write on a standby group's primary, which the group has left read-only. */
   unseal(): Promise<void>;
-  /** Cuts off the clients of the open leader, which come back on other terms. */
+  /** Disconnects the open leader's clients so that they reconnect with new settings. */
   reopen(terms?: Terms): Promise<void>;
-  /** It was open, and is: the agent alone was restarted. @returns whether the row is still this one */
+  /**
+   * Resumes leadership of an open mysqld after an agent restart. @returns whether the leader row still
+   * matches.
+   */
   resume(own: Named): Promise<boolean>;
-  /** What a read may miss from now on. Never waited for; a mysqld that does not run has it when it joins. */
+  /** Sets the consistency level in the background. A mysqld that is not running gets it when it joins. */
   setConsistency(level: Consistency | undefined): void;
-  /** Its share of AUTO_INCREMENT from now on; undefined = all numbers. Never waited for. */
+  /** Sets the AUTO_INCREMENT offset in the background. With undefined, the member uses all values. */
   setSlot(slot: number | undefined): void;
-  /** Clients may read; with `terms` write, too. */
+  /** Accepts clients for reads, and also for writes if `writerSettings` is given. */
   serve(terms?: Terms): Promise<void>;
-  /** Cuts off clients, and lets none in. `tookWrites`: some will still be led here to write. */
+  /** Disconnects and rejects clients. `tookWrites` means that some writers will still be routed here. */
   close(past?: { readonly tookWrites: boolean }): Promise<void>;
-  /** Before a planned change: proxies that can, let their clients wait. Never throws. */
+  /** Pauses clients before a switchover, at the proxies that support it. Never throws. */
   holdClients(): Promise<void>;
-  /** Makes another member primary. `uuid`: of its mysqld. */
+  /** Makes the member with this server UUID the primary. */
   handOver(uuid: string): Promise<void>;
-  /** Of the group that it leads: every member takes writes from now on, or this one alone. */
+  /** Switches the group to multi-primary mode, or to single-primary mode with this leader as the primary. */
   switchMode(isMulti: boolean): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** What mysqld is told of its group, word for word. */
+/** Checks the exact text of the Group Replication statements, and the parsing of their results. */
 import { expect, test } from "vitest";
 import { refuseWrites, setGlobals } from "../mysqld/sql";
 import { lookOf } from "./look";
@@ -25,7 +25,7 @@ const place: Place = {
   isMulti: false,
 };
 
-test("settings before a member enters its group", async () => {
+test("the Group Replication statements match the golden file", async () => {
   const text = [
     ...settings(place),
     ...settings({ ...place, copies: true, isMulti: true, tls: undefined }),
@@ -63,7 +63,7 @@ test.each([
   ["one silent", [row(A, "ONLINE"), row(B, "ONLINE", "PRIMARY"), row(C, "UNREACHABLE")], "in"],
   ["one of two silent", [row(A, "ONLINE", "PRIMARY"), row(B, "UNREACHABLE")], "lost"],
   ["expelled", [row(A, "ERROR")], "lost"],
-])("what MySQL lists of a member: %s", (_, members, standing) => {
+])("derives the membership state from MySQL's member list: %s", (_, members, standing) => {
   expect(look(members)).toMatchObject({
     standing,
     viewNumber: 12,
@@ -71,10 +71,10 @@ test.each([
   });
 });
 
-test("where every member is a primary, MySQL's list names no leader", () => {
+test("the member list of a multi-primary group identifies no leader", () => {
   expect(look([row(A, "ONLINE", "PRIMARY"), row(B, "ONLINE", "PRIMARY")]).primary).toBeUndefined();
 });
 
-test("a member has what it has received, though it has not applied it", () => {
+test("the received set includes transactions that have not been applied yet", () => {
   expect(look([], `${C}:6-7`)).toMatchObject({ executed: `${C}:1-5`, received: `${C}:1-7`, offline: true });
 });

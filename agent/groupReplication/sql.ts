@@ -1,4 +1,4 @@
-/** Statements of Group Replication as text. Pure. */
+/** Builds the SQL statements for Group Replication. */
 import { escape } from "mysql2";
 import type { Intent } from "../../api/wire/intent";
 import { SLOTS } from "../group/writers";
@@ -6,7 +6,10 @@ import { ENTRANCE } from "../mysqld/entrance";
 import type { Account } from "../mysqld/options";
 import type { Named } from "./look";
 
-/** In my.cnf: a mysqld that starts joins nothing by itself. The rest is set before each START. */
+/**
+ * Options for my.cnf, under which mysqld never joins a group automatically. All others are set before each
+ * START.
+ */
 export const GROUP_OPTIONS: Readonly<Record<string, string>> = {
   plugin_load_add: "semisync_source.so;semisync_replica.so;mysql_clone.so;group_replication.so",
   loose_group_replication_start_on_boot: "OFF",
@@ -15,31 +18,31 @@ export const GROUP_OPTIONS: Readonly<Record<string, string>> = {
 export interface Place {
   /** UUID of the cluster. */
   readonly clusterId: string;
-  /** By which the others reach this mysqld, at the members' entrance: `host:port`. */
+  /** The `host:port` at which other members reach this mysqld, using the port reserved for members. */
   readonly address: string;
   readonly seeds: readonly string[];
-  /** Directory with tls.crt, tls.key, ca.crt. */
+  /** The directory that contains tls.crt, tls.key and ca.crt. */
   readonly tls?: string;
-  /** Whether it takes a whole copy, whatever it has. */
+  /** Forces a clone, regardless of the member's data. */
   readonly copies: boolean;
-  /** Every member takes writes. */
+  /** The group is in multi-primary mode. */
   readonly isMulti: boolean;
-  /** Absent = MySQL's default. */
+  /** Defaults to MySQL's own default. */
   readonly consistency?: Consistency;
 }
 
 export type Consistency = NonNullable<Intent["consistency"]>;
 
-/** As the spec has it in one word, MySQL has it in several. */
+/** The spec names the level in camel case, whereas MySQL uses underscores. */
 export const setConsistency = (level: Consistency | undefined): string =>
   `SET GLOBAL group_replication_consistency=${
     level === undefined ? "DEFAULT" : escape(level.replace(/[A-Z]/g, "_$&").toUpperCase())
   }`;
 
-/** No limit that MySQL would ever reach. */
+/** A clone threshold that is never reached. */
 const NEVER = "9223372036854775807";
 
-/** Seconds; MySQL tries the others for as long before it gives up on them. */
+/** How long MySQL tries to reach a majority before it leaves the group. */
 const ALONE_S = 10;
 
 export function settings({ clusterId, address, seeds, tls, copies, isMulti }: Place): readonly string[] {
@@ -49,18 +52,18 @@ export function settings({ clusterId, address, seeds, tls, copies, isMulti }: Pl
     local_address: address,
     advertise_recovery_endpoints: address,
     group_seeds: seeds.join(","),
-    // 21 s until another primary is elected become 6 s (docs/design/mysql.md, Group Replication).
+    // Reduces the time to elect a new primary from 21 s to 6 s (docs/design/mysql.md, Group Replication).
     member_expel_timeout: 0,
     unreachable_majority_timeout: ALONE_S,
-    // The agent brings it back, and stale reads end at once.
+    // The agent handles rejoining, and offline mode stops stale reads immediately.
     autorejoin_tries: 0,
     exit_state_action: "OFFLINE_MODE",
     flow_control_mode: "DISABLED",
-    // GTIDs go on where the last ones ended, whoever writes.
+    // Keeps GTIDs contiguous, whichever member writes.
     gtid_assignment_block_size: 1,
     message_cache_size: 134_217_728,
     clone_threshold: copies ? 1 : NEVER,
-    // By itself it would wait for a minute after a login that was refused.
+    // By default MySQL would wait a minute after a rejected login.
     recovery_reconnect_interval: 1,
     recovery_retry_count: 60,
     ...(tls !== undefined && {
@@ -78,7 +81,7 @@ export function settings({ clusterId, address, seeds, tls, copies, isMulti }: Pl
   return [`SET ${set.join(", ")}`, ...(isMulti ? MULTI : SINGLE)];
 }
 
-/** In this order: MySQL refuses both at once. */
+/** The order matters, because MySQL does not allow both variables to be ON. */
 const MULTI = [
   "SET GLOBAL group_replication_single_primary_mode=OFF",
   "SET GLOBAL group_replication_enforce_update_everywhere_checks=ON",
@@ -88,39 +91,46 @@ const SINGLE = [
   "SET GLOBAL group_replication_single_primary_mode=ON",
 ];
 
-/** For the whole group, under writes. The member that is told so stays a primary. */
+/** Switches the whole group online. The member that runs the statement remains a primary. */
 export const switchMode = (isMulti: boolean): string =>
   isMulti
     ? "SELECT group_replication_switch_to_multi_primary_mode()"
     : "SELECT group_replication_switch_to_single_primary_mode(@@global.server_uuid)";
 
-/** For sessions that begin afterwards. MySQL would take the server's id, which is far too large for that. */
+/**
+ * These options affect only new sessions. MySQL would use the server ID as the offset, which is far too
+ * large.
+ */
 export const numbering = (slot: number | undefined): Readonly<Record<string, string>> =>
   slot === undefined ? {} : { auto_increment_increment: String(SLOTS), auto_increment_offset: String(slot) };
 
 const OPENS = "mysql_disable_super_read_only_if_primary";
 
 /**
- * A group opens its new primary by itself, to readers who are connected there as well. One that follows
- * another site must not: it is sealed, and the agent opens. For the whole group; told to its primary.
+ * A group normally makes its new primary writable, even for readers that are already connected. A standby
+ * group must not, so it is sealed and the agent opens the primary instead. The statement runs on the primary
+ * and applies to the whole group.
  */
 export const seal = (isSealed: boolean): string =>
   `SELECT group_replication_${isSealed ? "disable" : "enable"}_member_action('${OPENS}', 'AFTER_PRIMARY_ELECTION')`;
-/** One row where it is. */
+/** Returns one row if the group is sealed. */
 export const IS_SEALED = `SELECT 1 FROM mysql.replication_group_member_actions WHERE name = '${OPENS}' AND NOT enabled`;
-/** To the agents alone: `read_only` stays. */
+/** Makes the primary writable for the agents only: `read_only` stays on. */
 export const UNSEAL = [
   "SET @is_primary = (SELECT COUNT(*) FROM performance_schema.replication_group_members WHERE member_id = @@global.server_uuid AND member_role = 'PRIMARY' AND member_state = 'ONLINE')",
   "SET GLOBAL super_read_only=IF(@is_primary, 0, 1)",
 ];
 
-/** The session's next statements wait for nobody, or for all that the group has committed before them. */
+/**
+ * With EVENTUAL, the session's statements never wait. With BEFORE, they wait for all of the group's earlier
+ * commits.
+ */
 export const EVENTUAL = "SET SESSION group_replication_consistency='EVENTUAL'";
 export const AFTER_BACKLOG = "SET SESSION group_replication_consistency='BEFORE'";
 
 export const READ_TERM = "SELECT term epoch, member AS holder FROM porpoise.term WHERE id = 1";
 
-/** Changes no row unless it is still `from`. */
+/** The statement changes the row only if it still matches `from`. */
 export function nameLeader(from: Named, to: Named): string {
   const row = `term = ${to.epoch}, member = ${escape(to.holder)}, at = NOW(3)`;
   return from.epoch === 0
@@ -128,7 +138,7 @@ export function nameLeader(from: Named, to: Named): string {
     : `UPDATE porpoise.term SET ${row} WHERE id = 1 AND term = ${from.epoch} AND member = ${escape(from.holder)}`;
 }
 
-/** Without it the other members' mysqlds refuse this one. */
+/** Without these privileges, the other members reject this mysqld. */
 export const admitToGroup = ({ username }: Account): string =>
   `GRANT GROUP_REPLICATION_STREAM, ${ENTRANCE} ON *.* TO ${escape(username)}@'%'`;
 
@@ -136,15 +146,15 @@ export const startGroup = ({ username, password }: Account): string =>
   `START GROUP_REPLICATION USER=${escape(username)}, PASSWORD=${escape(password)}`;
 export const STOP_GROUP = "STOP GROUP_REPLICATION";
 
-/** To begin a group is one order, for one START: the switch is back before anything else happens. */
+/** The flag applies to a single START and must be turned off before anything else happens. */
 export const beginGroup = (on: boolean): string =>
   `SET GLOBAL group_replication_bootstrap_group=${on ? "ON" : "OFF"}`;
 
-/** Of a member that is to lead: `uuid` of its mysqld. `seconds`: for transactions that are under way. */
+/** `uuid` is the new primary's server UUID. Running transactions get `seconds` to finish. */
 export const setPrimary = (uuid: string, seconds: number): string =>
   `SELECT group_replication_set_as_primary(${escape(uuid)}, ${seconds})`;
 
-/** One round trip; the answers are read by `look.ts`. */
+/** These queries are sent in one round trip. `parseGroupObservation` reads the results. */
 export const LOOK = [
   `SELECT member_id uuid, member_host host, member_state state, member_role role
     FROM performance_schema.replication_group_members`,

@@ -1,4 +1,4 @@
-/** The state of a member of a group, and who may change it. */
+/** Holds the state of a group member and persists its durable part. */
 import type { GroupAccount } from "../../api/wire/group";
 import type { Agreement } from "../group/agree";
 import type { LastGroup, Wanted } from "../group/types";
@@ -12,14 +12,14 @@ import { withGroup, type GroupState } from "./state";
 export interface DeskPorts {
   readonly mysqld: GroupPort;
   readonly store: Pick<Store, "durable" | "save">;
-  /** Of its pod. */
+  /** The pod's IP address. */
   readonly address: string;
-  /** As the controller wants it; undefined = it has said nothing yet. */
+  /** Returns the desired state, or undefined if the controller has not sent an intent yet. */
   readonly wanted: () => WantedCluster | undefined;
   readonly place: () => Omit<Place, "copies" | "clusterId" | "isMulti">;
   readonly tell: (account: GroupAccount) => void;
   readonly changed: (before: GroupState, after: GroupState) => void;
-  /** The group has elected this member: who looks for the primary may be led here. */
+  /** Called when the group has elected this member, so clients of the primary may be routed here. */
   readonly elected: (epoch: number) => void;
   readonly clock: ClockPort;
   readonly log: Log;
@@ -29,7 +29,7 @@ export interface DeskPorts {
 export interface WantedCluster extends Wanted {
   readonly clusterId: string;
   readonly formerClusterIds: readonly string[];
-  /** Every member is to take writes. */
+  /** The group should be in multi-primary mode. */
   readonly isMulti: boolean;
   readonly readOnly: boolean;
 }
@@ -56,7 +56,7 @@ export class Desk {
     this.ports.changed(before, this.now);
   }
 
-  /** Resolves when it is on disk. */
+  /** Resolves once the change is on disk. */
   async save(change: Partial<Durable>): Promise<void> {
     this.set({ durable: { ...this.now.durable, ...change } });
     await this.ports.store.save(this.now.durable);
@@ -66,12 +66,12 @@ export class Desk {
     return this.save(withGroup(this.now.durable, group));
   }
 
-  /** From here on this member knows of no group but the one that was agreed on. */
+  /** From this point, the member remembers only the group that it voted for. */
   agree({ term, to, group }: Agreement, ids = this.ofCluster()): Promise<void> {
     return this.save({ ...withGroup(this.now.durable, group), term, vote: to, ...ids });
   }
 
-  /** An empty volume belongs to the cluster from its first promise on. */
+  /** An empty volume belongs to the cluster from its first vote. */
   ofCluster(): Partial<Durable> {
     const clusterId = this.ports.wanted()?.clusterId;
     return this.now.durable.clusterId === "" && clusterId !== undefined ? { clusterId } : {};

@@ -1,4 +1,4 @@
-/** What people are told when a member's place in its group changes (reasons: api/kinds/events.ts). Pure. */
+/** Builds the Kubernetes events for changes in a group. The reasons are in api/kinds/events.ts. */
 import { EVENTS, type EventReason } from "../../api/kinds/events";
 import { instanceOfMember } from "../../api/kinds/names";
 import type { EventText } from "../topology/surroundings";
@@ -10,7 +10,9 @@ const event = (reason: EventReason, message: string): EventText => ({
   message,
 });
 
-/** One at most: of several changes at once the first in this order says most. */
+/**
+ * Returns at most one event. Of simultaneous changes, the one that is checked first is the most informative.
+ */
 export function announcementOf(
   before: GroupState,
   after: GroupState,
@@ -30,7 +32,7 @@ export function announcementOf(
 
 function opened({ durable: { term }, cause }: GroupState, instance: string): EventText | undefined {
   switch (cause) {
-    case undefined: // Its agent was restarted.
+    case undefined: // Only the agent was restarted.
       return undefined;
     case "transfer":
       return event("SwitchedOver", `${instance} took over as primary in term ${term}`);

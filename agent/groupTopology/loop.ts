@@ -1,6 +1,6 @@
 /**
- * The loop of a member of a group: look at mysqld, write down, tell the others, decide, carry out. What is
- * decided is in agent/group. While an order is carried out, the others still hear of this member.
+ * The main loop of a group member: poll mysqld, persist, report to the peers, decide and execute. The
+ * decisions are made in agent/group. The member keeps reporting while an action is running.
  */
 import type { GroupAccount } from "../../api/wire/group";
 import { agree, agreementOn } from "../group/agree";
@@ -11,11 +11,11 @@ import { Desk, type DeskPorts, type WantedCluster } from "./desk";
 import { Orders } from "./orders";
 import { accountOf, isPrimary, lastGroupOf, memberByUuid, type GroupState, type HeardAccount } from "./state";
 
-/** A look takes a millisecond; after each change of the primary, writers wait for it. */
+/** A poll takes only a millisecond, and writers wait for the next poll after each change of primary. */
 const LOOK_MS = 100;
-/** Far more often than others take a member for silent. */
+/** Much shorter than the time after which peers consider a member unresponsive. */
 const TELL_MS = 300;
-/** For a step that is under way when the pod ends. */
+/** How long a terminating pod waits for the action in progress. */
 const LAST_STEP_MS = 10_000;
 
 export class GroupLoop {
@@ -33,12 +33,12 @@ export class GroupLoop {
     return this.desk.state;
   }
 
-  /** Monotonic ms since which it works on one look; undefined when it is idle. */
+  /** The monotonic time at which the current iteration started, or undefined if the loop is idle. */
   get busySince(): number | undefined {
     return this.beganAt;
   }
 
-  /** `onShutdown`: the pod ends. */
+  /** `onShutdown` is called when the pod is terminating. */
   async start(onShutdown: () => void): Promise<void> {
     const { mysqld } = this.ports;
     mysqld.listen({ exited: () => this.onExit(), shutdown: onShutdown });
@@ -46,13 +46,14 @@ export class GroupLoop {
     this.again();
   }
 
-  /** The agent alone was restarted: whoever writes there does so still. */
+  /** Only the agent was restarted, so connected clients keep writing. */
   private async takeOver(): Promise<void> {
     const { mysqld, elected } = this.ports;
     this.desk.set({ mysqld: "running" });
     await this.look();
     if (!isPrimary(this.state) || this.state.look?.offline !== false) return;
-    // One of several writers is open also where it was named a moment ago, and has not led yet.
+    // In multi-primary mode, mysqld is also open if the row has just named this member and it has not claimed
+    // leadership yet.
     const { memberId, ledTerm: epoch } = this.state.durable;
     if (!(await mysqld.resume({ epoch, holder: memberId }))) return;
     this.desk.set({ leadership: "open" });
@@ -64,20 +65,20 @@ export class GroupLoop {
     const before = this.state.others.find(({ from }) => from === account.from);
     const isNews = before?.standing !== account.standing || before.has !== account.has;
     if (account.handsOver) this.desk.set({ handedOver: { term: account.term, at } });
-    // Its mysqld may have stood still, and not know yet that the group went on without it.
+    // The local mysqld may have been paused and not yet know that the group continued without it.
     if (
       this.state.leadership === "open" &&
       account.standing === "in" &&
       account.term > this.state.durable.term
     )
       this.desk.set({ leadership: "ending" });
-    // The group lists a mysqld that has ended for some seconds, and would not let the next one in meanwhile.
+    // The group lists an exited mysqld for a few seconds, and would reject its replacement during that time.
     const serverUuid = account.serverUuid ?? before?.serverUuid;
     const heard: HeardAccount = { ...account, serverUuid, at, since: isNews ? at : before.since };
     this.desk.set({ others: [...this.state.others.filter(({ from }) => from !== account.from), heard] });
   }
 
-  /** @throws when it cannot be done now */
+  /** @throws Error if a switchover is not possible now. */
   async handOver(to: string | undefined): Promise<void> {
     await this.orders.idle();
     await new Promise<void>((resolve, reject) => {
@@ -92,7 +93,7 @@ export class GroupLoop {
     void this.desk.agree(agreementOn(memberId, term + 1), ids).catch(this.ports.fatal);
   }
 
-  /** Out of the group in order: another member leads first, unless the whole cluster stops. */
+  /** Leaves the group cleanly. A leader switches over first, unless the whole cluster is stopping. */
   async end(): Promise<void> {
     this.desk.set({ isEnding: true });
     const { clock, mysqld } = this.ports;
@@ -120,7 +121,8 @@ export class GroupLoop {
   }
 
   private async tick(): Promise<void> {
-    // What an order has done meanwhile, a look from before its end may not show.
+    // Read this before polling, because a poll that starts before an action finishes may not show its
+    // effects.
     const { isIdle } = this.orders;
     await this.look();
     const wanted = this.ports.wanted();
@@ -141,7 +143,7 @@ export class GroupLoop {
     return decide({ self: accountOf(this.state), others, wanted, now, expelled: look?.isExpelled });
   }
 
-  /** A mysqld that does not answer is as it was; its end is reported. */
+  /** If mysqld does not respond, its state is assumed unchanged. An exit is reported separately. */
   private async look(): Promise<void> {
     const { mysqld } = this.ports;
     if (this.state.mysqld !== "running") return;
@@ -150,12 +152,13 @@ export class GroupLoop {
     if (look === undefined || this.state.mysqld !== "running") return;
     const { lagMs = 0, accountsDue } = mysqld.snapshot();
     this.desk.set({ look, isOutdated, lagMs });
-    // A first member alone: with others there, accounts wait until nobody is on his way in.
+    // This applies only to a sole first member. In a larger group, account changes wait until no member is
+    // joining.
     const isReady = this.state.leadership === "open" && accountsDue !== true;
     this.desk.set({ isBusy: isPrimary(this.state) && look.members.length === 1 && !isReady });
   }
 
-  /** On disk before anybody hears of it, and before clients come. */
+  /** The state must be on disk before it is reported and before clients are accepted. */
   private async writeDown(wanted: WantedCluster): Promise<void> {
     const { look, others, durable } = this.state;
     const now = this.ports.clock.now();
@@ -172,8 +175,8 @@ export class GroupLoop {
   }
 
   /**
-   * A person has continued the cluster without this member, or on other data: its own are given up, once it
-   * has left the group that they were of.
+   * An administrator has recovered the cluster without this member, or restored other data. The member gives
+   * up its own data once it has left the old group.
    */
   private async followRecovery({ clusterId, formerClusterIds: former }: WantedCluster): Promise<void> {
     if (accountOf(this.state).standing !== "out") return;
@@ -191,7 +194,8 @@ export class GroupLoop {
     const seen = { term, view: look?.viewNumber ?? 0, lists };
     const group = remember(before, seen, { others, wanted, now: this.ports.clock.now() });
     if (!isSame(before, group)) await this.desk.remember(group);
-    // Whoever leads says in which epoch. One that has not closed yet would publish itself in its successor's.
+    // The leader determines the epoch. A former leader that has not closed must not adopt it, or it would
+    // publish itself in its successor's epoch.
     const epoch = Math.max(durable.term, ...inside.map((one) => one.term));
     if (epoch > durable.term && this.state.leadership === "none")
       await this.desk.save({ term: epoch, vote: undefined });

@@ -1,11 +1,11 @@
-/** This member as the agent knows it, from what it knows of its group. Pure. */
+/** Derives the topology-independent view of this member from its group state. */
 import { instanceOfMember } from "../../api/kinds/names";
 import { recent } from "../group/accounts";
 import type { Member, Reader } from "../topology/member";
 import type { Successor } from "../topology/topology";
 import { isPrimary, leaderOf, memberByUuid, type GroupState } from "./state";
 
-/** `wanted`: the members that the cluster is to have; absent = nobody has said. */
+/** `desiredMembers` is absent until the controller has sent an intent. */
 export function memberOf(state: GroupState, wanted?: readonly string[]): Member {
   const { durable, leadership, isEnding, lagMs } = state;
   const writer = leaderOf(state);
@@ -32,12 +32,16 @@ function roleOf({ leadership, durable }: GroupState): Member["role"] {
   return durable.config === undefined ? "unknown" : "replica";
 }
 
-/** Those whom the group lists. A commit is agreed on by more than half of them before its client hears OK. */
+/**
+ * The voters are the members that the group lists. A majority of them agrees on each commit before the client
+ * receives OK.
+ */
 function configurationOf(state: GroupState, wanted: readonly string[] | undefined): Member["configuration"] {
   const { config } = state.durable;
   if (config === undefined) return undefined;
   const listed = state.look?.members.flatMap(({ uuid }) => memberByUuid(state, uuid) ?? []) ?? [];
-  // One that has left for good says so: until then the controller does not remove it.
+  // A member that has left permanently must report that, because the controller does not remove it until
+  // then.
   const remembered = config.voters.filter((id) => wanted?.includes(instanceOfMember(id)) !== false);
   const voters = listed.length > 0 ? [...listed].sort() : remembered;
   return { ...config, voters, k: Math.floor(voters.length / 2) };
@@ -46,7 +50,10 @@ function configurationOf(state: GroupState, wanted: readonly string[] | undefine
 export const servesReads = ({ look, leadership }: GroupState): boolean =>
   leadership === "none" && look?.standing === "in" && !look.offline;
 
-/** What its own mysqld lists may be old: most of those must have been heard lately, and none have dropped it. */
+/**
+ * The local member list may be stale, so a majority of the listed members must have reported recently without
+ * having dropped this member.
+ */
 export function isConfirmed(state: GroupState, now: number): boolean {
   const { look, others, durable } = state;
   const listed = look?.members.map(({ uuid }) => uuid) ?? [];
@@ -62,10 +69,10 @@ export const readersOf = (state: GroupState, now: number): readonly Reader[] =>
     ...{ instance: instanceOfMember(from), ip: address, serving, lagMs, follows: standing === "in", writes },
   }));
 
-/** Writers would wait for what it has not applied yet. */
+/** After a switchover, writers wait until the target has applied its backlog. */
 const LAG_MAX_MS = 10_000;
 
-/** The member to hand over to: the one asked for, else the one that is least behind. */
+/** Selects the requested member, or by default the member with the least lag. */
 export function successorOf(state: GroupState, to: string | undefined, now: number): Successor {
   const self = instanceOfMember(state.durable.memberId);
   if (!isPrimary(state)) return { reason: `${self} does not lead` };
