@@ -28,7 +28,7 @@ export function obeyFence({ instance, intent, topology, log }: WatchedFence): vo
     const { role, mayWrite, isEnding } = topology.member();
     if (fence === undefined || role === "primary" || mayWrite || isEnding) return;
     end();
-    log.warn(fence, "fenced: stops mysqld, and leaves it off");
+    log.warn(fence, "the instance was fenced; stopping mysqld until it is unfenced");
     topology.close();
   });
 }

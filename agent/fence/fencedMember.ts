@@ -21,7 +21,7 @@ export interface FencedPorts {
   readonly unfenced: () => void;
 }
 
-const REASON = "it is fenced: unfence it first";
+const REASON = "the instance is fenced; unfence it first";
 const refused = { status: 409, reason: REASON } as const;
 
 /** The API on port 9443. */

@@ -39,7 +39,7 @@ export function fencedStatus({ durable, intent, fence, ...facts }: FencedFacts):
     term,
     configuration: config,
     ready: false,
-    phase: `is fenced by ${by} since ${since}: its mysqld is off until it is unfenced`,
+    phase: `fenced by ${by} since ${since}; mysqld is stopped until the instance is unfenced`,
     mysqld: "down",
     errant: quarantined,
     disk: facts.disk,

@@ -18,23 +18,27 @@ export interface Moment {
 
 export function decide(moment: Moment): Order {
   const { self, wanted } = moment;
-  if (wanted === undefined) return wait("waits for the controller's first intent");
+  if (wanted === undefined) return wait("waiting for the initial configuration from the controller");
   switch (self.standing) {
     case "down":
-      return wait("waits for mysqld to say what its data hold");
+      return wait("waiting for mysqld to report its GTIDs");
     case "joins":
-      return wait("is on its way into the group");
+      return wait("joining the group");
     case "in":
-      if (!isWanted(self, wanted)) return { do: "leave", reason: "it is not wanted any more" };
+      if (!isWanted(self, wanted))
+        return { do: "leave", reason: "leaving the group because the instance was removed from the cluster" };
       if (wanted.stopped) return { do: "close", reason: "the cluster is stopped" };
       return isTurn(moment, wanted)
-        ? { do: "leave", reason: "it comes back with the new password" }
+        ? { do: "leave", reason: "leaving the group to rejoin with the new replication password" }
         : { do: "open" };
     case "lost":
       return leaveOrWait(moment, wanted);
     case "out":
-      if (!isWanted(self, wanted)) return wait("is in no group, and not wanted in one");
-      return wanted.stopped ? wait("the cluster is stopped: no group begins") : joinOrFound(moment, wanted);
+      if (!isWanted(self, wanted))
+        return wait("not in a group because the instance was removed from the cluster");
+      return wanted.stopped
+        ? wait("not bootstrapping the group because the cluster is stopped")
+        : joinOrFound(moment, wanted);
   }
 }
 
@@ -72,21 +76,22 @@ const isWanted = ({ from }: Account, { members }: Wanted): boolean =>
  * It leaves if they are known to be in no group, because it would otherwise wait forever.
  */
 function leaveOrWait({ self, others, now, expelled }: Moment, wanted: Wanted): Order {
-  if (expelled) return { do: "leave", reason: "the group goes on without it, or cannot be reached" };
+  if (expelled)
+    return { do: "leave", reason: "leaving the group because this member was expelled or cannot reach it" };
   const outside = recent(others, now).filter(({ standing }) => standing === "out" || standing === "lost");
   const heard = [self, ...outside].map(({ from }) => from);
   const isOver = outside.some(({ standing }) => standing === "out") && isMajority(heard, wanted);
   if (isOver && !recent(others, now).some(({ standing }) => standing === "in"))
-    return { do: "leave", reason: "most members are in no group any more" };
-  return { do: "close", reason: "hears less than half of its group" };
+    return { do: "leave", reason: "leaving the group because a majority of members is no longer in it" };
+  return { do: "close", reason: "rejecting clients because a majority of the group is unreachable" };
 }
 
 function joinOrFound({ self, others, now }: Moment, wanted: Wanted): Order {
   const present = recent(others, now);
   const inside = present.filter(({ standing }) => standing === "in");
   if (inside.length > 0) return joinOrWait(self, inside);
-  if (present.some(({ standing }) => standing === "joins")) return wait("waits for the group to begin");
-  if (self.has === undefined) return wait("has no whole copy of the data: waits for a group to copy from");
+  if (present.some(({ standing }) => standing === "joins")) return wait("waiting for the group to start");
+  if (self.has === undefined) return wait("the data is incomplete; waiting for a group to clone from");
   return foundOrWait({ self, others: present, wanted, now });
 }
 
@@ -99,15 +104,15 @@ function joinOrWait(self: Account, inside: readonly Heard[]): Order {
   if (!inside.some((other) => contains(other.has ?? "", has))) {
     const [one] = inside;
     const more = lacking(one?.has ?? "", has);
-    return wait(`holds ${more}, which the group lacks; stays out of it, and keeps its data`);
+    return wait(`diverged: has errant transactions ${more}; staying out of the group to preserve them`);
   }
   const isListed = inside.some(({ lists = [] }) =>
     lists.some((id) => instanceOfMember(id) === instanceOfMember(self.from)),
   );
-  if (isListed) return wait("waits until the group has noticed its former end");
+  if (isListed) return wait("waiting for the group to expel this member's previous mysqld");
   if (inside.some(({ isBusy }) => isBusy))
-    return wait("waits until the primary has made its accounts, or changed the mode");
+    return wait("waiting for the primary to finish creating accounts or changing the group's mode");
   if (inside.some(({ group }) => group?.members.includes(self.from) !== true))
-    return wait("waits until the group has written down that it comes");
+    return wait("waiting for the group's members to record that this member is joining");
   return { do: "join" };
 }

@@ -30,25 +30,29 @@ export function foundOrWait(outage: Outage): Order {
   const unsettled = whoIsUnsettled(all, needed);
   if (unsettled !== undefined) return wait(unsettled);
   const heard = all.filter(isKnown).map(({ from }) => from);
-  if (!isMajority(heard, wanted)) return wait(`has heard of ${namesOf(heard)} alone, which are no majority`);
+  if (!isMajority(heard, wanted))
+    return wait(`waiting for a majority of members; so far only ${namesOf(heard)} reported a GTID set`);
   const still = all.filter((account): account is Still => account.has !== undefined);
   const best = bestOf(still, needed, wanted);
   if ("reason" in best) return wait(best.reason);
   if (best.from !== self.from)
-    return wait(`waits for ${instanceOfMember(best.from)}, which has most, to begin the group`);
+    return wait(
+      `waiting for ${instanceOfMember(best.from)}, which has the most transactions, to bootstrap the group`,
+    );
   if (group === undefined && wanted.lacksBackup)
-    return wait("has no data of the backup that the cluster begins with: waits for the restore");
-  if (others.some(({ since }) => now - since < STEADY_MS)) return wait("has just heard news of the others");
+    return wait("waiting for the cluster's initial backup to be restored onto this volume");
+  if (others.some(({ since }) => now - since < STEADY_MS))
+    return wait("waiting for the state of the other members to stabilise");
   return askOrFound(outage, { group, needed });
 }
 
 /** Returns the members needed for the cluster's first bootstrap, or the reason why it cannot happen. */
 function firstMembers({ self, others, wanted }: Outage): readonly MemberId[] | string {
   if (wanted.initialised)
-    return "has an empty volume, and so have the others that it hears: waits for one with the cluster's data";
+    return "all reachable members have empty volumes; waiting for a member that has the cluster's data";
   const heard = [self, ...others].map(({ from }) => from);
   const missing = wanted.members.filter((name) => !heard.some((id) => instanceOfMember(id) === name));
-  if (missing.length > 0) return `waits for ${missing.join(", ")} to form the new cluster`;
+  if (missing.length > 0) return `waiting for ${missing.join(", ")} to form the new cluster`;
   return heard.filter((id) => wanted.members.includes(instanceOfMember(id)));
 }
 
@@ -56,10 +60,10 @@ function whoIsUnsettled(all: readonly Account[], needed: readonly MemberId[]): s
   const known = all.filter(isKnown).map(({ from }) => from);
   const missing = needed.filter((id) => !known.includes(id));
   if (missing.length > 0)
-    return `waits for ${namesOf(missing)}: the last commits may be there alone; a person can go on without`;
+    return `waiting for ${namesOf(missing)}, which may have the only copy of the last commits; if the loss is permanent, see docs/recover.md`;
   const inside = all.filter(({ standing }) => standing === "lost" || standing === "joins");
   if (inside.length > 0)
-    return `waits for ${namesOf(inside.map(({ from }) => from))} to leave what is left of the group`;
+    return `waiting for ${namesOf(inside.map(({ from }) => from))} to leave the previous group`;
   return undefined;
 }
 
@@ -75,10 +79,14 @@ function bestOf(
   );
   const [best] = able.sort((a, b) => order(a.from) - order(b.from));
   if (best === undefined)
-    return { reason: `sees no member that has all that the others have: ${differences(still)}` };
+    return {
+      reason: `cannot bootstrap the group because no member has all transactions: ${differences(still)}`,
+    };
   if (contains(best.has, wanted.published)) return best;
   const missing = lacking(best.has, wanted.published);
-  return { reason: `would begin with less than the cluster was seen to hold: all lack ${missing}` };
+  return {
+    reason: `cannot bootstrap the group because all members are missing transactions that the cluster had: ${missing}`,
+  };
 }
 
 function differences(still: readonly Still[]): string {
@@ -87,7 +95,7 @@ function differences(still: readonly Still[]): string {
   return rest
     .map(({ from, has }) => ({ name: instanceOfMember(from), more: lacking(fullest.has, has) }))
     .filter(({ more }) => more !== "")
-    .map(({ name, more }) => `${name} has ${more}, which ${instanceOfMember(fullest.from)} lacks`)
+    .map(({ name, more }) => `${name} has ${more}, which ${instanceOfMember(fullest.from)} is missing`)
     .join("; ");
 }
 
@@ -104,7 +112,7 @@ function askOrFound(outage: Outage, known: Known): Order {
   );
   const ids = agreeing.map(({ from }) => from);
   if (!isMajority(ids, wanted) || asks.needed.some((id) => !ids.includes(id)))
-    return wait("has most, and asks the others to agree that it begins the group");
+    return wait("has the most transactions; requesting votes to bootstrap the group");
   return { do: "found", term: asks.term };
 }
 

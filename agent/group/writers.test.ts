@@ -5,13 +5,17 @@ const [A, B, C] = ["shop-0.a", "shop-1.b", "shop-2.c"];
 const seats = (...states: string[]) => states.map((state, at) => ({ id: [C, B, A][at], state }));
 
 test.each([
-  ["whom the row names", seats("ONLINE", "ONLINE", "ONLINE"), C],
-  ["nobody while that one may come back", seats("UNREACHABLE", "ONLINE", "ONLINE"), undefined],
-  ["the first of the others when it was expelled", seats("", "ONLINE", "ONLINE").slice(1), A],
-  ["the same when it is on its way back", seats("RECOVERING", "ONLINE", "ONLINE"), A],
-  ["not one that is out of reach", seats("RECOVERING", "ONLINE", "UNREACHABLE"), B],
+  ["the member that the row names", seats("ONLINE", "ONLINE", "ONLINE"), C],
+  ["unknown while the named member is unreachable", seats("UNREACHABLE", "ONLINE", "ONLINE"), undefined],
+  ["the first online member once the named member is expelled", seats("", "ONLINE", "ONLINE").slice(1), A],
   [
-    "nobody while a stranger may be the named one",
+    "the first online member while the named member is recovering",
+    seats("RECOVERING", "ONLINE", "ONLINE"),
+    A,
+  ],
+  ["never an unreachable member", seats("RECOVERING", "ONLINE", "UNREACHABLE"), B],
+  [
+    "unknown while an unidentified member may be the named one",
     [
       { id: undefined, state: "ONLINE" },
       { id: A, state: "ONLINE" },

@@ -151,7 +151,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
   }
 
   async abandon(): Promise<void> {
-    this.options.log("the group that mysqld tries to join has ended: killing it");
+    this.options.log("killing mysqld because the group that it is joining no longer exists");
     await this.server.kill();
   }
 
@@ -176,7 +176,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
 
   setConsistency(level: Consistency | undefined): void {
     if (this.last.version === undefined) return;
-    this.aside("consistency not set", async (session) => {
+    this.aside("failed to set group_replication_consistency", async (session) => {
       await session.query(setConsistency(level), LOOK_MS);
     });
   }
@@ -203,7 +203,7 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
       await this.server.session("group").query(STOP_GROUP, STOP_MS);
     } catch (error) {
       // Killing is safe because no client with a waiting commit has received OK.
-      this.options.log("mysqld does not get out of its group: killing it", { error: errorText(error) });
+      this.options.log("killing mysqld because it failed to leave the group", { error: errorText(error) });
       await this.server.kill();
     }
   }
@@ -220,7 +220,8 @@ class GroupMysqld extends KeptMysqld implements GroupPort {
 
   async name(from: Named, to: Named): Promise<void> {
     const [answer] = await this.server.session("open").query(nameLeader(from, to), START_MS);
-    if (Number(answer?.["affectedRows"]) !== 1) throw new Error("another member was named meanwhile");
+    if (Number(answer?.["affectedRows"]) !== 1)
+      throw new Error("another member became the primary in the meantime");
     this.named = to;
   }
 

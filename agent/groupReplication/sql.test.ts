@@ -58,10 +58,14 @@ const look = (members: object[], received = "") =>
 test.each([
   ["in no group", [], "out"],
   ["OFFLINE", [row(A, "OFFLINE")], "out"],
-  ["on its way", [row(A, "RECOVERING"), row(B, "ONLINE", "PRIMARY")], "joins"],
-  ["all there", [row(A, "ONLINE"), row(B, "ONLINE", "PRIMARY"), row(C, "ONLINE")], "in"],
-  ["one silent", [row(A, "ONLINE"), row(B, "ONLINE", "PRIMARY"), row(C, "UNREACHABLE")], "in"],
-  ["one of two silent", [row(A, "ONLINE", "PRIMARY"), row(B, "UNREACHABLE")], "lost"],
+  ["recovering", [row(A, "RECOVERING"), row(B, "ONLINE", "PRIMARY")], "joins"],
+  ["all members online", [row(A, "ONLINE"), row(B, "ONLINE", "PRIMARY"), row(C, "ONLINE")], "in"],
+  [
+    "one of three members unreachable",
+    [row(A, "ONLINE"), row(B, "ONLINE", "PRIMARY"), row(C, "UNREACHABLE")],
+    "in",
+  ],
+  ["one of two members unreachable", [row(A, "ONLINE", "PRIMARY"), row(B, "UNREACHABLE")], "lost"],
   ["expelled", [row(A, "ERROR")], "lost"],
 ])("derives the membership state from MySQL's member list: %s", (_, members, standing) => {
   expect(look(members)).toMatchObject({

@@ -23,10 +23,16 @@ export function announcementOf(
   const [was, is] = [onlineIn(before), onlineIn(after)];
   const joined = is.find((id) => !was.includes(id));
   if (was.length > 0 && joined !== undefined)
-    return event("MemberJoined", `${instanceOfMember(joined)} joined the group of ${instance}`);
+    return event(
+      "MemberJoined",
+      `${instanceOfMember(joined)} joined the replication group, whose primary is ${instance}`,
+    );
   const left = was.find((id) => !is.includes(id));
   if (is.length > 0 && left !== undefined)
-    return event("MemberRemoved", `${instanceOfMember(left)} is no longer in the group of ${instance}`);
+    return event(
+      "MemberRemoved",
+      `${instanceOfMember(left)} left the replication group, whose primary is ${instance}`,
+    );
   return undefined;
 }
 
@@ -38,9 +44,15 @@ function opened({ durable: { term }, cause }: GroupState, instance: string): Eve
       return event("SwitchedOver", `${instance} took over as primary in term ${term}`);
     case "bootstrap":
     case "restart":
-      return event("PrimaryElected", `${instance} is the primary of term ${term}: it began the group`);
+      return event(
+        "PrimaryElected",
+        `${instance} bootstrapped the replication group and became primary in term ${term}`,
+      );
     default:
-      return event("FailedOver", `${instance} took over as primary in term ${term}: the one before is gone`);
+      return event(
+        "FailedOver",
+        `${instance} took over as primary in term ${term} because the previous primary is unavailable`,
+      );
   }
 }
 

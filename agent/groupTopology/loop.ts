@@ -169,7 +169,7 @@ export class GroupLoop {
     this.desk.set({ asks: undefined });
     this.ports.log.info(
       { ...agreement, before: durable.term },
-      "agrees that another member begins the group",
+      "voting for another member to bootstrap the group",
     );
     await this.desk.agree(agreement);
   }

@@ -75,14 +75,19 @@ const LAG_MAX_MS = 10_000;
 /** Selects the requested member, or by default the member with the least lag. */
 export function successorOf(state: GroupState, to: string | undefined, now: number): Successor {
   const self = instanceOfMember(state.durable.memberId);
-  if (!isPrimary(state)) return { reason: `${self} does not lead` };
-  if (to === self) return { reason: `${self} leads already` };
+  if (!isPrimary(state)) return { reason: `${self} is not the primary` };
+  if (to === self) return { reason: `${self} is already the primary` };
   const fit = recent(state.others, now)
     .filter(({ standing, lagMs }) => standing === "in" && lagMs <= LAG_MAX_MS)
     .sort((a, b) => a.lagMs - b.lagMs)
     .map(({ from }) => instanceOfMember(from));
   const found = to === undefined ? fit[0] : fit.find((name) => name === to);
   if (found !== undefined) return { to: found };
-  const limit = `in the group and at most ${LAG_MAX_MS / 1_000} s behind`;
-  return { reason: to === undefined ? `no other member is ${limit}` : `${to} is not ${limit}` };
+  const limit = `${LAG_MAX_MS / 1_000} s`;
+  return {
+    reason:
+      to === undefined
+        ? `no other member is online in the group with at most ${limit} of lag`
+        : `${to} is not online in the group, or has more than ${limit} of lag`,
+  };
 }
