@@ -1,4 +1,4 @@
-/** Carries out what agent/group has decided: one order at a time. */
+/** Executes the actions that agent/group decides on, one at a time. */
 import { isDeepStrictEqual } from "node:util";
 import { errorText } from "../../api/kinds/errorText";
 import { agreementOn } from "../group/agree";
@@ -14,14 +14,14 @@ import { accountOf, isModeSettled, isPrimary } from "./state";
 
 /** After what failed; doubled each time. */
 const PAUSE = { firstMs: 1_000, mostMs: 30_000 } as const;
-/** A primary that was given up is known as such for so long: then the next one was chosen, not needed. */
+/** An election within this time after an announced switchover is reported as a switchover, not a failover. */
 const CHOSEN_MS = 15_000;
 
 export class Orders {
   private working: Promise<void> | undefined;
-  /** The last step that failed, how often in a row, and until when it is not tried again. */
+  /** The last step that failed, its number of consecutive failures, and the earliest time for a retry. */
   private failed = { doing: "", times: 0, until: -Infinity };
-  /** Why this member began the group that it is in. */
+  /** Why this member bootstrapped its current group. */
   private began: "bootstrap" | "restart" | undefined;
 
   constructor(private readonly desk: Desk) {}
@@ -30,18 +30,21 @@ export class Orders {
     return this.working === undefined;
   }
 
-  /** Unless that very step has just failed: no other one waits for it. */
+  /** Starts the step unless it is backing off after a failure. The backoff does not delay other steps. */
   private attempt(doing: string, work: () => Promise<void>): void {
     const { failed } = this;
     if (failed.doing !== doing || this.desk.ports.clock.now() >= failed.until) this.begin(doing, work);
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when no step is in progress. */
   async idle(): Promise<void> {
     while (this.working !== undefined) await this.working;
   }
 
-  /** Not waited for. A failure is told, and followed by a pause: repairs must not take turns. */
+  /**
+   * Starts a step without awaiting it. A failure is reported and followed by a backoff, so that repairs do
+   * not thrash.
+   */
   begin(doing: string, work: () => Promise<void>): void {
     const { clock, log } = this.desk.ports;
     this.desk.set({ doing });
@@ -74,7 +77,7 @@ export class Orders {
         this.desk.set({ mysqld: "running", startError: undefined });
       } catch (error) {
         this.desk.set({ mysqld: "down", startError: errorText(error) });
-        // It begins with nothing, takes a copy, and until then counts for nobody as heard.
+        // The member restarts empty and is cloned. Until then, its peers treat its data as unknown.
         if (error instanceof DataLost) await this.desk.save({ cloning: true, abstain: true });
         throw error;
       }
@@ -109,13 +112,16 @@ export class Orders {
     return look?.offline === true && leadership === "none";
   }
 
-  /** Of data that were given up before: half a copy, or what a person has replaced. A group has the right ones. */
+  /**
+   * Whether obsolete data remains: a partial clone, or data that an administrator replaced. The group has the
+   * correct data.
+   */
   private get hasRemains(): boolean {
     const { durable, look } = this.desk.state;
     return durable.cloning && look?.received !== "";
   }
 
-  /** The agreement of the others is used up, whatever becomes of it. */
+  /** The votes are valid for one attempt only, whether or not it succeeds. */
   private async found({ isMulti }: WantedCluster): Promise<void> {
     const { state, ports } = this.desk;
     this.began = state.asks?.since === undefined ? "bootstrap" : "restart";
@@ -137,7 +143,7 @@ export class Orders {
     return { ...ports.place(), clusterId: state.durable.clusterId, ...how };
   }
 
-  /** In order: another member leads first, where one can. */
+  /** Leaves the group cleanly. A leader switches over first if it can. */
   async leave(): Promise<void> {
     const { mysqld, log } = this.desk.ports;
     const { look, leadership } = this.desk.state;
@@ -149,7 +155,10 @@ export class Orders {
     this.desk.set({ leadership: "none", cause: undefined });
   }
 
-  /** `to`: a member id; undefined = whoever is least behind. @throws when it cannot be done now */
+  /**
+   * `to` is a member ID and defaults to the member with the least lag. @throws Error if a switchover is not
+   * possible now.
+   */
   async handOver(to?: string): Promise<void> {
     const { state, ports } = this.desk;
     const next = recent(state.others, ports.clock.now())
@@ -161,7 +170,8 @@ export class Orders {
     await ports.mysqld.holdClients();
     const named = state.look?.named;
     if (named !== undefined) {
-      // Its clients' commits come before the row. If the row stays as it is, this member opens again.
+      // Close first so that the clients' commits precede the row. If the row is not updated, this member
+      // reopens.
       await this.close();
       return ports.mysqld.name(named, { ...named, holder: next.from });
     }
@@ -179,13 +189,13 @@ export class Orders {
     this.desk.set({ leadership: "none", cause: undefined });
   }
 
-  /** Clients come where the group lets them write, and read at the other members. */
+  /** Accepts writes where the group allows them, and reads on the other members. */
   private open(wanted: WantedCluster): void {
     const { state } = this.desk;
     const { leadership, look, durable } = state;
     const slot = slotOf(durable.memberId, wanted);
     const terms = look?.isMulti ? { slot, refusesWrites: wanted.readOnly } : undefined;
-    // Of the agent before this one.
+    // The previous agent opened mysqld.
     if (state.admitted === undefined && look?.offline === false) this.desk.set({ admitted: { terms } });
     if (!isPrimary(state) || leadership === "ending") return this.serve(terms);
     if (leadership === "open") return this.keepLeading(terms, wanted);
@@ -201,8 +211,9 @@ export class Orders {
         await ports.mysqld.serve(terms);
         this.desk.set({ admitted: { terms } });
       });
-    // A session keeps the numbering that it began with, and one that came to write stays where it is refused.
-    // Closing ends MySQL's own thread of a change of mode, too, and with it the member's place in the group.
+    // Clients must reconnect: a session keeps its initial AUTO_INCREMENT settings, and a writer would stay on
+    // a member that rejects its writes. Wait for a mode change to finish, because closing would kill MySQL's
+    // thread for that change and so remove the member from the group.
     if (!isDeepStrictEqual(state.admitted?.terms, terms) && isModeSettled(state))
       this.attempt("close", () => this.close({ tookWrites: terms === undefined }));
   }
@@ -217,7 +228,7 @@ export class Orders {
       });
     // Only a single primary can be kept read-only for another site.
     if (isMulti && this.isClosedForOtherSite()) return;
-    // MySQL refuses it while a member is on its way in, or out of reach.
+    // MySQL rejects a mode change while a member is joining or unreachable.
     if (look?.isMulti !== isMulti && look?.members.every(({ state }) => state === "ONLINE"))
       this.attempt("switch mode", () => mysqld.switchMode(isMulti));
   }

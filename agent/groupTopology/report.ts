@@ -1,4 +1,4 @@
-/** What a member of a group tells people and the controller of itself. Pure. */
+/** Builds the status that a group member reports to users and the controller. */
 import { instanceOfMember } from "../../api/kinds/names";
 import type { PeerStatus } from "../../api/wire/memberStatus";
 import { contains, lacking, recent } from "../group/accounts";
@@ -9,7 +9,7 @@ import { isPrimary, leaderOf, memberByUuid, takesWrites, type GroupState, type H
 export interface ReportInput {
   readonly state: GroupState;
   readonly wanted?: WantedCluster;
-  /** Monotonic ms. */
+  /** Monotonic time in milliseconds. */
   readonly now: number;
 }
 
@@ -43,7 +43,7 @@ function groupOf(state: GroupState, others: readonly HeardAccount[]): MemberRepo
   };
 }
 
-/** Only one that is in the group counts the others; a member outside does not guess. */
+/** Only a member of the group can count the others, so a member outside it reports nothing. */
 function quorumOf({ look }: GroupState): MemberReport["quorum"] {
   const members = look?.members ?? [];
   if (members.length === 0) return undefined;
@@ -51,7 +51,10 @@ function quorumOf({ look }: GroupState): MemberReport["quorum"] {
   return { voters: members.length, needed: Math.floor(members.length / 2) + 1, alive };
 }
 
-/** What it has and the group lacks: it stays out, and nothing of it is deleted. */
+/**
+ * Returns the GTIDs that this member has but the group does not. Such a member stays outside and keeps its
+ * data.
+ */
 function errantOf({ look, durable }: GroupState, others: readonly HeardAccount[]): string {
   const inside = others.filter(({ standing }) => standing === "in");
   const [one] = inside;
@@ -80,7 +83,7 @@ const peerOf = ({ from, at, standing, lagMs }: HeardAccount, now: number): PeerS
   ...{ answeredMsAgo: Math.max(0, Math.round(now - at)), receiving: standing === "in", lagMs },
 });
 
-/** What it is doing or waiting for, in one sentence. */
+/** Describes what the member is doing or waiting for. */
 export function phaseOf(state: GroupState): string {
   const { doing, failure, isEnding, mysqld, startError } = state;
   if (isEnding) return "leaves the group, stops mysqld and ends";

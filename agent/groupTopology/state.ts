@@ -1,4 +1,4 @@
-/** What a member of a group knows, and what it says of itself. Pure. */
+/** The state of a group member, and the report that it sends to its peers. */
 import type { GroupAccount } from "../../api/wire/group";
 import type { FailoverRecord, MysqldState } from "../../api/wire/memberStatus";
 import type { Heard, LastGroup, Order, Request } from "../group/types";
@@ -8,29 +8,29 @@ import type { Terms } from "../groupReplication/port";
 import type { Store } from "../store/store";
 import type { Leadership } from "../topology/member";
 
-/** Another member's account, as it came last. */
+/** The latest message received from a peer. */
 export type HeardAccount = GroupAccount & Heard;
 
 export interface GroupState {
   readonly durable: Store["durable"];
   readonly mysqld: MysqldState;
-  /** Why it does not start. */
+  /** Why mysqld fails to start. */
   readonly startError?: string;
-  /** The last one at a mysqld that runs. */
+  /** The latest poll of the running mysqld. */
   readonly look?: Look;
   readonly others: readonly HeardAccount[];
-  /** When a primary last said that it hands over, and in which term. */
+  /** When and in which term a primary last announced a switchover. */
   readonly handedOver?: { readonly term: number; readonly at: number };
   readonly asks?: Request;
   readonly order: Order;
-  /** The order that is being carried out. */
+  /** The step that is in progress. */
   readonly doing?: string;
-  /** Why the last one failed. */
+  /** Why the last step failed. */
   readonly failure?: string;
   readonly leadership: Leadership;
-  /** Of a primary: why it came to power. */
+  /** Why this member became the primary, if it is one. */
   readonly cause?: FailoverRecord["reason"];
-  /** On which it last let clients in; absent = this agent has not done so yet. */
+  /** The settings with which clients were last accepted. Absent if this agent has not accepted any yet. */
   readonly admitted?: { readonly terms: Terms | undefined };
   readonly isEnding: boolean;
   readonly isOutdated?: boolean;
@@ -42,7 +42,7 @@ export interface GroupState {
 export const lastGroupOf = ({ config }: Store["durable"]): LastGroup | undefined =>
   config && { term: config.term, view: config.version, members: config.voters };
 
-/** As `state.json` has it. */
+/** Stores the group in the format of `state.json`. */
 export const withGroup = (
   durable: Store["durable"],
   { term, view, members }: LastGroup,
@@ -51,13 +51,16 @@ export const withGroup = (
   config: { term, version: view, voters: members, witnesses: [], k: 0 },
 });
 
-/** The members by the names that MySQL has for them; undefined = its agent was never heard. */
+/** Maps a server UUID to a member ID. Returns undefined if that member's agent has never reported. */
 export function memberByUuid({ durable, look, others }: GroupState, uuid: string): string | undefined {
   if (uuid === look?.uuid) return durable.memberId;
   return others.find(({ serverUuid }) => serverUuid === uuid)?.from;
 }
 
-/** Who leads its group, or is to; undefined = nobody, or one whose agent was never heard. */
+/**
+ * Returns the group's current or designated leader, or undefined if there is none or its agent has never
+ * reported.
+ */
 export function leaderOf(state: GroupState): string | undefined {
   const { look } = state;
   if (look?.isMulti !== true) return look?.primary && memberByUuid(state, look.primary.uuid);
@@ -68,25 +71,27 @@ export function leaderOf(state: GroupState): string | undefined {
 export const isPrimary = (state: GroupState): boolean =>
   state.look?.standing === "in" && leaderOf(state) === state.durable.memberId;
 
-/** By its leader's word the group has that mode, and no change of it is under way on any member. */
+/**
+ * Checks that the leader reports the same mode as the local mysqld, and that no mode change is in progress.
+ */
 export function isModeSettled(state: GroupState): boolean {
   const leader = state.others.find(({ from }) => from === leaderOf(state));
   return leader?.standing === "in" && !leader.isBusy && (leader.isMulti ?? false) === state.look?.isMulti;
 }
 
-/** Whether clients may write here, whoever leads. */
+/** Checks whether clients may write to this member, whether or not it is the leader. */
 export function takesWrites({ look, admitted, isEnding }: GroupState): boolean {
   if (look?.standing !== "in" || look.offline || look.readOnly) return false;
   return !isEnding && admitted?.terms?.refusesWrites !== true;
 }
 
-/** Its way into a group begins before MySQL lists it. */
+/** A member counts as joining even before MySQL lists it. */
 function standingOf({ mysqld, look, doing }: GroupState): GroupAccount["standing"] {
   if (mysqld !== "running" || look === undefined) return "down";
   return look.standing === "out" && (doing === "found" || doing === "join") ? "joins" : look.standing;
 }
 
-/** Of the group that it is in; nothing where it is in none. */
+/** Returns the report fields that describe the current group, or none if the member is in no group. */
 function insideOf(state: GroupState): Pick<GroupAccount, "lists" | "primary" | "isMulti" | "writes"> {
   const { look } = state;
   if (look === undefined || standingOf(state) !== "in") return {};
@@ -100,7 +105,10 @@ function insideOf(state: GroupState): Pick<GroupAccount, "lists" | "primary" | "
 
 type Marks = Pick<GroupAccount, "isOutdated" | "isBusy" | "isCopying">;
 
-/** `abstain`: its data were lost, not given up. The last commits may have been there alone. */
+/**
+ * `abstain` means that the data was lost rather than discarded, so it may have had the only copy of the last
+ * commits.
+ */
 const marksOf = ({ isOutdated, isBusy, durable, doing }: GroupState): Marks => ({
   ...(isOutdated && { isOutdated }),
   ...((isBusy || doing === "switch mode") && { isBusy: true }),
@@ -110,7 +118,7 @@ const marksOf = ({ isOutdated, isBusy, durable, doing }: GroupState): Marks => (
 export function accountOf(state: GroupState): GroupAccount {
   const { durable, look, asks, leadership, doing, isEnding } = state;
   const standing = standingOf(state);
-  // Half a copy is none, whatever sets of transactions it names.
+  // A partial clone counts as no data, whichever GTID sets it reports.
   const isWhole = standing !== "down" && !durable.cloning;
   return {
     type: "groupAccount",

@@ -1,4 +1,4 @@
-/** Three members with mysqlds that are played: what the agents order, and what they tell of it. */
+/** Runs three agents against fake mysqlds and checks their actions and reports. */
 import { afterEach, expect, test } from "vitest";
 import { CLUSTER, clockOf, Played, PlayedGroup } from "../../test/samples/playedGroup";
 import { waitUntil } from "../../testkit/waits";
@@ -32,7 +32,7 @@ async function start(): Promise<Played[]> {
   return [...all.values()];
 }
 
-/** A new agent beside the member's mysqld; its volume is as it was. */
+/** Each member's persistent state, which survives an agent restart. */
 const records = new Map<Played, ReturnType<typeof newRecord>["durable"]>();
 async function begin(played: Played): Promise<void> {
   const { name, port, events, published } = played;
@@ -58,7 +58,7 @@ async function begin(played: Played): Promise<void> {
         const other = all.get(to);
         const body: unknown = JSON.parse(JSON.stringify(message));
         if (to === name || played.isGone || other?.isGone !== false) return;
-        // Only what another cluster says is refused.
+        // Only messages from another cluster are rejected.
         expect(other.topology.hear(body, { address: name })?.status ?? 409).toBe(409);
       },
       seen: () => undefined,
@@ -85,7 +85,7 @@ const leader = (members: readonly Played[]): Played | undefined =>
 const whole = (members: readonly Played[]) => () =>
   leader(members) !== undefined && members.every(({ topology }) => topology.isReady());
 
-test("empty members begin one group, and one of them leads", async () => {
+test("empty members bootstrap one group with one leader", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   expect(members.flatMap(({ orders }) => orders).sort()).toEqual(["found", "join", "join"]);
@@ -101,7 +101,7 @@ test("empty members begin one group, and one of them leads", async () => {
   expect(members[1]?.topology.report().phase).toBe("in the group of shop-0");
 });
 
-test("a primary that dies is replaced, comes back, and takes the lead again when it is asked to", async () => {
+test("a crashed group primary is replaced, rejoins, and becomes primary again on request", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   const [first, second] = members;
@@ -116,7 +116,7 @@ test("a primary that dies is replaced, comes back, and takes the lead again when
   expect(first?.orders.filter((order) => order === "found")).toHaveLength(1);
 });
 
-test("a primary whose mysqld does not know that it was expelled closes by the others' word", async () => {
+test("an expelled primary closes because of its peers' reports, even if its mysqld has not noticed", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   const [first, ...others] = members;
@@ -127,7 +127,7 @@ test("a primary whose mysqld does not know that it was expelled closes by the ot
   expect(first?.topology.member().role).toBe("replica");
 });
 
-test("all are lost at once: the one with most begins, the others join", async () => {
+test("after all members crash, the one with the most transactions bootstraps the group and the others join", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   intent = { ...intent, initialised: true };
@@ -139,7 +139,7 @@ test("all are lost at once: the one with most begins, the others join", async ()
   expect(third?.orders).toEqual(["join", "found"]);
 });
 
-test("a pod that ends leaves the group in order: another one leads before", async () => {
+test("a terminating primary switches over before it leaves the group", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   const [first, ...others] = members;
@@ -149,7 +149,7 @@ test("a pod that ends leaves the group in order: another one leads before", asyn
   expect(leader(others)?.topology.history().lastFailover?.reason).toBe("transfer");
 });
 
-test("a member that is not wanted any more leaves, and says that it has no vote", async () => {
+test("a removed member leaves the group and reports that it is no longer a voter", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   intent = { ...intent, members: intent.members.slice(0, 2) };
@@ -159,7 +159,7 @@ test("a member that is not wanted any more leaves, and says that it has no vote"
   expect(members[0]?.topology.report().peers?.map(({ name }) => name)).toEqual(["shop-1"]);
 });
 
-test("an agent that is restarted leaves the primary open, in the same epoch", async () => {
+test("restarting the agent leaves the group primary open in the same epoch", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   const [first] = members;
@@ -168,7 +168,7 @@ test("an agent that is restarted leaves the primary open, in the same epoch", as
   expect(first?.offline).toBe(false);
 });
 
-test("a new password of the agents: each comes back with it in its turn, and somebody leads", async () => {
+test("after a replication password rotation, the members rejoin one at a time and the group has a leader", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   for (const member of members) member.isOutdated = true;
@@ -181,7 +181,7 @@ test("a new password of the agents: each comes back with it in its turn, and som
   ]);
 });
 
-test("a person goes on without the others: they give up their data and join, under the new id", async () => {
+test("after quorum loss recovery, returning members discard their data and join under the new cluster ID", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   intent = { ...intent, initialised: true };
@@ -204,7 +204,7 @@ test("a person goes on without the others: they give up their data and join, und
   expect(second?.orders).toEqual(["join", "empty", "copy"]);
 });
 
-test("a restore in place: what is left of the former group never opens again, and copies the other data", async () => {
+test("after an in-place restore, the old group never reopens and its members clone the restored data", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   const [first, ...others] = members as [Played, ...Played[]];
@@ -231,7 +231,7 @@ test("a restore in place: what is left of the former group never opens again, an
     expect([orders, published]).toEqual([["join", "empty", "copy"], []]);
 });
 
-test("several writers: each numbers its own rows, one leads, and the way back leaves it the only one", async () => {
+test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps one leader and can be reverted", async () => {
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   const [first, second] = members;

@@ -1,6 +1,6 @@
 /**
- * A cluster whose members form a group by MySQL's Group Replication (docs/adr/0033): the group elects and
- * certifies, the agents found it, bring members back, and open mysqld where the group has its primary.
+ * The Group Replication topology (docs/adr/0033). The group elects the primary and certifies transactions.
+ * The agents bootstrap the group, rejoin members, and open mysqld on the group's primary.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { instanceOfMember } from "../../api/kinds/names";
@@ -33,20 +33,20 @@ export interface GroupOptions {
   readonly publications: Publications;
   readonly traffic: Traffic;
   readonly intent: () => Intent | undefined;
-  /** Where the members' mysqlds are: `host:port`. */
+  /** Returns the `host:port` of an instance's mysqld. */
   readonly addressOf: (instance: string) => string;
   readonly tls?: string;
-  /** Of the own pod. */
+  /** This pod's IP address. */
   readonly ip: string;
   readonly clock: ClockPort;
   readonly log: Log;
-  /** Stops mysqld, then ends the process. */
+  /** Stops mysqld, then exits the process. */
   readonly exit: (clean: boolean) => Promise<void>;
-  /** A bug: log it and end the process. */
+  /** Logs an internal error and exits the process. */
   readonly fatal: (error: unknown) => void;
 }
 
-/** What mysqld said longer ago says nothing about now. */
+/** An older poll of mysqld says nothing about its current state. */
 const FRESH_MS = 3_000;
 
 export const createGroupTopology = (options: GroupOptions): Topology => new GroupTopology(options);
@@ -107,7 +107,7 @@ class GroupTopology implements Topology {
     return readersOf(this.loop.state, this.options.clock.now());
   }
 
-  /** All else the loop reads in the intent at each look. */
+  /** The loop reads the rest of the intent on each poll. */
   take({ consistency }: Intent): void {
     const { mysqld } = this.options;
     const wanted = this.wanted();
@@ -169,7 +169,7 @@ class GroupTopology implements Topology {
         ...{ lastEpoch: durable.term, receivedEpoch: durable.term },
       };
     },
-    begin: () => undefined, // Its mysqld runs, whatever the group does.
+    begin: () => undefined, // mysqld runs regardless of the group's state.
     continueAs: (clusterId) => this.loop.continueAs(clusterId),
   };
 
@@ -201,7 +201,7 @@ class GroupTopology implements Topology {
   }
 }
 
-/** Why it cannot go on alone, whichever members answer. */
+/** Explains why this member cannot be the sole survivor, regardless of which other members respond. */
 function obstacleOf({ mysqld, look, durable }: GroupState): string | undefined {
   const name = instanceOfMember(durable.memberId);
   if (mysqld !== "running" || look === undefined) return `${name}'s mysqld does not run`;

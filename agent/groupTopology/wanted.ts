@@ -1,10 +1,10 @@
-/** What the controller's intent means for this member's volume. Pure. */
+/** Interprets the controller's intent for this member's volume. */
 import { instanceOfMember } from "../../api/kinds/names";
 import type { Intent } from "../../api/wire/intent";
 import type { WantedCluster } from "./desk";
 import type { GroupState } from "./state";
 
-/** `isRestored`: the volume has the data of the backup that the cluster begins with. */
+/** `isRestored` means that the volume contains the backup that the cluster is bootstrapped from. */
 export function wantedOf(intent: Intent, durable: GroupState["durable"], isRestored: boolean): WantedCluster {
   const { initialised, clusterId, formerClusterIds } = intent;
   const wanted: WantedCluster = {
@@ -13,11 +13,12 @@ export function wantedOf(intent: Intent, durable: GroupState["durable"], isResto
     ...{ stopped: intent.stopped === true, lacksBackup: intent.restored === true && !isRestored },
     ...{ isMulti: intent.writers !== undefined, readOnly: intent.readOnly === true },
   };
-  // After a recovery or a restore in place the controller learns of the new cluster from its first primary.
+  // After a recovery or in-place restore, the controller learns the new cluster ID only from its first
+  // primary.
   if (durable.former.includes(clusterId)) {
     const alone = { members: [instanceOfMember(durable.memberId)], stopped: false, published: "" };
     return { ...wanted, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.former };
   }
-  // The others may still form a group, which must never open again.
+  // The members of the old cluster may still form a group, which must never open again.
   return formerClusterIds.includes(durable.clusterId) ? { ...wanted, members: [] } : wanted;
 }

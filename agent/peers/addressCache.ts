@@ -1,25 +1,31 @@
 /**
- * Addresses of the peers. A lookup must never delay a heartbeat, so the last good address is used at once and
- * refreshed in the background: now and then, and after each failure to connect.
+ * Caches the peers' addresses. A lookup must never delay a heartbeat, so the last good address is returned
+ * immediately. It is refreshed in the background, periodically and after each connection failure.
  *
- * c-ares (`Resolver`) instead of getaddrinfo: `dns.lookup` uses the thread pool that also does the fsync of
- * state.json; four lookups against a dead DNS server would delay a vote for seconds. c-ares does not know the
- * search list, so it is applied here.
+ * Lookups use c-ares (`Resolver`) instead of getaddrinfo, because `dns.lookup` shares a thread pool with the
+ * fsync of state.json: four lookups against a dead DNS server would delay a vote by seconds. c-ares does not
+ * apply the search list, so this file does.
  */
 import { Resolver } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 
 export interface AddressCache {
-  /** The address to try now; undefined until the first answer came. Never waits. */
+  /** Returns the address to try, or undefined if none is known yet. Never blocks. */
   get(host: string): string | undefined;
-  /** The address, waiting for a first answer when there is none. @throws when the name does not resolve. */
+  /**
+   * Returns the address, waiting for the first lookup if necessary. @throws Error if the name does not
+   * resolve.
+   */
   wait(host: string): Promise<string>;
-  /** Connecting to `address` failed: look it up again, and try another one meanwhile. */
+  /**
+   * Reports a failed connection to `address`. The name is looked up again, and another known address is used
+   * meanwhile.
+   */
   failed(host: string, address: string): void;
-  /** A verified peer was seen at this address: used when the name's own answer fails. */
+  /** Records the source address of an authenticated peer, as a fallback for the address from DNS. */
   setFromPeer(host: string, address: string): void;
-  /** The leader hears it there now: used until it fails, even if DNS differs. */
+  /** Records the address that the leader reports for a peer. It takes precedence over DNS until it fails. */
   setFromLeader(host: string, address: string): void;
 }
 
@@ -29,12 +35,14 @@ interface Entry {
   good?: string;
   told?: string;
   seen?: string;
-  /** Monotonic ms of the last look-up's start. */
+  /** The monotonic time at which the last lookup started. */
   askedAt: number;
   pending?: Promise<string>;
 }
 
-/** Addresses by `resolve`, refreshed when older than `freshMs`, after a failure at most every `retryMs`. */
+/**
+ * Addresses are refreshed when they are older than `freshMs`, and at most every `retryMs` after a failure.
+ */
 export function createAddressCache(resolve: Resolve, freshMs = 10_000, retryMs = 250): AddressCache {
   const entries = new Map<string, Entry>();
   const entryOf = (host: string): Entry => {
@@ -51,7 +59,7 @@ export function createAddressCache(resolve: Resolve, freshMs = 10_000, retryMs =
   };
   const refresh = (host: string, entry: Entry, olderThanMs: number): void => {
     if (entry.pending || performance.now() - entry.askedAt < olderThanMs) return;
-    ask(host, entry).catch(() => undefined); // The last good address stays; the next use asks again.
+    ask(host, entry).catch(() => undefined); // Keep the last good address and retry later.
   };
   return {
     get(host) {
@@ -82,15 +90,18 @@ export function createAddressCache(resolve: Resolve, freshMs = 10_000, retryMs =
 }
 
 /**
- * The peer's address; undefined: a proxy in this pod (a service mesh) forwards the connection, and hides it;
- * or the message came as an answer, without one.
+ * Returns the peer's address. Returns undefined if a proxy in this pod (a service mesh) hides it, or if the
+ * message arrived in a response and has no source address.
  */
 export function sourceOf(remoteAddress: string): string | undefined {
   const plain = remoteAddress.replace(/^::ffff:/, "");
   return plain === "" || plain.startsWith("127.") || plain === "::1" ? undefined : plain;
 }
 
-/** Resolves with the system's servers and search list, all candidates at once, the first answer wins. */
+/**
+ * The resolver uses the system's DNS servers, queries all search domains concurrently and takes the first
+ * result.
+ */
 export async function systemResolve(file = "/etc/resolv.conf"): Promise<Resolve> {
   const search = searchList(await readFile(file, "utf8").catch(() => ""));
   const resolver = new Resolver({ timeout: 500, tries: 2 });
@@ -102,7 +113,7 @@ export async function systemResolve(file = "/etc/resolv.conf"): Promise<Resolve>
   return (host) => Promise.any([host, ...search.map((domain) => `${host}.${domain}`)].map(first));
 }
 
-/** The search domains of a resolv.conf; the last `search` line counts (resolv.conf(5)). */
+/** Returns the search domains of a resolv.conf. Only the last `search` line applies (resolv.conf(5)). */
 export function searchList(text: string): readonly string[] {
   const lines = text.split("\n").filter((line) => /^\s*search\s/.test(line));
   return (lines.at(-1) ?? "").trim().split(/\s+/).slice(1);

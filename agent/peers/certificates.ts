@@ -1,7 +1,6 @@
 /**
- * The agents' certificate as files (Secret `<c>-agent`). The kubelet replaces them when they are renewed; a
- * look every few seconds notices that without inotify, which misses the symbolic link's swap on some file
- * systems.
+ * Reads the agents' certificate files (Secret `<c>-agent`), which the kubelet replaces on renewal. They are
+ * polled every few seconds, because inotify misses the symbolic link swap on some file systems.
  */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
@@ -17,12 +16,12 @@ export interface Certificates {
 
 export interface CertificateSource {
   current(): Certificates;
-  /** Called with each renewed set. */
+  /** Registers a listener that is called after each renewal. */
   onChange(listener: (certificates: Certificates) => void): void;
   close(): void;
 }
 
-/** Reads tls.crt, tls.key and ca.crt of `directory`. @throws when one is missing. */
+/** Reads tls.crt, tls.key and ca.crt from `directory`. @throws Error if one is missing. */
 export async function readCertificates(directory: string): Promise<Certificates> {
   const [cert, key, ca] = await Promise.all(
     ["tls.crt", "tls.key", "ca.crt"].map((name) => readFile(path.join(directory, name))),
@@ -32,7 +31,8 @@ export async function readCertificates(directory: string): Promise<Certificates>
 }
 
 /**
- * The certificates of `directory`, read again every `everyMs`. If a set cannot be read, the old one stays.
+ * Rereads the certificates in `directory` every `everyMs`. If they cannot be read, the previous ones stay in
+ * use.
  */
 export async function watchCertificates(
   directory: string,
@@ -61,7 +61,6 @@ export async function watchCertificates(
   };
 }
 
-/** Equal for equal files. */
 export function fingerprint({ cert, key, ca }: Certificates): string {
   return createHash("sha256").update(cert).update(key).update(ca).digest("hex");
 }

@@ -1,4 +1,7 @@
-/** The HTTPS client of one peer: shows the agents' certificate, and accepts only peers that have one. */
+/**
+ * The HTTPS client for one peer. It presents the agents' certificate and requires the peer to present one
+ * too.
+ */
 import * as https from "node:https";
 import { createHttpsClient, type HttpsClient } from "../https";
 import type { CertificateSource } from "./certificates";
@@ -7,11 +10,11 @@ import { identityProblem } from "./identity";
 export interface PeerClientOptions {
   readonly port: number;
   readonly certificates: CertificateSource;
-  /** SAN names one of which the peer must show. */
+  /** The peer's certificate must have one of these subject alternative names. */
   readonly names: readonly string[];
 }
 
-/** A client for one peer; `reset` it when the certificates were renewed. */
+/** Call `reset` on the client after the certificates are renewed. */
 export function createPeerClient({ port, certificates, names }: PeerClientOptions): HttpsClient {
   const newAgent = (): https.Agent => {
     const { cert, key, ca } = certificates.current();

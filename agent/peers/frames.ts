@@ -1,27 +1,30 @@
-/** What travels on a wire (wire.ts), in both directions: one line of JSON for each frame. */
+/** The format of a frame channel (frameChannel.ts) in both directions: one line of JSON per frame. */
 import type { Duplex } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import { isMap } from "../../api/kinds/isMap";
 import { lineSplitter } from "../supervisor/protocol";
 
-/** A heartbeat names each server UUID that ever was, 39 bytes each: room for 400,000. */
+/**
+ * A heartbeat can list every server UUID that the cluster ever had, at 39 bytes each. This limit allows
+ * 400,000.
+ */
 export const MESSAGE_BYTES_MAX = 16 << 20;
 
 export interface Frame {
-  /** At which the sender's mysqld lets members in. */
+  /** The port on which the sender's mysqld accepts other members. */
   readonly port?: string;
   readonly messages: readonly unknown[];
-  /** In an answer: why a message was not taken. */
+  /** In a response, the reason why a message was rejected. */
   readonly refused?: string;
 }
 
-/** `bodies`: the messages as JSON. */
+/** `bodies` are the messages, already serialised as JSON. */
 export function frameText(bodies: readonly string[], port: number | undefined, refused?: string): string {
   const rest = JSON.stringify({ port: port?.toString(), refused }).slice(1);
   return `{"messages":[${bodies.join()}]${rest === "}" ? "" : ","}${rest}\n`;
 }
 
-/** Undefined: it is none. */
+/** Returns undefined if the line is not a valid frame. */
 export function frameIn(line: string): Frame | undefined {
   let value: unknown;
   try {
@@ -35,7 +38,7 @@ export function frameIn(line: string): Frame | undefined {
   return { messages: value["messages"], port: textOf("port"), refused: textOf("refused") };
 }
 
-/** What is no frame, or too long for one, ends the connection. */
+/** An invalid or oversized frame closes the connection. */
 export function readFrames(socket: Duplex, take: (frame: Frame) => void): void {
   const decoder = new StringDecoder("utf8");
   const split = lineSplitter(MESSAGE_BYTES_MAX);

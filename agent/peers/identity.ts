@@ -1,23 +1,23 @@
 /**
- * Which certificates identify an agent: those of the cluster's CA whose SAN names a pod of this cluster in
- * this namespace. The CA may be the user's, and sign for clusters of the same name elsewhere. The TLS layer
- * has checked it already.
+ * A certificate identifies an agent if the cluster's CA signed it and its SAN names a pod of this cluster in
+ * this namespace. The SAN matters because a user-supplied CA may also sign for clusters with the same name
+ * elsewhere. The TLS layer has already verified the signature.
  */
 import { X509Certificate } from "node:crypto";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import { AUTHORITY } from "../../api/kinds/names";
 
-/** Asked at every look at mysqld; to read a certificate costs more than the look. */
+/** The result is needed on every poll of mysqld, and parsing a certificate costs more than the poll. */
 const known = new WeakMap<Buffer, boolean>();
 
-/** Whether it was made for this cluster, and signs for nothing else (capabilities/tls). */
+/** Checks whether the CA was created for this cluster and signs for nothing else (capabilities/tls). */
 export function isOwnAuthority(ca: Buffer): boolean {
   const isOwn = known.get(ca) ?? new X509Certificate(ca).subject.startsWith(`CN=${AUTHORITY}`);
   known.set(ca, isOwn);
   return isOwn;
 }
 
-/** Undefined when the certificate names one of `hosts`, else why not. */
+/** Returns an error unless the certificate names one of `hosts`. */
 export function identityProblem(hosts: readonly string[], certificate: PeerCertificate): Error | undefined {
   if (!certificate.subject) return new Error("no certificate shown");
   const problems = hosts.map((host) => checkServerIdentity(host, certificate));

@@ -1,4 +1,4 @@
-/** The other agents: one-way messages out, requests for help; requests of theirs enter through agent/http. */
+/** Sends one-way messages and requests to the other agents. Incoming requests are handled in agent/http. */
 import type { Socket } from "node:net";
 import { instanceOfMember } from "../../api/kinds/names";
 import type { MemberId } from "../topology/member";
@@ -16,56 +16,59 @@ export { identityProblem } from "./identity";
 export { MEMBERS_PORT } from "./peer";
 
 export interface PeersOptions extends PeerOptions {
-  /** Milliseconds between two looks that keep an idle connection (and the address) warm; 0 = never. */
+  /** The interval between pings that keep idle connections and addresses fresh. 0 disables them. */
   readonly warmEveryMs?: number;
 }
 
 export interface Peers {
   /**
-   * One-way, best effort, never waits, never throws. `kind`: of the messages of one kind that wait only the
-   * newest leaves; undefined = each one counts.
+   * Sends a one-way message on a best-effort basis. Never blocks or throws. A queued message is replaced by a
+   * newer one of the same `kind`; messages without a kind are never replaced.
    */
   send(to: MemberId, message: object, kind?: string): void;
-  /** The same for a member whose id is not known yet. */
+  /** Like `send`, for a member whose ID is not known yet. */
   sendByName(instance: string, message: object, kind?: string): void;
-  /** A request to a peer's agent. @throws Error when it cannot be reached in time. */
+  /** Sends a request to a peer's agent. @throws Error if the peer cannot be reached in time. */
   request(instance: string, options: RequestOptions): Promise<Reply>;
-  /** Who takes the messages that come by wires (wire.ts). Until then this agent has none. */
+  /**
+   * Sets the handler for messages on frame channels (frameChannel.ts). Until then, this agent opens no
+   * channels.
+   */
   listen(hear: (body: unknown, caller: Caller) => Refusal | undefined): void;
-  /** A verified agent has asked for a wire. */
+  /** Accepts a frame channel from an authenticated agent. */
   accept(instance: string, socket: Socket): void;
-  /** A verified message of `id` came from this address; `port`: what it said of its mysqld (MEMBERS_PORT). */
+  /**
+   * Records the source address of an authenticated message, and the sender's mysqld port
+   * (MEMBERS_PORT_HEADER).
+   */
   seen(id: MemberId, address: string, port?: string): void;
-  /** Addresses at which the leader hears these members. */
+  /** Records the addresses that the leader reports for these members. */
   learnAddresses(known: Readonly<Record<MemberId, string>>): void;
-  /** Where the other members are, as far as it is known. */
+  /** Returns the known addresses of the other members. */
   addresses(): readonly string[];
   /**
-   * The host at which mysqld connects to another member's: the address at which its agent was heard. A name
-   * would need DNS, which may have run on the lost node; a lookup that is sent there takes five seconds. Only
-   * with a CA that also signs for others it is the name, which the certificate must then show.
+   * Returns the host that mysqld uses to connect to another member, which is normally that agent's address. A
+   * name would need DNS, which may have been running on the failed node, and a lookup sent there takes five
+   * seconds. The name is used if the CA also signs for other servers, because the certificate must then match
+   * it.
    */
   mysqldHost(instance: string): string;
-  /**
-   * The port at which an instance's mysqld lets members in, as its agent last said; undefined = it has said
-   * nothing.
-   */
+  /** Returns the port on which an instance's mysqld accepts other members, if its agent has reported one. */
   mysqldPort(instance: string): number | undefined;
   /**
-   * Tells the others from now on at which port the own mysqld lets members in; undefined = it is not known
-   * yet.
+   * Starts advertising the port on which the local mysqld accepts other members. `getPort` returns undefined
+   * until the port is known.
    */
   tellPort(own: () => number | undefined): void;
-  /** Where a member spoke last. */
+  /** Returns the last known address of a member. */
   heardAt(id: MemberId): string | undefined;
-  /** Another member has used that address since: the pod that had it is gone. */
+  /** Checks whether another member has since used the address, which proves that its previous pod is gone. */
   isTaken(id: MemberId, address: string): boolean;
-  /** Instances whose connections are kept warm, as the intent names them. */
+  /** Sets the instances whose connections are kept alive, as listed in the intent. */
   setInstances(instances: readonly string[]): void;
   close(): void;
 }
 
-/** The peers of one agent. */
 export function createPeers(options: PeersOptions): Peers {
   return new PeerSet(options);
 }
@@ -166,10 +169,7 @@ class PeerSet implements Peers {
     return peer;
   }
 
-  /**
-   * Followers do not talk to each other until one stands for election: a handshake then would cost
-   * milliseconds.
-   */
+  /** Followers exchange no messages until an election, when a TLS handshake would cost milliseconds. */
   private warm(): void {
     for (const instance of this.instances) void this.peerOf(instance).warm();
   }

@@ -1,7 +1,7 @@
 /**
- * The last known address of each member, from its own messages or from the leader. By member, not by
- * instance: an instance with a new volume is another member, and may have another address while the previous
- * one still runs.
+ * The last known address of each member, from its own messages or from the leader. The key is the member ID
+ * rather than the instance, because an instance with a new volume is a new member and may have a different
+ * address while the previous member is still running.
  */
 import type { MemberId } from "../topology/member";
 
@@ -18,7 +18,7 @@ export class MemberAddresses {
     return this.addresses.get(member);
   }
 
-  /** Another member has used that address since: only one pod has an address at a time. */
+  /** Checks whether another member has since used the address. Only one pod has an address at a time. */
   isTaken(member: MemberId, address: string): boolean {
     const speaker = this.last.get(address);
     return speaker !== undefined && speaker !== member;

@@ -1,6 +1,7 @@
 /**
- * One other agent. A message goes by the wire to it (wire.ts) while that answers promptly, else as a request
- * of its own: to an agent of an earlier release, and past a packet that was lost.
+ * The connection to one other agent. Messages use its frame channel (frameChannel.ts) while that responds
+ * promptly. Otherwise each is sent as an HTTP request, which works with agents of earlier releases and does
+ * not wait behind a lost packet.
  */
 import type { Socket } from "node:net";
 import { errorText } from "../../api/kinds/errorText";
@@ -17,40 +18,43 @@ import { createSendQueue, type QueuedMessage } from "./sendQueue";
 import { answerWire, Wire, WIRE_FROM, WIRE_PROTOCOL } from "./wire";
 
 export interface PeerOptions {
-  /** The own instance: messages to it are dropped. */
+  /** This agent's instance name. Messages to it are dropped. */
   readonly self: string;
   readonly certificates: CertificateSource;
   readonly addresses: AddressCache;
   readonly port: number;
-  /** Milliseconds until a message is given up. */
+  /** The timeout for delivering a message. */
   readonly timeoutMs: number;
-  /** Host of an instance: DNS name or address. */
+  /** Returns an instance's DNS name or address. */
   readonly hostOf: (instance: string) => string;
   readonly log: Log;
 }
 
-/** This agent, as far as it is set up. */
+/** Callbacks into the local agent, which are set during startup. */
 export interface Own {
-  /** At which its mysqld lets members in. */
+  /** Returns the port on which the local mysqld accepts other members. */
   port: () => number | undefined;
   hear?: (body: unknown, caller: Caller) => Refusal | undefined;
 }
 
-/** Header of each request and answer between agents: the sender's port for members. */
+/**
+ * A header on every request and response between agents, with the port on which the sender's mysqld accepts
+ * members.
+ */
 export const MEMBERS_PORT = "x-members-port";
 
 const PATH = "/v1/raft";
 const PING_MS = 1_000;
-/** Between two requests for a wire. */
+/** The minimum time between attempts to open a frame channel. */
 const AGAIN_MS = 2_000;
 /**
- * So often a message goes by a connection of this agent's, and not in an answer: only there the peer sees
- * from which address this member comes, as its mysqld does.
+ * At least this often, a message is sent on an outgoing connection instead of in a response. Only then does
+ * the peer see this member's source address, which its mysqld also uses.
  */
 const SHOW_MS = 5_000;
 
 export class Peer {
-  /** As it said last. */
+  /** The port that the peer last reported. */
   mysqldPort: number | undefined;
   private readonly host: string;
   private readonly client: HttpsClient;
@@ -61,11 +65,11 @@ export class Peer {
   });
   private wire: Wire | undefined;
   private wireAskedAt = -Infinity;
-  /** Its wires to this agent. */
+  /** The peer's channels to this agent. */
   private readonly accepted = new Set<Socket>();
-  /** While a frame of its own is heard: the messages that leave with the answer. */
+  /** While an incoming frame is being handled, collects the messages to send with the response. */
   private answer: string[] | undefined;
-  /** When the last message left that it has taken from a connection of this agent's. */
+  /** The send time of the last message that the peer accepted on an outgoing connection. */
   private shownAt = -Infinity;
   private isReachable: boolean | undefined;
 
@@ -84,7 +88,7 @@ export class Peer {
     else this.queue.put(message);
   }
 
-  /** @throws Error when it cannot be reached in time */
+  /** @throws Error if the peer cannot be reached in time. */
   async request(request: RequestOptions): Promise<Reply & { readonly address: string }> {
     const { addresses } = this.options;
     const late = (): Error => new Error(`no address within ${request.timeoutMs} ms`);
@@ -115,7 +119,7 @@ export class Peer {
     });
   }
 
-  /** Keeps a wire, and a connection for requests. Never rejects. */
+  /** Keeps a frame channel and an HTTP connection open. Never rejects. */
   async warm(): Promise<void> {
     await (this.promptWire()?.ask(frameText([], this.own.port()), PING_MS) ?? this.connect()).catch(
       () => undefined,
@@ -128,7 +132,7 @@ export class Peer {
     if (Number.isInteger(port) && port > 0 && port < 65_536) this.mysqldPort = port;
   }
 
-  /** The certificates were renewed. */
+  /** Closes the outgoing connections after the certificates were renewed. */
   reset(): void {
     this.client.reset();
     this.wire?.close();
@@ -141,7 +145,7 @@ export class Peer {
     for (const socket of this.accepted) socket.destroy();
   }
 
-  /** Why one of its messages is refused. `address`: "" = it is not seen. */
+  /** Handles the frame's messages and returns the first rejection, if any. `address` is "" if unknown. */
   private hear({ messages, port }: Frame, address: string): string | undefined {
     this.learnPort(port);
     const refusals = messages.map((body) => this.own.hear?.(body, { address }));
@@ -168,7 +172,7 @@ export class Peer {
     return wire?.isPrompt === true ? wire : undefined;
   }
 
-  /** Why it was refused. @throws as `request` */
+  /** Returns the peer's rejection, if any. @throws Error if the peer cannot be reached in time. */
   private async byWire(wire: Wire, body: string): Promise<string | undefined> {
     const { timeoutMs, addresses } = this.options;
     const answer = await wire.ask(frameText([body], this.own.port()), timeoutMs).catch((error: unknown) => {
@@ -176,13 +180,13 @@ export class Peer {
       addresses.failed(this.host, wire.address);
       throw error;
     });
-    // The agent that had the wire is gone; its successor may be there.
+    // The agent at the other end has exited, but its replacement may already be running.
     if (answer === undefined) return this.byRequest(body);
     this.hear(answer, "");
     return answer.refused;
   }
 
-  /** The same. */
+  /** Returns the peer's rejection, if any. @throws Error if the peer cannot be reached in time. */
   private async byRequest(body: string): Promise<string | undefined> {
     const { timeoutMs } = this.options;
     const reply = await this.request({ method: "POST", path: PATH, body, timeoutMs });
@@ -191,7 +195,10 @@ export class Peer {
     return undefined;
   }
 
-  /** Asks for a wire where there is none, now and then. @throws as `request` */
+  /**
+   * Opens a frame channel if there is none, with a rate limit. @throws Error if the peer cannot be reached in
+   * time.
+   */
   private async connect(): Promise<void> {
     const now = performance.now();
     if (!this.own.hear || this.wire?.isOpen === true || now - this.wireAskedAt < AGAIN_MS) return;
@@ -206,7 +213,7 @@ export class Peer {
     if (socket) this.wire = new Wire(socket, address);
   }
 
-  /** One line when it becomes unreachable and one when it is back, not one for each message. */
+  /** Logs only changes in reachability, not every message. */
   private report(isReachable: boolean, reason: string): void {
     if (this.isReachable === isReachable) return;
     this.isReachable = isReachable;

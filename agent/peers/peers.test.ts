@@ -13,9 +13,9 @@ import { createPeers, watchCertificates, type CertificateSource, type Peers } fr
 import { parseMessage } from "../raftTopology/messages";
 import { createSendQueue } from "./sendQueue";
 
-/** Of every instance. */
+/** The host of every instance. */
 const HOST = "localhost";
-/** That a message comes is tested, not how soon: a busy machine takes a second for a handshake. */
+/** These tests check delivery, not latency: a handshake can take a second on a busy machine. */
 const PATIENT = { timeout: 10_000 };
 const clusterId = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
 const envelope = { clusterId, from: "shop-0.aaaa" } as const;
@@ -76,7 +76,7 @@ interface Receiver extends Listening {
   readonly received: Message[];
 }
 
-/** A real agent's secure server that keeps what it is sent. */
+/** Starts a real agent HTTPS server that records the messages it receives. */
 async function receiver(port = 0, shown = certificates): Promise<Receiver> {
   const received: Message[] = [];
   const api = {
@@ -123,7 +123,7 @@ test("messages arrive over mutual TLS, each once", async () => {
   );
 });
 
-test("a caller without a certificate of the CA, or with one that names no agent, is refused", async () => {
+test("a caller is rejected if its certificate is from another CA or does not name an agent", async () => {
   const server = await receiver();
   const stranger = sender(server.port, await source("stranger", [HOST], await testAuthority("other")));
   await expect(
@@ -140,7 +140,7 @@ test("a caller without a certificate of the CA, or with one that names no agent,
   expect(server.received).toEqual([]);
 });
 
-test("a server that shows another name is not talked to", async () => {
+test("a server is rejected if its certificate has the wrong name", async () => {
   const server = await receiver(0, await source("impostor", ["agent.other.porpoise"]));
   const peers = sender(server.port);
   await expect(
@@ -148,7 +148,7 @@ test("a server that shows another name is not talked to", async () => {
   ).rejects.toThrow(/altnames/i);
 });
 
-test("malformed messages and those of another cluster are refused with a reason", async () => {
+test("malformed messages and messages from another cluster are rejected with a reason", async () => {
   const server = await receiver();
   const peers = sender(server.port);
   const post = async (body: object) => {
@@ -175,7 +175,7 @@ test("malformed messages and those of another cluster are refused with a reason"
   expect(server.received).toEqual([]);
 });
 
-/** Accepts and never answers, as a host behind a dead link. */
+/** Accepts connections but never responds, like a host behind a dead link. */
 function blackHole(
   port = 0,
 ): Promise<{ port: number; sockets: Set<Socket>; connections: () => number; close: () => Promise<void> }> {
@@ -206,7 +206,7 @@ function blackHole(
   });
 }
 
-test("behind a black hole heartbeats do not pile up, and those after it arrive", async () => {
+test("heartbeats to an unresponsive peer do not pile up, and delivery resumes when it recovers", async () => {
   const hole = await blackHole();
   const limitMs = 150;
   const peers = sender(hole.port, certificates, limitMs);
@@ -217,18 +217,18 @@ test("behind a black hole heartbeats do not pile up, and those after it arrive",
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
   expect(hole.sockets.size).toBeLessThanOrEqual(8);
-  // One after the other at each of the eight places, however slowly this machine counts to forty.
+  // Each of the eight sockets reconnects at most once per timeout, however slow this machine is.
   const turns = 1 + (performance.now() - startedAt) / limitMs;
   expect(hole.connections()).toBeLessThanOrEqual(8 * turns);
   await hole.close();
   const server = await receiver(hole.port);
   const arrived = (): number[] => server.received.map((message) => ("round" in message ? message.round : -1));
-  // As a leader does: one that outlives its 150 ms on a busy machine is followed by the next.
+  // Keep sending, as a leader does, because a heartbeat can exceed its 150 ms timeout on a busy machine.
   await vi.waitFor(() => {
     peers.send("shop-1.bbbb", heartbeat((round += 1)), "heartbeat");
     expect(arrived().some((one) => one > 40)).toBe(true);
   }, PATIENT);
-  // Of those that waited behind it only the newest arrived, in addition to those in flight.
+  // Of the old heartbeats, only those in flight and the newest queued one arrived.
   expect(arrived().filter((one) => one <= 40).length).toBeLessThanOrEqual(4);
 });
 
@@ -245,7 +245,7 @@ test("a restarted peer is reached by the next message", async () => {
   await vi.waitFor(() => expect(second.received).toMatchObject([{ round: 3 }]), PATIENT);
 });
 
-test("renewed certificates are shown without a restart", async () => {
+test("renewed certificates are used without a restart", async () => {
   const next = await testAuthority("next");
   const server = await receiver();
   const peers = sender(server.port);
@@ -260,7 +260,7 @@ test("renewed certificates are shown without a restart", async () => {
   await expect(old.request("shop-1", ping)).rejects.toThrow();
 });
 
-test("a lane keeps the newest of a kind and drops the oldest of the rest", () => {
+test("the send queue keeps the newest message of each kind and drops the oldest when full", () => {
   const delivered: string[] = [];
   const ends: (() => void)[] = [];
   const deliver = ({ body }: { body: string }) =>
@@ -275,7 +275,7 @@ test("a lane keeps the newest of a kind and drops the oldest of the rest", () =>
   expect(delivered).toEqual(["first"]);
 });
 
-test("an address is used at once while it is looked up anew, and a failure tries what the peer itself showed", async () => {
+test("a cached address is used during a refresh, and a failure falls back to the peer's source address", async () => {
   const answers = ["10.0.0.1", "10.0.0.1"];
   let asked = 0;
   const addresses = createAddressCache(
@@ -293,14 +293,14 @@ test("an address is used at once while it is looked up anew, and a failure tries
     addresses.get("shop-1");
     expect(asked).toBeGreaterThan(2);
   }, PATIENT);
-  expect(addresses.get("shop-1")).toBe("10.0.0.1"); // The last good one outlives a dead DNS.
+  expect(addresses.get("shop-1")).toBe("10.0.0.1"); // The last good address survives a DNS outage.
   addresses.setFromPeer("shop-1", "10.0.0.9");
   addresses.failed("shop-1", "10.0.0.1");
   expect(addresses.get("shop-1")).toBe("10.0.0.9");
   expect(addresses.get("127.0.0.2")).toBe("127.0.0.2");
 });
 
-test("a restarted pod is asked where the leader hears it, while DNS still knows its former address", async () => {
+test("the address that the leader reports takes precedence over stale DNS until it fails", async () => {
   const addresses = createAddressCache(() => Promise.resolve("10.0.0.1"), 0, 0);
   expect(await addresses.wait("shop-1")).toBe("10.0.0.1");
   addresses.setFromLeader("shop-1", "10.0.0.7");
@@ -309,21 +309,21 @@ test("a restarted pod is asked where the leader hears it, while DNS still knows 
   expect(addresses.get("shop-1")).toBe("10.0.0.1");
 });
 
-test("where a member was heard outlives it; who speaks from there last has the address", () => {
+test("a member's address is remembered, and counts as reused once another member sends from it", () => {
   const peers = sender(1);
   expect([peers.heardAt("shop-4.aaaa"), peers.isTaken("shop-4.aaaa", "10.0.0.4")]).toEqual([
     undefined,
     false,
   ]);
   peers.learnAddresses({ "shop-4.aaaa": "10.0.0.4" });
-  peers.seen("shop-4.aaaa", "::ffff:127.0.0.6"); // By a proxy of this agent's own.
+  peers.seen("shop-4.aaaa", "::ffff:127.0.0.6"); // Forwarded by a local proxy.
   expect(peers.heardAt("shop-4.aaaa")).toBe("10.0.0.4");
   expect(peers.isTaken("shop-4.aaaa", "10.0.0.4")).toBe(false);
   peers.seen("shop-1.bbbb", "::ffff:10.0.0.4");
   expect(peers.isTaken("shop-4.aaaa", "10.0.0.4")).toBe(true);
 });
 
-test("I6: an instance that is back on an empty volume is another member, with an address of its own", () => {
+test("I6: an instance with a wiped volume is a new member with its own address", () => {
   const peers = sender(1);
   peers.learnAddresses({ "shop-1.aaaa": "10.0.0.1" });
   peers.seen("shop-1.bbbb", "10.0.0.7");
@@ -331,14 +331,14 @@ test("I6: an instance that is back on an empty volume is another member, with an
   expect(peers.isTaken("shop-1.aaaa", "10.0.0.7")).toBe(true);
 });
 
-test("the search list of resolv.conf is what getaddrinfo would take", () => {
+test("the search list of resolv.conf is parsed in the same way as by getaddrinfo", () => {
   const text =
     "nameserver 10.96.0.10\nsearch old\nsearch ns.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n";
   expect(searchList(text)).toEqual(["ns.svc.cluster.local", "svc.cluster.local", "cluster.local"]);
   expect(searchList("")).toEqual([]);
 });
 
-test("an unknown lag survives JSON", () => {
+test("an unknown lag survives JSON serialisation", () => {
   const health = { serving: false, lagMs: Infinity, address: "10.0.0.1" };
   const reply = {
     ...envelope,
@@ -361,7 +361,7 @@ test("an unknown lag survives JSON", () => {
   expect("message" in parsed && parsed.message).toMatchObject({ health });
 });
 
-test("mysqld finds another one's by address, as long as the cluster's own CA alone signs; else by name", async () => {
+test("mysqld connects to peers by address with an operator-managed CA, and otherwise by name", async () => {
   const hostOf = (instance: string): string => `${instance}.shop`;
   const found = async (signer: string): Promise<string> => {
     const addresses = createAddressCache(() => Promise.reject(new Error("no DNS here")));
@@ -375,7 +375,7 @@ test("mysqld finds another one's by address, as long as the cluster's own CA alo
       log: silentLog,
     });
     open.push(peers);
-    expect(peers.mysqldHost("shop-1")).toBe("shop-1.shop"); // Never heard.
+    expect(peers.mysqldHost("shop-1")).toBe("shop-1.shop"); // No address is known yet.
     peers.learnAddresses({ "shop-1.bbbb": "10.0.0.1" });
     return peers.mysqldHost("shop-1");
   };
