@@ -12,8 +12,7 @@ import { DataLost } from "../mysqld/boot";
 import type { Desk, WantedCluster } from "./desk";
 import { accountOf, isModeSettled, isPrimary } from "./state";
 
-/** After what failed; doubled each time. */
-const PAUSE = { firstMs: 1_000, mostMs: 30_000 } as const;
+const RETRY_BACKOFF = { initialMs: 1_000, maxMs: 30_000 } as const;
 /** An election within this time after an announced switchover is reported as a switchover, not a failover. */
 const CHOSEN_MS = 15_000;
 
@@ -59,9 +58,9 @@ export class Orders {
       },
       (error: unknown) => {
         const times = this.failed.doing === doing ? this.failed.times : 0;
-        const pauseMs = Math.min(PAUSE.firstMs * 2 ** times, PAUSE.mostMs);
+        const pauseMs = computeBackoffMs(RETRY_BACKOFF, times);
         this.failed = { doing, times: times + 1, until: clock.now() + pauseMs };
-        log.warn({ doing, error: errorText(error), pauseMs }, "the member's step in its group failed");
+        log.warn({ doing, error: errorText(error), pauseMs }, "a Group Replication step failed");
         ended(`${doing}: ${errorText(error)}`);
       },
     );
@@ -149,7 +148,7 @@ export class Orders {
     const { look, leadership } = this.desk.state;
     if (leadership === "open" && isPrimary(this.desk.state) && (look?.members.length ?? 0) > 1)
       await this.handOver().catch((error: unknown) =>
-        log.warn({ error: errorText(error) }, "no other member was made primary before this one leaves"),
+        log.warn({ error: errorText(error) }, "failed to switch over before leaving the group"),
       );
     await mysqld.leave();
     this.desk.set({ leadership: "none", cause: undefined });
@@ -164,7 +163,8 @@ export class Orders {
     const next = recent(state.others, ports.clock.now())
       .filter(({ from, standing }) => standing === "in" && (to === undefined || from === to))
       .sort((a, b) => a.lagMs - b.lagMs)[0];
-    if (next?.serverUuid === undefined) throw new Error("no other member of the group can lead now");
+    if (next?.serverUuid === undefined)
+      throw new Error("no other member of the group can become the primary now");
     this.desk.set({ leadership: "ending" });
     ports.tell(accountOf(this.desk.state));
     await ports.mysqld.holdClients();

@@ -73,9 +73,8 @@ function missingOf(
   const missing = members.filter((name) => !inside.includes(name));
   if (missing.length === 0) return undefined;
   const heard = (name: string): boolean => others.some(({ from }) => instanceOfMember(from) === name);
-  return missing
-    .map((name) => `${name} is not in the group yet${heard(name) ? "" : ", and does not answer"}`)
-    .join("; ");
+  const labels = missing.map((name) => (heard(name) ? name : `${name} (not responding)`));
+  return `${labels.join(", ")} to join the group`;
 }
 
 const peerOf = ({ from, at, standing, lagMs }: HeardAccount, now: number): PeerStatus => ({
@@ -86,34 +85,32 @@ const peerOf = ({ from, at, standing, lagMs }: HeardAccount, now: number): PeerS
 /** Describes what the member is doing or waiting for. */
 export function phaseOf(state: GroupState): string {
   const { doing, failure, isEnding, mysqld, startError } = state;
-  if (isEnding) return "leaves the group, stops mysqld and ends";
-  if (mysqld !== "running") return startError === undefined ? "starts mysqld" : `${startError}; tries again`;
-  if (failure !== undefined) return `${standingSentence(state)}; last step failed, tries again: ${failure}`;
+  if (isEnding) return "leaving the group and shutting down";
+  if (mysqld !== "running") return startError === undefined ? "starting mysqld" : `${startError}; retrying`;
+  if (failure !== undefined) return `${standingSentence(state)}; retrying a failed step: ${failure}`;
   return DOING[doing ?? ""] ?? standingSentence(state);
 }
 
 const DOING: Readonly<Record<string, string>> = {
-  found: "begins the group with its data",
-  join: "joins the group, and takes what it lacks",
-  empty: "deletes data that were given up, to take a copy",
-  "switch mode": "changes how many members of the group take writes",
-  leave: "leaves what is left of its group",
-  open: "was elected by the group; opens for writes",
-  "hand over": "hands over to another member; lets transactions end",
+  found: "bootstrapping the group with this member's data",
+  join: "joining the group and fetching missing transactions",
+  empty: "deleting obsolete data before a clone",
+  "switch mode": "switching the group between single-primary and multi-primary mode",
+  leave: "leaving the group",
+  open: "elected by the group; opening for writes",
+  "hand over": "switching over to another member; waiting for transactions to finish",
 };
 
 function standingSentence(state: GroupState): string {
   const { look, order, durable, leadership } = state;
   if (order.do === "wait" || order.do === "leave" || order.do === "close") return order.reason;
-  if (leadership === "open") return `primary of term ${durable.term}, open for writes`;
+  if (leadership === "open") return `primary in term ${durable.term}, open for writes`;
   const primary = leaderOf(state);
   if (look?.standing === "in" && primary !== undefined) {
     const lag = state.lagMs < 1_000 ? "" : `, ${(state.lagMs / 1_000).toFixed(1)} s behind`;
-    const offline = look.offline ? "; ready when no client comes here to write any more" : "";
-    const writes = takesWrites(state) ? ", takes writes" : "";
-    return `in the group of ${instanceOfMember(primary)}${writes}${lag}${offline}`;
+    const offline = look.offline ? "; will be ready once writers are no longer routed here" : "";
+    const writes = takesWrites(state) ? ", accepting writes" : "";
+    return `in the group with primary ${instanceOfMember(primary)}${writes}${lag}${offline}`;
   }
-  return order.do === "ask"
-    ? "asks the others to agree that it begins the group"
-    : "in a group without a primary";
+  return order.do === "ask" ? "requesting votes to bootstrap the group" : "in a group without a primary";
 }

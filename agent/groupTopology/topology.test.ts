@@ -98,7 +98,7 @@ test("empty members bootstrap one group with one leader", async () => {
     reason: "bootstrap",
   });
   await waitUntil("all know the epoch", () => members.every(({ topology }) => topology.member().epoch === 2));
-  expect(members[1]?.topology.report().phase).toBe("in the group of shop-0");
+  expect(members[1]?.topology.report().phase).toBe("in the group with primary shop-0");
 });
 
 test("a crashed group primary is replaced, rejoins, and becomes primary again on request", async () => {
@@ -208,7 +208,7 @@ test("after an in-place restore, the old group never reopens and its members clo
   const members = await start();
   await waitUntil("the group", whole(members), LIMIT_MS);
   const [first, ...others] = members as [Played, ...Played[]];
-  expect(first.topology.closure().whyOpen).toMatch(/has not closed yet/);
+  expect(first.topology.closure().whyOpen).toMatch(/has not closed to clients yet/);
   intent = { ...intent, initialised: true, stopped: true };
   await waitUntil("all are closed", () => members.every(({ topology }) => topology.report().closed));
   await waitUntil("it leads no more", () => first.topology.closure().whyOpen === undefined);
@@ -241,7 +241,7 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
   expect(members.flatMap(({ orders }) => orders)).toEqual(["found", "join", "join"]);
   expect(members.map(({ terms }) => terms?.slot)).toEqual([1, 2, 3]);
   expect(first?.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
-  expect(second?.topology.report().phase).toBe("in the group of shop-0, takes writes");
+  expect(second?.topology.report().phase).toBe("in the group with primary shop-0, accepting writes");
 
   first?.die();
   await waitUntil("the first of the others leads", () => leader(members) === second);

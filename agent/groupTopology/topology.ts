@@ -120,7 +120,10 @@ class GroupTopology implements Topology {
     if (typeof account === "string") return { status: 400, refused: `groupAccount: ${account}` };
     const clusterId = this.loop.state.durable.clusterId || (this.options.intent()?.clusterId ?? "");
     if (clusterId !== "" && account.clusterId !== "" && account.clusterId !== clusterId)
-      return { status: 409, refused: `of cluster ${account.clusterId}; this is cluster ${clusterId}` };
+      return {
+        status: 409,
+        refused: `the message is from cluster ${account.clusterId}, but this is cluster ${clusterId}`,
+      };
     this.options.peers.seen(account.from, address, membersPort);
     this.options.traffic.message(account.type, "in");
     this.loop.hear(account);
@@ -134,20 +137,24 @@ class GroupTopology implements Topology {
   transfer({ to, reason }: { readonly to?: string; readonly reason: string }): void {
     const { log, publications, clock } = this.options;
     const successor = this.successor(to);
-    if ("reason" in successor) return log.info({ to, reason, why: successor.reason }, "hands over to nobody");
+    if ("reason" in successor) return log.info({ to, reason, why: successor.reason }, "cannot switch over");
     const id = this.loop.state.others.find(({ from }) => instanceOfMember(from) === successor.to)?.from;
-    log.info({ to: successor.to, reason }, "hands over");
+    log.info({ to: successor.to, reason }, "switching over");
     const begin = (): void =>
       void this.loop
         .handOver(id)
-        .catch((error: unknown) => log.warn({ error: errorText(error) }, "leads on: nobody took over"));
+        .catch((error: unknown) =>
+          log.warn({ error: errorText(error) }, "the switchover failed; this member remains the primary"),
+        );
     clock.after(publications.busyMs(), begin);
   }
 
   closure(): Closure {
     const { state } = this.loop;
     const isClosed = this.options.intent()?.stopped === true && state.leadership === "none";
-    const whyOpen = isClosed ? undefined : "has not closed yet: the cluster may still take writes";
+    const whyOpen = isClosed
+      ? undefined
+      : "has not closed to clients yet, so the cluster may still accept writes";
     return { whyOpen, ledLast: isPrimary(state) };
   }
 
@@ -156,7 +163,7 @@ class GroupTopology implements Topology {
     const { log, exit } = this.options;
     void this.loop
       .end()
-      .catch((error: unknown) => log.warn({ error: errorText(error) }, "did not leave the group in order"))
+      .catch((error: unknown) => log.warn({ error: errorText(error) }, "failed to leave the group cleanly"))
       .then(() => exit(true));
   }
 
@@ -204,8 +211,9 @@ class GroupTopology implements Topology {
 /** Explains why this member cannot be the sole survivor, regardless of which other members respond. */
 function obstacleOf({ mysqld, look, durable }: GroupState): string | undefined {
   const name = instanceOfMember(durable.memberId);
-  if (mysqld !== "running" || look === undefined) return `${name}'s mysqld does not run`;
-  if (durable.cloning || durable.config === undefined) return `${name} has no whole copy of the data`;
-  if (look.standing === "in") return `${name} is in a group that has its majority`;
+  if (mysqld !== "running" || look === undefined) return `mysqld is not running on ${name}`;
+  if (durable.cloning || durable.config === undefined)
+    return `${name} does not have a complete copy of the data`;
+  if (look.standing === "in") return `${name} is in a group that still has a majority`;
   return look.standing === "joins" ? `${name} is joining a group` : undefined;
 }

@@ -32,8 +32,11 @@ export interface AddressCache {
 export type Resolve = (host: string) => Promise<string>;
 
 interface Entry {
+  /** The last address from DNS, or the fallback that replaced it. */
   good?: string;
+  /** The address that the leader reported. */
   told?: string;
+  /** The source address of the peer's own messages. */
   seen?: string;
   /** The monotonic time at which the last lookup started. */
   askedAt: number;
@@ -107,7 +110,7 @@ export async function systemResolve(file = "/etc/resolv.conf"): Promise<Resolve>
   const resolver = new Resolver({ timeout: 500, tries: 2 });
   const first = async (name: string): Promise<string> => {
     const found = await resolver.resolve4(name).catch(() => resolver.resolve6(name));
-    if (found[0] === undefined) throw new Error(`no address for ${name}`);
+    if (found[0] === undefined) throw new Error(`DNS returned no address for ${name}`);
     return found[0];
   };
   return (host) => Promise.any([host, ...search.map((domain) => `${host}.${domain}`)].map(first));

@@ -26,7 +26,7 @@ export async function readCertificates(directory: string): Promise<Certificates>
   const [cert, key, ca] = await Promise.all(
     ["tls.crt", "tls.key", "ca.crt"].map((name) => readFile(path.join(directory, name))),
   );
-  if (!cert || !key || !ca) throw new Error(`${directory} lacks a certificate`);
+  if (!cert || !key || !ca) throw new Error(`tls.crt, tls.key or ca.crt is missing from ${directory}`);
   return { cert, key, ca };
 }
 
@@ -50,7 +50,7 @@ export async function watchCertificates(
   };
   const timer = setInterval(() => {
     look().catch((error: unknown) =>
-      log.warn({ directory, error: errorText(error) }, "certificates not read"),
+      log.warn({ directory, error: errorText(error) }, "failed to read the certificates"),
     );
   }, everyMs);
   timer.unref();

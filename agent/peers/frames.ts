@@ -51,7 +51,7 @@ export function readFrames(socket: Duplex, take: (frame: Frame) => void): void {
   };
   socket.on("data", (piece: Buffer) => {
     for (const frame of framesIn(piece))
-      if (frame === undefined) socket.destroy(new Error("it sent what is no frame, or too long a one"));
+      if (frame === undefined) socket.destroy(new Error("the peer sent an invalid or oversized frame"));
       else if (!socket.destroyed) take(frame);
   });
 }

@@ -19,7 +19,7 @@ export function isOwnAuthority(ca: Buffer): boolean {
 
 /** Returns an error unless the certificate names one of `hosts`. */
 export function identityProblem(hosts: readonly string[], certificate: PeerCertificate): Error | undefined {
-  if (!certificate.subject) return new Error("no certificate shown");
+  if (!certificate.subject) return new Error("the peer presented no certificate");
   const problems = hosts.map((host) => checkServerIdentity(host, certificate));
   return problems.includes(undefined) ? undefined : problems[0];
 }

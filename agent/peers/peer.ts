@@ -91,7 +91,7 @@ export class Peer {
   /** @throws Error if the peer cannot be reached in time. */
   async request(request: RequestOptions): Promise<Reply & { readonly address: string }> {
     const { addresses } = this.options;
-    const late = (): Error => new Error(`no address within ${request.timeoutMs} ms`);
+    const late = (): Error => new Error(`failed to resolve ${this.host} within ${request.timeoutMs} ms`);
     const address =
       addresses.get(this.host) ?? (await withTimeout(addresses.wait(this.host), request.timeoutMs, late));
     try {
@@ -159,10 +159,13 @@ export class Peer {
       const wire = this.promptWire();
       const refused = await (wire ? this.byWire(wire, body) : this.byRequest(body));
       if (refused === undefined) this.shownAt = sentAt;
-      this.report(refused === undefined, `refused with ${refused?.slice(0, 200)}`);
+      this.report(refused === undefined, `the message was rejected with status ${refused?.slice(0, 200)}`);
     } catch (error) {
       this.report(false, errorText(error));
-      this.options.log.debug({ instance: this.instance, error: errorText(error) }, "message lost");
+      this.options.log.debug(
+        { instance: this.instance, error: errorText(error) },
+        "failed to deliver a message to a peer",
+      );
     }
   }
 

@@ -166,7 +166,7 @@ test("malformed messages and messages from another cluster are rejected with a r
   ]);
   expect(await post({ ...envelope, type: "constructor" })).toEqual([
     400,
-    'unknown type of message: "constructor"',
+    'unknown message type: "constructor"',
   ]);
   expect((await post({ ...vote(1), clusterId: "another" }))[0]).toBe(409);
   expect((await post({ ...vote(1), standing: { lastTerm: 1, received: "x".repeat(17 << 20) } }))[0]).toBe(
