@@ -1,4 +1,6 @@
-/** The program of the package that `npm pack` makes: both commands, by the name that one has typed. */
+/**
+ * Entry point of the npm package. Runs the kubectl plugin or `porpoise`, depending on the executable's name.
+ */
 import { basename } from "node:path";
 
 const name = basename(process.argv[1] ?? "");

@@ -1,4 +1,4 @@
-/** Makes the page's files of its sources, for the plugin's bundle and for a checkout. */
+/** Bundles the console's web page, either into the plugin or at run time in a checkout. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "esbuild";
@@ -20,7 +20,7 @@ export async function bundledPage(): Promise<PageFiles> {
   };
 }
 
-/** For esbuild's `define`: the page becomes a part of the program. */
+/** Returns the esbuild `define` option that embeds the page in the executable. */
 export const pageDefinition = async (): Promise<Readonly<Record<string, string>>> => ({
   PORPOISE_CONSOLE_PAGE: JSON.stringify(JSON.stringify(await bundledPage())),
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { optionLines, specChange } from "./change";
 
-test("what nobody touched is not in it", () => {
+test("the spec patch omits fields that the user did not change", () => {
   expect(specChange({})).toBeUndefined();
   expect(specChange({ instances: "5", memory: "" })).toEqual({ instances: 5 });
   expect(specChange({ storage: "20Gi", memory: "4Gi" })).toEqual({
@@ -10,7 +10,7 @@ test("what nobody touched is not in it", () => {
   });
 });
 
-test("options are compared line by line: one that is gone is taken out", () => {
+test("the spec patch sets changed MySQL options and removes deleted ones", () => {
   const configBefore = optionLines({ max_connections: 500, sql_mode: "ANSI", event_scheduler: false });
   expect(configBefore).toBe("max_connections = 500\nsql_mode = ANSI\nevent_scheduler = false");
   const config = "max_connections=800\n\n  event_scheduler = true\nsort_buffer_size = 2M";
@@ -20,7 +20,7 @@ test("options are compared line by line: one that is gone is taken out", () => {
   expect(specChange({ configBefore, config: `${configBefore}\n` })).toBeUndefined();
 });
 
-test("what is no change is refused by its field", () => {
+test("an invalid form field is rejected with its value", () => {
   expect(() => specChange({ instances: "many" })).toThrow('instances is a number; got "many"');
   expect(() => specChange({ config: "max_connections" })).toThrow("name = value; got max_connections");
 });

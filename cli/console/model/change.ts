@@ -1,4 +1,4 @@
-/** From the fields of the form to a change of the spec: what nobody touched is not in it. Pure. */
+/** Turns the fields of the edit form into a spec patch that contains only what the user changed. */
 import type { OptionValue } from "../../../api/kinds/mysqlcluster";
 import { misused } from "../../plugin/frame/failure";
 import { typed } from "../../plugin/options/typed";
@@ -11,7 +11,7 @@ export const optionLines = (config: Options = {}): string =>
     .map(([name, value]) => `${name} = ${value}`)
     .join("\n");
 
-/** @throws Failure that names the line */
+/** @throws Failure that quotes the invalid line */
 export function readOptions(text: string): ReadonlyMap<string, string> {
   const lines = text.split("\n").filter((line) => line.trim() !== "");
   return new Map(
@@ -24,7 +24,7 @@ export function readOptions(text: string): ReadonlyMap<string, string> {
   );
 }
 
-/** A merge patch of spec.config: null takes an option out. */
+/** Builds a merge patch for spec.config, in which null removes an option. */
 function optionChange(before: string, after: string): object | undefined {
   const [old, next] = [readOptions(before), readOptions(after)];
   const gone = [...old.keys()].filter((name) => !next.has(name)).map((name) => [name, null] as const);
@@ -33,7 +33,10 @@ function optionChange(before: string, after: string): object | undefined {
   return all.length === 0 ? undefined : Object.fromEntries(all);
 }
 
-/** @returns a merge patch of the spec; undefined = nothing changes. @throws Failure about a field */
+/**
+ * @returns a merge patch for the spec, or undefined if nothing changed
+ * @throws Failure if a field is invalid
+ */
 export function specChange(fields: Fields): object | undefined {
   const { instances, storage, memory, cpu, config, configBefore = "" } = fields;
   if (instances !== undefined && !/^[1-9]\d*$/.test(instances))
@@ -43,7 +46,7 @@ export function specChange(fields: Fields): object | undefined {
     storage: written({ size: storage }),
     resources: written({
       requests: written({ cpu, memory }),
-      // Equal to the request: MySQL's memory is not to be taken away.
+      // The limit equals the request, so that all of MySQL's memory is guaranteed.
       limits: written({ memory }),
     }),
     config: config === undefined ? undefined : optionChange(configBefore, config),

@@ -1,8 +1,8 @@
-/** From samples to a line in a box. Pure. */
+/** Geometry of the console's line charts. */
 
 export interface Sample {
   readonly atMs: number;
-  /** undefined = not known then: the line has a gap. */
+  /** An undefined value leaves a gap in the line. */
   readonly value: number | undefined;
 }
 
@@ -11,11 +11,11 @@ export interface Box {
   readonly height: number;
   readonly fromMs: number;
   readonly toMs: number;
-  /** The value at the upper edge; 0 is the lower one. */
+  /** The value at the top edge. The bottom edge is always 0. */
   readonly top: number;
 }
 
-/** The `d` of an SVG path; one sample alone is a dot. */
+/** Returns the `d` attribute of an SVG path. A single sample is drawn as a dot. */
 export function lineThrough(samples: readonly Sample[], box: Box): string {
   let isDrawing = false;
   const parts = samples.map(({ atMs, value }) => {
@@ -33,7 +33,7 @@ export function lineThrough(samples: readonly Sample[], box: Box): string {
   return line.lastIndexOf("M") === 0 && !line.includes("L") ? `${line}h0.1` : line;
 }
 
-/** The next of 1, 2, 5, 10 … that no value exceeds: the scale changes seldom, and its label is short. */
+/** Rounds the largest value up to 1, 2, 5, 10 and so on, so that the scale is stable and its label short. */
 export function topFor(values: readonly number[], least: number): number {
   const most = Math.max(least, ...values);
   const power = 10 ** Math.floor(Math.log10(most));

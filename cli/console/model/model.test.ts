@@ -1,4 +1,4 @@
-/** From the facts about a cluster to what the page shows of them. */
+/** Tests the view models that the console derives from a cluster's resources. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
@@ -19,8 +19,8 @@ const [whole, trouble, bare] = ["whole.yaml", "trouble.yaml", "bare.yaml"].map(f
   ClusterFacts,
 ];
 
-describe("one time line", () => {
-  test("has what is planned before what was, and each failover once", () =>
+describe("timeline", () => {
+  test("lists scheduled entries first and each failover only once", () =>
     expect(happeningsOf(whole).map(({ sort, title }) => `${sort}: ${title}`)).toEqual([
       "plan: Certificate ends",
       "plan: Next backup",
@@ -29,7 +29,7 @@ describe("one time line", () => {
       "failover: shop-0 → shop-1",
     ]));
 
-  test("has what is under way, and what waits", () => {
+  test("includes running actions and pending changes", () => {
     const all = happeningsOf(trouble);
     expect(all.filter(({ tone }) => tone === "busy").map(({ title }) => title)).toEqual([
       "Backup running",
@@ -39,7 +39,7 @@ describe("one time line", () => {
     expect(all.find(({ title }) => title === "Not done yet")?.detail).toContain("waits for shop-2");
   });
 
-  test("folds good backups in a row", () => {
+  test("collapses consecutive successful backups", () => {
     const entry = (sort: "backup" | "event", tone: "plain" | "bad", atMs: number) => ({
       ...{ key: String(atMs), sort, tone, atMs, title: `${sort} ${atMs}` },
     });
@@ -55,11 +55,11 @@ describe("one time line", () => {
     ]);
   });
 
-  test("of a cluster that nobody has looked at is no error", () => expect(happeningsOf(bare)).toBeDefined());
+  test("can be built for a cluster without a status", () => expect(happeningsOf(bare)).toBeDefined());
 });
 
-describe("what can be restored", () => {
-  test("is a range, with the backups on it", () => {
+describe("recovery window", () => {
+  test("includes the backups and clamps a time to the archived range", () => {
     const range = rangeOf(whole)!;
     expect(range.backups.map(({ name }) => name)).toEqual(["nightly-20261121"]);
     expect(range.startMs).toBe(Date.parse("2026-11-14T02:30:58Z"));
@@ -71,28 +71,28 @@ describe("what can be restored", () => {
     ]);
   });
 
-  test("without an archive is the nearest backup", () => {
+  test("selects the nearest backup if there is no binary log archive", () => {
     const { backup: _, ...status } = whole.cluster.status!;
     const range = rangeOf({ ...whole, cluster: { ...whole.cluster, status } })!;
     expect(range.reach).toBeUndefined();
     expect(reachable(range, nowMs)).toBe(Date.parse("2026-11-21T02:31:10Z"));
   });
 
-  test("is nothing while there is no backup", () => expect(rangeOf(bare)).toBeUndefined());
+  test("is undefined if there is no backup", () => expect(rangeOf(bare)).toBeUndefined());
 });
 
-describe("writes a second", () => {
+describe("live metrics", () => {
   const look = (second: number, commits?: number, role = "primary"): Live => ({
     atMs: second * 1_000,
     members: [{ name: "shop-0", role, commits }],
   });
 
-  test("are the difference between two looks", () => {
+  test("the commit rate is the difference between consecutive polls", () => {
     const looks = [look(0, 100), look(2, 300), look(4), look(6, 500), look(8, 400)];
     expect(writesOf(looks).map(({ value }) => value)).toEqual([100, undefined, undefined, 0]);
   });
 
-  test("a commit's latency is what has been waited since the last look; none without a commit", () => {
+  test("the commit latency is the mean wait since the previous poll, or unknown without commits", () => {
     const waited = (second: number, count: number, seconds: number, name = "shop-0"): Live => ({
       atMs: second * 1_000,
       members: [{ name, role: "primary", waits: { count, seconds } }],
@@ -102,6 +102,6 @@ describe("writes a second", () => {
     expect(latencyOf([look(0), look(2)]).map(({ value }) => value)).toEqual([undefined]);
   });
 
-  test("old looks are forgotten", () =>
+  test("the history drops old polls", () =>
     expect([0, 2, 400].reduce<readonly Live[]>((all, at) => remember(all, look(at)), [])).toHaveLength(1));
 });

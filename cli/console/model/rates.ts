@@ -1,11 +1,10 @@
-/** What happens a second, of counts that were read one after the other. Pure. */
+/** Derives rates from the counters of consecutive polls. */
 import type { Sample } from "./curve";
 import type { Live, LiveMember } from "./wire";
 
-/** For how long the page remembers. */
 export const REMEMBERED_MS = 5 * 60_000;
 
-/** With the next look, without what is too old. */
+/** Appends a poll to the history and drops those that are too old. */
 export const remember = (looks: readonly Live[], next: Live): readonly Live[] => [
   ...looks.filter(({ atMs }) => next.atMs - atMs < REMEMBERED_MS && atMs < next.atMs),
   next,
@@ -15,7 +14,9 @@ const primaryIn = ({ members }: Live): LiveMember | undefined =>
   members.find(({ role }) => role === "primary");
 const commitsOf = (look: Live): number | undefined => primaryIn(look)?.commits;
 
-/** Commits a second on the primary, whoever that is: a new one goes on where the former was. */
+/**
+ * Returns commits per second on the primary. The counter is GTID-based, so it survives a change of primary.
+ */
 export function writesOf(looks: readonly Live[]): Sample[] {
   return looks.slice(1).map((look, at) => {
     const before = looks[at] ?? look;
@@ -26,7 +27,10 @@ export function writesOf(looks: readonly Live[]): Sample[] {
   });
 }
 
-/** How long a commit has waited for its acknowledgement between two looks, ms; none without a commit. */
+/**
+ * Returns the mean wait for a replica's acknowledgement per poll interval, in ms. Intervals without commits
+ * have no value.
+ */
 export function latencyOf(looks: readonly Live[]): Sample[] {
   return looks.slice(1).map((look, at) => {
     const [now, then] = [primaryIn(look), primaryIn(looks[at] ?? look)];
@@ -52,6 +56,6 @@ export const samplesOf = (
     return { atMs, value: member && read(member) };
   });
 
-/** 0 to 1. */
+/** Returns the used fraction of the member's volume, from 0 to 1. */
 export const fullness = ({ disk }: LiveMember): number | undefined =>
   disk && disk.totalBytes > 0 ? 1 - disk.freeBytes / disk.totalBytes : undefined;

@@ -17,4 +17,4 @@ test.each([
   ],
   [`MySQLBackup.porpoise.dev "b" is invalid: spec.cluster: Required value`, "spec.cluster: Required value"],
   ['mysqlclusters.porpoise.dev "shop" already exists', 'mysqlclusters.porpoise.dev "shop" already exists'],
-])("%s", (reason, said) => expect(plainly(reason)).toBe(said));
+])("simplifies the API server error: %s", (reason, said) => expect(plainly(reason)).toBe(said));

@@ -1,16 +1,19 @@
-/** A refusal of the API server in the words that are about the person's own fields. Pure. */
+/** Reduces an API server error to the parts that concern the user's input. */
 
-/** Admission's own words, without who passed them on. */
 const PASSED_ON = /^admission webhook "[^"]*" denied the request: /;
 const INVALID = /^\S+ ".*?" is invalid: /;
-/** Between two causes in one sentence. */
 const NEXT =
   /, (?=(?:<nil>|(?:spec|metadata)[\w.[\]"-]*): (?:Invalid value|Required value|Unsupported value|Forbidden|Too many|Too long|Duplicate value))/;
-/** "spec.instances: Invalid value: 0: …"; a rule about the whole object names the field itself. */
+/**
+ * Matches "spec.instances: Invalid value: 0: …". An object-level rule has the path <nil> and names the field
+ * in its message.
+ */
 const CAUSE =
   /^(<nil>|[\w.[\]"-]+): (?:Invalid value: (?:"(?:[^"\\]|\\.)*"|\S+)|Required value|Unsupported value|Forbidden): (.*)$/s;
 
-/** Says who can end it where a right is missing; a quota, which is a 403 as well, has its own words. */
+/**
+ * Appends advice to an RBAC error. Other 403 responses, such as an exceeded quota, are returned unchanged.
+ */
 export const withRemedy = (said: string): string =>
   / is forbidden: User ".*" cannot /.test(said)
     ? `${said}. Whoever gives rights in Kubernetes can end that.`
@@ -28,7 +31,7 @@ export function plainly(reason: string): string {
     const isOwn = field === "<nil>" || said.startsWith(`${field}: `);
     return { isOwn, text: isOwn || field === "" ? said : `${field}: ${said}` };
   });
-  // Porpoise's own rules say what to do; what Kubernetes says besides is about the same field.
+  // Porpoise's rules include a remedy, so they replace the Kubernetes messages about the same field.
   const own = each.filter(({ isOwn }) => isOwn);
   const fieldOf = (text: string): string => text.split(": ")[0] ?? "";
   const others = each.filter(

@@ -1,26 +1,28 @@
-/** The moments that a restore can reach, as a bar. Pure. */
+/** Models the recovery window bar, which shows the points in time that can be restored. */
 import { isOfAll } from "../../../api/kinds/mysqlbackup";
 import type { ClusterFacts } from "./wire";
 
 export interface Tick {
   readonly name: string;
   readonly atMs: number;
-  /** 0 to 1, from the bar's beginning. */
+  /** Position on the bar, from 0 to 1. */
   readonly at: number;
   readonly size?: string;
 }
 
 export interface Range {
-  /** Ends of the bar. */
+  /** The times at the two ends of the bar. */
   readonly startMs: number;
   readonly endMs: number;
-  /** What can be reached, within it; absent = only the backups themselves. */
+  /**
+   * The range available for point-in-time recovery. If absent, only the backups themselves can be restored.
+   */
   readonly reach?: { readonly fromMs: number; readonly toMs: number };
   /** Oldest first. */
   readonly backups: readonly Tick[];
 }
 
-/** undefined = there is nothing to restore, or nobody may see it. */
+/** Returns undefined if there is nothing to restore, or nothing that the user is permitted to see. */
 export function rangeOf({ cluster, backups, nowMs }: ClusterFacts): Range | undefined {
   const { restorableFrom, restorableTo } = cluster.status?.backup ?? {};
   const [fromMs, toMs] = [Date.parse(restorableFrom ?? ""), Date.parse(restorableTo ?? "")];
@@ -41,7 +43,6 @@ export function rangeOf({ cluster, backups, nowMs }: ClusterFacts): Range | unde
   };
 }
 
-/** The nearest moment that can be reached. */
 export function reachable({ reach, backups }: Range, wantedMs: number): number {
   const between = reach && Math.min(Math.max(wantedMs, reach.fromMs), reach.toMs);
   const distance = (ms: number): number => Math.abs(ms - wantedMs);

@@ -1,4 +1,4 @@
-/** Failovers, operations, restores, backups, events, and what is planned, in one row. Pure. */
+/** Merges failovers, operations, restores, backups, events and scheduled actions into one timeline. */
 import type { ApiObject } from "../../../api/kinds/object";
 import { listed } from "../../plugin/status/listed";
 import type { ToldEvent } from "../../../kube/events";
@@ -11,18 +11,18 @@ export interface Happening {
   readonly key: string;
   readonly sort: Sort;
   readonly atMs: number;
-  /** In the place of its time: it waits for something else. */
+  /** A label shown instead of the time, for an entry that has no fixed time. */
   readonly when?: string;
   readonly tone: "good" | "bad" | "busy" | "plain";
   readonly title: string;
   readonly detail?: string;
-  /** Of how many this is the last one. */
+  /** The number of entries that were collapsed into this one. */
   readonly count?: number;
-  /** Of an act: there one can follow it. */
+  /** The operation, backup or restore whose progress page this entry links to. */
   readonly act?: { readonly kind: string; readonly name: string };
 }
 
-/** Good backups in a row are one entry: one looks for what else has happened. */
+/** Collapses consecutive successful backups into one entry, so that they do not hide other activity. */
 export function folded(all: readonly Happening[]): Happening[] {
   const isGood = ({ sort, tone }: Happening): boolean => sort === "backup" && tone === "plain";
   return all.reduce<Happening[]>((before, one) => {
@@ -37,7 +37,7 @@ export function folded(all: readonly Happening[]): Happening[] {
   }, []);
 }
 
-/** The latest first; what is planned before all. */
+/** Returns the entries in reverse chronological order, which puts scheduled actions first. */
 export function happeningsOf(facts: ClusterFacts): Happening[] {
   return [
     ...plans(facts),
@@ -97,7 +97,7 @@ function failover({ cluster }: ClusterFacts): Happening[] {
   ];
 }
 
-/** The last failover has its own line. */
+/** The last failover has its own entry, so a failover event this close to it is omitted. */
 const SAME_MS = 30_000;
 
 function events({ events: seen, cluster }: ClusterFacts): Happening[] {

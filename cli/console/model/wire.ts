@@ -1,33 +1,31 @@
-/** What the console's server and its page tell each other. */
+/** Types exchanged between the console's server and its page. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { Statements } from "../../../api/wire/statements";
 import type { Facts, Seen } from "../../plugin/status/facts";
 
 export interface Overview {
   readonly nowMs: number;
-  /** The only one that is shown; absent = all. */
+  /** The namespace shown. If absent, all namespaces are shown. */
   readonly namespace?: string;
-  /** Where a new cluster goes, if nobody says otherwise. */
+  /** The default namespace for a new cluster. */
   readonly home: string;
-  /** Why not all namespaces are shown. */
+  /** Explains why only one namespace is shown. */
   readonly narrowed?: string;
   readonly clusters: Seen<MySQLCluster>;
 }
 
-/** Which Kubernetes the person works on. */
 export interface Surroundings {
   readonly context: string;
 }
 
 export type ClusterFacts = Facts;
 
-/** A member at this moment. */
 export interface LiveMember {
   readonly name: string;
   readonly role?: string;
-  /** Transactions it has executed, ever. */
+  /** The total number of transactions that the member has executed. */
   readonly commits?: number;
-  /** Waits for a replica's acknowledgement since mysqld was started, and their time together. */
+  /** The number and total duration of waits for a replica's acknowledgement since mysqld started. */
   readonly waits?: { readonly count: number; readonly seconds: number };
   readonly lagMs?: number;
   readonly disk?: { readonly freeBytes: number; readonly totalBytes: number };
@@ -36,23 +34,23 @@ export interface LiveMember {
 export interface Live {
   readonly atMs: number;
   readonly members: readonly LiveMember[];
-  /** Why some of it comes from the cluster's status, or not at all. */
+  /** Explains why some metrics are missing or were taken from the cluster status. */
   readonly narrowed?: string;
 }
 
-/** What cost most on the primary. */
+/** The most expensive queries on the primary. */
 export interface Dearest extends Statements {
   readonly nowMs: number;
 }
 
-/** Any request that was not carried out. */
+/** The response to any failed request. `refused` is the error message. */
 export interface Refused {
   readonly refused: string;
-  /** Whether another right would help. */
+  /** True if the request failed because of a missing permission. */
   readonly forbidden: boolean;
 }
 
-/** By name, as the browser asks for them. */
+/** The page's static files, keyed by request path. */
 export type PageFiles = Readonly<
   Record<string, { readonly type: string; readonly text: string } | undefined>
 >;

@@ -1,39 +1,37 @@
-/** What a person wants done, as a form has it, and what Porpoise says to it. */
+/** Requests and responses of the console's forms. */
 
 export const TASKS = [
   ...["create", "change", "switchover", "backup", "restore"],
-  // Of what is under way.
+  // These apply to an operation or restore that is in progress.
   ...["cancel", "accept", "revert"],
 ] as const;
 
 export interface Wish {
   readonly task: string;
   readonly namespace: string;
-  /** Of the cluster, or of the act that it is about. */
+  /** The name of the cluster, operation or restore. */
   readonly name: string;
-  /** Those that were filled in, or changed. */
+  /** The fields that the user filled in or changed. */
   readonly fields: Readonly<Record<string, string>>;
 }
 
-/** Nothing is done yet. */
 export interface Trial {
-  /** What the form still lacks: there is nothing to try. */
+  /** Describes missing input. If set, no dry run was performed. */
   readonly lacks?: string;
   readonly yaml: string;
-  /** Admission's lines: plan and advice. */
+  /** Admission warnings: the change plan and advice. */
   readonly says: readonly string[];
-  /** Why it cannot be done. */
+  /** The reason why the request was rejected. */
   readonly refused?: string;
 }
 
-/** The object that was made or changed. */
+/** The object that was created or changed. */
 export interface Done {
   readonly kind: string;
   readonly namespace: string;
   readonly name: string;
 }
 
-/** How far it is. */
 export interface ActTold {
   readonly nowMs: number;
   readonly kind: string;
@@ -44,6 +42,6 @@ export interface ActTold {
   readonly detail?: string;
   readonly end?: { readonly isGood: boolean; readonly result: string };
   readonly yaml: string;
-  /** What one may do about it now. */
+  /** The follow-up actions that are currently available. */
   readonly can: readonly ("cancel" | "accept" | "revert")[];
 }

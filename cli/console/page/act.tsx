@@ -1,4 +1,4 @@
-/** Something under way: how far it is, and what one may do about it. */
+/** Shows the progress of an action and the buttons to cancel, accept or revert it. */
 import type { JSX } from "preact";
 import { age } from "../../plugin/frame/times";
 import type { ActTold } from "../model/wish";

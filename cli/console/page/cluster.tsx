@@ -1,4 +1,4 @@
-/** One cluster. */
+/** The details page of one cluster. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { age } from "../../plugin/frame/times";
@@ -59,7 +59,7 @@ function Phase({ facts: { cluster } }: { readonly facts: ClusterFacts }): JSX.El
   );
 }
 
-/** A cluster may have hundreds of backups: they are read anew each time. */
+/** Each poll lists all of the cluster's backups, and there can be hundreds. */
 const LOOK_MS = 5_000;
 
 const TASKS = { change: "Change", switchover: "Switch over", backup: "Back up", restore: "Restore" };

@@ -1,4 +1,4 @@
-/** All clusters at a glance. */
+/** The start page, which lists all clusters. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
@@ -12,7 +12,7 @@ import { clusterLink, linkTo } from "./routes";
 import { useLook } from "./server";
 
 const [OFTEN_MS, SELDOM_MS] = [3_000, 30_000];
-/** More are megabytes for the API server, each time. */
+/** With more clusters than this, each poll reads megabytes from the API server. */
 const MANY = 200;
 
 export function Clusters(): JSX.Element {

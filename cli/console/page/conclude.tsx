@@ -1,4 +1,6 @@
-/** What ends an act that is under way: tried first, as all else. */
+/**
+ * Forms that cancel an operation, or accept or revert a restore. Like all forms, they start with a dry run.
+ */
 import type { JSX } from "preact";
 import { linkTo, type Route } from "./routes";
 import { TaskPage } from "./task";

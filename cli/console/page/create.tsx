@@ -1,4 +1,4 @@
-/** A new cluster: the plugin's own questions. */
+/** The form for a new cluster. It has the same fields as the prompts of `kubectl porpoise create`. */
 import type { JSX } from "preact";
 import { QUESTIONS, type Question } from "../../plugin/create/cluster";
 import type { Overview } from "../model/wire";

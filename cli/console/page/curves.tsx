@@ -1,4 +1,4 @@
-/** What happens now, as lines that grow while one looks. */
+/** Charts of the live metrics that are collected while the page is open. */
 import type { JSX } from "preact";
 import { span } from "../../plugin/frame/times";
 import { lineThrough, topFor, type Sample } from "../model/curve";
@@ -16,7 +16,7 @@ interface Line {
 interface Curve {
   readonly title: string;
   readonly lines: readonly Line[];
-  /** The scale goes up to it at least. */
+  /** The smallest value that the top of the axis can have. */
   readonly least: number;
   readonly told: (value: number) => string;
 }
@@ -65,7 +65,7 @@ function Chart({ title, lines, least, told }: Curve): JSX.Element {
   const latest = lines.flatMap(({ samples }) => samples.at(-1)?.value ?? []);
   const times = all.map(({ atMs }) => atMs);
   const toMs = Math.max(...times);
-  // One who has just come sees his first minute as wide as the box.
+  // The time axis starts at one minute and grows with the history.
   const spanMs = Math.min(REMEMBERED_MS, Math.max(60_000, toMs - Math.min(...times)));
   const box = { ...{ width: WIDTH, height: HEIGHT, toMs }, fromMs: toMs - spanMs, top: topFor(known, least) };
   const now = latest.length === 0 ? "not known" : told(Math.max(...latest));

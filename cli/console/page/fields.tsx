@@ -1,4 +1,4 @@
-/** What one fills in. */
+/** Form controls. */
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";
 
@@ -47,7 +47,7 @@ export interface Choice {
   readonly hint?: string;
 }
 
-/** The first is chosen until one says otherwise. */
+/** The first choice is selected by default. */
 export function Choose({
   fields,
   set,

@@ -1,4 +1,4 @@
-/** The forms about a cluster that there is. */
+/** Forms that act on an existing cluster. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { withDefaults } from "../../../api/kinds/mysqlcluster";
@@ -25,7 +25,9 @@ const FORMS: Readonly<Record<string, (about: About) => JSX.Element>> = {
 
 export const isForm = (task: string): boolean => task in FORMS;
 
-/** The form keeps what the cluster was when it was opened: nothing moves under the person's hands. */
+/**
+ * Keeps the cluster as it was when the form was opened, so that values do not change while the user types.
+ */
 export function Form({ route }: { readonly route: Route }): JSX.Element {
   const { namespace, name, task } = route;
   const { told, why } = useLook<ClusterFacts>(`cluster?${query({ namespace, name })}`, 60_000);

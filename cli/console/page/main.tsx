@@ -1,4 +1,4 @@
-/** The console's page. */
+/** Entry point of the console's web page. */
 import { render, type JSX } from "preact";
 import type { Surroundings } from "../model/wire";
 import { Act } from "./act";
@@ -31,7 +31,7 @@ function App(): JSX.Element {
   );
 }
 
-/** Production or not: it is the same page. */
+/** Shows the kubeconfig context, because nothing else distinguishes production from a test environment. */
 function Context(): JSX.Element {
   const { told } = useLook<Surroundings>("surroundings", 600_000);
   return <p class="dim">{told?.context}</p>;

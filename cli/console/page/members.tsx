@@ -1,4 +1,4 @@
-/** A cluster as a picture: who writes, who follows, how far behind. */
+/** Draws the replication topology: the primary, its replicas and their lag. */
 import type { JSX } from "preact";
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/kinds/mysqlcluster";
 import { age } from "../../plugin/frame/times";
@@ -17,7 +17,7 @@ interface Seen {
 export function Members({ cluster, live, nowMs }: Seen): JSX.Element {
   const { members = [] } = cluster.status ?? {};
   const now = (name: string) => live?.members.find((one) => one.name === name);
-  // The agents know of a change some seconds before the status does.
+  // The agents report a role change a few seconds before the cluster status does.
   const roleOf = ({ name, role }: Member): string => now(name)?.role ?? role;
   if (members.length === 0) return <p class="quiet">No member has been seen yet.</p>;
   const primary = members.find((one) => roleOf(one) === "primary");

@@ -1,4 +1,4 @@
-/** Small things that several pages show. */
+/** Small components shared by several pages. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { moment } from "../../plugin/frame/times";
@@ -6,7 +6,7 @@ import type { Refusal } from "./server";
 
 export type Tone = "good" | "bad" | "busy" | "plain";
 
-/** A new page is read from its beginning, by eyes and by ears. */
+/** Takes the focus on navigation, so that keyboard and screen reader users start at the top of the page. */
 export function Main({
   children,
   class: sort,
@@ -69,11 +69,10 @@ export const Waiting = (): JSX.Element => (
   </p>
 );
 
-/** A time for people, its exact text behind it. */
+/** Shows a readable time, with the exact timestamp in the `datetime` attribute. */
 export const Time = ({ at, nowMs }: { readonly at: string | undefined; readonly nowMs: number }) => (
   <time dateTime={at}>{moment(at, nowMs) ?? "not known"}</time>
 );
 
-/** In the person's own time zone. */
 export const localTime = (ms: number, options: Intl.DateTimeFormatOptions = {}): string =>
   new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short", ...options }).format(ms);

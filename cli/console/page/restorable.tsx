@@ -1,4 +1,4 @@
-/** The moments that can be restored, as a bar on which one picks a point. */
+/** Shows the recovery window as a slider on which the user selects a point in time. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { span } from "../../plugin/frame/times";

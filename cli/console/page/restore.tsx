@@ -1,4 +1,4 @@
-/** The form for a restore: which data, and to where. */
+/** The restore form, which selects the source and the destination. */
 import type { JSX } from "preact";
 import { listed } from "../../plugin/status/listed";
 import { rangeOf, type Range } from "../model/restorable";
@@ -9,7 +9,7 @@ import { localTime } from "./parts";
 import { clusterLink, type Route } from "./routes";
 import { TaskPage, wishFor } from "./task";
 
-/** As a field of type datetime-local has it: the person's own clock. */
+/** Formats a time for a datetime-local input, which uses the browser's time zone. */
 function onClock(ms: number): string {
   const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000);
   return local.toISOString().slice(0, 19);

@@ -1,12 +1,12 @@
-/** Where one is, as the address says after its `#`. */
+/** Routing based on the URL fragment. */
 import { useEffect, useState } from "preact/hooks";
 
 export interface Route {
-  /** First word: "" = all clusters, "new", "cluster". */
+  /** The first path segment: "new", "cluster", or "" for the cluster list. */
   readonly page: string;
   readonly namespace: string;
   readonly name: string;
-  /** A form, or "act" with its kind and name. */
+  /** The name of a form, or "act" for a progress page, in which case `more` holds the kind and name. */
   readonly task: string;
   readonly more: readonly string[];
   readonly query: URLSearchParams;

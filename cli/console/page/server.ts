@@ -1,4 +1,4 @@
-/** Asks the console's own server, and nobody else. */
+/** The page's HTTP client. It contacts only the console's own server. */
 import { useEffect, useState } from "preact/hooks";
 import type { Refused } from "../model/wire";
 
@@ -27,11 +27,11 @@ export async function ask<T>(path: string, body?: object): Promise<T> {
 
 export interface Asked<T> {
   readonly told?: T;
-  /** Why the last look failed; what was told before stays. */
+  /** The error of the latest poll. The last successful response is kept. */
   readonly why?: Refusal;
 }
 
-/** Asks again and again while the page is looked at. */
+/** Polls an API path while the page is visible. */
 export function useLook<T>(path: string, everyMs: number): Asked<T> {
   const [asked, setAsked] = useState<Asked<T> & { readonly path: string }>({ path });
   useEffect(() => {

@@ -1,4 +1,6 @@
-/** The statements that cost most, when somebody asks for them: each look runs a program in the pod. */
+/**
+ * Shows the most expensive queries. They load only on request, because each load runs a process in the pod.
+ */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";

@@ -1,4 +1,4 @@
-/** A form beside what it would do: its YAML, and Porpoise's own plan, before anything is done. */
+/** Shows a form next to a preview of its effect: the YAML and the change plan from a dry run. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
@@ -8,7 +8,7 @@ import { Main, Notice, Trouble } from "./parts";
 import { linkTo } from "./routes";
 import { ask, type Refusal } from "./server";
 
-/** After the last key. */
+/** The delay between the last keystroke and the dry run. */
 const PAUSE_MS = 350;
 
 export const wishFor =
@@ -18,7 +18,7 @@ export const wishFor =
 interface Tried {
   readonly trial?: Trial;
   readonly why?: Refusal;
-  /** What it is about. */
+  /** The serialised request that this result belongs to. */
   readonly text: string;
 }
 
@@ -43,13 +43,13 @@ function useTrial(wish: Wish): Tried & { readonly isFresh: boolean } {
 
 export interface TaskOf {
   readonly title: string;
-  /** On the button. */
+  /** The label of the submit button. */
   readonly verb: string;
   readonly about: string;
   readonly back: string;
   readonly first?: Fields;
   readonly wish: (fields: Fields) => Wish;
-  /** Where one goes then; absent = to its progress. */
+  /** Returns the link to open after submission. Defaults to the action's progress page. */
   readonly next?: (done: Done) => string;
   readonly children: (filled: Filled) => ComponentChildren;
 }
@@ -149,7 +149,7 @@ function Preview({ trial, why, isFresh }: Omit<Tried, "text"> & { readonly isFre
   );
 }
 
-/** "plan: …", "advice: …"; a line that begins with … goes on with the one before it. */
+/** Lists the "plan: …" and "advice: …" warnings. A line that starts with "…" continues the previous one. */
 export function Says({ lines }: { readonly lines: readonly string[] }): JSX.Element {
   const all = lines.reduce<readonly string[]>(
     (before, line) =>

@@ -1,4 +1,4 @@
-/** What happened, what is under way, and what is planned, the latest first. */
+/** Shows past, running and scheduled activity, newest first. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { span } from "../../plugin/frame/times";

@@ -1,4 +1,4 @@
-/** What the page asks for, by path. */
+/** Handlers for the console's read-only API requests. */
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { Statements } from "../../../api/wire/statements";
@@ -17,12 +17,15 @@ const KIND = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND } as const;
 
 export interface Room {
   readonly connection: Connection;
-  /** Of that connection. */
+  /** Collects the admission warnings that `connection` receives. */
   readonly warnings: Warnings;
-  /** Of -n: nothing else is shown. */
+  /** The namespace given with -n. If set, other namespaces are not listed. */
   readonly only: string | undefined;
   nowMs(): number;
-  /** What cost most on a cluster's primary. @throws Failure */
+  /**
+   * Reads the query statistics of a cluster's primary.
+   * @throws Failure
+   */
   statements(cluster: MySQLCluster): Promise<Statements>;
 }
 
@@ -67,7 +70,7 @@ export async function clusterIn({ connection }: Room, query: URLSearchParams): P
   throw new Failure(`There is no MySQLCluster ${name} in namespace ${namespace}.`, EXIT.absent);
 }
 
-/** Without what is the API server's own business, and may be longer than all the rest. */
+/** The page does not need managedFields, which can be larger than the rest of the object. */
 function shown(found: MySQLCluster): MySQLCluster {
   const { managedFields: _, ...metadata } = found.metadata as MySQLCluster["metadata"] & {
     readonly managedFields?: unknown;
