@@ -21,6 +21,6 @@ test("the spec patch sets changed MySQL options and removes deleted ones", () =>
 });
 
 test("an invalid form field is rejected with its value", () => {
-  expect(() => specChange({ instances: "many" })).toThrow('instances is a number; got "many"');
+  expect(() => specChange({ instances: "many" })).toThrow('Instances must be a positive integer; got "many"');
   expect(() => specChange({ config: "max_connections" })).toThrow("name = value; got max_connections");
 });

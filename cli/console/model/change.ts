@@ -18,7 +18,7 @@ export function readOptions(text: string): ReadonlyMap<string, string> {
     lines.map((line) => {
       const [, name, value] = /^\s*([\w.-]+)\s*=\s*(.*?)\s*$/.exec(line) ?? [];
       if (name === undefined || value === undefined || value === "")
-        throw misused(`Write an option as name = value; got ${line.trim()}`);
+        throw misused(`Each MySQL option must have the form name = value; got ${line.trim()}`);
       return [name, value];
     }),
   );
@@ -40,7 +40,7 @@ function optionChange(before: string, after: string): object | undefined {
 export function specChange(fields: Fields): object | undefined {
   const { instances, storage, memory, cpu, config, configBefore = "" } = fields;
   if (instances !== undefined && !/^[1-9]\d*$/.test(instances))
-    throw misused(`instances is a number; got ${JSON.stringify(instances)}`);
+    throw misused(`Instances must be a positive integer; got ${JSON.stringify(instances)}`);
   return written({
     instances: instances && Number(instances),
     storage: written({ size: storage }),

@@ -22,7 +22,7 @@ const [whole, trouble, bare] = ["whole.yaml", "trouble.yaml", "bare.yaml"].map(f
 describe("timeline", () => {
   test("lists scheduled entries first and each failover only once", () =>
     expect(happeningsOf(whole).map(({ sort, title }) => `${sort}: ${title}`)).toEqual([
-      "plan: Certificate ends",
+      "plan: Certificate expires",
       "plan: Next backup",
       "backup: Backup succeeded",
       "event: MemberJoined",
@@ -36,7 +36,7 @@ describe("timeline", () => {
       "Restart running",
       "Restore awaiting conclusion",
     ]);
-    expect(all.find(({ title }) => title === "Not done yet")?.detail).toContain("waits for shop-2");
+    expect(all.find(({ title }) => title === "Pending change")?.detail).toContain("waits for shop-2");
   });
 
   test("collapses consecutive successful backups", () => {

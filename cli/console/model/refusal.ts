@@ -16,7 +16,7 @@ const CAUSE =
  */
 export const withRemedy = (said: string): string =>
   / is forbidden: User ".*" cannot /.test(said)
-    ? `${said}. Whoever gives rights in Kubernetes can end that.`
+    ? `${said}. Ask your Kubernetes administrator for this permission.`
     : said;
 
 export function plainly(reason: string): string {

@@ -91,8 +91,8 @@ function failover({ cluster }: ClusterFacts): Happening[] {
   return [
     {
       ...{ key: "failover", sort: "failover", atMs: Date.parse(last.at), tone: isPlanned ? "plain" : "bad" },
-      title: `${last.from ?? "nobody"} → ${last.to ?? "nobody"}`,
-      detail: [last.reason, last.outage && `no writes for ${last.outage}`].filter(Boolean).join(", "),
+      title: `${last.from ?? "no primary"} → ${last.to ?? "no primary"}`,
+      detail: [last.reason, last.outage && `write downtime ${last.outage}`].filter(Boolean).join(", "),
     },
   ];
 }
@@ -121,13 +121,13 @@ function plans({ cluster, schedules, nowMs }: ClusterFacts): Happening[] {
   const { tls, pending = [] } = cluster.status ?? {};
   const isOver = Date.parse(tls?.notAfter ?? "") < nowMs;
   return [
-    plan("certificate", tls?.notAfter, isOver ? "Certificate ended" : "Certificate ends", tls?.issuer),
+    plan("certificate", tls?.notAfter, isOver ? "Certificate expired" : "Certificate expires", tls?.issuer),
     ...listed(schedules).map(({ metadata: { name }, status }) =>
       plan(name, status?.nextRun, "Next backup", name),
     ),
     ...pending.map((what, at) => ({
-      ...plan(`pending-${at}`, undefined, "Not done yet", what),
-      ...{ atMs: nowMs + 1, when: "waits" },
+      ...plan(`pending-${at}`, undefined, "Pending change", what),
+      ...{ atMs: nowMs + 1, when: "pending" },
     })),
   ];
 }

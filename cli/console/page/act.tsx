@@ -14,7 +14,7 @@ export function Act({ route }: { readonly route: Route }): JSX.Element {
   const cluster = told?.cluster ?? route.name;
   return (
     <Main class="act">
-      <nav class="crumbs" aria-label="Path">
+      <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/">Clusters</a>
         <a href={linkTo("cluster", namespace, cluster)}>{cluster}</a>
       </nav>
@@ -34,11 +34,11 @@ function Progress({ told, namespace }: { readonly told: ActTold; readonly namesp
       <div class="progress" role="status">
         <p class="phase">
           <Dot tone={tone} />
-          <strong>{end ? (end.isGood ? "Done" : "Failed") : "Under way"}</strong>
-          <span class="dim">begun {age(since, nowMs) ?? "?"} ago</span>
+          <strong>{end ? (end.isGood ? "Done" : "Failed") : "In progress"}</strong>
+          <span class="dim">started {age(since, nowMs) ?? "?"} ago</span>
         </p>
         <p>{end?.result ?? step}</p>
-        {can.includes("accept") && <p>Look at the data, then accept them or go back.</p>}
+        {can.includes("accept") && <p>Check the restored data, then accept or revert the restore.</p>}
         <p class="detail">{detail}</p>
       </div>
       <div class="tasks">

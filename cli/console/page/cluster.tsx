@@ -28,7 +28,7 @@ export function Cluster({ route }: { readonly route: Route }): JSX.Element {
   }, [live]);
   return (
     <Main>
-      <nav class="crumbs" aria-label="Path">
+      <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/">Clusters</a>
         <span>{namespace}</span>
       </nav>
@@ -48,11 +48,11 @@ function Phase({ facts: { cluster } }: { readonly facts: ClusterFacts }): JSX.El
   return (
     <p class="phase">
       <Dot tone={toneOfPhase(phase)} />
-      {phase ?? "No controller has looked at it"}
-      {ready !== undefined && <span class="dim">{ready} serve</span>}
+      {phase ?? "Not reconciled yet"}
+      {ready !== undefined && <span class="dim">{ready} instances ready</span>}
       {quorum && (
         <span class="dim">
-          {quorum.alive ?? "?"} of {quorum.voters ?? "?"} voters answer
+          {quorum.alive ?? "?"} of {quorum.voters ?? "?"} voters reachable
         </span>
       )}
     </p>
@@ -62,7 +62,7 @@ function Phase({ facts: { cluster } }: { readonly facts: ClusterFacts }): JSX.El
 /** Each poll lists all of the cluster's backups, and there can be hundreds. */
 const LOOK_MS = 5_000;
 
-const TASKS = { change: "Change", switchover: "Switch over", backup: "Back up", restore: "Restore" };
+const TASKS = { change: "Edit", switchover: "Switch over", backup: "Back up", restore: "Restore" };
 
 function Whole({
   facts,
@@ -74,7 +74,7 @@ function Whole({
   const { cluster, nowMs } = facts;
   return (
     <>
-      <nav class="tasks" aria-label="What you can do">
+      <nav class="tasks" aria-label="Actions">
         {Object.entries(TASKS).map(([task, title]) => (
           <a key={task} class="button" href={clusterLink(cluster, task)}>
             {title}
@@ -85,14 +85,14 @@ function Whole({
       <Section title="Members">
         <Members {...{ cluster, nowMs, live: looks.at(-1) }} />
       </Section>
-      <Section title="Now">
+      <Section title="Live metrics">
         <Curves looks={looks} />
       </Section>
       <Statements cluster={cluster} />
-      <Section title="Moments you can restore" aside={archiveText(facts)}>
+      <Section title="Recovery window" aside={archiveText(facts)}>
         <Restorable facts={facts} />
       </Section>
-      <Section title="Time line">
+      <Section title="Timeline">
         <TimeLine facts={facts} />
       </Section>
       <Details facts={facts} />
@@ -103,14 +103,14 @@ function Whole({
 
 const archiveText = ({ cluster }: ClusterFacts): string | undefined => {
   const lag = cluster.status?.backup?.archiveLag;
-  return lag === undefined ? undefined : `archive ${lag} behind`;
+  return lag === undefined ? undefined : `archive lag ${lag}`;
 };
 
 function Waits({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }): JSX.Element | null {
   const waits = waitsOf(cluster);
   if (waits.length === 0) return null;
   return (
-    <Section title="Not as it should be">
+    <Section title="Problems">
       <ul class="waits-list">
         {waits.map(({ about, reason, message, since, endedBy }) => (
           <li key={about}>
@@ -118,7 +118,7 @@ function Waits({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }):
               <strong>{reason}</strong> {message}
             </p>
             <p class="dim">
-              {about}, for {age(since, nowMs) ?? "an unknown time"}. Who can end it: {endedBy}.
+              {about}, for {age(since, nowMs) ?? "an unknown time"}. Action: {endedBy}.
             </p>
           </li>
         ))}
@@ -130,14 +130,14 @@ function Waits({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }):
 function Details({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }): JSX.Element {
   const { endpoints, commits, version, image, tls, secrets } = cluster.status ?? {};
   const rows: readonly (readonly [string, string | JSX.Element | undefined])[] = [
-    ["Writes", endpoints?.primary],
+    ["Primary endpoint", endpoints?.primary],
     ...(commits === undefined ? [] : [["Commits", commits] as const]),
     ...followsRows(cluster.status ?? {}),
-    ["Reads", endpoints?.replicas],
+    ["Replica endpoint", endpoints?.replicas],
     ["MySQL", version],
     ["Image", image],
-    ["Certificate ends", tls?.notAfter && <Time at={tls.notAfter} nowMs={nowMs} />],
-    ["Password of the application", secrets?.app && `Secret ${secrets.app}`],
+    ["Certificate expires", tls?.notAfter && <Time at={tls.notAfter} nowMs={nowMs} />],
+    ["Application password", secrets?.app && `Secret ${secrets.app}`],
     ["Created", <Time at={cluster.metadata.creationTimestamp} nowMs={nowMs} />],
   ];
   return (
@@ -146,7 +146,7 @@ function Details({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }
         {rows.map(([name, value]) => (
           <div key={name}>
             <dt>{name}</dt>
-            <dd>{value ?? "not known"}</dd>
+            <dd>{value ?? "unknown"}</dd>
           </div>
         ))}
       </dl>

@@ -33,9 +33,11 @@ export function Clusters(): JSX.Element {
       {!told && !why && <Waiting />}
       {told && clusters.length === 0 && (
         <div class="empty">
-          <p>There is no MySQL cluster {told.namespace === undefined ? "yet" : `in ${told.namespace}`}.</p>
+          <p>
+            No MySQL clusters found{told.namespace === undefined ? "" : ` in namespace ${told.namespace}`}.
+          </p>
           <a class="button" href={linkTo("new")}>
-            Create the first one
+            Create a cluster
           </a>
         </div>
       )}
@@ -63,14 +65,14 @@ function Card({ cluster, nowMs }: { readonly cluster: MySQLCluster; readonly now
       </a>
       <p class="phase">
         <Dot tone={toneOfPhase(phase)} />
-        {phase ?? "No controller has looked at it"}
+        {phase ?? "Not reconciled yet"}
       </p>
       <dl class="facts">
-        <Fact name="Serve" value={ready ?? "not known"} />
-        <Fact name="Writes" value={primary ?? "nobody"} />
-        <Fact name="Behind" value={lag ?? "–"} />
+        <Fact name="Ready" value={ready ?? "unknown"} />
+        <Fact name="Primary" value={primary ?? "none"} />
+        <Fact name="Lag" value={lag ?? "–"} />
         <Fact name="Backup" value={last === undefined ? "none" : `${last} ago`} />
-        <Fact name="MySQL" value={version ?? "not known"} />
+        <Fact name="MySQL" value={version ?? "unknown"} />
       </dl>
       {waits.length > 0 && <p class="waits">{waits.map(({ message }) => message).join(" ")}</p>}
     </li>

@@ -8,18 +8,18 @@ import { TaskPage } from "./task";
 export const CONCLUSIONS = {
   cancel: {
     title: "Cancel",
-    verb: "Cancel it",
-    about: "What it has done so far stays, or is put back: its record says which.",
+    verb: "Cancel the operation",
+    about: "Depending on the operation, completed steps are kept or rolled back. Its status shows which.",
   },
   accept: {
     title: "Accept the restored data",
-    verb: "Delete the data from before",
-    about: "The restored data stay. Those from before the restore are deleted, and nobody can go back.",
+    verb: "Accept and delete the previous data",
+    about: "Keeps the restored data and deletes the data from before the restore. This cannot be undone.",
   },
   revert: {
-    title: "Go back to the data from before",
-    verb: "Go back",
-    about: "The data from before the restore are used again. What was written since the restore is lost.",
+    title: "Revert to the previous data",
+    verb: "Revert the restore",
+    about: "Returns to the data from before the restore. Everything written since the restore is lost.",
   },
 } as const;
 

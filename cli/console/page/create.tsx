@@ -20,7 +20,7 @@ export function Create(): JSX.Element {
   return (
     <TaskPage
       {...{ title: "New cluster", verb: "Create", back: "#/" }}
-      about="The defaults are a good cluster. All of it can be changed later."
+      about="The defaults create a highly available cluster. You can scale it later."
       first={{
         ...(Object.fromEntries(standards) as Record<string, string>),
         namespace: told?.home ?? "default",
@@ -34,8 +34,8 @@ export function Create(): JSX.Element {
             <Text key={name} {...{ ...filled, name, label: asks }} />
           ))}
           <Text
-            {...{ ...filled, name: "storageClass", label: "Class of the volumes" }}
-            hint="The cluster's default when left empty."
+            {...{ ...filled, name: "storageClass", label: "Storage class" }}
+            hint="Leave empty to use the default StorageClass."
           />
         </>
       )}

@@ -17,8 +17,8 @@ interface Curve {
   readonly title: string;
   readonly lines: readonly Line[];
   /** The smallest value that the top of the axis can have. */
-  readonly least: number;
-  readonly told: (value: number) => string;
+  readonly minAxis: number;
+  readonly format: (value: number) => string;
 }
 
 export function Curves({ looks }: { readonly looks: readonly Live[] }): JSX.Element {
@@ -30,24 +30,24 @@ export function Curves({ looks }: { readonly looks: readonly Live[] }): JSX.Elem
       {now?.narrowed !== undefined && <Notice>{now.narrowed}</Notice>}
       <div class="curves">
         <Chart
-          title="Commits a second"
+          title="Commits per second"
           lines={[{ name: "primary", samples: writesOf(looks) }]}
-          {...{ least: 10, told: (value) => (value < 10 ? value.toFixed(1) : String(Math.round(value))) }}
+          {...{ minAxis: 10, format: (value) => (value < 10 ? value.toFixed(1) : String(Math.round(value))) }}
         />
         <Chart
           title="Commit latency"
           lines={[{ name: "primary", samples: latencyOf(looks) }]}
-          {...{ least: 5, told: milliseconds }}
+          {...{ minAxis: 5, format: milliseconds }}
         />
         <Chart
-          title="Replicas behind"
+          title="Replication lag"
           lines={replicas.map((name) => ({ name, samples: samplesOf(looks, name, ({ lagMs }) => lagMs) }))}
-          {...{ least: 100, told: milliseconds }}
+          {...{ minAxis: 100, format: milliseconds }}
         />
         <Chart
-          title="Volumes used"
+          title="Volume usage"
           lines={names.map((name) => ({ name, samples: samplesOf(looks, name, fullness) }))}
-          {...{ least: 1, told: (value) => `${Math.round(value * 100)}%` }}
+          {...{ minAxis: 1, format: (value) => `${Math.round(value * 100)}%` }}
         />
       </div>
     </>
@@ -59,7 +59,7 @@ const milliseconds = (ms: number): string => {
   return `${ms < 10 && ms > 0 ? ms.toFixed(1) : Math.round(ms)} ms`;
 };
 
-function Chart({ title, lines, least, told }: Curve): JSX.Element {
+function Chart({ title, lines, minAxis, format }: Curve): JSX.Element {
   const all = lines.flatMap(({ samples }) => samples);
   const known = all.flatMap(({ value }) => value ?? []);
   const latest = lines.flatMap(({ samples }) => samples.at(-1)?.value ?? []);
@@ -67,8 +67,12 @@ function Chart({ title, lines, least, told }: Curve): JSX.Element {
   const toMs = Math.max(...times);
   // The time axis starts at one minute and grows with the history.
   const spanMs = Math.min(REMEMBERED_MS, Math.max(60_000, toMs - Math.min(...times)));
-  const box = { ...{ width: WIDTH, height: HEIGHT, toMs }, fromMs: toMs - spanMs, top: topFor(known, least) };
-  const now = latest.length === 0 ? "not known" : told(Math.max(...latest));
+  const box = {
+    ...{ width: WIDTH, height: HEIGHT, toMs },
+    fromMs: toMs - spanMs,
+    top: topFor(known, minAxis),
+  };
+  const now = latest.length === 0 ? "unknown" : format(Math.max(...latest));
   return (
     <figure class="curve">
       <figcaption>
@@ -89,7 +93,7 @@ function Chart({ title, lines, least, told }: Curve): JSX.Element {
       </svg>
       <p class="scale">
         <span>{span(spanMs)}</span>
-        <span>up to {told(box.top)}</span>
+        <span>up to {format(box.top)}</span>
       </p>
     </figure>
   );

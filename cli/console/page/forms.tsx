@@ -49,14 +49,14 @@ function Switchover({ facts: { cluster } }: About): JSX.Element {
   return (
     <TaskPage
       {...{ title: "Switch over", verb: "Switch over", back: clusterLink(cluster) }}
-      about={`${primary ?? "The primary"} hands over to another member. Clients wait for a moment, and lose no commit.`}
+      about={`Promotes a replica to replace ${primary ?? "the primary"}. Writes pause briefly, and no commits are lost.`}
       wish={wishFor(cluster, "switchover")}
     >
       {(filled) => (
         <Choose
-          {...{ ...filled, name: "to", label: "Next primary" }}
+          {...{ ...filled, name: "to", label: "New primary" }}
           choices={[
-            { value: "", label: "The one furthest ahead" },
+            { value: "", label: "The most up-to-date replica" },
             ...replicas.map(({ name, lag, node }) => ({
               ...{ value: name, label: name },
               hint: [lag && `${lag} behind`, node].filter(Boolean).join(", "),
@@ -73,29 +73,40 @@ function Backup({ facts: { cluster } }: About): JSX.Element {
   return (
     <TaskPage
       {...{ title: "Back up", verb: "Back up now", back: clusterLink(cluster) }}
-      about="A backup is read from a replica while applications go on."
+      about="The backup is taken from a replica while applications keep running."
       wish={wishFor(cluster, "backup")}
     >
       {(filled) => (
         <>
           <Choose
-            {...{ ...filled, name: "method", label: "How" }}
+            {...{ ...filled, name: "method", label: "Method" }}
             choices={[
               {
                 value: "",
-                label: "A copy of the files",
-                hint: "fast, of everything; any later moment can be reached",
+                label: "Physical backup",
+                hint: "fast, includes all databases, supports point-in-time recovery",
               },
-              { value: "dump", label: "A dump", hint: "SQL statements, for any MySQL" },
+              {
+                value: "dump",
+                label: "Logical backup (dump)",
+                hint: "SQL statements that any MySQL server can load",
+              },
               {
                 value: "snapshot",
-                label: "A volume snapshot",
+                label: "Volume snapshot",
                 hint: "needs a CSI driver that supports snapshots",
               },
             ]}
           />
           {filled.fields["method"] === "dump" && (
-            <Text {...{ ...filled, name: "databases", label: "Databases", hint: "All when left empty." }} />
+            <Text
+              {...{
+                ...filled,
+                name: "databases",
+                label: "Databases",
+                hint: "Leave empty for all databases.",
+              }}
+            />
           )}
           {stores.length > 1 && (
             <Choose
@@ -104,8 +115,8 @@ function Backup({ facts: { cluster } }: About): JSX.Element {
             />
           )}
           <Text
-            {...{ ...filled, name: "expires", label: "Delete it after", placeholder: "30d" }}
-            hint="Kept until somebody deletes it when left empty."
+            {...{ ...filled, name: "expires", label: "Expires after", placeholder: "30d" }}
+            hint="Leave empty to keep the backup until you delete it."
           />
         </>
       )}
@@ -126,8 +137,8 @@ function Change({ facts: { cluster } }: About): JSX.Element {
   };
   return (
     <TaskPage
-      {...{ title: "Change", verb: "Apply the change", back: clusterLink(cluster), first }}
-      about="Only what you change here is sent. If the cluster's manifest is in git, change it there as well."
+      {...{ title: "Edit cluster", verb: "Apply the change", back: clusterLink(cluster), first }}
+      about="Only the fields that you change are submitted. If the cluster's manifest is in Git, update it there too."
       wish={(fields) => wishFor(cluster, "change")(changed(fields))}
       next={() => clusterLink(cluster)}
     >
@@ -135,17 +146,17 @@ function Change({ facts: { cluster } }: About): JSX.Element {
         <>
           <Text
             {...{ ...filled, name: "instances", label: "Instances" }}
-            hint="Each has all data. Three survive the loss of one."
+            hint="Each instance holds all the data. Three instances tolerate the loss of one."
           />
           <Text
-            {...{ ...filled, name: "storage", label: "Volume of each" }}
-            hint="It can grow, and never shrink."
+            {...{ ...filled, name: "storage", label: "Volume size per instance" }}
+            hint="Volumes can grow but cannot shrink."
           />
-          <Text {...{ ...filled, name: "memory", label: "Memory of each" }} />
-          <Text {...{ ...filled, name: "cpu", label: "Processors of each" }} />
+          <Text {...{ ...filled, name: "memory", label: "Memory per instance" }} />
+          <Text {...{ ...filled, name: "cpu", label: "CPU per instance" }} />
           <Text
-            {...{ ...filled, name: "config", label: "Options of MySQL", lines: 5 }}
-            hint="One a line, as max_connections = 800."
+            {...{ ...filled, name: "config", label: "MySQL options", lines: 5 }}
+            hint="One option per line, for example max_connections = 800."
           />
         </>
       )}

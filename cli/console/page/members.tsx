@@ -19,7 +19,7 @@ export function Members({ cluster, live, nowMs }: Seen): JSX.Element {
   const now = (name: string) => live?.members.find((one) => one.name === name);
   // The agents report a role change a few seconds before the cluster status does.
   const roleOf = ({ name, role }: Member): string => now(name)?.role ?? role;
-  if (members.length === 0) return <p class="quiet">No member has been seen yet.</p>;
+  if (members.length === 0) return <p class="quiet">No members have reported their status yet.</p>;
   const primary = members.find((one) => roleOf(one) === "primary");
   const others = members.filter((one) => one !== primary);
   return (
@@ -27,7 +27,7 @@ export function Members({ cluster, live, nowMs }: Seen): JSX.Element {
       {primary ? (
         <MemberCard member={primary} role="primary" live={now(primary.name)} nowMs={nowMs} />
       ) : (
-        <p class="member nobody">Nobody takes writes</p>
+        <p class="member nobody">No primary</p>
       )}
       {others.length > 0 && (
         <ul class="followers">
@@ -44,11 +44,11 @@ export function Members({ cluster, live, nowMs }: Seen): JSX.Element {
 }
 
 function lagText({ lag, role, silentSince, ready }: Member, live: LiveMember | undefined): string {
-  if (silentSince !== undefined) return "silent";
-  if (role === "witness") return "votes";
+  if (silentSince !== undefined) return "offline";
+  if (role === "witness") return "voting";
   const ms = live?.lagMs;
   if (ms !== undefined) return ms < 1_000 ? `${Math.round(ms)} ms` : `${(ms / 1_000).toFixed(1)} s`;
-  return lag ?? (ready ? "follows" : "?");
+  return lag ?? (ready ? "replicating" : "?");
 }
 
 interface Shown {
@@ -60,7 +60,7 @@ interface Shown {
 
 function MemberCard({ member, role, live, nowMs }: Shown): JSX.Element {
   const { name, ready, phase, silentSince, node, zone, errant } = member;
-  const doing = silentSince === undefined ? phase : `silent for ${age(silentSince, nowMs)}`;
+  const doing = silentSince === undefined ? phase : `unresponsive for ${age(silentSince, nowMs)}`;
   return (
     <article class={`member ${role === "primary" ? "primary" : ""}`} aria-label={`${name}, ${role}`}>
       <h3>
@@ -68,9 +68,9 @@ function MemberCard({ member, role, live, nowMs }: Shown): JSX.Element {
         {name}
         <span class="role">{role}</span>
       </h3>
-      <p>{doing ?? (ready ? "serves" : "does not serve")}</p>
-      {errant !== undefined && errant !== "" && <p class="bad-text">has transactions that nobody else has</p>}
-      <p class="place">{[node, zone].filter(Boolean).join(" · ") || "node not known"}</p>
+      <p>{doing ?? (ready ? "ready" : "not ready")}</p>
+      {errant !== undefined && errant !== "" && <p class="bad-text">has errant transactions</p>}
+      <p class="place">{[node, zone].filter(Boolean).join(" · ") || "node unknown"}</p>
       {role !== "witness" && <Volume member={member} live={live} />}
     </article>
   );
@@ -82,8 +82,10 @@ function Volume({ member, live }: Pick<Shown, "member" | "live">): JSX.Element {
   const percent = full === undefined ? undefined : Math.round(full * 100);
   return (
     <p class="volume">
-      <meter min={0} max={100} high={80} value={percent ?? 0} aria-label="volume used" />
-      {percent === undefined ? "volume not known" : `${percent}%${total === undefined ? "" : ` of ${total}`}`}
+      <meter min={0} max={100} high={80} value={percent ?? 0} aria-label="volume usage" />
+      {percent === undefined
+        ? "volume usage unknown"
+        : `${percent}%${total === undefined ? "" : ` of ${total}`}`}
     </p>
   );
 }

@@ -65,13 +65,13 @@ export const Trouble = ({ why }: { readonly why: Refusal | undefined }): JSX.Ele
 
 export const Waiting = (): JSX.Element => (
   <p class="waiting" role="status">
-    Asking the API server …
+    Loading…
   </p>
 );
 
 /** Shows a readable time, with the exact timestamp in the `datetime` attribute. */
 export const Time = ({ at, nowMs }: { readonly at: string | undefined; readonly nowMs: number }) => (
-  <time dateTime={at}>{moment(at, nowMs) ?? "not known"}</time>
+  <time dateTime={at}>{moment(at, nowMs) ?? "unknown"}</time>
 );
 
 export const localTime = (ms: number, options: Intl.DateTimeFormatOptions = {}): string =>

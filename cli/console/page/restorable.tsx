@@ -14,7 +14,7 @@ export function Restorable({ facts }: { readonly facts: ClusterFacts }): JSX.Ele
   if (!range)
     return (
       <p class="quiet">
-        There is no backup yet. <a href={clusterLink(facts.cluster, "backup")}>Make one</a>
+        There is no backup yet. <a href={clusterLink(facts.cluster, "backup")}>Take a backup</a>
       </p>
     );
   return <Bar facts={facts} range={range} />;
@@ -52,7 +52,7 @@ function Bar({ facts, range }: { readonly facts: ClusterFacts; readonly range: R
         ))}
         <input
           type="range"
-          aria-label="Moment to restore"
+          aria-label="Point in time to restore"
           aria-valuetext={told}
           {...{ min: startMs, max: endMs, step: 60_000, value: pickedMs }}
           onInput={({ currentTarget }) => setWanted(Number(currentTarget.value))}
@@ -68,7 +68,7 @@ function Bar({ facts, range }: { readonly facts: ClusterFacts; readonly range: R
           <span>{span(facts.nowMs - pickedMs)} ago</span>
         </p>
         <a class="button" href={link}>
-          Restore this moment
+          Restore to this time
         </a>
       </div>
     </div>

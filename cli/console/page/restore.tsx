@@ -40,7 +40,7 @@ export function Restore({ facts, route }: About): JSX.Element {
   return (
     <TaskPage
       {...{ title: "Restore", verb: "Restore", back: clusterLink(cluster), first, wish }}
-      about="A new cluster leaves the old one as it is: compare both, then move the application."
+      about="Restoring into a new cluster leaves the original unchanged, so you can compare them before you move the application."
     >
       {(filled) => (
         <>
@@ -67,16 +67,16 @@ function Source({
   return (
     <>
       <Choose
-        {...{ ...filled, name: "from", label: "Data" }}
+        {...{ ...filled, name: "from", label: "Source" }}
         choices={[
-          ...(reach ? [{ value: "moment", label: "As of a moment" }] : []),
-          { value: "backup", label: "Of a backup, as it is" },
+          ...(reach ? [{ value: "moment", label: "A point in time" }] : []),
+          { value: "backup", label: "A backup" },
         ]}
       />
       {filled.fields["from"] === "moment" && reach ? (
         <Text
-          {...{ ...filled, name: "moment", label: "Moment", isMoment: true }}
-          hint={`From ${localTime(reach.fromMs)} to ${localTime(reach.toMs)}, by your own clock.`}
+          {...{ ...filled, name: "moment", label: "Target time", isMoment: true }}
+          hint={`From ${localTime(reach.fromMs)} to ${localTime(reach.toMs)}, in your local time zone.`}
         />
       ) : (
         <Choose
@@ -97,19 +97,21 @@ function Target({ filled, name }: { readonly filled: Filled; readonly name: stri
   return (
     <>
       <Choose
-        {...{ ...filled, name: "where", label: "Where" }}
+        {...{ ...filled, name: "where", label: "Destination" }}
         choices={[
           { value: "new", label: "A new cluster" },
           {
             value: "here",
-            label: `In place of the data of ${name}`,
-            hint: "can be undone until you accept it",
+            label: `In place, replacing the data of ${name}`,
+            hint: "can be reverted until you accept the restore",
           },
         ]}
       />
       {filled.fields["where"] === "here" ? (
         <>
-          <Text {...{ ...filled, name: "databases", label: "Databases", hint: "All when left empty." }} />
+          <Text
+            {...{ ...filled, name: "databases", label: "Databases", hint: "Leave empty for all databases." }}
+          />
           <Text {...{ ...filled, name: "confirm", label: `Type ${name} to confirm` }} />
         </>
       ) : (

@@ -8,16 +8,18 @@ export class Refusal extends Error {
     readonly forbidden: boolean,
   ) {
     super(message);
-    this.name = "Refusal";
+    this.name = "ConsoleRequestError";
   }
 }
 
 export async function ask<T>(path: string, body?: object): Promise<T> {
   const sent = body && { method: "POST", body: JSON.stringify(body) };
   const response = await fetch(`api/${path}`, sent).catch(() => {
-    throw new Refusal("The console has ended. Start kubectl porpoise console again.", false);
+    throw new Refusal("The console has stopped. Run kubectl porpoise console again.", false);
   });
-  const told = (await response.json().catch(() => ({ refused: "no answer", forbidden: false }))) as
+  const told = (await response
+    .json()
+    .catch(() => ({ refused: "The console returned an invalid response.", forbidden: false }))) as
     | T
     | Refused;
   if (response.ok) return told as T;

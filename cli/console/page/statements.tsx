@@ -26,14 +26,14 @@ export function Statements({ cluster }: { readonly cluster: MySQLCluster }): JSX
   };
   return (
     <Section
-      title="Statements that cost most"
-      aside={told && `on the primary, the last ${span(told.since, told.nowMs)}`}
+      title="Most expensive queries"
+      aside={told && `on the primary, in the last ${span(told.since, told.nowMs)}`}
     >
       <Trouble why={why} />
       {told && <List told={told} />}
       <p>
         <button type="button" disabled={isAsking} onClick={() => void look()}>
-          {isAsking ? "Asking …" : told ? "Look again" : "Show them"}
+          {isAsking ? "Loading…" : told ? "Refresh" : "Load queries"}
         </button>
       </p>
     </Section>
@@ -41,17 +41,17 @@ export function Statements({ cluster }: { readonly cluster: MySQLCluster }): JSX
 }
 
 function List({ told: { statements, seconds } }: { readonly told: Dearest }): JSX.Element {
-  if (statements.length === 0) return <p class="dim">None.</p>;
+  if (statements.length === 0) return <p class="dim">No queries were recorded.</p>;
   return (
     <ol class="statements">
       {statements.map((one) => (
         <li key={`${one.digest} ${one.database}`}>
           <code>{one.text}</code>
           <p class="dim">
-            {Math.round((100 * one.seconds) / Math.max(seconds, one.seconds, 1e-9))} % of the time:{" "}
-            {whole(one.count)} calls, each {duration(one.seconds / one.count)} and{" "}
-            {whole(one.rowsExamined / one.count)} rows read
-            {one.errors > 0 && `; ${whole(one.errors)} errors`}
+            {Math.round((100 * one.seconds) / Math.max(seconds, one.seconds, 1e-9))}% of total time:{" "}
+            {whole(one.count)} {one.count === 1 ? "call" : "calls"}, average{" "}
+            {duration(one.seconds / one.count)}, rows examined per call: {whole(one.rowsExamined / one.count)}
+            {one.errors > 0 && `, errors: ${whole(one.errors)}`}
           </p>
         </li>
       ))}

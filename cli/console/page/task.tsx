@@ -89,7 +89,7 @@ export function TaskPage({
   };
   return (
     <Main class="task">
-      <nav class="crumbs" aria-label="Path">
+      <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/">Clusters</a>
         {back !== "#/" && <a href={back}>{wished.name}</a>}
       </nav>
@@ -101,7 +101,7 @@ export function TaskPage({
         <div class="end">
           <div class="tasks">
             <button type="submit" class="strong" disabled={!mayDo}>
-              {isBusy ? "Sending …" : verb}
+              {isBusy ? "Submitting…" : verb}
             </button>
             <a class="button" href={back}>
               Back
@@ -119,13 +119,13 @@ const isFit = ({ lacks, refused }: Trial): boolean => lacks === undefined && ref
 function Preview({ trial, why, isFresh }: Omit<Tried, "text"> & { readonly isFresh: boolean }): JSX.Element {
   return (
     <aside class={`preview ${isFresh ? "" : "stale"}`} aria-busy={!isFresh}>
-      <h2>What this will do</h2>
+      <h2>Change plan</h2>
       <div aria-live="polite">
         {why && <Notice>{why.message}</Notice>}
         {trial?.refused !== undefined && <Notice tone="bad">{trial.refused}</Notice>}
         {trial?.lacks !== undefined && <Notice>{trial.lacks}</Notice>}
         {trial && isFit(trial) && <Says lines={trial.says} />}
-        {!trial && !why && <p class="quiet">Asking admission …</p>}
+        {!trial && !why && <p class="quiet">Validating…</p>}
       </div>
       {trial && trial.yaml !== "" && (
         <>
@@ -139,7 +139,7 @@ function Preview({ trial, why, isFresh }: Omit<Tried, "text"> & { readonly isFre
               Copy
             </button>
           </header>
-          {/* It scrolls, so the keyboard must reach it. */}
+          {/* A scrollable element must be focusable with the keyboard. */}
           <pre tabIndex={0} aria-label="YAML">
             {trial.yaml}
           </pre>
@@ -158,14 +158,14 @@ export function Says({ lines }: { readonly lines: readonly string[] }): JSX.Elem
         : [...before, line],
     [],
   );
-  if (all.length === 0) return <p class="quiet">Porpoise accepts it, and has nothing to add.</p>;
+  if (all.length === 0) return <p class="quiet">Validation passed with no warnings.</p>;
   return (
     <ul class="says">
       {all.map((line) => {
         const [, sort = "", text = line] = /^(plan|advice): (.*)$/s.exec(line) ?? [];
         return (
           <li key={line} class={sort}>
-            {sort === "advice" && <strong>Think first: </strong>}
+            {sort === "advice" && <strong>Warning: </strong>}
             {text}
           </li>
         );

@@ -19,7 +19,9 @@ export function TimeLine({ facts }: { readonly facts: ClusterFacts }): JSX.Eleme
   const past = shown.filter(({ atMs }) => atMs <= nowMs);
   const isHidden = [facts.operations, facts.backups, facts.events].some((seen) => "hidden" in seen);
   if (all.length === 0)
-    return <p class="quiet">{isHidden ? "Nothing that you may see." : "Nothing has happened yet."}</p>;
+    return (
+      <p class="quiet">{isHidden ? "No activity that you have permission to see." : "No activity yet."}</p>
+    );
   return (
     <>
       <ol class="timeline">

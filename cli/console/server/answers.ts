@@ -41,7 +41,7 @@ export async function overview({ connection, only, nowMs }: Room): Promise<Overv
   } catch (error) {
     if (!isRefusal(error)) throw error;
   }
-  const narrowed = `You may not list the clusters of all namespaces: these are those of ${home}. -n names another.`;
+  const narrowed = `You do not have permission to list clusters in all namespaces, so only namespace ${home} is shown. Start the console with -n to select another.`;
   return { ...common, namespace: home, narrowed, clusters: told(await list(home)) };
 }
 
@@ -67,7 +67,7 @@ export async function clusterIn({ connection }: Room, query: URLSearchParams): P
   const [namespace, name] = [query.get("namespace") ?? "", query.get("name") ?? ""];
   const found = await connection.api.get<MySQLCluster>({ ...KIND, namespace, name });
   if (found) return found;
-  throw new Failure(`There is no MySQLCluster ${name} in namespace ${namespace}.`, EXIT.absent);
+  throw new Failure(`MySQLCluster ${name} not found in namespace ${namespace}.`, EXIT.absent);
 }
 
 /** The page does not need managedFields, which can be larger than the rest of the object. */
