@@ -1,4 +1,4 @@
-/** What the plugin ships as: one small file, without the controller. */
+/** Checks the size and contents of the plugin's bundle. */
 import { build } from "esbuild";
 import { expect, test } from "vitest";
 import { pageDefinition } from "../console/bundle";
@@ -6,7 +6,7 @@ import { loginsAlone } from "./loginsAlone";
 
 const MOST_BYTES = 2_000_000;
 
-test("the bundle is one file below 2 MB, without controller, agent and Pepr", async () => {
+test("the plugin bundle is one file under 2 MB and excludes the controller, the agent and Pepr", async () => {
   const { outputFiles, metafile } = await build({
     ...{ entryPoints: ["cli/plugin/main.ts"], bundle: true, minify: true, write: false, metafile: true },
     ...{ platform: "node", target: "node20", logLevel: "error", plugins: [loginsAlone] },

@@ -1,13 +1,12 @@
 /**
- * Of @kubernetes/client-node the commands need the logins of a kubeconfig. With this plugin of esbuild the
- * rest, six hundred kinds and an HTTP client, stays out of their bundle: it is half as large, and starts
- * faster.
+ * The CLI needs only kubeconfig authentication from @kubernetes/client-node. This esbuild plugin excludes the
+ * rest (about 600 model classes and an HTTP client), which halves the bundle and speeds up startup.
  */
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import type { Plugin } from "esbuild";
 
-/** What its configuration imports of the rest, for methods that nobody here calls. */
+/** Stubs for the modules that the library's config.js imports only for methods that the CLI never calls. */
 const UNUSED = [
   {
     filter: /client-node[/\\]dist[/\\]gen[/\\]index\.js$/,

@@ -1,6 +1,6 @@
 /**
- * `kubectl porpoise`: kubectl finds it as kubectl-porpoise, and asks it for words to complete as
- * kubectl_complete-porpoise.
+ * Entry point of `kubectl porpoise`. kubectl runs it as kubectl-porpoise, or as kubectl_complete-porpoise for
+ * shell completion.
  */
 import { basename } from "node:path";
 import { ASK, FOR_KUBECTL } from "./completion/scripts";
@@ -9,7 +9,7 @@ import { run } from "./frame/run";
 import { worldOf } from "./frame/world";
 import { VERBS } from "./verbs";
 
-// Of libraries that are not ours to mend.
+// Users cannot act on deprecation warnings from third-party libraries.
 process.noDeprecation = true;
 
 const [, program = "", ...words] = process.argv;

@@ -1,4 +1,4 @@
-/** docs/kubectl.md says what there is. */
+/** Keeps docs/kubectl.md consistent with the plugin. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -6,12 +6,12 @@ import { VERBS } from "./verbs";
 
 const page = readFileSync(join(__dirname, "..", "..", "docs", "kubectl.md"), "utf8");
 
-test("it names every verb", () => {
+test("docs/kubectl.md mentions every command", () => {
   const named = VERBS.filter(({ hidden, name }) => !hidden && !page.includes(`\`${name}\``));
   expect(named.map(({ name }) => name)).toEqual([]);
 });
 
-test("its page of status is the one that is printed", () => {
+test("the status example in docs/kubectl.md matches the real output", () => {
   const printed = readFileSync(join(__dirname, "status", "testdata", "whole.txt"), "utf8");
   expect(page).toContain(printed);
 });

@@ -1,4 +1,4 @@
-/** Every verb of the plugin, in the order of its help. */
+/** The plugin's commands, in the order in which the help lists them. */
 import type { Verb } from "./frame/verb";
 import { backup } from "./verbs/backup";
 import { cancel } from "./verbs/cancel";

@@ -1,4 +1,4 @@
-/** From a wish to the object that carries it out: the same as the plugin's verbs make. */
+/** Turns a form submission into the same resource that the equivalent plugin command creates. */
 import { MYSQLBACKUP_KIND, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { MYSQLOPERATION_KIND } from "../../../api/kinds/mysqloperation";
@@ -17,10 +17,10 @@ import { clusterIn, type Room } from "./answers";
 
 export type Deed =
   | { readonly object: KubeObject }
-  /** A merge patch of an object that there is. */
+  /** A merge patch for an existing object. */
   | { readonly ref: Ref; readonly change: object };
 
-/** What came over the wire is one. @throws Failure */
+/** @throws Failure if the body is not a valid request */
 export function readWish(body: unknown): Wish {
   const { task, namespace, name, fields } = (body ?? {}) as Partial<Wish>;
   const isText = (value: unknown): value is string => typeof value === "string";
@@ -31,7 +31,7 @@ export function readWish(body: unknown): Wish {
   return { task, namespace, name, fields: fields ?? {} };
 }
 
-/** @throws Failure about a field, or when there is no such cluster */
+/** @throws Failure if a field is invalid or the cluster does not exist */
 export async function deedOf(room: Room, { task, namespace, name, fields }: Wish): Promise<Deed> {
   const own = (kind: string): Ref => ({ apiVersion: API_VERSION, kind, namespace, name });
   if (task === "create")
@@ -65,7 +65,7 @@ export async function deedOf(room: Room, { task, namespace, name, fields }: Wish
   return { object: restoreOf(cluster, { ...origin, databases: namesIn(fields["databases"]) }, nowMs) };
 }
 
-/** undefined = left empty. */
+/** Returns undefined if the field is empty. */
 const given = (fields: Wish["fields"], name: string): string | undefined => fields[name]?.trim() || undefined;
 
 const namesIn = (text = ""): string[] => text.split(/[\s,]+/).filter((name) => name !== "");

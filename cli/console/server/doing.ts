@@ -1,4 +1,4 @@
-/** Tries a wish, carries it out, and tells how far it is. */
+/** Handlers that dry-run an action, apply it and report its progress. */
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../../api/kinds/mysqloperation";
@@ -18,7 +18,7 @@ import type { ActTold, Done, Trial } from "../model/wish";
 import type { Room } from "./answers";
 import { deedOf, readWish, type Deed } from "./deeds";
 
-/** Of the API server: the object as it came is wrong. */
+/** Returns true if the API server rejected the submitted object. */
 const isAboutIt = (error: unknown): error is KubeError =>
   error instanceof KubeError && [400, 403, 409, 422].includes(error.status);
 
@@ -29,7 +29,7 @@ export async function tryWish(room: Room, body: unknown): Promise<Trial> {
   try {
     return await tryDeed(room, await deedOf(room, wish));
   } catch (error) {
-    // Half a form is no mistake.
+    // An incomplete form is not an error.
     if (error instanceof Failure && LACKING.includes(error.exit))
       return { lacks: error.message, yaml: "", says: [] };
     throw error;
@@ -66,7 +66,7 @@ export async function doWish(room: Room, body: unknown): Promise<Done> {
   return { kind: ref.kind, namespace: ref.namespace ?? "", name: ref.name };
 }
 
-/** As one would apply it; of a change only what it is about. */
+/** Returns the manifest to display. For a patch, it contains only the changed fields. */
 function written(deed: Deed): object {
   if ("object" in deed) return deed.object;
   const { apiVersion, kind, name, namespace } = deed.ref;
@@ -75,7 +75,7 @@ function written(deed: Deed): object {
 
 type Can = ActTold["can"];
 
-/** By kind: how far it is, and what one may do about it. */
+/** For each kind, returns the progress and the available follow-up actions. */
 const FOLLOWED: Readonly<Record<string, (object: never) => Progress & { readonly can?: Can }>> = {
   MySQLCluster: (object: MySQLCluster) => clusterProgress(object),
   MySQLBackup: (object: MySQLBackup) => backupProgress(object),

@@ -9,7 +9,7 @@ const visit = (url: string, headers: Visit["headers"] = {}, method = "GET"): str
 };
 const cookie = "a=b; porpoise=k3y";
 
-test("the printed address leads in, and leaves a cookie for this room alone", () => {
+test("the printed URL logs in and sets a cookie scoped to the secret path", () => {
   const url = addressOf(entrance, entrance.token).replace(`http://${HOST}`, "");
   const admission = admit({ method: "GET", url, headers: { host: HOST } }, entrance);
   expect(admission).toEqual({
@@ -20,8 +20,8 @@ test("the printed address leads in, and leaves a cookie for this room alone", ()
   });
 });
 
-describe("with the cookie", () => {
-  test("the page and its questions", () => {
+describe("with a session cookie", () => {
+  test("allows the page and its API requests", () => {
     expect(visit("/r00m/", { cookie })).toBe("in");
     expect(visit("/r00m/api/overview?x=1", { cookie, "sec-fetch-site": "same-origin" })).toBe("in");
     const own = { cookie, origin: `http://${HOST}`, "sec-fetch-site": "same-origin" };
@@ -35,13 +35,15 @@ describe("with the cookie", () => {
     ["a page of another port", "/r00m/api/overview", { "sec-fetch-site": "same-site" }, "not from this page"],
     ["an image on another site", "/r00m/", { "sec-fetch-site": "cross-site" }, "not from this page"],
     ["another room", "/r01m/", {}, "open the address that kubectl porpoise console has printed"],
-  ])("%s stays out", (_, url, headers, why) => expect(visit(url, { cookie, ...headers })).toBe(why));
+  ])("denies a request from or to %s", (_, url, headers, why) =>
+    expect(visit(url, { cookie, ...headers })).toBe(why),
+  );
 
-  test("a change needs an origin", () =>
+  test("denies a POST without an Origin header", () =>
     expect(visit("/r00m/api/do", { cookie }, "POST")).toBe("not from this page"));
 });
 
-test("without the token nobody comes in", () => {
+test("denies requests without a valid token or cookie", () => {
   const printed = "open the address that kubectl porpoise console has printed";
   expect(visit("/r00m/")).toBe(printed);
   expect(visit("/r00m/", { cookie: "porpoise=guess" })).toBe(printed);
@@ -50,7 +52,7 @@ test("without the token nobody comes in", () => {
   expect(visit("/r00m/api/overview?token=t0ken")).toBe(printed);
 });
 
-test("the address that a program was called with leads in once", () => {
+test("the token passed to the browser command works only once", () => {
   const headers = { host: HOST };
   const first = admit({ method: "GET", url: "/?token=0nce", headers }, entrance);
   expect(first).toMatchObject({ is: "entering", isSpent: true });

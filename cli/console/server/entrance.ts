@@ -1,35 +1,35 @@
 /**
- * Who may come in. A token in the address leads to a room whose name nobody else knows, and leaves a key as a
- * cookie for that room alone: cookies do not know ports, and another server on this machine would be sent it.
- * Pure.
+ * Authenticates console requests. A token in the URL redirects to a secret path and sets a session cookie
+ * scoped to that path. The scope matters because cookies ignore ports: without it, the browser would send the
+ * cookie to every other server on this machine.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 
 export interface Entrance {
   readonly port: number;
-  /** First part of every path but the entrance. */
+  /** The secret first segment of every path except the login URL. */
   readonly room: string;
-  /** What the browser has as a cookie. */
+  /** The value of the session cookie. */
   readonly key: string;
-  /** For the person, on his terminal. */
+  /** The login token that is printed on the user's terminal. */
   readonly token: string;
   /**
-   * For the program that opens the browser: everybody on this machine may read the words that a program was
-   * called with, so it leads in once. Absent = it has.
+   * The login token passed to the command that opens the browser. Other local users can read a process's
+   * arguments, so this token works only once. It is absent after use.
    */
   readonly once?: string;
 }
 
 export interface Visit {
   readonly method: string;
-  /** Path and query, as the request line has them. */
+  /** The path and query from the request line. */
   readonly url: string;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
 }
 
 export type Admission =
   | { readonly is: "in"; readonly path: string; readonly query: URLSearchParams }
-  /** With a token in the address; `isSpent`: it was the one that leads in once. */
+  /** A login with a token in the URL. `isSpent` is true if it used the single-use token. */
   | {
       readonly is: "entering";
       readonly cookie: string;
@@ -47,7 +47,7 @@ export const addressOf = ({ port }: Entrance, token: string): string =>
 export function admit(visit: Visit, entrance: Entrance): Admission {
   const { port, room, key, token, once } = entrance;
   const host = one(visit.headers["host"]);
-  // A name that somebody else lets point here (DNS rebinding).
+  // Any other host name could be a DNS rebinding attack.
   if (host !== `127.0.0.1:${port}` && host !== `localhost:${port}`) return out("not this host");
   if (!isOwnPage(visit, host)) return out("not from this page");
   const url = new URL(visit.url, `http://${host}`);
@@ -64,13 +64,15 @@ export function admit(visit: Visit, entrance: Entrance): Admission {
 }
 
 /**
- * Only the page itself may change anything; and no page of another port may read, though it is "same site".
+ * Only the console's own page may make changes. A page on another port may not even read, although browsers
+ * consider it same-site.
  */
 function isOwnPage({ method, headers }: Visit, host: string): boolean {
   const origin = one(headers["origin"]);
   const site = one(headers["sec-fetch-site"]);
   if (origin !== undefined ? origin !== `http://${host}` : method !== "GET") return false;
-  // A person who follows a link or types the address comes as "none"; all else is sent by the page.
+  // A URL that the user types or opens arrives as a navigation or as "none". All other requests must come
+  // from the page.
   const isVisit = method === "GET" && one(headers["sec-fetch-mode"]) === "navigate";
   return site === undefined || site === "same-origin" || site === "none" || isVisit;
 }

@@ -1,4 +1,6 @@
-/** The members at this moment: by their agents, through the API server; else by the cluster's status. */
+/**
+ * Reads live metrics from the agents through the API server's pod proxy, falling back to the cluster status.
+ */
 import { parseDurationMs } from "../../../api/kinds/duration";
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/kinds/mysqlcluster";
 import { names } from "../../../api/kinds/names";
@@ -11,7 +13,7 @@ import { failureOf } from "../../plugin/frame/failure";
 import type { Api } from "../../plugin/frame/verb";
 import type { Live, LiveMember } from "../model/wire";
 
-/** A network policy may keep the API server out: then nobody answers. */
+/** Requests hang if a network policy blocks the API server. */
 const AGENT_MS = 2_000;
 
 const NO_RIGHT =
@@ -63,7 +65,7 @@ async function askedOf(api: Api, namespace: string, name: string): Promise<LiveM
   };
 }
 
-/** What an older controller writes may be no time and no quantity. */
+/** An older controller may write values that are not valid durations or quantities. */
 function known<T>(read: () => T): T | undefined {
   try {
     return read();

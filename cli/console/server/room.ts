@@ -1,4 +1,4 @@
-/** The console: its server, with the page and the answers. */
+/** Assembles the console from the HTTP server, the page and the API handlers. */
 import type { PageFiles } from "../model/wire";
 import { cluster, live, overview, statements, type Room } from "./answers";
 import { actTold, doWish, tryWish } from "./doing";
@@ -6,9 +6,9 @@ import { pageFiles } from "./pageFiles";
 import { serve, type Answering, type Serving } from "./server";
 
 interface Choices {
-  /** 0 = any that is free. */
+  /** 0 selects a free port. */
   readonly port?: number;
-  /** Absent = the console's own page. */
+  /** Defaults to the console's own page. */
   readonly files?: PageFiles;
 }
 

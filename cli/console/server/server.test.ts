@@ -1,4 +1,4 @@
-/** The console's server as a browser asks it, over HTTP; the API server is played. */
+/** Tests the console's server over HTTP, with a fake API server. */
 import { request, type IncomingHttpHeaders } from "node:http";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { sample } from "../../../testkit/controller/fakes";
@@ -78,12 +78,12 @@ let renewed: () => void;
 beforeEach(() => renewed());
 afterAll(() => serving.close());
 
-test("a program opens the page once", async () => {
+test("the browser's login URL works once, and the printed URL works repeatedly", async () => {
   expect([(await sent(serving.opening)).status, (await sent(serving.opening)).status]).toEqual([303, 403]);
   expect((await sent(serving.address)).status).toBe(303);
 });
 
-test("the page comes with a policy that lets nothing in from elsewhere", async () => {
+test("the page requires a login and has a restrictive content security policy", async () => {
   const { status, headers, text } = await get("");
   expect([status, text]).toEqual([200, page.text]);
   expect(headers["content-security-policy"]).toContain("default-src 'none'");
@@ -91,8 +91,8 @@ test("the page comes with a policy that lets nothing in from elsewhere", async (
   expect((await get("api/secrets")).status).toBe(404);
 });
 
-describe("who may not see all", () => {
-  test("sees his namespace, and is told so", async () => {
+describe("a user who cannot list all namespaces", () => {
+  test("sees the default namespace with an explanation", async () => {
     api.mayDo = () => false;
     expect((await get("api/overview")).status).toBe(403);
     let asked = 0;
@@ -103,8 +103,8 @@ describe("who may not see all", () => {
   });
 });
 
-describe("a wish", () => {
-  test("is tried before it is done", async () => {
+describe("a console action", () => {
+  test("can be dry-run, applied and cancelled", async () => {
     api.warnings = ["plan: switchover"];
     const trial = JSON.parse((await post("api/try", wish("switchover", { to: "shop-1" }))).text) as Trial;
     expect(trial.says).toEqual(["plan: switchover"]);
@@ -122,7 +122,7 @@ describe("a wish", () => {
     expect(api.all("MySQLOperation")).toMatchObject([{ spec: { cancel: true } }]);
   });
 
-  test("that admission refuses has its words", async () => {
+  test("returns the admission error if it is rejected", async () => {
     api.refusal = 'admission webhook "porpoise" denied the request: spec.instances: got 2. Use 3.';
     const { text } = await post("api/try", wish("change", { instances: "2" }));
     expect(JSON.parse(text)).toMatchObject({ refused: "spec.instances: got 2. Use 3.", says: [] });
@@ -135,7 +135,7 @@ describe("a wish", () => {
     ["restore", {}, "Choose a moment, or a backup."],
     ["restore", { backup: "b", where: "here", confirm: "sho" }, "Type shop to say"],
     ["restore", { time: "2026-11-20T00:00:00Z" }, "shop has no good backup"],
-  ])("%s with %j lacks something", async (task, fields, lacks) => {
+  ])("of type %s with %j reports the missing input", async (task, fields, lacks) => {
     const { text } = await post("api/try", wish(task, fields));
     expect(JSON.parse(text)).toMatchObject({ lacks: expect.stringContaining(lacks) as string, yaml: "" });
   });
@@ -146,7 +146,7 @@ describe("a wish", () => {
     expect(api.all("MySQLBackup")[0]).toHaveProperty("spec", { cluster: "shop", method: "snapshot" });
   });
 
-  test("that is none", async () => {
+  test("returns 400 if the request is malformed", async () => {
     for (const body of [
       null,
       [],
@@ -159,7 +159,7 @@ describe("a wish", () => {
     expect((await post("api/do", { ...wish("backup"), more: "x".repeat(300_000) })).status).toBe(400);
   });
 
-  test("without the right to it", async () => {
+  test("returns 403 with advice if a permission is missing", async () => {
     api.mayDo = (verb) => verb !== "create";
     const { status, text } = await post("api/do", wish("switchover"));
     expect([status, JSON.parse(text)]).toEqual([
@@ -172,7 +172,7 @@ describe("a wish", () => {
   });
 });
 
-test("a member that answers is asked itself; else the status has its word", async () => {
+test("live metrics come from the agent if it responds, and otherwise from the cluster status", async () => {
   api.put({
     ...sample(),
     status: {
@@ -196,7 +196,7 @@ test("a member that answers is asked itself; else the status has its word", asyn
   });
 });
 
-test("the ten statements that cost most, the dearest first", async () => {
+test("returns the ten most expensive queries in descending order", async () => {
   const { text } = await get("api/statements?namespace=retail&name=shop");
   const { nowMs, statements } = JSON.parse(text) as Dearest;
   expect(nowMs).toBe(Date.parse("2026-11-21T12:00:00Z"));

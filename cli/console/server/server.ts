@@ -1,4 +1,4 @@
-/** A small HTTP server for one person's browser, on loopback. */
+/** A small single-user HTTP server on the loopback interface. */
 import { randomBytes } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -7,7 +7,7 @@ import type { PageFiles, Refused } from "../model/wire";
 import { withRemedy } from "../model/refusal";
 import { addressOf, admit, type Entrance } from "./entrance";
 
-/** Nothing from another host, nothing inline, in nobody's frame. */
+/** Forbids content from other hosts, inline code and framing. */
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
@@ -20,21 +20,21 @@ const HEADERS = {
   "cross-origin-opener-policy": "same-origin",
 };
 
-/** A form's fields; no more. */
+/** A request body holds only the fields of a form. */
 const MOST_BYTES = 256 * 1024;
 
-/** Answers a path of the page; undefined = there is no such path. */
+/** Handles an API request. Returns undefined for an unknown path. */
 export type Answering = (path: string, query: URLSearchParams, body?: unknown) => Promise<object> | undefined;
 
 export interface Serving {
-  /** For the person. */
+  /** The login URL to print for the user. */
   readonly address: string;
-  /** The same for a program that opens it: it leads in once. */
+  /** The single-use login URL for the command that opens the browser. */
   readonly opening: string;
   close(): Promise<void>;
 }
 
-/** @param port 0 = any that is free */
+/** @param port 0 selects a free port */
 export async function serve(files: PageFiles, answering: Answering, port = 0): Promise<Serving> {
   const [room, key, token, once] = [secret(), secret(), secret(), secret()];
   const entrance = { port, room, key, token, once };

@@ -1,11 +1,15 @@
-/** What admission says while something is tried: the connection tells it to one listener. */
+/**
+ * Assigns admission warnings to the dry run that caused them. The connection has only one warning listener.
+ */
 export class Warnings {
   private lines: string[] | undefined;
   private last: Promise<unknown> = Promise.resolve();
 
   readonly heard = (line: string): void => void this.lines?.push(line);
 
-  /** One after the other, so that nobody gets the words about another's wish. @returns the lines */
+  /**
+   * Runs an action and returns its warnings. Actions run one at a time, so that their warnings are not mixed.
+   */
   during(act: () => Promise<unknown>): Promise<readonly string[]> {
     const mine = this.last.then(async () => {
       const lines: string[] = [];

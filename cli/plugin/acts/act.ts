@@ -1,4 +1,4 @@
-/** What every verb that does something has in common: one object that is made, and followed to its end. */
+/** Shared behaviour of the commands that make changes: create one resource and wait until it finishes. */
 import { isAway, isRefusal } from "../../../kube/errors";
 import { describeRef, refOf, type KubeObject } from "../../../kube/objects";
 import { EXIT, Failure, failureOf, type ExitCode } from "../frame/failure";
@@ -25,11 +25,11 @@ export const ACT = {
 
 export interface Act<T extends KubeObject> extends Followed<T> {
   readonly object: T;
-  /** Further lines once it has ended well: what to do next. */
+  /** Returns the next steps to print after success. */
   readonly next?: (object: T) => readonly string[];
 }
 
-/** @returns the exit code. @throws Failure when it is refused, or fails */
+/** @throws Failure if the resource is rejected or the action fails */
 export async function carryOut<T extends KubeObject>(call: Call<typeof ACT>, act: Act<T>): Promise<ExitCode> {
   const { switches, output } = call;
   if (switches["dry-run"]) return tryOut(call, act.object);
@@ -65,7 +65,7 @@ export async function tryOut(call: Call<typeof DRY_RUN>, object: KubeObject): Pr
   try {
     await (await call.connect()).api.tryOut(object);
   } catch (error) {
-    // YAML for git needs no cluster, nor a right to change one.
+    // Generating a manifest must work without a Kubernetes cluster and without write permissions.
     if (!isAway(error) && !isRefusal(error) && !isUnconfigured(error)) throw error;
     call.output.note(`not checked: ${failureOf(error).message}`);
   }
@@ -77,5 +77,5 @@ const withoutManagedFields = (object: KubeObject): object => ({
   metadata: { ...object.metadata, managedFields: undefined },
 });
 
-/** No kubeconfig, or none that can be used. */
+/** Returns true if there is no usable kubeconfig. */
 const isUnconfigured = (error: unknown): boolean => error instanceof Failure && error.exit === EXIT.failed;

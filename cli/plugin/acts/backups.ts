@@ -1,4 +1,4 @@
-/** MySQLBackups of the plugin: as they are made, how far they are, which one a restore begins with. Pure. */
+/** Builds MySQLBackup resources and reports their progress. */
 import { MYSQLBACKUP_KIND, type MySQLBackup, type MySQLBackupSpec } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";

@@ -1,8 +1,8 @@
-/** How far a new cluster is. Pure. */
+/** Reports the progress of a new cluster. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { bad, goesOn, good, said, type Progress } from "./progress";
 
-/** Reasons of Stalled that do not pass while one looks on. */
+/** Reasons of the Stalled condition that waiting does not resolve. */
 const FAILED: readonly string[] = ["Refused", "RestoreFailed", "InitFailed", "NameTaken", "ForeignVolumes"];
 
 export function clusterProgress({ metadata, status = {} }: MySQLCluster): Progress {

@@ -1,4 +1,4 @@
-/** Before anything is replaced: a question, or --yes. */
+/** Confirmation prompts for destructive commands. */
 import { EXIT, Failure, misused } from "../frame/failure";
 import type { Switches } from "../frame/switches";
 import type { Call, World } from "../frame/verb";
@@ -25,7 +25,7 @@ export async function announceContext({
 export const isInteractive = ({ inputIsTerminal, out, err, environment }: World): boolean =>
   inputIsTerminal && out.isTerminal && err.isTerminal && !environment["CI"];
 
-/** @throws Failure unless the person types `name`, or has said --yes */
+/** @throws Failure unless the user types `name` or passed --yes */
 export async function confirm(call: Call<typeof YES>, name: string): Promise<void> {
   await announceContext(call);
   if (call.switches.yes) return;

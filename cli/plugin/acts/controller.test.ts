@@ -1,4 +1,4 @@
-/** Plugin and controller on one Kubernetes: what the controller tells is what a person reads. */
+/** Runs the plugin and the controller against one fake API server, to check what the user sees. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
@@ -16,7 +16,7 @@ const FETCHING = {
   ...{ phase: "fetching", bytes: 2 ** 30, totalBytes: 2 ** 31, bytesPerSecond: 2 ** 24 },
 } as const;
 
-/** What the API server adds to what is created. */
+/** Adds the metadata that the API server sets on creation. */
 function created<T extends KubeObject>(object: T, nowMs: number): T {
   const { uid = "00000001-0000", generation = 1, creationTimestamp } = object.metadata;
   const time = creationTimestamp ?? new Date(nowMs).toISOString();
@@ -26,7 +26,7 @@ function created<T extends KubeObject>(object: T, nowMs: number): T {
 describe("operations", () => {
   let world: PlayedOperations;
   let person: Person;
-  /** What happens in the cluster, a second each. */
+  /** Changes in the cluster, applied one per poll. */
   let happens: (() => void)[];
 
   beforeEach(async () => {
@@ -48,7 +48,7 @@ describe("operations", () => {
 
   const nothing = (): void => undefined;
 
-  test("a switchover", async () => {
+  test("switchover prints each step and the result", async () => {
     happens = [nothing, nothing, () => world.lead("shop-2", 2)];
     const { out, err, code } = await person.types("switchover", "shop", "--to=shop-2");
     expect(err.trim().split("\n")).toEqual([
@@ -60,7 +60,7 @@ describe("operations", () => {
     expect(code).toBe(0);
   });
 
-  test("a restart names the instance that it is at", async () => {
+  test("restart names the instance that is being restarted", async () => {
     happens = [nothing, nothing, nothing, () => world.lead("shop-1", 2)];
     const { out, err, code } = await person.types("restart", "shop");
     expect(err).toMatch(/^Running 0\/4: restart shop-2/m);
@@ -68,7 +68,7 @@ describe("operations", () => {
     expect([out, code]).toEqual(["Restarted shop-2, shop-1, shop-0.\n", 0]);
   });
 
-  test("a stop that somebody cancels has failed, in the controller's words", async () => {
+  test("stop fails with the controller's message if it is cancelled", async () => {
     happens = [
       nothing,
       nothing,
@@ -83,7 +83,7 @@ describe("operations", () => {
   });
 });
 
-test("an account, from its creation until it is dropped", async () => {
+test("users create reports a ready account, or the error from MySQL", async () => {
   const world = new PlayedAccounts();
   const person = new Person(undefined, undefined, world.kube);
   person.meanwhile = async () => {
@@ -102,7 +102,7 @@ test("an account, from its creation until it is dropped", async () => {
   expect(refused.code).toBe(1);
 });
 
-test("a backup tells how far it is", async () => {
+test("backup prints its progress, size and location", async () => {
   const world = new PlayedBackups();
   await world.ready({ backup: STORES });
   const person = new Person(undefined, undefined, world.kube);
@@ -124,7 +124,7 @@ test("a backup tells how far it is", async () => {
   expect(out).toMatch(/^shop-20261121120000: 1Gi, in s3:\/\/shop-mysql\/prod\//);
 });
 
-test("a restore in place, until one can look at the data", async () => {
+test("an in-place restore prints each step once and reports the Job's error", async () => {
   const world = new PlayedRestores();
   await world.ready({ backup: STORES });
   const person = new Person(undefined, undefined, world.kube);

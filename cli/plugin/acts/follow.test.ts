@@ -1,4 +1,4 @@
-/** An act from its beginning to its end, as somebody at a terminal sees it, or a pipe. */
+/** Tests the output of an action from start to finish, in a terminal and through a pipe. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLOperation, MySQLOperationStatus } from "../../../api/kinds/mysqloperation";
 import { KubeError } from "../../../kube/port";
@@ -17,7 +17,7 @@ const step = (name: string, message?: string) => ({
   ...(message && { message }),
 });
 
-/** What the controller tells, one each second. */
+/** Sets the operation's status to the next of these values at each poll. */
 function controllerSays(...all: readonly MySQLOperationStatus[]): void {
   const left = [...all];
   person.meanwhile = () => {
@@ -29,7 +29,7 @@ function controllerSays(...all: readonly MySQLOperationStatus[]): void {
 
 const RESULT = "shop-1 -> shop-0 in term 5; open 0.21 s after the election began.";
 
-test("a pipe gets the result alone, and each step once beside it", async () => {
+test("without a terminal, the result goes to stdout and each step once to stderr", async () => {
   controllerSays(
     { phase: "Running", progress: "0/2", steps: [step("hand over", "a transaction of 12 s")] },
     { phase: "Running", progress: "0/2", steps: [step("hand over", "a transaction of 12 s")] },
@@ -48,7 +48,7 @@ test("a pipe gets the result alone, and each step once beside it", async () => {
   expect(code).toBe(0);
 });
 
-test("a terminal has one line, which goes at the end", async () => {
+test("in a terminal, progress is one line that is erased at the end", async () => {
   person.isAtTerminal = true;
   controllerSays(
     { phase: "Running", steps: [step("x".repeat(300))] },
@@ -62,15 +62,15 @@ test("a terminal has one line, which goes at the end", async () => {
   expect(lines.slice(1).join("")).not.toContain("\n");
 });
 
-describe("how it ends", () => {
-  test("badly, in the controller's words", async () => {
+describe("waiting for an operation", () => {
+  test("fails with the controller's message if the operation fails", async () => {
     controllerSays({ phase: "Failed", result: "shop-2 lags by 12.3 s." });
     const { out, err, code } = await person.types("switchover", "--to=shop-2");
     expect([out, code]).toEqual(["", 1]);
     expect(err).toContain("error: shop-2 lags by 12.3 s.");
   });
 
-  test("with Ctrl-C it goes on, and one learns how to end it", async () => {
+  test("stops on Ctrl-C and prints the command that cancels the operation", async () => {
     person.meanwhile = () => person.stop();
     const { err, code } = await person.types("restart");
     expect(err).toContain("MySQLOperation retail/shop-restart-20261121120000 goes on in the cluster.");
@@ -78,7 +78,7 @@ describe("how it ends", () => {
     expect(code).toBe(130);
   });
 
-  test("--no-wait returns at once", async () => {
+  test("is skipped with --no-wait", async () => {
     const { out, code } = await person.types("stop", "shop", "--no-wait");
     expect(out).toMatch(/^MySQLOperation retail\/shop-stop-20261121120000 is made/);
     expect(code).toBe(0);
@@ -87,7 +87,7 @@ describe("how it ends", () => {
     );
   });
 
-  test("somebody deletes it", async () => {
+  test("fails if the operation is deleted", async () => {
     person.meanwhile = () =>
       void person.api.objects.delete("MySQLOperation retail/shop-start-20261121120000");
     const { err, code } = await person.types("start");
@@ -96,7 +96,7 @@ describe("how it ends", () => {
   });
 });
 
-test("an API server that is away for a while is asked again; one that stays away is told", async () => {
+test("waiting survives a short API server outage and fails after a long one", async () => {
   const { get } = person.api;
   const away = new KubeError(0, "get MySQLOperation", "no answer");
   person.meanwhile = () => void (person.api.get = () => Promise.reject(away));
@@ -117,7 +117,7 @@ test("an API server that is away for a while is asked again; one that stays away
   expect((await person.types("restart")).code).toBe(0);
 });
 
-test("what admission says is printed as it is", async () => {
+test("admission warnings and errors are printed unchanged", async () => {
   person.api.warnings = ["plan: restart shop-0, shop-2, then shop-1 after a switchover"];
   const { err } = await person.types("restart", "--no-wait");
   expect(err).toBe("context test\nplan: restart shop-0, shop-2, then shop-1 after a switchover\n");
@@ -129,7 +129,7 @@ test("what admission says is printed as it is", async () => {
   expect(refused.code).toBe(1);
 });
 
-test("a missing right is one line, with verb and resource", async () => {
+test("a missing permission is reported on one line with the verb and resource", async () => {
   person.api.mayDo = (verb) => verb !== "create";
   const { err, code } = await person.types("switchover", "shop");
   expect(err.trim().split("\n")).toEqual(["context test", expect.stringMatching(/^error: /)]);
@@ -137,7 +137,7 @@ test("a missing right is one line, with verb and resource", async () => {
   expect(code).toBe(3);
 });
 
-test("who may make it, but not look, learns both", async () => {
+test("a user who can create but not read an operation learns that it was created", async () => {
   person.api.mayDo = (verb, resource) => verb !== "get" || resource !== "porpoise.dev/mysqloperations";
   const { err, code } = await person.types("switchover", "shop");
   expect(err).toMatch(
@@ -146,7 +146,7 @@ test("who may make it, but not look, learns both", async () => {
   expect(code).toBe(3);
 });
 
-test("YAML for git needs no right to change anything", async () => {
+test("--dry-run prints the manifest without write permissions", async () => {
   person.api.mayDo = (verb) => verb !== "create";
   const { out, err, code } = await person.types("restart", "--dry-run");
   expect(out).toContain("type: restart");
@@ -164,7 +164,7 @@ test.each([
   [["users", "create", "api", "--preset=all"], "--preset is one of", 2],
   [["users", "burn", "api"], "users can list, create, rotate, drop, secret", 2],
   [["users", "drop", "api"], "there is no MySQLUser api in namespace retail", 4],
-])("%j is refused", async (line, said, exit) => {
+])("rejects the command line %j", async (line, said, exit) => {
   const { err, code } = await person.types(...line);
   expect(err).toContain(said);
   expect(code).toBe(exit);

@@ -1,4 +1,4 @@
-/** Looks at an object in the cluster until it has come to its end. */
+/** Polls a resource until its action has finished. */
 import { isAway } from "../../../kube/errors";
 import { describeRef, refOf, type KubeObject } from "../../../kube/objects";
 import { EXIT, Failure } from "../frame/failure";
@@ -8,26 +8,29 @@ import { ProgressLine } from "./progressLine";
 
 export interface Followed<T extends KubeObject> {
   readonly progressOf: (object: T) => Progress;
-  /** When there is no such object any more; absent = somebody deleted it too early. */
+  /** The result to report if the resource disappears. By default, that is a failure. */
   readonly gone?: Progress;
-  /** Longest time to look; absent = until its end. */
+  /** The maximum time to wait. Unlimited by default. */
   readonly limitMs?: number;
-  /** A command that ends what was begun. */
+  /** The command line that cancels the action. */
   readonly cancel: string;
 }
 
 const EVERY_MS = 1_000;
-/** An API server that restarts is back by then. */
+/** Long enough for an API server to restart. */
 const SILENCE_MS = 5 * 60_000;
 const SILENT = goesOn("no answer from the API server; asking again");
 
 export interface Ended<T> {
-  /** As it was at its end. */
+  /** The final state of the resource. */
   readonly last: T | undefined;
   readonly result: string;
 }
 
-/** @returns undefined after Ctrl-C. @throws Failure when it ended badly, or the time is up */
+/**
+ * @returns undefined after Ctrl-C
+ * @throws Failure if the action fails or the wait times out
+ */
 export async function follow<T extends KubeObject>(
   { world, connect }: Pick<Call, "world" | "connect">,
   object: T,

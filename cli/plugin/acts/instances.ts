@@ -1,4 +1,4 @@
-/** The cluster of an instance that a person names: shop-2 is of shop. */
+/** Finds a cluster by the names of its instances, for example shop from shop-2. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { clustersOf } from "../frame/clusters";
 import { EXIT, Failure } from "../frame/failure";
@@ -6,7 +6,7 @@ import type { Switches } from "../frame/switches";
 import type { Call } from "../frame/verb";
 import { instancesOf } from "../logs/read";
 
-/** @throws Failure when nobody has them all */
+/** @throws Failure if no single cluster contains all the instances */
 export async function clusterWith<S extends Switches>(
   call: Call<S>,
   instances: readonly string[],

@@ -1,9 +1,8 @@
-/** Names of the objects that the verbs make. Pure. */
+/** Helpers for naming the resources that commands create. */
 
-/** "20261121120000", in UTC: names that sort by their time. */
+/** Returns a UTC timestamp such as "20261121120000", so that names sort chronologically. */
 export const stamp = (nowMs: number): string => new Date(nowMs).toISOString().replace(/\D/g, "").slice(0, 14);
 
-/** What a person would type. */
 export const deletion = (kind: string, { name, namespace }: Named): string =>
   `kubectl delete ${kind.toLowerCase()} ${name} -n ${namespace}`;
 

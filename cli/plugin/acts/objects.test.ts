@@ -1,4 +1,7 @@
-/** From what is typed to the object that is made: testdata/objects.txt. UPDATE_GOLDEN=1 writes it. */
+/**
+ * Compares the resource that each command line creates with testdata/objects.txt. Set UPDATE_GOLDEN=1 to
+ * update it.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -8,7 +11,7 @@ import { Person } from "../../../testkit/plugin/person";
 
 const FILE = join(__dirname, "testdata", "objects.txt");
 
-test("each act is one object", async () => {
+test("each command's --dry-run output matches the golden file", async () => {
   const person = new Person();
   person.environment["TZ"] = "Europe/Berlin";
   person.api.put(sample(ACT_SPEC));

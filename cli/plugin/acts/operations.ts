@@ -1,4 +1,4 @@
-/** MySQLOperations of the plugin: as they are made, and how far they are. Pure. */
+/** Builds MySQLOperation resources and reports their progress. */
 import {
   MYSQLOPERATION_KIND,
   type MySQLOperation,

@@ -1,11 +1,11 @@
-/** How far an object is, as each kind says it. Pure. */
+/** A common representation of progress for all resource kinds. */
 
 export interface Progress {
-  /** What is being done: without a terminal there is a line for each. */
+  /** The current step. Without a terminal, one line is printed per step. */
   readonly step: string;
-  /** How much of it, which changes all the time: for a terminal alone. */
+  /** Frequently changing figures, which are shown only in a terminal. */
   readonly detail?: string;
-  /** Absent = it goes on. */
+  /** The outcome. Absent while the action is in progress. */
   readonly end?: { readonly isGood: boolean; readonly result: string };
 }
 
@@ -16,13 +16,12 @@ interface Status {
   readonly conditions?: readonly { readonly type: string; readonly message?: string }[];
 }
 
-/** The message of a condition. */
 export const said = (status: Status | undefined, type: string): string | undefined =>
   status?.conditions?.find((one) => one.type === type)?.message;
 
 /**
- * "Running 1/2: restart shop-1: waits for its replica", of what there is to say. Figures at its end, as ",
- * 1Gi of 2Gi, 50%", change all the time.
+ * Joins the distinct, non-empty parts, as in "Running 1/2: restart shop-1". Trailing figures such as ", 1Gi
+ * of 2Gi, 50%" change at every poll, so they become the detail.
  */
 export function goesOn(...parts: readonly (string | undefined)[]): Progress {
   const text = [...new Set(parts.filter((part) => part !== undefined && part !== ""))].join(": ");

@@ -1,4 +1,4 @@
-/** One line that changes on a terminal; without one, a line for each step. */
+/** Prints progress as one updating line in a terminal, and otherwise as one line per step. */
 import { harmless, type Sink } from "../frame/output";
 
 const COLUMNS = 80;
@@ -32,7 +32,7 @@ export class ProgressLine {
   }
 }
 
-/** "0:07", "12:30" */
+/** Formats a duration as minutes and seconds, for example "12:30". */
 function clockOf(ms: number): string {
   const seconds = Math.floor(ms / 1_000);
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;

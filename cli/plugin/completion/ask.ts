@@ -1,4 +1,4 @@
-/** Words that only the API server or the kubeconfig knows, for a shell that completes. */
+/** Looks up completion candidates in the API server or the kubeconfig. */
 import { parseArgs } from "node:util";
 import { instanceNames, MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
@@ -7,10 +7,9 @@ import { COMMON, type CommonSwitches } from "../frame/switches";
 import type { Call } from "../frame/verb";
 import type { Asked } from "./words";
 
-/** Nobody waits longer for a word. */
 const PATIENCE = "3s";
 
-/** The switches that are on the line already; it is not finished, so nothing in it is wrong. */
+/** Reads the global flags of a command line that is still being typed, ignoring errors. */
 export function switchesIn(line: readonly string[]): CommonSwitches {
   const options = Object.fromEntries(
     Object.entries(COMMON).map(([name, one]) => [
@@ -36,7 +35,7 @@ const KINDS: Partial<Readonly<Record<Asked, string>>> = {
   USER: "MySQLUser",
 };
 
-/** @throws when nobody answers */
+/** @throws if the API server does not respond */
 export async function namesOf(call: Call, asked: Asked): Promise<string[]> {
   const connection = await call.connect();
   const { api, namespace } = connection;

@@ -1,9 +1,11 @@
-/** What a shell reads to complete `kubectl-porpoise`. It asks the plugin itself, by the hidden verb. */
+/**
+ * Shell completion scripts for `kubectl-porpoise`. They get their candidates from a hidden plugin command.
+ */
 
 export const SHELLS = ["bash", "zsh", "fish"] as const;
 export type Shell = (typeof SHELLS)[number];
 
-/** `kubectl porpoise …` is completed by kubectl's own script, which calls a program of this name. */
+/** kubectl's own completion script runs an executable of this name to complete `kubectl porpoise …`. */
 export const FOR_KUBECTL = "kubectl_complete-porpoise";
 
 export const ASK = "__complete";

@@ -1,18 +1,18 @@
-/** What could stand where the cursor is. Pure. */
+/** Computes the completion candidates at the cursor. */
 import { OPTION_NAMES } from "../../../api/mysql/options";
 import { COMMON, type Switch, type Switches } from "../frame/switches";
 import type { Verb, Word } from "../frame/verb";
 
-/** What only the API server or the kubeconfig knows. */
+/** A kind of name that must be looked up in the API server or the kubeconfig. */
 export type Asked = Word["name"] | "NAMESPACE" | "CONTEXT";
 
 export interface Completion {
-  /** Each with its meaning, where it has one. */
+  /** The candidates, each with an optional description. */
   readonly words: readonly (readonly [word: string, help?: string])[];
   readonly ask?: Asked;
 }
 
-/** @param line the words after `kubectl porpoise`, the unfinished one last */
+/** @param line the arguments after `kubectl porpoise`, ending with the one being typed */
 export function completionOf(line: readonly string[], verbs: readonly Verb[]): Completion {
   const [name = "", ...others] = line;
   if (others.length === 0) return { words: shown(verbs) };
@@ -43,7 +43,7 @@ function switchNamed(word: string, switches: Switches): readonly [string, Switch
   );
 }
 
-/** What stands for the value in the help says what it is. */
+/** A flag's value placeholder determines which names are looked up. */
 const ASKED: readonly string[] = ["NAMESPACE", "CLUSTER", "INSTANCE", "BACKUP", "USER"] satisfies Asked[];
 
 function valuesOf(name: string, one: Switch | undefined, prefix: string): Completion {
@@ -58,7 +58,7 @@ function wordAt({ words = [] }: Verb, position: number): Word | undefined {
   return words[position] ?? (last?.many ? last : undefined);
 }
 
-/** How many words of the verb's own stand before the cursor. */
+/** Counts the positional arguments before the cursor. */
 function positionOf(words: readonly string[], switches: Switches): number {
   const finished = words.slice(0, -1);
   return finished.filter((word, at) => {

@@ -1,4 +1,4 @@
-/** A new cluster from a few answers. Pure. */
+/** Builds a MySQLCluster from the answers to the `create` prompts. */
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MySQLClusterDefaults } from "../../../api/generated/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
@@ -8,7 +8,7 @@ import { misused } from "../frame/failure";
 
 const { instances, storage, resources } = MySQLClusterDefaults;
 
-/** In the order in which they are asked; each is a switch, too. */
+/** The prompts, in order. Each can also be answered on the command line. */
 export const QUESTIONS = {
   name: { asks: "Name of the cluster", standard: "mysql" },
   instances: {
@@ -24,7 +24,10 @@ export const QUESTIONS = {
 export type Question = keyof typeof QUESTIONS;
 export type Answers = Readonly<Record<Question, string>>;
 
-/** What is as by default is not written: YAML that one can read. @throws Failure */
+/**
+ * Omits default values to keep the manifest short.
+ * @throws Failure if an answer is invalid
+ */
 export function clusterOf(answers: Answers, namespace: string, storageClass?: string): MySQLCluster {
   const { name, instances: count, database } = answers;
   if (!/^[1-9]\d*$/.test(count)) throw misused(`--instances is a number; got ${count}`);
@@ -37,7 +40,7 @@ export function clusterOf(answers: Answers, namespace: string, storageClass?: st
     storage: written({ size: own("storage"), storageClass }),
     resources: written({
       requests: written({ cpu: own("cpu"), memory }),
-      // Equal to the request: MySQL's memory is not to be taken away.
+      // The limit equals the request, so that all of MySQL's memory is guaranteed.
       limits: written({ memory }),
     }),
     bootstrap: own("database") && { init: { database } },
@@ -50,7 +53,7 @@ export function clusterOf(answers: Answers, namespace: string, storageClass?: st
   };
 }
 
-/** The fields that have a value; undefined when none has. */
+/** Returns the fields that have a value, or undefined if there are none. */
 function written(fields: Readonly<Record<string, unknown>>): object | undefined {
   const some = Object.entries(fields).filter(([, value]) => value !== undefined);
   return some.length === 0 ? undefined : Object.fromEntries(some);

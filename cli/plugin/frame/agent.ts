@@ -1,4 +1,4 @@
-/** Asks an agent from inside its own pod, which has the certificate that agents accept. */
+/** Calls an agent from inside its own pod, where a client certificate that agents accept is mounted. */
 import { instanceHost, names } from "../../../api/kinds/names";
 import { AGENT_PORT } from "../../../api/wire/agent";
 import { POD_PATHS } from "../../../api/wire/paths";
@@ -6,9 +6,10 @@ import { connectionFlags, readKubectl } from "./kubectl";
 import type { Call } from "./verb";
 
 /**
- * Run by the pod's own Node.js. The request comes on the standard input: arguments are for everybody's eyes.
+ * Returns a script for the pod's Node.js. It reads the request body from standard input, because arguments
+ * are visible to other processes.
  *
- * @param tls directory of the agent's certificate
+ * @param tls the directory that holds the agent's certificate
  */
 export const askingAgent = (tls: string, port: number): string => `
 const [host, path] = process.argv.slice(1);
@@ -34,7 +35,10 @@ export interface Member {
   readonly instance: string;
 }
 
-/** The agent's answer, a refusal too. @param body absent = it is only read @throws when nobody answers */
+/**
+ * Returns the agent's response, even if it is an error. Sends a GET if there is no body.
+ * @throws if the agent cannot be reached
+ */
 export async function askAgent(
   call: Pick<Call, "world" | "common" | "connect">,
   member: Member,
