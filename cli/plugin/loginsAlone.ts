@@ -16,7 +16,7 @@ const UNUSED = [
 ] as const;
 
 export const loginsAlone: Plugin = {
-  name: "logins alone",
+  name: "trim-kube-client",
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^@kubernetes\/client-node$/ }, ({ path, resolveDir }) => {
       const library = createRequire(join(resolveDir, "any.js")).resolve(path);

@@ -26,8 +26,8 @@ export function readWish(body: unknown): Wish {
   const isText = (value: unknown): value is string => typeof value === "string";
   const texts = Object.values(fields ?? {});
   if (!isText(task) || !isText(namespace) || !isText(name) || !texts.every(isText))
-    throw misused("that is no form of this page");
-  if (!(TASKS as readonly string[]).includes(task)) throw misused(`there is no task ${task}`);
+    throw misused("invalid request: task, namespace, name and all fields must be strings");
+  if (!(TASKS as readonly string[]).includes(task)) throw misused(`unknown task ${task}`);
   return { task, namespace, name, fields: fields ?? {} };
 }
 
@@ -41,7 +41,7 @@ export async function deedOf(room: Room, { task, namespace, name, fields }: Wish
     return { ref: own(MYSQLRESTORE_KIND), change: { spec: { conclude: task } } };
   if (task === "change") {
     const spec = specChange(fields);
-    if (!spec) throw misused("Nothing is changed yet.");
+    if (!spec) throw misused("No changes yet.");
     return { ref: own(MYSQLCLUSTER_KIND), change: { spec } };
   }
   const cluster = await clusterIn(room, new URLSearchParams({ namespace, name }));
@@ -58,10 +58,10 @@ export async function deedOf(room: Room, { task, namespace, name, fields }: Wish
   const origin = await originOf(room, cluster, fields);
   const into = given(fields, "into");
   if (fields["where"] !== "here") {
-    if (into === undefined) throw misused("The new cluster needs a name.");
+    if (into === undefined) throw misused("Enter a name for the new cluster.");
     return { object: restoredCluster(cluster, into, origin) };
   }
-  if (fields["confirm"] !== name) throw misused(`Type ${name} to say that its data are to be replaced.`);
+  if (fields["confirm"] !== name) throw misused(`Type ${name} to confirm that its data will be replaced.`);
   return { object: restoreOf(cluster, { ...origin, databases: namesIn(fields["databases"]) }, nowMs) };
 }
 
@@ -71,7 +71,7 @@ const given = (fields: Wish["fields"], name: string): string | undefined => fiel
 const namesIn = (text = ""): string[] => text.split(/[\s,]+/).filter((name) => name !== "");
 
 function answersIn(name: string, fields: Wish["fields"]): Answers {
-  if (name === "") throw misused("The cluster needs a name.");
+  if (name === "") throw misused("Enter a name for the cluster.");
   const questions = Object.keys(QUESTIONS) as Question[];
   const answers = questions.map((one) => [one, given(fields, one) ?? QUESTIONS[one].standard]);
   return { ...(Object.fromEntries(answers) as Answers), name };
@@ -94,7 +94,7 @@ function backupDetails(fields: Wish["fields"]) {
 async function originOf(room: Room, cluster: Parameters<typeof newestFor>[1], fields: Wish["fields"]) {
   const [backup, time] = [given(fields, "backup"), given(fields, "time")];
   if (backup !== undefined) return { backup, to: undefined };
-  if (time === undefined) throw misused("Choose a moment, or a backup.");
+  if (time === undefined) throw misused("Choose a point in time or a backup.");
   const to: Target = { time };
   const { namespace } = cluster.metadata;
   const kind = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace } as const;

@@ -58,7 +58,7 @@ export async function doWish(room: Room, body: unknown): Promise<Done> {
   const ref = "object" in deed ? refOf(deed.object) : deed.ref;
   try {
     const made = "object" in deed ? await api.create(deed.object) : await api.patch(deed.ref, deed.change);
-    if (!made) throw new Failure(`There is ${describeRef(ref)} already; nothing was done.`);
+    if (!made) throw new Failure(`${describeRef(ref)} already exists. Nothing was changed.`);
   } catch (error) {
     if (!isAboutIt(error)) throw error;
     throw new Failure(plainly(error.reason), failureOf(error).exit);
@@ -95,11 +95,11 @@ export async function actTold({ connection, nowMs }: Room, query: URLSearchParam
     (one) => query.get(one) ?? "",
   );
   const progressOf = FOLLOWED[kind];
-  if (!progressOf) throw new Failure(`this page does not follow ${kind}`, EXIT.usage);
+  if (!progressOf) throw new Failure(`the console cannot show progress for kind ${kind}`, EXIT.usage);
   const found = await connection.api.get<KubeObject & { readonly spec: { readonly cluster?: string } }>({
     ...{ apiVersion: API_VERSION, kind, namespace, name },
   });
-  if (!found) throw new Failure(`There is no ${kind} ${name} in ${namespace} any more.`, EXIT.absent);
+  if (!found) throw new Failure(`${kind} ${name} no longer exists in namespace ${namespace}.`, EXIT.absent);
   const { step, detail, end, can = [] } = progressOf(found as never);
   const { apiVersion, metadata, spec } = found;
   const yaml = yamlOf({ apiVersion, kind, metadata: { name, namespace }, spec });

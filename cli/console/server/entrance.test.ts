@@ -29,22 +29,32 @@ describe("with a session cookie", () => {
   });
 
   test.each([
-    ["another name for this machine", "/r00m/", { host: "evil.example:4711" }, "not this host"],
-    ["another port", "/r00m/", { host: "127.0.0.1:80" }, "not this host"],
-    ["another site", "/r00m/api/overview", { origin: "https://evil.example" }, "not from this page"],
-    ["a page of another port", "/r00m/api/overview", { "sec-fetch-site": "same-site" }, "not from this page"],
-    ["an image on another site", "/r00m/", { "sec-fetch-site": "cross-site" }, "not from this page"],
-    ["another room", "/r01m/", {}, "open the address that kubectl porpoise console has printed"],
+    ["another name for this machine", "/r00m/", { host: "evil.example:4711" }, "invalid Host header"],
+    ["another port", "/r00m/", { host: "127.0.0.1:80" }, "invalid Host header"],
+    ["another site", "/r00m/api/overview", { origin: "https://evil.example" }, "cross-origin request denied"],
+    [
+      "a page of another port",
+      "/r00m/api/overview",
+      { "sec-fetch-site": "same-site" },
+      "cross-origin request denied",
+    ],
+    ["an image on another site", "/r00m/", { "sec-fetch-site": "cross-site" }, "cross-origin request denied"],
+    [
+      "another secret path",
+      "/r01m/",
+      {},
+      "not logged in: open the URL that kubectl porpoise console printed",
+    ],
   ])("denies a request from or to %s", (_, url, headers, why) =>
     expect(visit(url, { cookie, ...headers })).toBe(why),
   );
 
   test("denies a POST without an Origin header", () =>
-    expect(visit("/r00m/api/do", { cookie }, "POST")).toBe("not from this page"));
+    expect(visit("/r00m/api/do", { cookie }, "POST")).toBe("cross-origin request denied"));
 });
 
 test("denies requests without a valid token or cookie", () => {
-  const printed = "open the address that kubectl porpoise console has printed";
+  const printed = "not logged in: open the URL that kubectl porpoise console printed";
   expect(visit("/r00m/")).toBe(printed);
   expect(visit("/r00m/", { cookie: "porpoise=guess" })).toBe(printed);
   expect(visit("/?token=guess")).toBe(printed);

@@ -39,7 +39,7 @@ export type Admission =
   | { readonly is: "out"; readonly why: string };
 
 const COOKIE = "porpoise";
-const STRANGER = "open the address that kubectl porpoise console has printed";
+const STRANGER = "not logged in: open the URL that kubectl porpoise console printed";
 
 export const addressOf = ({ port }: Entrance, token: string): string =>
   `http://127.0.0.1:${port}/?token=${token}`;
@@ -48,8 +48,8 @@ export function admit(visit: Visit, entrance: Entrance): Admission {
   const { port, room, key, token, once } = entrance;
   const host = one(visit.headers["host"]);
   // Any other host name could be a DNS rebinding attack.
-  if (host !== `127.0.0.1:${port}` && host !== `localhost:${port}`) return out("not this host");
-  if (!isOwnPage(visit, host)) return out("not from this page");
+  if (host !== `127.0.0.1:${port}` && host !== `localhost:${port}`) return out("invalid Host header");
+  if (!isOwnPage(visit, host)) return out("cross-origin request denied");
   const url = new URL(visit.url, `http://${host}`);
   const root = `/${room}/`;
   const shown = url.searchParams.get("token");

@@ -17,7 +17,7 @@ import type { Live, LiveMember } from "../model/wire";
 const AGENT_MS = 2_000;
 
 const NO_RIGHT =
-  "You have no right to reach pods (get pods/proxy): lag and volumes come from the cluster's status, which is some seconds old, and writes are not known.";
+  "You do not have permission to get pods/proxy, so commit metrics are unavailable. Lag and volume usage come from the cluster status, which is a few seconds old.";
 
 export async function liveOf(api: Api, cluster: MySQLCluster, nowMs: number): Promise<Live> {
   const members = cluster.status?.members ?? [];
@@ -37,7 +37,7 @@ export async function liveOf(api: Api, cluster: MySQLCluster, nowMs: number): Pr
 function narrowedBy(errors: readonly unknown[], count: number): Pick<Live, "narrowed"> {
   if (errors.some(isRefusal)) return { narrowed: NO_RIGHT };
   if (errors.length === 0 || errors.length < count) return {};
-  return { narrowed: `No agent answers through the API server: ${failureOf(errors[0]).message}` };
+  return { narrowed: `No agent is reachable through the API server: ${failureOf(errors[0]).message}` };
 }
 
 async function askedOf(api: Api, namespace: string, name: string): Promise<LiveMember> {

@@ -98,7 +98,10 @@ describe("a user who cannot list all namespaces", () => {
     let asked = 0;
     api.mayDo = () => asked++ > 0;
     const { narrowed, namespace, clusters } = JSON.parse((await get("api/overview")).text) as Overview;
-    expect([narrowed, namespace]).toEqual([expect.stringContaining("You may not list"), "retail"]);
+    expect([narrowed, namespace]).toEqual([
+      expect.stringContaining("You do not have permission to list"),
+      "retail",
+    ]);
     expect("all" in clusters && clusters.all).toHaveLength(1);
   });
 });
@@ -129,12 +132,16 @@ describe("a console action", () => {
   });
 
   test.each([
-    ["change", {}, "Nothing is changed yet."],
-    ["change", { config: "max_connections" }, "Write an option as name = value; got max_connections"],
+    ["change", {}, "No changes yet."],
+    [
+      "change",
+      { config: "max_connections" },
+      "Each MySQL option must have the form name = value; got max_connections",
+    ],
     ["backup", {}, "shop has no backup store"],
-    ["restore", {}, "Choose a moment, or a backup."],
-    ["restore", { backup: "b", where: "here", confirm: "sho" }, "Type shop to say"],
-    ["restore", { time: "2026-11-20T00:00:00Z" }, "shop has no good backup"],
+    ["restore", {}, "Choose a point in time or a backup."],
+    ["restore", { backup: "b", where: "here", confirm: "sho" }, "Type shop to confirm"],
+    ["restore", { time: "2026-11-20T00:00:00Z" }, "shop has no successful backup"],
   ])("of type %s with %j reports the missing input", async (task, fields, lacks) => {
     const { text } = await post("api/try", wish(task, fields));
     expect(JSON.parse(text)).toMatchObject({ lacks: expect.stringContaining(lacks) as string, yaml: "" });
@@ -166,7 +173,7 @@ describe("a console action", () => {
       403,
       {
         forbidden: true,
-        refused: expect.stringContaining("Whoever gives rights in Kubernetes can") as string,
+        refused: expect.stringContaining("Ask your Kubernetes administrator") as string,
       },
     ]);
   });
@@ -183,7 +190,7 @@ test("live metrics come from the agent if it responds, and otherwise from the cl
   const told = JSON.parse((await get(asked)).text) as object;
   expect(told).toMatchObject({
     members: [{ name: "shop-0", lagMs: 3_000, disk: { totalBytes: 10 * 2 ** 30 } }],
-    narrowed: expect.stringContaining("No agent answers") as string,
+    narrowed: expect.stringContaining("No agent is reachable") as string,
   });
   const status = {
     role: "primary",

@@ -87,7 +87,7 @@ async function answer({ request, response }: Exchange, house: House): Promise<vo
   if (file) return send(response, 200, file.type, file.text);
   const body = method === "POST" ? await read(request) : undefined;
   const told = await house.answering(path, query, body);
-  if (told === undefined) throw new Failure("there is no such page", EXIT.absent);
+  if (told === undefined) throw new Failure("page not found", EXIT.absent);
   tell(response, 200, told);
 }
 
@@ -96,13 +96,13 @@ async function read(request: IncomingMessage): Promise<unknown> {
   let length = 0;
   for await (const part of request as AsyncIterable<Buffer>) {
     length += part.length;
-    if (length > MOST_BYTES) throw new Failure("that is more than a form holds", EXIT.usage);
+    if (length > MOST_BYTES) throw new Failure("the request body is too large", EXIT.usage);
     parts.push(part);
   }
   try {
     return JSON.parse(Buffer.concat(parts).toString("utf8")) as unknown;
   } catch {
-    throw new Failure("that is no JSON", EXIT.usage);
+    throw new Failure("the request body is not valid JSON", EXIT.usage);
   }
 }
 

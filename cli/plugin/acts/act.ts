@@ -14,13 +14,14 @@ export const DRY_RUN = {
     value: "MODE",
     optionalValue: true,
     choices: ["client", "server", "none"],
-    help: "print the object and its plan, and change nothing",
+    defaultText: "none",
+    help: "Print the resource and its change plan without changing anything. With client, nothing is submitted; with server, the API server must accept it. A bare --dry-run validates on the server if possible.",
   },
 } as const satisfies Switches;
 
 export const ACT = {
   ...DRY_RUN,
-  "no-wait": { type: "boolean", help: "return at once; it goes on in the cluster" },
+  "no-wait": { type: "boolean", help: "Return immediately instead of waiting for the action to finish." },
 } as const satisfies Switches;
 
 export interface Act<T extends KubeObject> extends Followed<T> {
@@ -37,14 +38,17 @@ export async function carryOut<T extends KubeObject>(call: Call<typeof ACT>, act
   await announceContext(call);
   const made = await api.create(act.object);
   const name = describeRef(refOf(act.object));
-  if (!made) throw new Failure(`there is ${name} already; nothing was done`);
+  if (!made) throw new Failure(`${name} already exists; nothing was changed`);
   if (switches["no-wait"]) {
-    output.show(made, () => [`${name} is made, and goes on in the cluster. To end it there: ${act.cancel}`]);
+    output.show(made, () => [`${name} created. To cancel it, run: ${act.cancel}`]);
     return EXIT.done;
   }
   const ended = await follow(call, act.object, act).catch((error: unknown) => {
     if (!isRefusal(error)) throw error;
-    throw new Failure(`${name} is made and goes on, but you ${failureOf(error).message}`, EXIT.forbidden);
+    throw new Failure(
+      `${name} was created and continues to run, but its progress cannot be shown: ${failureOf(error).message}`,
+      EXIT.forbidden,
+    );
   });
   if (!ended) return EXIT.interrupted;
   const last = ended.last ?? act.object;
@@ -67,7 +71,7 @@ export async function tryOut(call: Call<typeof DRY_RUN>, object: KubeObject): Pr
   } catch (error) {
     // Generating a manifest must work without a Kubernetes cluster and without write permissions.
     if (!isAway(error) && !isRefusal(error) && !isUnconfigured(error)) throw error;
-    call.output.note(`not checked: ${failureOf(error).message}`);
+    call.output.note(`warning: not validated by the API server: ${failureOf(error).message}`);
   }
   return EXIT.done;
 }

@@ -29,8 +29,8 @@ export function checkStore({ metadata, spec }: MySQLCluster, store: string | und
 }
 
 export function backupProgress({ metadata: { name }, status = {} }: MySQLBackup): Progress {
-  const { phase = "Pending", size = "size not known", location = "its store", progress = {} } = status;
-  if (phase === "Succeeded") return good(`${name}: ${size}, in ${location}`);
+  const { phase = "Pending", size = "size unknown", location = "the backup store", progress = {} } = status;
+  if (phase === "Succeeded") return good(`Backup ${name} completed: ${size}, stored in ${location}`);
   if (phase === "Failed") return bad(said(status, "Failed") ?? "the backup failed");
   const { step, percent, rate, left } = progress;
   const detail = [percent, rate, left && `${left} left`].filter(Boolean).join(", ");

@@ -9,6 +9,7 @@ export function clusterProgress({ metadata, status = {} }: MySQLCluster): Progre
   const { phase = "Pending", ready = "all", conditions = [] } = status;
   const stalled = conditions.find((one) => one.type === "Stalled" && one.status === "True");
   if (stalled && FAILED.includes(stalled.reason)) return bad(stalled.message);
-  if (phase === "Ready") return good(`${metadata.name} takes writes; ${ready} instances serve`);
+  if (phase === "Ready")
+    return good(`Cluster ${metadata.name} is accepting writes (${ready} instances ready)`);
   return goesOn(phase, stalled?.message ?? said(status, "Ready"));
 }

@@ -4,7 +4,7 @@ import type { Switches } from "../frame/switches";
 import type { Call, World } from "../frame/verb";
 
 export const YES = {
-  yes: { type: "boolean", short: "y", help: "do not ask; for scripts" },
+  yes: { type: "boolean", short: "y", help: "Skip the confirmation prompt." },
 } as const satisfies Switches;
 
 const announced = new WeakSet<Call["output"]>();
@@ -29,8 +29,8 @@ export const isInteractive = ({ inputIsTerminal, out, err, environment }: World)
 export async function confirm(call: Call<typeof YES>, name: string): Promise<void> {
   await announceContext(call);
   if (call.switches.yes) return;
-  const answer = await call.world.ask(`Type ${name} to go on: `);
+  const answer = await call.world.ask(`Type ${name} to confirm: `);
   if (answer === undefined && !call.world.signal.aborted)
-    throw misused("there is nobody to ask: --yes says that it is meant");
-  if (answer?.trim() !== name) throw new Failure("nothing was done", EXIT.failed);
+    throw misused("cannot ask for confirmation without a terminal; pass --yes to proceed");
+  if (answer?.trim() !== name) throw new Failure("not confirmed; nothing was changed", EXIT.failed);
 }

@@ -91,7 +91,9 @@ test("users create reports a ready account, or the error from MySQL", async () =
     await world.look();
   };
   const made = await person.types("users", "create", "api", "--database=orders");
-  expect(made.out).toMatch(/^api can log in\nSecret api-mysql has its name, password and addresses/);
+  expect(made.out).toMatch(
+    /^MySQLUser api is ready\nSecret api-mysql contains the username, password and endpoints/,
+  );
   expect(world.secret("api-mysql")).toMatchObject({ username: "api", database: "orders" });
   expect((await person.types("users")).out).toMatch(
     /^api +api +shop +Ready +api-mysql +readWrite on orders/m,
@@ -121,7 +123,7 @@ test("backup prints its progress, size and location", async () => {
   };
   const { out, err, code } = await person.types("backup", "shop");
   expect([err.split("\n")[1], code]).toEqual(["Pending", 0]);
-  expect(out).toMatch(/^shop-20261121120000: 1Gi, in s3:\/\/shop-mysql\/prod\//);
+  expect(out).toMatch(/^Backup shop-20261121120000 completed: 1Gi, stored in s3:\/\/shop-mysql\/prod\//);
 });
 
 test("an in-place restore prints each step once and reports the Job's error", async () => {

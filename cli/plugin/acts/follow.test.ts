@@ -73,14 +73,14 @@ describe("waiting for an operation", () => {
   test("stops on Ctrl-C and prints the command that cancels the operation", async () => {
     person.meanwhile = () => person.stop();
     const { err, code } = await person.types("restart");
-    expect(err).toContain("MySQLOperation retail/shop-restart-20261121120000 goes on in the cluster.");
+    expect(err).toContain("MySQLOperation retail/shop-restart-20261121120000 is still in progress.");
     expect(err).toContain("kubectl porpoise cancel shop-restart-20261121120000 -n retail");
     expect(code).toBe(130);
   });
 
   test("is skipped with --no-wait", async () => {
     const { out, code } = await person.types("stop", "shop", "--no-wait");
-    expect(out).toMatch(/^MySQLOperation retail\/shop-stop-20261121120000 is made/);
+    expect(out).toMatch(/^MySQLOperation retail\/shop-stop-20261121120000 created/);
     expect(code).toBe(0);
     expect((await person.types("start", "--no-wait", "-o", "name")).out).toBe(
       "mysqloperation.porpoise.dev/shop-start-20261121120000\n",
@@ -101,7 +101,7 @@ test("waiting survives a short API server outage and fails after a long one", as
   const away = new KubeError(0, "get MySQLOperation", "no answer");
   person.meanwhile = () => void (person.api.get = () => Promise.reject(away));
   const { err, code } = await person.types("restart");
-  expect(err).toContain("no answer from the API server; asking again\n");
+  expect(err).toContain("the API server is not responding; retrying\n");
   expect(code).toBe(5);
   let looks = 0;
   person.api.get = get;
@@ -141,7 +141,7 @@ test("a user who can create but not read an operation learns that it was created
   person.api.mayDo = (verb, resource) => verb !== "get" || resource !== "porpoise.dev/mysqloperations";
   const { err, code } = await person.types("switchover", "shop");
   expect(err).toMatch(
-    /^context test\nerror: MySQLOperation .* is made and goes on, but you cannot get MySQLOperation.*forbidden/,
+    /^context test\nerror: MySQLOperation .* was created and continues to run, but its progress cannot be shown: cannot get MySQLOperation.*forbidden/,
   );
   expect(code).toBe(3);
 });
@@ -150,20 +150,24 @@ test("--dry-run prints the manifest without write permissions", async () => {
   person.api.mayDo = (verb) => verb !== "create";
   const { out, err, code } = await person.types("restart", "--dry-run");
   expect(out).toContain("type: restart");
-  expect(err).toMatch(/^not checked: cannot create MySQLOperation/);
+  expect(err).toMatch(/^warning: not validated by the API server: cannot create MySQLOperation/);
   expect(code).toBe(0);
 });
 
 test.each([
-  [["restart", "shop-7"], "no cluster has shop-7: there are shop-0, shop-1, shop-2", 4],
-  [["rebuild", "shop"], "no cluster has shop", 4],
-  [["stop"], "stop needs CLUSTER", 2],
-  [["backup", "--wait", "--no-wait"], "exclude each other", 2],
-  [["users", "create", "api"], 'needs --database; "*" is all of them', 2],
-  [["users", "create", "api", "--preset=cdc", "--database=x"], "leave --database out", 2],
-  [["users", "create", "api", "--preset=all"], "--preset is one of", 2],
-  [["users", "burn", "api"], "users can list, create, rotate, drop, secret", 2],
-  [["users", "drop", "api"], "there is no MySQLUser api in namespace retail", 4],
+  [
+    ["restart", "shop-7"],
+    "no cluster contains instance shop-7. Available instances: shop-0, shop-1, shop-2",
+    4,
+  ],
+  [["rebuild", "shop"], "no cluster contains instance shop", 4],
+  [["stop"], "stop requires the argument CLUSTER", 2],
+  [["backup", "--wait", "--no-wait"], "cannot be used together", 2],
+  [["users", "create", "api"], 'requires --database; use "*" for all databases', 2],
+  [["users", "create", "api", "--preset=cdc", "--database=x"], "omit --database", 2],
+  [["users", "create", "api", "--preset=all"], "--preset must be one of", 2],
+  [["users", "burn", "api"], "must be one of list, create, rotate, drop, secret", 2],
+  [["users", "drop", "api"], "MySQLUser api not found in namespace retail", 4],
 ])("rejects the command line %j", async (line, said, exit) => {
   const { err, code } = await person.types(...line);
   expect(err).toContain(said);

@@ -19,7 +19,7 @@ export interface Followed<T extends KubeObject> {
 const EVERY_MS = 1_000;
 /** Long enough for an API server to restart. */
 const SILENCE_MS = 5 * 60_000;
-const SILENT = goesOn("no answer from the API server; asking again");
+const SILENT = goesOn("the API server is not responding; retrying");
 
 export interface Ended<T> {
   /** The final state of the resource. */
@@ -58,12 +58,15 @@ export async function follow<T extends KubeObject>(
       if (end) throw new Failure(end.result);
       const elapsedMs = world.nowMs() - since;
       if (elapsedMs > limitMs)
-        throw new Failure(`the time is up: ${step}. It goes on; to end it: ${cancel}`, EXIT.timedOut);
+        throw new Failure(
+          `timed out waiting for ${describeRef(ref)} (${step}). It is still in progress. To cancel it, run: ${cancel}`,
+          EXIT.timedOut,
+        );
       line.show(step, elapsedMs, detail);
     }
   } finally {
     line.clear();
   }
-  line.say(`${describeRef(ref)} goes on in the cluster. To end it there: ${cancel}`);
+  line.say(`${describeRef(ref)} is still in progress. To cancel it, run: ${cancel}`);
   return undefined;
 }

@@ -15,6 +15,7 @@ export async function clusterWith<S extends Switches>(
   const found = all.find((one) => instances.every((name) => instancesOf(one).includes(name)));
   if (found) return found;
   const known = all.map((one) => instancesOf(one).join(", ")).join("; ");
-  const there = known === "" ? "there is no MySQLCluster" : `there are ${known}`;
-  throw new Failure(`no cluster has ${instances.join(" and ")}: ${there}`, EXIT.absent);
+  const hint = known === "" ? "No MySQLClusters were found" : `Available instances: ${known}`;
+  const noun = instances.length === 1 ? "instance" : "instances";
+  throw new Failure(`no cluster contains ${noun} ${instances.join(" and ")}. ${hint}`, EXIT.absent);
 }

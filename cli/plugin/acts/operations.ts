@@ -16,9 +16,15 @@ export const TIMING = {
     type: "string",
     value: "WHEN",
     choices: ["now", "window"],
-    help: "start at once, or in the next maintenance window",
+    defaultText: "now",
+    help: "When to start: immediately, or in the next maintenance window.",
   },
-  timeout: { type: "string", value: "TIME", help: "longest time that it may take, as 12h; 1h if absent" },
+  timeout: {
+    type: "string",
+    value: "DURATION",
+    defaultText: "1h",
+    help: "Maximum duration of the operation, for example 12h.",
+  },
 } as const satisfies Switches;
 
 /** The fields of an operation that --at and --timeout set. */

@@ -14,7 +14,7 @@ export const SCRIPTS: Readonly<Record<Shell, string>> = {
   bash: `# source <(kubectl porpoise completion bash)
 _kubectl_porpoise() {
   local word words=()
-  # bash makes three words of --output=json
+  # bash splits --output=json into three words
   for word in "\${COMP_WORDS[@]:1:COMP_CWORD}"; do [[ $word == = ]] || words+=("$word"); done
   COMPREPLY=()
   while IFS=$'\\t' read -r word _; do

@@ -69,7 +69,7 @@ function positionOf(words: readonly string[], switches: Switches): number {
 
 function wordsOf(word: Word | undefined, verbs: readonly Verb[]): Completion {
   if (word?.choices) return { words: word.choices.map((choice) => [choice] as const) };
-  if (word?.name === "VERB") return { words: shown(verbs) };
+  if (word?.name === "COMMAND") return { words: shown(verbs) };
   if (word?.name === "OPTION") return { words: OPTION_NAMES.map((name) => [name] as const) };
   return word ? { words: [], ask: word.name } : { words: [] };
 }

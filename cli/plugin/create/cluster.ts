@@ -10,15 +10,18 @@ const { instances, storage, resources } = MySQLClusterDefaults;
 
 /** The prompts, in order. Each can also be answered on the command line. */
 export const QUESTIONS = {
-  name: { asks: "Name of the cluster", standard: "mysql" },
+  name: { asks: "Cluster name", standard: "mysql" },
   instances: {
-    asks: "Instances, each with all data; 3 survive the loss of one",
+    asks: "Number of instances (3 tolerate the loss of one)",
     standard: String(instances),
   },
-  storage: { asks: "Volume of each instance", standard: storage.size },
-  memory: { asks: "Memory of each instance; half of it caches data", standard: resources.requests.memory },
-  cpu: { asks: "Processors that are set aside for each", standard: resources.requests.cpu },
-  database: { asks: "Name of the first database", standard: "app" },
+  storage: { asks: "Volume size per instance", standard: storage.size },
+  memory: {
+    asks: "Memory per instance (half is used for the buffer pool)",
+    standard: resources.requests.memory,
+  },
+  cpu: { asks: "CPU request per instance", standard: resources.requests.cpu },
+  database: { asks: "Name of the initial database", standard: "app" },
 } as const;
 
 export type Question = keyof typeof QUESTIONS;
@@ -30,7 +33,7 @@ export type Answers = Readonly<Record<Question, string>>;
  */
 export function clusterOf(answers: Answers, namespace: string, storageClass?: string): MySQLCluster {
   const { name, instances: count, database } = answers;
-  if (!/^[1-9]\d*$/.test(count)) throw misused(`--instances is a number; got ${count}`);
+  if (!/^[1-9]\d*$/.test(count)) throw misused(`--instances must be a positive integer; got ${count}`);
   for (const field of ["storage", "memory", "cpu"] as const) checkQuantity(field, answers[field]);
   const own = (question: Question): string | undefined =>
     answers[question] === QUESTIONS[question].standard ? undefined : answers[question];

@@ -55,6 +55,6 @@ export async function askAgent(
     body === undefined ? "" : JSON.stringify(body),
   );
   if (code !== 0 || out === "")
-    throw new Error(err.trim().split("\n").at(-1) || `kubectl ended with ${code}`);
+    throw new Error(err.trim().split("\n").at(-1) || `kubectl exited with code ${code}`);
   return JSON.parse(out);
 }
