@@ -1,4 +1,4 @@
-/** A donor's data in a folder of the Job, by remote CLONE. */
+/** Copies a donor's data into a folder of the Job with remote CLONE. */
 import { copyFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -14,9 +14,9 @@ import type { Progress } from "./progress";
 
 const MIB = 2 ** 20;
 const LOOK_MS = 500;
-/** A commit that waits on the donor blocks a clone for ever (docs/design/mysql.md, Clone). */
+/** A waiting commit on the donor blocks a clone indefinitely (docs/design/mysql.md, Clone). */
 const STALL_MS = 60_000;
-/** Each is one of the donor's `max_connections`. */
+/** Each thread counts towards the donor's `max_connections`. */
 const THREADS = 4;
 
 const STAGES =
@@ -31,8 +31,8 @@ export interface CloneInput {
 }
 
 /**
- * Fills `target`, which must not exist. @throws Error with the reason: the donor's, this mysqld's, or that
- * nothing moves
+ * Clones into `target`, which must not exist. @throws Error if the donor or the recipient fails, or the clone
+ * stalls
  */
 export async function cloneInto(target: string, input: CloneInput): Promise<void> {
   const { program, config, donor } = input;
@@ -41,7 +41,7 @@ export async function cloneInto(target: string, input: CloneInput): Promise<void
   const plugins = [...new Set([...donor.plugins, "mysql_clone.so"])].join(";");
   let server: Mysqld | undefined;
   try {
-    await rm(own, { recursive: true, force: true }); // Of an attempt that was killed.
+    await rm(own, { recursive: true, force: true }); // A killed attempt may have left it.
     await Mysqld.initialise(program, own, options);
     server = await Mysqld.start(program, own, { ...options, plugin_load_add: plugins });
     for (const [name, value] of Object.entries(settings(config)))
@@ -51,7 +51,7 @@ export async function cloneInto(target: string, input: CloneInput): Promise<void
     copying.catch(() => undefined);
     try {
       await Promise.race([copying, donor.gone, watch(server, input.progress, ended.signal)]);
-      // The copy is encrypted by this server's keys, not by the donor's.
+      // The copy is encrypted with the recipient's keys, not the donor's.
       if (program.encryption) await copyFile(join(own, SEALED), join(target, SEALED));
     } finally {
       ended.abort();
@@ -86,7 +86,7 @@ function statement(target: string, { account, config }: CloneInput): string {
   return `CLONE INSTANCE FROM ${from} DATA DIRECTORY = ${escape(target)} REQUIRE SSL`;
 }
 
-/** Tells how far it is; rejects when nothing has moved for too long. */
+/** Reports progress, and rejects if the clone stalls. */
 async function watch(server: Mysqld, progress: Progress, signal: AbortSignal): Promise<never> {
   let last = "";
   let movedAt = performance.now();

@@ -1,6 +1,6 @@
 /**
- * The data of another cluster on a volume of this one, by remote CLONE: as its first data, or beside those in
- * use. Only what that cluster has committed stays.
+ * Clones another cluster's data onto a volume of this cluster, either as bootstrap data or alongside the live
+ * data. The clone is kept only if the other cluster has committed all of its transactions.
  */
 import { rm, statfs } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,11 +20,11 @@ import { assertEmpty, emptyBeside, SPARE, targetOf } from "./target";
 export interface Cloned {
   readonly path: string;
   readonly gtids: GtidText;
-  /** Of people, as user@host. */
+  /** The user accounts, as user@host. */
   readonly accounts: readonly string[];
 }
 
-/** Fills the volume, or finds it filled. @throws Error with the reason; nothing is left then */
+/** Fills the volume unless an earlier attempt has done so. A failure leaves no data behind. */
 export async function cloneCluster(
   config: CloneConfig,
   around: Pick<Surroundings, "progress" | "signal">,
@@ -58,7 +58,10 @@ export async function cloneCluster(
   }
 }
 
-/** The donor tells its size when the copy has begun. A neighbour in use writes on meanwhile. */
+/**
+ * Fails the clone if the data will not fit. The donor reports its size only after the clone starts. Space is
+ * reserved for a live server on the same volume.
+ */
 async function withinRoom({ data, beside }: CloneConfig, progress: Progress): Promise<Progress> {
   const { bavail, blocks, bsize } = await statfs(data);
   const room = bsize * (bavail - (beside === true ? SPARE * blocks : 0));
@@ -75,10 +78,13 @@ async function withinRoom({ data, beside }: CloneConfig, progress: Progress): Pr
   };
 }
 
-/** A failover there takes a moment. */
+/** Allows time for a failover in the source cluster. */
 const LOOKS = 15;
 
-/** A replica executes commits before they are acknowledged, and a failover may take one back. @throws Error then */
+/**
+ * A replica applies transactions before they are acknowledged, and a failover may discard them. @throws Error
+ * if the clone contains such a transaction
+ */
 async function assertCommitted(config: CloneConfig, gtids: GtidText, signal: AbortSignal): Promise<void> {
   const { primary: source, account, tls } = config;
   if (source === undefined) return;

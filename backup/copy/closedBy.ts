@@ -1,6 +1,6 @@
 /**
- * Which key opens the data of an encrypted cluster: a restore is refused before terabytes are fetched in
- * vain.
+ * Identifies the key that encrypts a cluster's data at rest, so that a restore with the wrong key fails
+ * before it downloads anything.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -8,13 +8,13 @@ import type { JobEncryption, Manifest } from "../../api/wire/backups";
 import { isOf, userKey } from "../../keyring/sealed";
 import { readSealed } from "../../keyring/volume";
 
-/** For the manifest; undefined = the data are not encrypted. */
+/** Returns the manifest's `closedBy` field, or undefined if the data is not encrypted. */
 export async function closedBy(datadir: string): Promise<Manifest["closedBy"]> {
   const sealed = await readSealed(datadir);
   return sealed && { salt: sealed.salt, keyId: sealed.keyId };
 }
 
-/** @throws Error with the remedy */
+/** @throws Error if neither the current nor the former key can decrypt the backup's data */
 export async function assertOpens(
   path: string,
   { closedBy: key }: Pick<Manifest, "closedBy">,

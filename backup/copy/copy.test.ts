@@ -26,7 +26,7 @@ async function* chunksOf(...chunks: readonly Buffer[]): AsyncGenerator<Buffer> {
   yield* chunks;
 }
 
-describe("parts", () => {
+describe("backup parts", () => {
   const memory = () => {
     const objects = new Map<string, Buffer>();
     return {
@@ -36,7 +36,7 @@ describe("parts", () => {
     };
   };
 
-  test("any stream in any chunks is cut at the limit, and joined is the same again; encrypted, too", async () => {
+  test("splits any stream at the size limit and joins it again, with or without encryption", async () => {
     for (let seed = 1; seed <= 100; seed += 1) {
       const next = random(seed);
       const chunks = Array.from({ length: Math.floor(next() * 8) }, () =>
@@ -55,7 +55,7 @@ describe("parts", () => {
     }
   });
 
-  test("B9: a database that has grown to 60 GiB goes to a store that takes 1,000 parts an object", async () => {
+  test("B9: uploads a 60 GiB database to a store that allows 1,000 parts per object", async () => {
     const SCALE = 2 ** 17; // A GiB is 8 KiB here.
     const grown = randomBytes((60 * 2 ** 30) / SCALE);
     const uploads: number[] = [];
@@ -70,7 +70,7 @@ describe("parts", () => {
     expect(Math.max(...uploads)).toBeLessThan(200);
   });
 
-  test("openssl opens an encrypted part with the key and the iv of the manifest", async () => {
+  test("openssl decrypts a part with the key and the manifest's iv", async () => {
     const { objects, put } = memory();
     const key = randomBytes(32);
     const [part] = await storeParts(chunksOf(Buffer.from("some rows")), { put, key });
@@ -80,7 +80,7 @@ describe("parts", () => {
     );
   });
 
-  test("a changed, a short and an exchanged part are named", async () => {
+  test("names a part that is modified, truncated or swapped", async () => {
     const { objects, put, get } = memory();
     const parts = await storeParts(chunksOf(Buffer.from("abcdefgh")), { put, partBytes: 3 });
     const good = new Map(objects);
@@ -96,7 +96,7 @@ describe("parts", () => {
     await broken("data.0001.tar.zst", "abc");
   });
 
-  test("a store that refuses a part ends the stream", async () => {
+  test("stops uploading when the store rejects a part", async () => {
     const ended: string[] = [];
     const source = async function* (): AsyncGenerator<Buffer> {
       for (;;) yield Buffer.alloc(10);
@@ -111,13 +111,13 @@ describe("parts", () => {
   });
 });
 
-describe("archive", () => {
+describe("data directory tar archive", () => {
   const write = (path: string, content: string | Buffer): void => {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
     writeFileSync(join(directory, path), content);
   };
 
-  test("what belongs to one server stays out", () => {
+  test("excludes server-specific files", () => {
     const own = ["auto.cnf", "ca-key.pem", "#innodb_temp", "#ib_16384_0.dblwr", "ibtmp1", "binlog.000001"];
     expect(
       [...own, "binlog.index", "relay.index", "mysqld-auto.cnf", "ib_buffer_pool"].filter(isOfData),
@@ -126,7 +126,7 @@ describe("archive", () => {
     expect(data.filter(isOfData)).toEqual(data);
   });
 
-  test("a data directory comes out of GNU tar, and out of ours, as it went in", async () => {
+  test("extracts unchanged with both GNU tar and the built-in unpacker", async () => {
     const long = `a/${"n".repeat(90)}@0024/${"t".repeat(90)}.ibd`;
     const large = randomBytes(3_000_001);
     write("data/ibdata1", large);
@@ -150,7 +150,7 @@ describe("archive", () => {
     }
   });
 
-  test("a link in a data directory is told, not followed", async () => {
+  test("rejects a symbolic link instead of following it", async () => {
     symlinkSync("/etc", join(directory, "elsewhere"));
     await expect(entriesOf(directory)).rejects.toThrow("neither a file nor a folder");
   });
@@ -166,7 +166,7 @@ describe("archive", () => {
     await expect(unpack(tar as AsyncIterable<Buffer>, directory, 1)).rejects.toThrow(reason);
   });
 
-  test("a stream that ends early is no archive", async () => {
+  test("rejects a truncated stream", async () => {
     write("data/ibdata1", randomBytes(100_000));
     const tar = await all(archive(join(directory, "data"), await entriesOf(join(directory, "data"))));
     mkdirSync(join(directory, "out"));
@@ -175,7 +175,7 @@ describe("archive", () => {
     ).rejects.toThrow();
   });
 
-  test("an archive that holds more than was told is stopped before it fills the volume", async () => {
+  test("stops unpacking an archive that exceeds the size in its manifest", async () => {
     write("data/a", randomBytes(1_000));
     write("data/b", randomBytes(100_000));
     const tar = await all(archive(join(directory, "data"), await entriesOf(join(directory, "data"))));
@@ -187,7 +187,7 @@ describe("archive", () => {
   });
 });
 
-test("a limit of bytes per second holds over the whole stream, and none costs nothing", async () => {
+test("the rate limiter throttles a whole stream, and does not wait when there is no limit", async () => {
   const begun = performance.now();
   const [limited, free] = [paceOf(100_000), paceOf(undefined)];
   for (let chunk = 0; chunk < 10; chunk += 1) await limited(3_000);

@@ -7,9 +7,9 @@ test.each([
     /Use a larger one$/,
   ],
   ["the donor closed the connection", /^the donor closed the connection$/],
-])("%s", (text, says) => expect(withRoom(text)).toMatch(says));
+])("appends a remedy only if the disk is full: %s", (text, says) => expect(withRoom(text)).toMatch(says));
 
-test("an error of the disk says what to do, any other is left to others", () => {
+test("translates disk errors and ignores other errors", () => {
   const full = Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
   expect(diskError(full)?.message).toBe("the volume is full. Use a larger one (ENOSPC)");
   expect(diskError(new Error("refused"))).toBeUndefined();

@@ -1,7 +1,4 @@
-/**
- * Errors of the disk that data are written to, in words: Node.js says `ENOSPC: no space left on device,
- * write`. Pure.
- */
+/** Turns disk errors such as `ENOSPC: no space left on device, write` into messages with a remedy. */
 
 const FULL = "is full. Use a larger one";
 const WORDS: Readonly<Record<string, string>> = {
@@ -13,7 +10,7 @@ const WORDS: Readonly<Record<string, string>> = {
 
 const NO_ROOM = /Available space .* is not enough\.?$|No space left on device/;
 
-/** What mysqld says of a volume that is full, with what to do. */
+/** Appends a remedy if a mysqld error reports a full volume. */
 export const withRoom = (text: string): string =>
   NO_ROOM.test(text) ? `${text} The volume of the Job ${FULL}` : text;
 

@@ -1,4 +1,4 @@
-/** The instance that a backup is read from: what it is, and whether it is still there. */
+/** Reads the settings of the instance that a backup is cloned from, and monitors its liveness. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,7 +11,7 @@ import type { Options } from "./mysqld";
 
 const CONNECT_MS = 10_000;
 const ASK_MS = 2_000;
-/** A busy server answers late; one that is gone closes its connection, or never answers. */
+/** Long enough for a busy server. A failed server closes the connection or never responds. */
 const ANSWER_MS = 15_000;
 
 export interface Account {
@@ -19,29 +19,29 @@ export interface Account {
   readonly password: string;
 }
 
-/** What a server must be started with to read the donor's data, unless it is MySQL's default. */
+/** MySQL's defaults for the options that must match the donor's in order to read its data. */
 const OF_DATA: Readonly<Record<DataOption, string>> = {
   lower_case_table_names: "0",
   innodb_page_size: "16384",
   innodb_data_file_path: "ibdata1:12M:autoextend",
 };
 
-/** CLONE compares these of both servers. The data need none of them. */
+/** CLONE requires these options to match on both servers, although the data does not depend on them. */
 const COMPARED = ["character_set_server", "collation_server", "character_set_filesystem"] as const;
 
 export interface Donor {
   readonly version: string;
   readonly options: Options;
-  /** What a server must have besides to copy from this one. */
+  /** Further options that the recipient must share with the donor. */
   readonly compared: Options;
-  /** Libraries of its plugins: CLONE wants a copy to have all of them. */
+  /** The donor's plugin libraries, all of which CLONE requires on the recipient. */
   readonly plugins: readonly string[];
-  /** Rejects as soon as the donor is gone, with the reason. */
+  /** Rejects as soon as the donor becomes unavailable. */
   readonly gone: Promise<never>;
   close(): void;
 }
 
-/** The account of the replicas, as the Secret's folder has it. */
+/** Reads the replication account from a mounted Secret. */
 export async function readAccount(folder: string): Promise<Account> {
   const read = async (key: string): Promise<string> => (await readFile(join(folder, key), "utf8")).trim();
   return { username: await read("repl-username"), password: await read("repl-password") };
@@ -93,8 +93,8 @@ async function describe(connection: Connection): Promise<About> {
 }
 
 /**
- * CLONE itself waits five minutes for a donor that is gone, and without end for one behind a dead link. So a
- * second connection asks the donor every two seconds.
+ * CLONE waits five minutes for a failed donor, and indefinitely after a network partition. A second
+ * connection therefore pings the donor every two seconds.
  */
 function watch(connection: Connection): Pick<Donor, "gone" | "close"> {
   const asking = new AbortController();
@@ -106,7 +106,8 @@ function watch(connection: Connection): Pick<Donor, "gone" | "close"> {
       while (!signal.aborted) {
         await sleep(ASK_MS, undefined, { signal });
         const late = (async () => {
-          // Twice: a Job that was itself stopped for so long finds the answer only after the first.
+          // Waits twice, because a Job that was itself suspended sees the response only after the first
+          // timer.
           for (const ms of [ANSWER_MS, ASK_MS]) await sleep(ms, undefined, { signal });
           throw new Error(`no answer within ${ANSWER_MS / 1_000} s`);
         })();

@@ -1,4 +1,6 @@
-/** A store whose policy forbids to delete takes backups: the proof that it can be written to stays in it. */
+/**
+ * A store whose retention policy forbids deletion still accepts backups. The write-test object stays in it.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,7 +18,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Begins a backup in a store that answers so to a deletion. */
+/** Starts a backup in a store that rejects deletions with this error. */
 async function begin(refusal: StoreError): Promise<readonly string[]> {
   const directory = await openStore({ kind: "directory", path: join(folder, "store") });
   const store: Store = Object.assign(Object.create(directory) as Store, {
@@ -37,10 +39,10 @@ async function begin(refusal: StoreError): Promise<readonly string[]> {
   );
 }
 
-test("what a policy keeps does not stand in the way", async () => {
+test("starts a backup when a retention policy prevents deletion", async () => {
   expect(await begin(new Kept("not before tomorrow"))).toEqual(["a/base/b/begun"]);
 });
 
-test("missing rights do: what is not needed any more could never be deleted", async () => {
+test("fails a backup without delete permission, since old backups could never be removed", async () => {
   await expect(begin(new StoreError("these credentials may not do this"))).rejects.toThrow("may not do this");
 });

@@ -1,6 +1,6 @@
 /**
- * A mysqld of the Job's own: small, reachable by a socket only, and ended with the Job. On data from another
- * server it runs without accounts, so that the Job needs none of their passwords.
+ * A small temporary mysqld that is reachable only through a socket and exits with the Job. It opens another
+ * server's data without grant tables, so the Job needs none of that server's passwords.
  */
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
@@ -20,15 +20,14 @@ import { isEncrypted } from "../../keyring/volume";
 export interface Program {
   /** mysqld and its leading arguments. */
   readonly command: readonly string[];
-  /** Ends every mysqld at once. */
+  /** Kills every mysqld started with this configuration. */
   readonly signal: AbortSignal;
-  /** Whom it is asked as; absent = `root` without a password. */
+  /** The account to connect as. Defaults to `root` without a password. */
   readonly account?: { readonly user: string; readonly password: string };
-  /** Of an encrypted cluster: no data that it makes are in clear. */
+  /** Set for an encrypted cluster, so that no data is written in plain text. */
   readonly encryption?: Encryption;
 }
 
-/** The program that a Job is told. */
 export const programOf = (
   { mysqld = ["mysqld"], encryption }: Pick<BackupConfig, "mysqld" | "encryption">,
   signal: AbortSignal,
@@ -37,18 +36,18 @@ export const programOf = (
 export type Options = Readonly<Record<string, string>>;
 export type Row = Readonly<Record<string, unknown>>;
 
-/** What the Job has memory for: 512 MiB in all. */
+/** Keeps mysqld within the Job's total of 512 MiB. */
 const SMALL: Options = {
   innodb_buffer_pool_size: "64M",
   innodb_redo_log_capacity: "32M",
   max_connections: "10",
   table_open_cache: "200",
   table_definition_cache: "400",
-  // All pods of a node share its asynchronous requests, which members need more.
+  // All pods on a node share one limit on asynchronous I/O requests, and members need them more.
   innodb_use_native_aio: "OFF",
 };
 
-/** What is never wanted of a server that only copies. */
+/** Disables features that a temporary server never needs. */
 const QUIET: Options = {
   mysqlx: "0",
   skip_networking: "ON",
@@ -58,24 +57,24 @@ const QUIET: Options = {
   secure_file_priv: "NULL",
   gtid_mode: "ON",
   enforce_gtid_consistency: "ON",
-  // Four pairs of keys at each start, for connections that it never gets.
+  // These would generate four key pairs at each start, for connections that never happen.
   auto_generate_certs: "OFF",
   caching_sha2_password_auto_generate_rsa_keys: "OFF",
 };
 
-/** For data that came from another server. */
+/** Options for opening data that came from another server. */
 export const FOREIGN_DATA: Options = { skip_grant_tables: "ON", skip_replica_start: "ON" };
 
-/** Of a Job's scratch: what a power cut takes is made anew. */
+/** Options for scratch data, which is recreated if a power failure damages it. */
 export const PASSING: Options = { innodb_flush_method: "nosync", innodb_doublewrite: "OFF" };
 
 const POLL_MS = 50;
 const ACCESS_DENIED = 1045;
-/** To write down a small buffer pool, on a disk that is busy. */
+/** Enough time to flush a small buffer pool to a busy disk. */
 const STOP_MS = 300_000;
 const COMPLAINTS_MAX = 20;
 
-/** "9.7.4" of the program. */
+/** Returns the binary's version, such as "9.7.4". */
 export async function versionOf({ command: [file = "", ...leading], signal }: Program): Promise<string> {
   const { stdout } = await promisify(execFile)(file, [...leading, "--no-defaults", "--version"], { signal });
   const version = /Ver (\d+\.\d+\.\d+)/.exec(stdout)?.[1];
@@ -84,8 +83,9 @@ export async function versionOf({ command: [file = "", ...leading], signal }: Pr
 }
 
 /**
- * What is started, with the keyring of the data. New data are made without: all that people bring comes
- * later. @throws Error where there is no key for encrypted data
+ * Returns the command and options that load the data's keyring. Initialisation needs no keyring, because user
+ * data is loaded later.
+ * @throws Error if the data is encrypted and there is no key
  */
 async function frameOf(
   { command, encryption }: Program,
@@ -106,7 +106,7 @@ async function frameOf(
 
 export class Mysqld {
   private readonly complaints: string[] = [];
-  /** One that copies is asked how far it is on another connection. */
+  /** A pool is needed because the progress of a clone is queried on a second connection. */
   private readonly sessions: Pool;
   private readonly ended: Promise<string>;
   private readonly signal: AbortSignal;
@@ -120,7 +120,7 @@ export class Mysqld {
     this.signal = signal;
     this.sessions = createPool({ socketPath: this.socket, ...account, connectionLimit: 3 });
     this.ended = new Promise((resolve) => {
-      // A process that was started and is killed by the signal says so here, before it has ended.
+      // Aborting a running process also emits "error", before the process has exited.
       child.on("error", (error) => (child.pid === undefined ? resolve(error.message) : undefined));
       child.once("close", (code, by) => resolve(by === null ? `code ${code}` : by));
     });
@@ -131,10 +131,7 @@ export class Mysqld {
       });
   }
 
-  /**
-   * Makes an empty data directory with an account `root` that needs no password. @throws Error with mysqld's
-   * reason
-   */
+  /** Creates an empty data directory whose `root` account has no password. */
   static async initialise(program: Program, datadir: string, options: Options): Promise<void> {
     await mkdir(datadir, { recursive: true, mode: 0o750 });
     const server = await Mysqld.spawn(program, datadir, { ...options, initialize_insecure: "ON" });
@@ -143,7 +140,7 @@ export class Mysqld {
     if (how !== "code 0") throw server.failure("mysqld could not make its data directory", how);
   }
 
-  /** Resolves when it answers; recovery may take long. @throws Error with mysqld's reason */
+  /** Resolves when mysqld accepts queries. Crash recovery may take a long time. */
   static async start(program: Program, datadir: string, options: Options): Promise<Mysqld> {
     const server = await Mysqld.spawn(program, datadir, options);
     for (;;) {
@@ -169,7 +166,7 @@ export class Mysqld {
     signal.throwIfAborted();
     const { command, options: keyed } = await frameOf(program, datadir, "initialize_insecure" in options);
     const [file = "", ...leading] = command;
-    // Short: the path of a socket has 107 characters at most.
+    // The name is short because a socket path is limited to 107 characters.
     const run = await mkdtemp(join(tmpdir(), "copy-"));
     const all = { ...SMALL, ...QUIET, ...options, ...keyed, datadir, tmpdir: run, socket: join(run, "s") };
     const args = Object.entries(all).map(([name, value]) => `--${name.replaceAll("_", "-")}=${value}`);
@@ -187,8 +184,8 @@ export class Mysqld {
   }
 
   /**
-   * In one session, which stays as it is: a server without accounts that reads them lets no new one in.
-   * @throws what `query` throws
+   * Runs `work` on a single connection. Once a server started without grant tables loads them, it rejects new
+   * connections from the Job.
    */
   async inOneSession<T>(work: (query: Mysqld["query"]) => Promise<T>): Promise<T> {
     const session = await this.sessions.getConnection();
@@ -199,7 +196,7 @@ export class Mysqld {
     }
   }
 
-  /** @throws the server's error; Error with the reason when it has ended */
+  /** @throws the server's error, or an Error with the cause if mysqld has exited */
   query(statement: string): Promise<readonly Row[]> {
     return this.ask(this.sessions, statement);
   }
@@ -210,13 +207,13 @@ export class Mysqld {
       return Array.isArray(rows) ? (rows as Row[]) : [];
     } catch (error) {
       this.signal.throwIfAborted();
-      // An error of the server has its number; what has none came of its end.
+      // Server errors have a number. Any other error means that mysqld has exited.
       if (error instanceof Error && "errno" in error && Number(error.errno) > 0) throw error;
       throw this.failure("mysqld ended", await Promise.race([this.ended, sleep(1_000, errorText(error))]));
     }
   }
 
-  /** In order, so that the data need no recovery. @throws Error when it does not end so */
+  /** Shuts down cleanly so that the data needs no recovery. @throws Error if the shutdown is not clean */
   async stop(): Promise<void> {
     await this.sessions.end().catch(() => undefined);
     this.child.kill("SIGTERM");
@@ -230,7 +227,7 @@ export class Mysqld {
       throw this.failure("mysqld did not stop in order", how ?? `not within ${STOP_MS} ms`);
   }
 
-  /** At once. Resolves when it is gone. */
+  /** Kills mysqld and waits for it to exit. */
   async kill(): Promise<void> {
     if (!this.isGone) this.child.kill("SIGKILL");
     await this.ended;
@@ -244,7 +241,7 @@ export class Mysqld {
 
   private failure(what: string, how: string): Error {
     this.signal.throwIfAborted();
-    // Its complaints are of before.
+    // Errors logged before a SIGKILL do not explain it.
     const why =
       how === "SIGKILL"
         ? "it was killed, as when memory runs out: look at the events of its pod and node"

@@ -1,6 +1,6 @@
 /**
- * Data that a Job has made get their name when they are whole, and a note beside them says what they are: by
- * it the agent knows that they are not half of something.
+ * A Job builds a data directory under a temporary name and renames it when it is complete. A marker file next
+ * to it describes the data and tells the agent that it is complete.
  */
 import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -8,16 +8,16 @@ import type { RestoredData } from "../../api/wire/backups";
 import { syncPath } from "../../api/wire/syncPath";
 import { isEmpty, type Target } from "./target";
 
-/** Where the data are made: what is there is half of something. */
+/** Returns the temporary location, whose contents always count as incomplete. */
 export const partialOf = ({ datadir }: Target): string => `${datadir}.restoring`;
 
-/** What an attempt before this one has brought to its end; undefined = nothing. */
+/** Returns the marker of a restore that an earlier attempt completed, if any. */
 export async function noteOn(target: Target): Promise<RestoredData | undefined> {
   await finishInterrupted(target);
   return readNote(target.note);
 }
 
-/** What is in `partialOf` are the data from now on, whenever this is interrupted. */
+/** Turns the partial directory into the data directory. It is safe to interrupt at any point. */
 export async function conclude(
   target: Target,
   about: Omit<RestoredData, "format" | "restoredAt">,
@@ -29,14 +29,19 @@ export async function conclude(
 
 const unfinished = (note: string): string => `${note}.tmp`;
 
-/** With the note the agent takes the directory for whole: it gets its name after the directory has. */
+/**
+ * The agent trusts the directory once the marker exists, so the marker gets its final name after the
+ * directory does.
+ */
 async function prepareNote(note: string, restored: RestoredData): Promise<void> {
   await writeFile(unfinished(note), JSON.stringify(restored));
   await syncPath(unfinished(note));
   await syncPath(dirname(note));
 }
 
-/** Both names follow each other at once; a Job that was killed between them left whole data. */
+/**
+ * A Job that was killed between the two renames left complete data, so only the marker remains to be renamed.
+ */
 async function finishInterrupted({ note, datadir }: Target): Promise<void> {
   if ((await readNote(unfinished(note))) === undefined) return;
   if (await isEmpty(datadir)) await rm(unfinished(note));
@@ -44,7 +49,7 @@ async function finishInterrupted({ note, datadir }: Target): Promise<void> {
   await syncPath(dirname(note));
 }
 
-/** @returns undefined where there is none, or half of one */
+/** @returns undefined if the marker is missing or incomplete */
 async function readNote(note: string): Promise<RestoredData | undefined> {
   try {
     return JSON.parse(await readFile(note, "utf8")) as RestoredData;

@@ -1,4 +1,4 @@
-/** Proves a copy of the data: a mysqld without a network opens it, and reads what it holds. */
+/** Checks a copied data directory by starting a mysqld without networking on it and reading its contents. */
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { escapeId } from "mysql2";
@@ -17,21 +17,20 @@ const NOT_COPIED = new Set(["MyISAM", "CSV", "ARCHIVE"]);
 export interface Opened {
   readonly gtids: GtidText;
   readonly tables: number;
-  /** Of people, as user@host. */
+  /** The user accounts, as user@host. */
   readonly accounts: readonly string[];
 }
 
 /**
- * Starts a mysqld on the data, reads what they hold, and stops it in order, so that they need no recovery.
- * Every table of the dictionary must open, which came with the data as the donor had it. Nothing of this
- * server stays. @throws Error with the reason
+ * Starts mysqld on the data, checks that every table in the donor's data dictionary opens, and shuts down
+ * cleanly so that the data needs no recovery. The temporary server's own files are then removed.
  */
 export async function openData(program: Program, datadir: string, options: Options): Promise<Opened> {
   const { server, ...opened } = await serveCopy(program, datadir, options);
   try {
     await server.stop();
     await removeFrom(datadir, (name) => !isOfData(name));
-    // Without this folder the clone plugin does not load, and no member could copy from this one.
+    // Without this folder the clone plugin does not load, so the instance could not act as a donor.
     await mkdir(join(datadir, "performance_schema"), { recursive: true, mode: 0o750 });
     return opened;
   } finally {
@@ -39,17 +38,18 @@ export async function openData(program: Program, datadir: string, options: Optio
   }
 }
 
-/** Starts a mysqld on a copy, and reads what that holds. @throws Error with the reason; then it is gone */
+/** Starts mysqld on a copy and inspects the data. The server keeps running unless this throws. */
 export async function serveCopy(
   program: Program,
   datadir: string,
   options: Options,
 ): Promise<Opened & { readonly server: Mysqld }> {
-  // CLONE's own notes stay until now: by them mysqld makes the folders that hold none of InnoDB's files.
+  // CLONE's status files must stay for this start: mysqld uses them to create the folders that hold no InnoDB
+  // files.
   await removeFrom(datadir, (name) => /^#ib_.*dblwr$/.test(name));
   const server = await Mysqld.start(program, datadir, { ...options, ...FOREIGN_DATA });
   try {
-    // The donor's channel came along and names relay logs that are not here.
+    // The donor's replication channel was copied too, and refers to relay logs that do not exist here.
     await server.query("RESET REPLICA ALL");
     const tables = await server.query(TABLES);
     for (const table of tables) await assertOpens(server, table);
@@ -71,7 +71,7 @@ async function assertOpens(server: Mysqld, { db, name, engine }: Row): Promise<v
   await server.query(`SELECT 1 FROM ${table} LIMIT 1`);
 }
 
-/** From the directory itself. */
+/** Removes the matching top-level entries. */
 export async function removeFrom(datadir: string, isSuperfluous: (name: string) => boolean): Promise<void> {
   for (const name of await readdir(datadir))
     if (isSuperfluous(name)) await rm(join(datadir, name), { recursive: true, force: true });

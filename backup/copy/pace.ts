@@ -1,15 +1,15 @@
-/** A limit of bytes per second for a stream. */
+/** Limits the throughput of a stream. */
 import { setTimeout as sleep } from "node:timers/promises";
 
 /**
- * Resolves when so many more bytes may be sent. The limit holds on average, but a pause saves up a second at
- * most: a longer burst would slow down others.
+ * Resolves when this many more bytes may be sent. The limit is an average, but a pause earns at most one
+ * second of credit, because a longer burst would slow down other workloads.
  */
 export type Pace = (bytes: number) => Promise<void>;
 
 const SAVED_MS = 1_000;
 
-/** @param bytesPerSecond undefined = no limit */
+/** @param bytesPerSecond the limit, or undefined for no limit */
 export function paceOf(bytesPerSecond: number | undefined, signal?: AbortSignal): Pace {
   if (bytesPerSecond === undefined) return () => Promise.resolve();
   let freeAt = performance.now();

@@ -1,6 +1,6 @@
 /**
- * One long stream, stored as objects of about a GiB each: no store has a limit below that, and a broken
- * object is named. Joined in order the parts are the stream again.
+ * Stores a long stream as objects of up to 1 GiB. Every store accepts that size, and corruption can be traced
+ * to one object. Concatenating the parts in order reproduces the stream.
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
@@ -14,14 +14,11 @@ export interface PartsOptions {
   readonly put: (name: string, body: Readable) => Promise<void>;
   readonly key?: Buffer;
   readonly partBytes?: number;
-  /** By its number from 0; default: those of a copy. */
+  /** Names a part by its zero-based index. Defaults to the names of a physical backup. */
   readonly nameOf?: (number: number) => string;
 }
 
-/**
- * Stores the stream as parts, one after the other. Nothing is kept in memory but what is on its way. @throws
- * what `put` throws
- */
+/** Stores the parts one after another, holding only the data in transit in memory. */
 export async function storeParts(
   source: AsyncIterable<Buffer>,
   { put, key, partBytes = PART_BYTES, nameOf = partName }: PartsOptions,
@@ -55,7 +52,7 @@ export async function storeParts(
   return parts;
 }
 
-/** A part is not what the manifest says. */
+/** A part's size or digest does not match the manifest. */
 export class BrokenPart extends Error {}
 
 export interface JoinOptions {
@@ -64,8 +61,8 @@ export interface JoinOptions {
 }
 
 /**
- * The stream again. Each part is judged when it has been read, so what came of it counts only once the
- * whole stream has ended well. @throws BrokenPart
+ * Reassembles the stream. Each part is verified only after it has been read, so the output must not be
+ * trusted until the stream ends successfully. @throws CorruptBackupPartError
  */
 export async function* joinParts(
   parts: readonly BackupPart[],
@@ -91,7 +88,7 @@ function assertWhole({ name, bytes, sha256 }: BackupPart, gotBytes: number, got:
     throw new BrokenPart(`${name} is broken: its sha256 is ${got}, and the manifest says ${sha256}`);
 }
 
-/** Reads these parts for nothing but their digests. @throws BrokenPart for the first that is broken */
+/** Reads the parts only to verify them. @throws CorruptBackupPartError for the first corrupt part */
 export async function checkParts(parts: readonly BackupPart[], get: JoinOptions["get"]): Promise<void> {
   const reading = joinParts(parts, { get });
   while ((await reading.next()).done !== true);

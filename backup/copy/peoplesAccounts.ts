@@ -1,15 +1,18 @@
 /**
- * Who can log in to restored data besides those whose passwords the new cluster makes: his password is that
- * of the backup.
+ * Lists the accounts in restored data that keep their password from the backup, unlike those for which the
+ * new cluster generates one.
  */
 import type { Mysqld } from "./mysqld";
 
-/** `porpoise.account` names those of the former cluster's Secrets. */
+/** `porpoise.account` lists the accounts that came from the source cluster's Secrets. */
 const ACCOUNTS = `SELECT CONCAT(user, '@', host) account FROM mysql.user
   WHERE account_locked = 'N' AND authentication_string <> '' AND user <> 'root' AND user NOT LIKE 'mysql.%' AND user NOT LIKE 'porpoise%'
     AND user NOT IN (SELECT SUBSTRING(name, LOCATE(':', name) + 1) FROM porpoise.account) ORDER BY 1`;
 
-/** As user@host. Data that do not say are good data all the same. */
+/**
+ * Returns the accounts as user@host. A failed query does not make the data invalid, so it yields an empty
+ * list.
+ */
 export async function peoplesAccounts(server: Pick<Mysqld, "query">): Promise<readonly string[]> {
   const rows = await server.query(ACCOUNTS).catch(() => []);
   return rows.map(({ account }) => String(account));

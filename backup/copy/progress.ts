@@ -1,4 +1,6 @@
-/** How far a Job is: told to its pod's annotation, where the controller reads it, or to the terminal. */
+/**
+ * Reports a Job's progress in an annotation on its pod, which the controller reads, or on standard output.
+ */
 import { readFile } from "node:fs/promises";
 import { request } from "node:https";
 import { join } from "node:path";
@@ -8,13 +10,13 @@ import { POD_ENV } from "../../api/wire/paths";
 type Phase = JobProgress["phase"];
 
 export interface Progress {
-  /** A new phase begins, at 0 bytes. */
+  /** Starts a new phase at 0 bytes. */
   phase(phase: Phase, totalBytes?: number): void;
-  /** So many more bytes. */
+  /** Adds to the bytes processed. */
   add(bytes: number): void;
-  /** So many bytes in all. */
+  /** Sets the bytes processed. */
   at(bytes: number, totalBytes?: number): void;
-  /** Where it is within the phase, for people. */
+  /** Describes the current step of the phase for users. */
   part?(part: string): void;
 }
 
@@ -65,7 +67,9 @@ export class Reporter implements Progress {
   }
 }
 
-/** An annotation of the pod's own; the terminal where there is no pod. */
+/**
+ * Returns a function that writes a value to an annotation on this pod, or to standard output outside a pod.
+ */
 export function tellPod(
   env: Readonly<Record<string, string | undefined>>,
   annotation = PROGRESS_ANNOTATION,

@@ -1,7 +1,7 @@
 /**
- * A backup as the data directory of a new cluster's first instance, and what was archived after it, up to a
- * moment. What is said to be restored has been opened by a mysqld and holds exactly the transactions that the
- * manifest or the plan names.
+ * Restores a physical backup into a data directory and optionally replays archived binary logs up to a
+ * target. A restore succeeds only after mysqld has opened the data and found exactly the transactions in the
+ * manifest or replay plan.
  */
 import { mkdir, rm, statfs } from "node:fs/promises";
 import { Readable } from "node:stream";
@@ -28,22 +28,22 @@ import { assertEmpty, emptyBeside, SPARE, targetOf } from "./target";
 import { decompressor } from "./zstd";
 
 export interface Restored extends FoundBackup {
-  /** What the data hold. */
+  /** The transactions in the restored data. */
   readonly gtids: GtidText;
-  /** Of a restore beyond the backup: when its last transaction was committed. */
+  /** For a point-in-time recovery, the commit time of the last transaction. */
   readonly restoredTo?: string;
-  /** Of people, as user@host. */
+  /** The user accounts, as user@host. */
   readonly accounts?: readonly string[];
 }
 
 interface Goal extends Restored {
-  /** What is archived after the backup, and how far it counts; absent = the backup alone. */
+  /** The binary logs to replay after the backup. Absent if only the backup is restored. */
   readonly way?: PlannedReplay;
 }
 
 /**
- * Fills the volume, or finds it filled by an attempt before this one. @throws Error with the reason; the
- * volume is empty then, unless it was created from a snapshot
+ * Fills the volume unless an earlier attempt has done so. After a failure the volume is empty, unless it was
+ * created from a snapshot.
  */
 export async function restore(config: RestoreConfig, around: Surroundings): Promise<Restored> {
   const key = await readKey(config.key);
@@ -73,10 +73,10 @@ export async function restore(config: RestoreConfig, around: Surroundings): Prom
   }
 }
 
-/** The volume was made of the snapshot that is restored. */
+/** Checks whether the target volume was itself created from the snapshot. */
 const isThere = ({ snapshot, data }: RestoreConfig): boolean => snapshot === data;
 
-/** Of an attempt that was killed; its binary logs, too, take room that this one needs. */
+/** Removes what a killed attempt left, including its binary logs, which use space that this attempt needs. */
 async function clear(partial: string, { beside, data }: RestoreConfig): Promise<void> {
   for (const left of [partial, relayOf(partial)]) await rm(left, { recursive: true, force: true });
   if (beside !== true) await assertEmpty(data);
@@ -92,7 +92,10 @@ interface Work extends Access {
   readonly program: Program;
 }
 
-/** @returns people's accounts @throws Error when the data are not what they should be */
+/**
+ * @returns the user accounts
+ * @throws Error if the restored data does not match the plan
+ */
 async function fill(partial: string, goal: Goal, work: Work): Promise<readonly string[]> {
   const { config, around, program } = work;
   const missing = missingOf(goal.path, goal.manifest, await objectsIn(around.store, goal.path));
@@ -124,7 +127,10 @@ async function bringData(partial: string, goal: Goal, work: Work): Promise<void>
   await fetchData(partial, goal, work);
 }
 
-/** Of a restore beyond a backup: what is archived grows, and a second plan would be another one. */
+/**
+ * Identifies a point-in-time request, so that a retry does not plan again against an archive that has grown
+ * since.
+ */
 const askedBy = ({ path, clusterId, to, skipGtids }: RestoreConfig): string | undefined =>
   to && JSON.stringify({ path, clusterId, to, skipGtids });
 
@@ -172,7 +178,7 @@ async function assertSuitable(
   const problem = unsuitable(path, manifest, {
     version: await versionOf(program),
     freeBytes: isThere(config) ? Infinity : bavail * bsize,
-    // Its neighbour writes on meanwhile.
+    // A live server on the same volume keeps writing during the restore.
     spareBytes: (beside ? SPARE * blocks * bsize : 0) + (way && way.plan.pieces.length > 0 ? BATCH_BYTES : 0),
   });
   if (problem !== undefined) throw new Error(problem);
@@ -206,7 +212,7 @@ async function fetchData(
     signal.throwIfAborted();
     const ofDisk = diskError(error);
     if (ofDisk) throw ofDisk;
-    // A broken part seldom unpacks, and then it was not read to its end, where its digest is checked.
+    // A corrupt part usually fails to decompress before its digest is checked, so check the digest now.
     if (!(error instanceof BrokenPart))
       await checkParts(
         manifest.parts.filter(({ name }) => name === current),

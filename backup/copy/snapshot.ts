@@ -1,9 +1,8 @@
 /**
- * Data on a volume that was made of a snapshot: as a power cut leaves them, and InnoDB recovers them as it
- * does then. The binary logs are thrown away first. A replica flushes them lazily, so those in the snapshot
- * may be ahead of InnoDB, and mysqld would take transactions for executed that the data lack. What InnoDB has
- * committed it knows by itself; the GTIDs of what had no effect a member tells, whose logs are whole
- * (docs/adr/0019).
+ * A volume snapshot is crash-consistent, so InnoDB recovers it as it would after a power failure. The binary
+ * logs are deleted first: a replica flushes lazily, so they may be ahead of InnoDB, and mysqld would count
+ * transactions as executed that the data does not contain. InnoDB records its own commits, and the GTIDs of
+ * no-op transactions are read from a member with complete logs (docs/adr/0019).
  */
 import { constants } from "node:fs";
 import { copyFile, mkdir, readdir, rename, rm } from "node:fs/promises";
@@ -31,15 +30,16 @@ import { verifyCopy } from "./verify";
 import type { Progress } from "./progress";
 import { readManifest } from "./storedBackups";
 
-/** By these InnoDB mends pages that were half written. */
+/** InnoDB uses these files to repair torn pages. */
 const DOUBLEWRITE = /^#ib_.*dblwr$/;
 
-/** The data directory on a volume of ours. */
+/** Returns the data directory on a Porpoise volume. */
 export const datadirOn = (volume: string): string => join(volume, basename(POD_PATHS.datadir));
 
 /**
- * Brings the data to a clean end. `gtids`: what they are known to be the outcome of, which InnoDB does not
- * name all by itself. @throws Error with mysqld's reason, or when the data hold something else
+ * Runs crash recovery and shuts down cleanly. `gtids` is the data's complete GTID set, including transactions
+ * that InnoDB does not record.
+ * @throws Error if mysqld fails or the data contains other transactions
  */
 export async function recover(
   program: Program,
@@ -67,14 +67,14 @@ async function complete(server: Mysqld, gtids: GtidSet): Promise<void> {
   if (rest.size > 0) await server.query(`SET GLOBAL gtid_purged = '+${formatGtidSet(rest)}'`);
 }
 
-/** Makes a backup of a snapshot: only the manifest goes to the store. @throws Error with the reason */
+/** Verifies a snapshot and records it as a backup. Only the manifest is written to the store. */
 export const proveSnapshot = (config: SnapshotConfig, around: Surroundings): Promise<Manifest> =>
   madeOnce(config, around, { read: readManifest, make: prove });
 
 async function prove({ config, around, account, key }: Work<SnapshotConfig>): Promise<Manifest> {
   const { progress, signal } = around;
   const begunAt = new Date().toISOString();
-  // Of the server only how its data are made: any member says the same.
+  // Only the version and data format options are needed, and they are the same on every member.
   const donor = await connectDonor(config, account);
   donor.close();
   const { version, options } = donor;
@@ -98,8 +98,9 @@ async function prove({ config, around, account, key }: Work<SnapshotConfig>): Pr
 }
 
 /**
- * The data directory of a volume gets the name `partial`, and all else goes: it was of the instance that the
- * snapshot is of. @throws Error where an attempt before this one has used the volume
+ * Renames the volume's data directory to `partial` and deletes everything else, which belonged to the source
+ * instance.
+ * @throws Error if an earlier attempt has used the volume
  */
 export async function takeOver(volume: string, partial: string, datadir = datadirOn(volume)): Promise<void> {
   const names = await readdir(volume);
@@ -115,13 +116,10 @@ export async function takeOver(volume: string, partial: string, datadir = datadi
   for (const name of others) await rm(join(volume, name), { recursive: true, force: true });
 }
 
-/** The file system's own, which only root may read. */
+/** Belongs to the file system and is readable only by root. */
 export const LOST = "lost+found";
 
-/**
- * Brings the data of a snapshot to `partial`: on their own volume they only change their name, of another one
- * they are copied. @throws Error with the reason
- */
+/** Moves a snapshot's data to `partial` if both are on the same volume, and copies it otherwise. */
 export async function bringSnapshot(
   partial: string,
   { data, snapshot }: { readonly data: string; readonly snapshot: string },

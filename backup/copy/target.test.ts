@@ -1,4 +1,4 @@
-/** Restored data go to the data directory, or beside one that is in use: then that one is left alone. */
+/** Tests where restored data goes, and that staging a restore leaves the live data alone. */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -18,7 +18,7 @@ const write = (name: string): string => {
   return path;
 };
 
-test("beside: what an earlier restore left there goes, and nothing else", async () => {
+test("clearing a staged restore removes only what an earlier restore left", async () => {
   const target = targetOf({ data, beside: true });
   expect(target.datadir).toBe(join(data, "restore/prepared"));
   const kept = ["mysql/mysql.ibd", "restore/former/mysql.ibd", "agent/state.json"].map(write);
@@ -30,7 +30,7 @@ test("beside: what an earlier restore left there goes, and nothing else", async 
   expect(kept.filter(existsSync)).toEqual(kept);
 });
 
-test("an empty volume is empty; one with data or with a member's state is not", async () => {
+test("accepts an empty volume and rejects one with a member's state", async () => {
   expect(targetOf({ data })).toEqual({ datadir: join(data, "mysql"), note: join(data, "restored.json") });
   await assertEmpty(data);
   write("agent/state.json");

@@ -1,15 +1,18 @@
-/** Where on a data volume the restored data go: to its data directory, or beside one that is in use. */
+/**
+ * Restored data goes either into a volume's data directory or into a staging directory alongside the live
+ * data.
+ */
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
 import type { RestoreConfig } from "../../api/wire/backups";
 import { POD_PATHS } from "../../api/wire/paths";
 
-/** Share of a volume that a server in use is left. */
+/** The fraction of a volume that is left free for the live server. */
 export const SPARE = 0.05;
 
 export interface Target {
   readonly datadir: string;
-  /** Says that the data are whole (api/wire/backups.ts, RestoredData). */
+  /** The path of the marker that shows that the data is complete (api/wire/backups.ts). */
   readonly note: string;
 }
 
@@ -21,15 +24,15 @@ export function targetOf({ data, beside, joins }: Pick<RestoreConfig, "data" | "
 }
 
 /**
- * Beside data in use nothing counts but this restore: what an earlier one has left there goes, whole or not.
- * It may have had another goal.
+ * Removes whatever an earlier restore staged, even if it is complete, because it may have had a different
+ * target.
  */
 export async function emptyBeside({ datadir, note }: Target): Promise<void> {
   for (const left of [note, `${note}.tmp`, datadir]) await rm(left, { recursive: true, force: true });
   await mkdir(dirname(datadir), { recursive: true, mode: 0o750 });
 }
 
-/** The agent's state means a member, the data directory its data. @throws Error */
+/** @throws Error if the volume has MySQL data or a member's agent state */
 export async function assertEmpty(data: string): Promise<void> {
   for (const path of [POD_PATHS.datadir, POD_PATHS.agentState]) {
     const folder = join(data, basename(path));
@@ -38,7 +41,6 @@ export async function assertEmpty(data: string): Promise<void> {
   }
 }
 
-/** Or not there. */
 export async function isEmpty(folder: string): Promise<boolean> {
   return readdir(folder).then(
     (names) => names.length === 0,

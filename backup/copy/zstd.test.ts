@@ -16,7 +16,7 @@ test.each([
   ["nothing", []],
   ["less than a frame", [1, 5_000]],
   ["frames packed side by side", [3 * MIB, 3 * MIB, 1, 9 * MIB, 4 * MIB, MIB]],
-])("%s: what was packed is one stream, and comes back in order", async (_, sizes) => {
+])("zstd round-trips %s as a single stream", async (_, sizes) => {
   const chunks = sizes.map((size) => randomBytes(size));
   const packed = await all(compressed(Readable.from(chunks)));
   const whole = Buffer.concat(chunks);

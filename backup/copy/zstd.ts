@@ -1,4 +1,7 @@
-/** Node.js's own zstd, which came with 22.15: these programs run on 24, and the types here are older. */
+/**
+ * Wraps the zstd built into Node.js since 22.15. The bundle runs on Node.js 24, but the type definitions are
+ * older.
+ */
 import type { Transform } from "node:stream";
 import { promisify } from "node:util";
 import * as zlib from "node:zlib";
@@ -17,28 +20,30 @@ const { zstdCompress, createZstdDecompress } = zlib as unknown as Zstd;
 /** zlib.constants.ZSTD_c_compressionLevel. */
 const LEVEL = 100;
 
-/** Unpacked, of a frame. Larger ones become no smaller. */
+/** The uncompressed size of a frame. Larger frames compress no better. */
 const FRAME_BYTES = 4 * 2 ** 20;
-/** Of a frame that does not shrink, so that it is packed in one go. */
+/** Large enough for an incompressible frame, so that each frame is compressed in one pass. */
 const PACKED_BYTES = FRAME_BYTES + 2 ** 18;
-/** As many as libuv has threads. */
+/** Matches the size of libuv's thread pool. */
 const AT_ONCE = 4;
-/** What comes out at once: with the default of 16 KiB more time goes into the way than into the work. */
+/** The size of decompressed chunks. With the default of 16 KiB, the overhead exceeds the work itself. */
 const CHUNK_BYTES = 2 ** 18;
 
 const missing = (): never => {
   throw new Error(`Node.js ${process.versions.node} has no zstd. Run this with Node.js 24`);
 };
 
-/** Higher ones take twice the time, and made InnoDB's files no smaller. */
+/** Higher levels take twice as long and did not make InnoDB files smaller. */
 const FAST = 1;
-/** The least that there is: the bytes as they are, in zstd's frames. */
+/** The lowest level, which stores the bytes uncompressed in zstd frames. */
 export const AS_IT_IS = -131_072;
 
 const pack = (bytes: Buffer, level: number): Promise<Buffer> =>
   promisify(zstdCompress ?? missing)(bytes, { chunkSize: PACKED_BYTES, params: { [LEVEL]: level } });
 
-/** As a stage of a pipeline. Several frames are packed at once; joined they are one stream to every zstd. */
+/**
+ * A pipeline stage that compresses several frames concurrently. Any zstd decoder reads them as one stream.
+ */
 export async function* compressed(
   source: AsyncIterable<Buffer>,
   { level = FAST }: { readonly level?: number } = {},
@@ -46,14 +51,14 @@ export async function* compressed(
   const underWay: Promise<Buffer>[] = [];
   for await (const frame of framesOf(source)) {
     const packed = pack(frame, level);
-    packed.catch(() => undefined); // Told where it is awaited.
+    packed.catch(() => undefined); // The error is thrown where the promise is awaited.
     underWay.push(packed);
     if (underWay.length >= AT_ONCE) yield (await underWay.shift()) as Buffer;
   }
   yield* underWay;
 }
 
-/** At least one, that of an empty stream included. */
+/** Yields at least one frame, even for an empty stream. */
 async function* framesOf(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let [parts, bytes]: [Buffer[], number] = [[], 0];
   for await (const chunk of source) {

@@ -1,7 +1,7 @@
 /**
- * Some databases of a backup, or of any moment after it, brought into a cluster that runs: the whole is
- * restored on a scratch volume, and these databases are loaded beside those in use. Nothing that clients use
- * changes until they are exchanged (exchange.ts).
+ * Restores selected databases into a running cluster, from a backup or a later point in time. The entire
+ * backup is restored on a scratch volume, and the selected databases are then loaded under staging names.
+ * Clients see no change until the databases are swapped (swap.ts).
  */
 import type { DatabasesConfig } from "../../api/wire/backups";
 import { asideName } from "../../api/wire/setAside";
@@ -21,15 +21,12 @@ import { isOfFailover, onPrimary, readLogin, type Address, type Ask } from "./pr
 import { beginRecord, readRecord } from "./record";
 import { setApart } from "./setApart";
 
-/** A failover ends a load; then it begins anew. */
+/** A failover interrupts a load, which then starts again. */
 const TRIES = 5;
 
 type Brought = Pick<Restored, "path" | "gtids" | "restoredTo"> & Pick<Restored, "manifest">;
 
-/**
- * Loads them, or finds them loaded. @throws Error with the reason; nothing is left beside the databases in
- * use then
- */
+/** Loads the databases unless an earlier attempt has done so. A failure leaves no staged databases behind. */
 export async function bringDatabases(config: DatabasesConfig, around: Surroundings): Promise<Brought> {
   const { id, databases } = config;
   const address = await readLogin(config.login, { signal: around.signal, clients: config.clients });
@@ -56,7 +53,7 @@ export async function bringDatabases(config: DatabasesConfig, around: Surroundin
   return brought;
 }
 
-/** A dump, too, is restored as a whole: its views may need other databases. */
+/** A logical backup is also restored in full, because its views may depend on other databases. */
 async function restoreWhole(config: DatabasesConfig, around: Surroundings): Promise<Brought> {
   const found = await findDump(config, around);
   if (!found) return restore(config, around);
@@ -97,8 +94,8 @@ async function loadBeside(
   for (let tries = 1; ; tries += 1) {
     progress.phase("loading", bytes);
     try {
-      // After a failover there is none for a while, and all tries would be over at once.
-      // The record says that the load is complete, so nothing may be loaded again or dropped once it exists.
+      // This waits for a primary, so that a failover does not use up all attempts immediately. The record
+      // shows that the load is complete, so nothing may be loaded again or dropped once it exists.
       if (await onPrimary(address, isRecorded)) return;
       await load(address, statements());
       return await onPrimary(address, (ask) => beginRecord(ask, id, record));
@@ -113,7 +110,7 @@ async function loadBeside(
   }
 }
 
-/** For taking away what was loaded: the pod may be ending. */
+/** Limits the removal of a failed load, because the pod may be terminating. */
 const CLEAR_MS = 8_000;
 
 async function chosenOf(

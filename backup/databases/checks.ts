@@ -1,10 +1,10 @@
-/** What cannot be exchanged by itself, found before anything is changed. */
+/** Checks that the databases can be swapped on their own, before anything is changed. */
 import type { DatabasesConfig } from "../../api/wire/backups";
 import { formatQuantity } from "../../api/kinds/quantity";
 import type { Ask } from "./primary";
 import { listed } from "./programs";
 
-/** @throws Error naming the foreign keys that lead from these databases to others, or back */
+/** @throws Error listing the foreign keys between these databases and others, in either direction */
 export async function assertClosed(ask: Ask, databases: readonly string[]): Promise<void> {
   const [own, other] = ["constraint_schema", "unique_constraint_schema"].map(
     (column) => `(${column} IN (${listed(databases)}))`,
@@ -23,7 +23,7 @@ export async function assertClosed(ask: Ask, databases: readonly string[]): Prom
   );
 }
 
-/** @throws Error naming databases that take no changes */
+/** @throws Error listing the read-only databases */
 export async function assertWritable(ask: Ask, databases: readonly string[]): Promise<void> {
   const rows = await ask(
     `SELECT schema_name name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%' AND schema_name IN (${listed(databases)})`,
@@ -33,7 +33,10 @@ export async function assertWritable(ask: Ask, databases: readonly string[]): Pr
   throw new Error(`${names} is read-only: make it writable until the restore is concluded`);
 }
 
-/** MySQL lets no other account touch what belongs to one of these. */
+/**
+ * Lists objects with a definer. If the definer has SYSTEM_USER, MySQL lets no ordinary account replace the
+ * object.
+ */
 const PROTECTED = ["views:table", "routines:routine", "triggers:trigger", "events:event"]
   .map((each) => each.split(":"))
   .map(
@@ -42,7 +45,7 @@ const PROTECTED = ["views:table", "routines:routine", "triggers:trigger", "event
   )
   .join(" UNION ALL ");
 
-/** @throws Error naming a view or program whose definer is almighty */
+/** @throws Error naming a view or stored program whose definer has SYSTEM_USER */
 export async function assertOurs(ask: Ask, databases: readonly string[]): Promise<void> {
   const [found] = await ask(
     `SELECT p.db db, p.name name, p.definer definer FROM (${PROTECTED}) p JOIN mysql.global_grants g
@@ -54,7 +57,7 @@ export async function assertOurs(ask: Ask, databases: readonly string[]): Promis
     );
 }
 
-/** The tables, and the binary log that takes them to the other members. */
+/** The data is written twice: to the tables, and to the binary log that replicates them. */
 const COPIES = 2;
 
 /** @throws Error when a volume would be full */
