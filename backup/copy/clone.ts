@@ -57,7 +57,7 @@ export async function cloneInto(target: string, input: CloneInput): Promise<void
       ended.abort();
     }
   } catch (error) {
-    throw new Error(`copying from ${config.source.instance}: ${withRoom(errorText(error))}`, {
+    throw new Error(`failed to clone ${config.source.instance}: ${withRoom(errorText(error))}`, {
       cause: error,
     });
   } finally {
@@ -97,6 +97,8 @@ async function watch(server: Mysqld, progress: Progress, signal: AbortSignal): P
     const now = JSON.stringify(row);
     if (now !== last) [last, movedAt] = [now, performance.now()];
     if (performance.now() - movedAt > STALL_MS)
-      throw new Error(`nothing moved for ${STALL_MS / 1_000} s; a commit that waits there blocks it`);
+      throw new Error(
+        `the clone made no progress for ${STALL_MS / 1_000} s. A waiting commit on the donor may be blocking it`,
+      );
   }
 }

@@ -71,7 +71,7 @@ async function withinRoom({ data, beside }: CloneConfig, progress: Progress): Pr
     at(bytes, totalBytes = 0) {
       if (totalBytes > room)
         throw new Error(
-          `it has ${formatQuantity(totalBytes)}, and the volume room for ${formatQuantity(Math.max(0, room))}. Use a larger one`,
+          `the donor has ${formatQuantity(totalBytes)} of data, but the volume has space for only ${formatQuantity(Math.max(0, room))}. Use a larger volume`,
         );
       progress.at(bytes, totalBytes);
     },
@@ -91,7 +91,9 @@ async function assertCommitted(config: CloneConfig, gtids: GtidText, signal: Abo
   for (let look = 1; ; look += 1) {
     try {
       if (containsGtid((await readCommitted({ source, account, tls })).gtids, parseGtidSet(gtids))) return;
-      throw new Error(`${config.source.instance} had transactions that its primary has not committed`);
+      throw new Error(
+        `the clone of ${config.source.instance} contains transactions that its primary has not committed`,
+      );
     } catch (error) {
       if (look === LOOKS) throw error;
     }

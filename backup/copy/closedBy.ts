@@ -23,7 +23,7 @@ export async function assertOpens(
   if (key === undefined) return;
   if (encryption === undefined)
     throw new Error(
-      `${path} cannot be restored: the data are encrypted: give the cluster spec.encryption with the key that closed them`,
+      `cannot restore ${path}: its data is encrypted at rest. Set spec.encryption to the key that it was encrypted with`,
     );
   const whose = `${encryption.key} of Secret ${encryption.secretName}`;
   for (const name of ["current", "former"]) {
@@ -31,6 +31,6 @@ export async function assertOpens(
     if (file !== undefined && (await isOf(key, userKey(file, whose)))) return;
   }
   throw new Error(
-    `${whose} does not open ${path}: another key has closed its data. Put that one beside it as ${encryption.key}.former`,
+    `key ${whose} cannot decrypt ${path}, which was encrypted with a different key. Add that key to the Secret as ${encryption.key}.former`,
   );
 }

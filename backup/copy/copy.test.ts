@@ -87,7 +87,7 @@ describe("backup parts", () => {
     const broken = async (name: string, bytes: string): Promise<void> => {
       objects.set(name, Buffer.from(bytes));
       await expect(checkParts(parts, get)).rejects.toThrow(BrokenPart);
-      await expect(all(joinParts(parts, { get }))).rejects.toThrow(`${name} is broken`);
+      await expect(all(joinParts(parts, { get }))).rejects.toThrow(`${name} is corrupt`);
       objects.set(name, good.get(name)!);
     };
     await checkParts(parts, get);
@@ -152,13 +152,13 @@ describe("data directory tar archive", () => {
 
   test("rejects a symbolic link instead of following it", async () => {
     symlinkSync("/etc", join(directory, "elsewhere"));
-    await expect(entriesOf(directory)).rejects.toThrow("neither a file nor a folder");
+    await expect(entriesOf(directory)).rejects.toThrow("neither a regular file nor a directory");
   });
 
   test.each([
-    ["../outside", "an entry outside of it: ../outside"],
-    ["a/../../outside", "an entry outside of it"],
-    ["/outside", "an entry outside of it"],
+    ["../outside", "a path outside the data directory: ../outside"],
+    ["a/../../outside", "a path outside the data directory"],
+    ["/outside", "a path outside the data directory"],
   ])("an archive cannot write to %s", async (name, reason) => {
     const tar = pack();
     tar.entry({ name }, "x");
@@ -181,7 +181,7 @@ describe("data directory tar archive", () => {
     const tar = await all(archive(join(directory, "data"), await entriesOf(join(directory, "data"))));
     mkdirSync(join(directory, "out"));
     await expect(unpack(chunksOf(tar), join(directory, "out"), 100_999)).rejects.toThrow(
-      /^the archive holds more than the 100999 bytes that its manifest tells/,
+      /^the backup contains more than the 100999 bytes stated in its manifest/,
     );
     expect((await entriesOf(join(directory, "out"))).map(({ name }) => name)).toEqual(["a"]);
   });

@@ -67,8 +67,8 @@ export async function connectDonor(
       throw error;
     }
   } catch (error) {
-    const remedy = "look whether its pod runs; another backup takes another member";
-    throw new Error(`${instance} cannot be read: ${errorText(error)}: ${remedy}`, { cause: error });
+    const remedy = "Check that its pod is running. A new backup will choose another member";
+    throw new Error(`cannot read from ${instance}: ${errorText(error)}. ${remedy}`, { cause: error });
   }
 }
 
@@ -100,7 +100,7 @@ function watch(connection: Connection): Pick<Donor, "gone" | "close"> {
   const asking = new AbortController();
   const { signal } = asking;
   const gone = new Promise<never>((_, reject) => {
-    const tell = (why: string): void => reject(new Error(`it went away: ${why}`));
+    const tell = (why: string): void => reject(new Error(`the donor became unavailable: ${why}`));
     connection.on("error", (error) => tell(errorText(error)));
     const ask = async (): Promise<void> => {
       while (!signal.aborted) {
@@ -109,7 +109,7 @@ function watch(connection: Connection): Pick<Donor, "gone" | "close"> {
           // Waits twice, because a Job that was itself suspended sees the response only after the first
           // timer.
           for (const ms of [ANSWER_MS, ASK_MS]) await sleep(ms, undefined, { signal });
-          throw new Error(`no answer within ${ANSWER_MS / 1_000} s`);
+          throw new Error(`no response within ${ANSWER_MS / 1_000} s`);
         })();
         late.catch(() => undefined);
         await Promise.race([connection.query("DO 0"), late]);

@@ -78,7 +78,8 @@ const COMPLAINTS_MAX = 20;
 export async function versionOf({ command: [file = "", ...leading], signal }: Program): Promise<string> {
   const { stdout } = await promisify(execFile)(file, [...leading, "--no-defaults", "--version"], { signal });
   const version = /Ver (\d+\.\d+\.\d+)/.exec(stdout)?.[1];
-  if (version === undefined) throw new Error(`${file} --version says no version: ${stdout.trim()}`);
+  if (version === undefined)
+    throw new Error(`cannot find a version number in the output of ${file} --version: ${stdout.trim()}`);
   return version;
 }
 
@@ -96,7 +97,7 @@ async function frameOf(
   if (encryption === undefined) {
     if (await isEncrypted(datadir))
       throw new Error(
-        "the data are encrypted: give the cluster spec.encryption with the key that closed them",
+        "the data is encrypted at rest. Set spec.encryption to the key that it was encrypted with",
       );
     return { command, options: {} };
   }
@@ -209,7 +210,10 @@ export class Mysqld {
       this.signal.throwIfAborted();
       // Server errors have a number. Any other error means that mysqld has exited.
       if (error instanceof Error && "errno" in error && Number(error.errno) > 0) throw error;
-      throw this.failure("mysqld ended", await Promise.race([this.ended, sleep(1_000, errorText(error))]));
+      throw this.failure(
+        "mysqld exited unexpectedly",
+        await Promise.race([this.ended, sleep(1_000, errorText(error))]),
+      );
     }
   }
 
@@ -224,7 +228,10 @@ export class Mysqld {
     await this.kill();
     this.signal.throwIfAborted();
     if (how !== "code 0")
-      throw this.failure("mysqld did not stop in order", how ?? `not within ${STOP_MS} ms`);
+      throw this.failure(
+        "mysqld did not shut down cleanly",
+        how ?? `timed out after ${STOP_MS / 60_000} minutes`,
+      );
   }
 
   /** Kills mysqld and waits for it to exit. */
@@ -244,7 +251,7 @@ export class Mysqld {
     // Errors logged before a SIGKILL do not explain it.
     const why =
       how === "SIGKILL"
-        ? "it was killed, as when memory runs out: look at the events of its pod and node"
+        ? "it was killed, possibly because it ran out of memory. Check the events of the Job's pod and node"
         : (startFailure(this.complaints) ?? how);
     return new Error(`${what}: ${why}`);
   }

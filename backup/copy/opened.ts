@@ -66,7 +66,7 @@ async function assertOpens(server: Mysqld, { db, name, engine }: Row): Promise<v
   const table = `${escapeId(String(db), true)}.${escapeId(String(name), true)}`;
   if (NOT_COPIED.has(String(engine)))
     throw new Error(
-      `${table} is stored by ${String(engine)}, of which no copy has the rows. Run: ALTER TABLE ${table} ENGINE=InnoDB`,
+      `table ${table} uses the ${String(engine)} engine, whose rows cannot be cloned. Convert it with: ALTER TABLE ${table} ENGINE=InnoDB`,
     );
   await server.query(`SELECT 1 FROM ${table} LIMIT 1`);
 }

@@ -83,9 +83,9 @@ export async function* joinParts(
 
 function assertWhole({ name, bytes, sha256 }: BackupPart, gotBytes: number, got: string): void {
   if (gotBytes !== bytes)
-    throw new BrokenPart(`${name} is broken: it has ${gotBytes} bytes instead of ${bytes}`);
+    throw new BrokenPart(`${name} is corrupt: it has ${gotBytes} bytes instead of ${bytes}`);
   if (got !== sha256)
-    throw new BrokenPart(`${name} is broken: its sha256 is ${got}, and the manifest says ${sha256}`);
+    throw new BrokenPart(`${name} is corrupt: its sha256 is ${got}, but the manifest expects ${sha256}`);
 }
 
 /** Reads the parts only to verify them. @throws CorruptBackupPartError for the first corrupt part */

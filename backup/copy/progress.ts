@@ -100,7 +100,9 @@ function patch(options: object, body: string): Promise<void> {
         .once("end", () => resolve())
         .once("error", reject);
     });
-    sent.once("timeout", () => sent.destroy(new Error("no answer"))).once("error", reject);
+    sent
+      .once("timeout", () => sent.destroy(new Error("the API server did not respond")))
+      .once("error", reject);
     sent.end(body);
   });
 }

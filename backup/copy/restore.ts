@@ -106,7 +106,9 @@ async function fill(partial: string, goal: Goal, work: Work): Promise<readonly s
   around.progress.phase("checking");
   const { gtids, accounts } = await openData(program, partial, goal.manifest.options);
   if (gtids !== goal.gtids)
-    throw new Error(`the data hold ${gtids || "no transactions"}, and it should be ${goal.gtids}`);
+    throw new Error(
+      `the restored data contains ${gtids || "no transactions"}, but it should contain ${goal.gtids}`,
+    );
   return accounts;
 }
 
@@ -118,8 +120,8 @@ async function bringData(partial: string, goal: Goal, work: Work): Promise<void>
   if ((snapshot === undefined) !== (named === undefined))
     throw new Error(
       named === undefined
-        ? `${goal.path} is a copy, and the volume was made of a snapshot`
-        : `${goal.path} is a snapshot, VolumeSnapshot ${named}: restore it by the name of its MySQLBackup, or with spec.storage.dataSource of a new cluster`,
+        ? `${goal.path} is not a snapshot backup, but the volume was created from a snapshot`
+        : `${goal.path} is a snapshot backup (VolumeSnapshot ${named}). Restore it by the name of its MySQLBackup, or set spec.storage.dataSource on a new cluster`,
     );
   if (snapshot !== undefined)
     return bringSnapshot(partial, { data, snapshot }, { program, manifest, progress: around.progress });
@@ -137,7 +139,8 @@ const askedBy = ({ path, clusterId, to, skipGtids }: RestoreConfig): string | un
 async function doneBefore(note: RestoredData, { store }: Surroundings): Promise<Restored> {
   const { path, gtids, restoredTo, accounts } = note;
   const manifest = await readManifest(store, path);
-  if (manifest === undefined) throw new Error(`the data are restored, and backup ${path} was deleted since`);
+  if (manifest === undefined)
+    throw new Error(`the data was restored, but backup ${path} has since been deleted`);
   return { path, manifest, gtids, accounts, ...(restoredTo !== undefined && { restoredTo }) };
 }
 
@@ -158,8 +161,7 @@ async function findGoal(config: RestoreConfig, { around, key }: Access): Promise
 async function findBackup(config: RestoreConfig, { store }: Surroundings): Promise<FoundBackup> {
   const { path, clusterId } = config;
   if (path === undefined || path === "") {
-    if (clusterId === undefined)
-      throw new Error("neither the path of a backup nor the id of a cluster was given");
+    if (clusterId === undefined) throw new Error("a restore requires either a backup path or a cluster ID");
     return newestOf(store, clusterId);
   }
   const manifest = await readManifest(store, path);

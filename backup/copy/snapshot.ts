@@ -61,7 +61,7 @@ async function complete(server: Mysqld, gtids: GtidSet): Promise<void> {
   const held = parseGtidSet(String(row?.["gtids"]));
   if (!containsGtid(gtids, held))
     throw new Error(
-      `the snapshot holds ${formatGtidSet(subtractGtid(held, gtids))}, which its manifest does not name`,
+      `the snapshot contains transactions that are not in its manifest: ${formatGtidSet(subtractGtid(held, gtids))}`,
     );
   const rest = subtractGtid(gtids, held);
   if (rest.size > 0) await server.query(`SET GLOBAL gtid_purged = '+${formatGtidSet(rest)}'`);
@@ -105,7 +105,9 @@ async function prove({ config, around, account, key }: Work<SnapshotConfig>): Pr
 export async function takeOver(volume: string, partial: string, datadir = datadirOn(volume)): Promise<void> {
   const names = await readdir(volume);
   if (names.includes(basename(partial)))
-    throw new Error("a restore that was broken off has used this volume: it is made anew with the next try");
+    throw new Error(
+      "an interrupted restore has already modified this volume. The next attempt will recreate it from the snapshot",
+    );
   const others = names.filter((name) => name !== LOST);
   if (datadir === volume) {
     await mkdir(partial, { mode: 0o750 });

@@ -34,5 +34,5 @@ test("accepts an empty volume and rejects one with a member's state", async () =
   expect(targetOf({ data })).toEqual({ datadir: join(data, "mysql"), note: join(data, "restored.json") });
   await assertEmpty(data);
   write("agent/state.json");
-  await expect(assertEmpty(data)).rejects.toThrow(/agent holds data already/);
+  await expect(assertEmpty(data)).rejects.toThrow(/agent already contains data/);
 });

@@ -37,7 +37,7 @@ export async function assertEmpty(data: string): Promise<void> {
   for (const path of [POD_PATHS.datadir, POD_PATHS.agentState]) {
     const folder = join(data, basename(path));
     if (!(await isEmpty(folder)))
-      throw new Error(`${folder} holds data already. A backup is restored to an empty volume`);
+      throw new Error(`${folder} already contains data. A backup can only be restored to an empty volume`);
   }
 }
 

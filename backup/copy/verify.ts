@@ -37,9 +37,12 @@ export async function verifyCopy(copy: Copy, instance: string): Promise<Opened> 
     // mysqld aborts when it reads a corrupt page, and does not name the table.
     const found = await findCorruptPage(copy).catch(() => undefined);
     if (found === undefined) throw cause;
-    throw new Error(`the copy of ${instance} does not open, and ${describe(found)}: ${errorText(cause)}`, {
-      cause,
-    });
+    throw new Error(
+      `mysqld cannot open the copy of ${instance}, in which ${describe(found)}: ${errorText(cause)}`,
+      {
+        cause,
+      },
+    );
   });
   const found = await findCorruptPage(copy);
   if (found === undefined) return opened;

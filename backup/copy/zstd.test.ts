@@ -13,9 +13,9 @@ async function all(source: AsyncIterable<Buffer>): Promise<Buffer> {
 }
 
 test.each([
-  ["nothing", []],
+  ["an empty stream", []],
   ["less than a frame", [1, 5_000]],
-  ["frames packed side by side", [3 * MIB, 3 * MIB, 1, 9 * MIB, 4 * MIB, MIB]],
+  ["several concurrently compressed frames", [3 * MIB, 3 * MIB, 1, 9 * MIB, 4 * MIB, MIB]],
 ])("zstd round-trips %s as a single stream", async (_, sizes) => {
   const chunks = sizes.map((size) => randomBytes(size));
   const packed = await all(compressed(Readable.from(chunks)));

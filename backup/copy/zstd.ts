@@ -30,7 +30,7 @@ const AT_ONCE = 4;
 const CHUNK_BYTES = 2 ** 18;
 
 const missing = (): never => {
-  throw new Error(`Node.js ${process.versions.node} has no zstd. Run this with Node.js 24`);
+  throw new Error(`Node.js ${process.versions.node} does not support zstd. Use Node.js 24`);
 };
 
 /** Higher levels take twice as long and did not make InnoDB files smaller. */

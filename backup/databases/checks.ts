@@ -15,11 +15,11 @@ export async function assertClosed(ask: Ask, databases: readonly string[]): Prom
   );
   if (keys.length === 0) return;
   const all = keys.map(
-    ({ db, name, fk, other_db, other }) => `${fk} of ${db}.${name} on ${other_db}.${other}`,
+    ({ db, name, fk, other_db, other }) => `${fk} from ${db}.${name} to ${other_db}.${other}`,
   );
-  const what = all.length === 1 ? "a foreign key leads" : "foreign keys lead";
+  const what = all.length === 1 ? "a foreign key links" : "foreign keys link";
   throw new Error(
-    `${what} from ${databases.join(", ")} to other databases, or back: ${all.join("; ")}. Name those databases, too, or drop the foreign keys`,
+    `${what} ${databases.join(", ")} to databases that are not being restored: ${all.join("; ")}. Include those databases in the restore, or drop the foreign keys`,
   );
 }
 
@@ -30,7 +30,9 @@ export async function assertWritable(ask: Ask, databases: readonly string[]): Pr
   );
   if (rows.length === 0) return;
   const names = rows.map(({ name }) => String(name)).join(", ");
-  throw new Error(`${names} is read-only: make it writable until the restore is concluded`);
+  throw new Error(
+    `cannot restore the read-only ${rows.length === 1 ? "database" : "databases"} ${names}. Turn off READ ONLY until the restore is concluded`,
+  );
 }
 
 /**
@@ -53,7 +55,7 @@ export async function assertOurs(ask: Ask, databases: readonly string[]): Promis
   );
   if (found)
     throw new Error(
-      `${String(found["db"])}.${String(found["name"])} belongs to ${String(found["definer"])}, who has SYSTEM_USER: MySQL lets nobody else replace it. Revoke that right, or give it another definer`,
+      `cannot replace ${String(found["db"])}.${String(found["name"])}, because its definer ${String(found["definer"])} has the SYSTEM_USER privilege. Revoke that privilege or change the definer`,
     );
 }
 
@@ -65,6 +67,6 @@ export function assertRoom(bytes: number, room: DatabasesConfig["room"]): void {
   const needed = COPIES * bytes;
   if (room === undefined || room.freeBytes > needed) return;
   throw new Error(
-    `the databases need ${formatQuantity(needed)} on every member, their binary logs included, and ${room.instance} has ${formatQuantity(room.freeBytes)} free. Make room, or restore to a new cluster`,
+    `the databases need ${formatQuantity(needed)} on every member, including binary logs, but ${room.instance} has only ${formatQuantity(room.freeBytes)} free. Free up space, or restore into a new cluster`,
   );
 }
