@@ -1,6 +1,6 @@
 /**
- * The small Job of a restore of some databases: takes them into use, gives them up, or deletes those from
- * before.
+ * The Job that finishes a restore of individual databases: it swaps them in, reverts or abandons them, or
+ * deletes the previous databases.
  */
 import type { ExchangeConfig } from "../../api/wire/backups";
 import { errorText } from "../../api/kinds/errorText";
@@ -10,7 +10,7 @@ import { readRecord } from "./record";
 
 const TRIES = 10;
 
-/** Called again at any time, it goes on. @throws Error with the reason */
+/** Runs one step, resuming wherever an earlier call was interrupted. */
 export async function concludeDatabases(
   { step, id, login, clients }: ExchangeConfig,
   signal: AbortSignal,
@@ -24,7 +24,7 @@ export async function concludeDatabases(
     }
 }
 
-/** A Job that was told to end may still be at it. */
+/** A Job that is being terminated may still hold the lock. */
 const LOCK_S = 60;
 
 async function alone(ask: Ask, id: string, step: ExchangeConfig["step"]): Promise<readonly string[]> {
@@ -38,7 +38,7 @@ type Step = (ask: Ask, id: string) => Promise<readonly string[]>;
 export const STEPS: Readonly<Record<ExchangeConfig["step"], Step>> = {
   take: (ask, id) => exchange(ask, { id, take: "restored" }),
   async revert(ask, id) {
-    // It may have ended here, and not been heard.
+    // An earlier Job may have completed the revert without its result being recorded.
     const refused = (await readRecord(ask, id)) ? await exchange(ask, { id, take: "former" }) : [];
     await discard(ask, id);
     return refused;
@@ -51,7 +51,7 @@ export const STEPS: Readonly<Record<ExchangeConfig["step"], Step>> = {
     const found = await readRecord(ask, id);
     if (found?.standing === "served")
       throw new Error("the restored databases are in use already: accept or revert them");
-    // An exchange was cut off before its tables had moved: triggers may be missing.
+    // A swap was interrupted before the tables moved, so triggers may be missing.
     if (found?.record.unsettled) await abandonExchange(ask, id, found);
     await discard(ask, id);
     return [];

@@ -1,7 +1,7 @@
 /**
- * Databases are exchanged by others that lie beside them: their tables change names in one statement, while
- * nobody can write to them. So clients wait for a moment, and find all of one or all of the other. What a
- * killed Job leaves is finished by the next.
+ * Swaps live databases with staged ones by renaming all tables in one statement under a write lock. Clients
+ * wait briefly and see either all the old tables or all the new ones. If a Job is killed, the next Job
+ * finishes its work.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { asideName, type Aside } from "../../api/wire/setAside";
@@ -29,15 +29,15 @@ import {
 import { optionsText, schemaObjectsOf } from "./schemaObjects";
 import { whoHolds } from "./lockHolders";
 
-/** Whoever comes after a lock that waits, waits too. */
+/** Kept short because client statements queue behind a waiting lock. */
 const LOCK_S = 3;
 const PAUSE_MS = 5_000;
 const TRIES = 12;
 const LOCK_WAIT_TIMEOUT = 1205;
 
 /**
- * Takes the restored databases into use, or those from before. Called again, it goes on. @returns what MySQL
- * refuses of views and programs, in words. @throws Error with the reason
+ * Swaps in the restored or the previous databases, resuming an interrupted swap if there is one.
+ * @returns a message for each view or stored program that MySQL refuses to recreate
  */
 export async function exchange(ask: Ask, wanted: Exchange): Promise<readonly string[]> {
   const { id, take } = wanted;
@@ -49,7 +49,7 @@ export async function exchange(ask: Ask, wanted: Exchange): Promise<readonly str
   return now.record.unsettled ? settle(ask, wanted, now, otherOf(take)) : (now.record.refused ?? []);
 }
 
-/** Repairs the databases in use after an exchange that was interrupted before their tables moved. */
+/** Repairs the live databases after a swap that was interrupted before their tables moved. */
 export async function abandonExchange(ask: Ask, id: string, found: FoundRecord): Promise<void> {
   await ask(SESSION);
   await settle(ask, { id, take: "former" }, found, "former");
@@ -62,7 +62,8 @@ async function recordOf(ask: Ask, id: string): Promise<FoundRecord> {
 }
 
 async function moveWhenFree(ask: Ask, wanted: Exchange, names: readonly string[]): Promise<void> {
-  // Read each time: a try that was cut off has noted what there was before it.
+  // The record is read for each attempt, because an interrupted attempt saves the original schema objects in
+  // it.
   for (let tries = 1; !(await move(ask, wanted, await recordOf(ask, wanted.id))); tries += 1) {
     if (tries === TRIES)
       throw new Error(`${names.join(", ")} cannot be exchanged: ${await whoHolds(ask, names)}`);
@@ -70,11 +71,11 @@ async function moveWhenFree(ask: Ask, wanted: Exchange, names: readonly string[]
   }
 }
 
-/** @returns whether it was done: somebody may be busy with the tables, or change them at this moment */
+/** @returns false if another session holds a lock on the tables or changed the schema concurrently */
 async function move(ask: Ask, wanted: Exchange, { standing, record }: FoundRecord): Promise<boolean> {
   const { id, take } = wanted;
   const { names } = record;
-  // One that came since would follow its table, and break when that is deleted.
+  // A foreign key added since the last check would follow its table and break when that table is dropped.
   await assertClosed(ask, names);
   const rows = await ask(programsIn(names));
   const current = await schemaObjectsOf(ask, names, rows);
@@ -93,7 +94,7 @@ async function move(ask: Ask, wanted: Exchange, { standing, record }: FoundRecor
     await ask(`LOCK TABLES ${[...locks, own].map((at) => `${at} WRITE`).join(", ")}`);
     const now = [await ask(tablesIn(wanted, names)), await ask(programsIn(names))];
     if (JSON.stringify(now) !== JSON.stringify([tables, rows])) return false;
-    // One that was cut off has noted them when they were whole.
+    // An interrupted attempt has already saved the schema objects, from when they were still complete.
     const noted = record.unsettled
       ? record
       : { ...record, [otherOf(take)]: current, unsettled: true as const };
@@ -106,7 +107,7 @@ async function move(ask: Ask, wanted: Exchange, { standing, record }: FoundRecor
     return true;
   } catch (error) {
     if (areMoved || !isServerError(error)) throw error;
-    // Clients go on with the tables as they are.
+    // Clients continue to use the current tables, which need their triggers back.
     if (areDropped) await makePrograms(ask, triggers);
     if (error.errno === LOCK_WAIT_TIMEOUT) return false;
     throw error;
@@ -122,7 +123,7 @@ interface Room {
   readonly taken: SchemaObjects | undefined;
 }
 
-/** One that was dropped comes back, too. */
+/** Creates the databases that the swap needs, including a live database that has been dropped. */
 async function makeRoom(ask: Ask, { id, take }: Exchange, { names, taken }: Room): Promise<void> {
   for (const name of names) {
     const options = taken?.databases.find((one) => one.name === name);
@@ -132,7 +133,7 @@ async function makeRoom(ask: Ask, { id, take }: Exchange, { names, taken }: Room
   }
 }
 
-/** The tables are in their places; all else is made anew, and rights on routines stay as they were. */
+/** Recreates views and stored programs once the tables are in place. Privileges on routines are preserved. */
 async function settle(
   ask: Ask,
   { id, take }: Exchange,
@@ -145,7 +146,7 @@ async function settle(
   const triggers = there.filter(({ kind }) => kind === "TRIGGER").map(({ db, name }) => `${db}.${name}`);
   for (const { kind, db, name } of there)
     if (kind !== "TRIGGER")
-      // One that stays is in the way of the other, which is told then.
+      // An object that cannot be dropped blocks its replacement, and that failure is reported below.
       await unlessRefused(
         ask(removalOf({ kind: kind as Program["kind"], db: String(db), name: String(name) })),
       );
@@ -155,7 +156,7 @@ async function settle(
     (one) => !isTrigger(one) || !triggers.includes(`${one.db}.${one.name}`),
   );
   const refused = await makePrograms(ask, missing);
-  // Some may be of a routine or an account that is not there now.
+  // A grant may refer to a routine or account that no longer exists.
   for (const grant of record[lastInUse]?.grants ?? []) await unlessRefused(ask(grant));
   await dropEmpty(
     ask,
@@ -172,7 +173,7 @@ async function unlessRefused(asked: Promise<unknown>): Promise<void> {
   });
 }
 
-/** Databases that did not exist before the restore. */
+/** Drops databases that did not exist before the restore, if they are empty. */
 async function dropEmpty(ask: Ask, names: readonly string[]): Promise<void> {
   for (const name of names)
     if ((await ask(`SHOW TABLES FROM ${named(name)}`)).length === 0)
@@ -183,8 +184,8 @@ const namesLike = (prefix: string): string =>
   `SELECT schema_name name FROM information_schema.schemata WHERE schema_name LIKE '${prefix.replace(/_/g, "\\\\_")}%'`;
 
 /**
- * All that lies beside goes; the record last, by which it is known again. @throws Error while it is not known
- * which data are in use, or where the data from before would go though nobody knows of them
+ * Drops the staged and previous databases. The record goes last, so that a retry can still find them.
+ * @throws Error if a swap is unfinished, or if previous databases exist without a record
  */
 export async function discard(ask: Ask, id: string): Promise<void> {
   await ask(SESSION);

@@ -1,4 +1,4 @@
-/** Whose transaction keeps tables from being exchanged, in words for people. */
+/** Describes the transactions that block a database swap. */
 import type { Ask } from "./primary";
 import { listed } from "./programs";
 
@@ -9,7 +9,7 @@ const holders = (databases: readonly string[]): string =>
      AND m.object_schema IN (${listed(databases)})
    GROUP BY 1, 2, 3 ORDER BY 1 LIMIT 3`;
 
-/** The end of a sentence. */
+/** Returns a clause that explains why the tables could not be locked. */
 export async function whoHolds(ask: Ask, databases: readonly string[]): Promise<string> {
   const found = await ask(holders(databases));
   if (found.length === 0) return "somebody changes their tables, views or programs all the time";

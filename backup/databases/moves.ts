@@ -1,28 +1,28 @@
-/** Which tables change places when databases are exchanged. Pure. */
+/** Pure functions that plan the table renames of a database swap. */
 import { asideName, type Aside } from "../../api/wire/setAside";
 import type { Row } from "../copy/mysqld";
 import { listed, named } from "./programs";
 
 export interface Exchange {
   readonly id: string;
-  /** What is taken into use. */
+  /** The set of databases that becomes live. */
   readonly take: Aside;
 }
 
 export const otherOf = (aside: Aside): Aside => (aside === "restored" ? "former" : "restored");
 
-/** Of the databases, and of those that take their places. */
+/** Builds a query for the tables of the live databases and of their replacements. */
 export const tablesIn = ({ id, take }: Exchange, databases: readonly string[]): string =>
   `SELECT table_schema db, table_name name, table_type type FROM information_schema.tables
    WHERE table_schema IN (${listed([...databases, ...databases.map((name) => asideName(id, take, name))])}) ORDER BY 1, 2`;
 
 export interface Moves {
   readonly locks: readonly string[];
-  /** `a TO b`, in their order. */
+  /** The `a TO b` clauses, in execution order. */
   readonly renames: readonly string[];
 }
 
-/** `rows`: the answer to `tablesIn`. */
+/** @param rows the result of `buildSwapTablesQuery` */
 export function movesOf(rows: readonly Row[], { id, take }: Exchange, databases: readonly string[]): Moves {
   const at = (db: string, name: string): string => `${named(db)}.${named(name)}`;
   const tables = rows.map(({ db, name, type }) => ({
@@ -33,7 +33,7 @@ export function movesOf(rows: readonly Row[], { id, take }: Exchange, databases:
     const source = asideName(id, take, db);
     const coming = new Set(of(source).map(({ name }) => name));
     const own = of(db).filter(({ name, isView }) => !isView || coming.has(name));
-    // MySQL moves no view to another database: one that is in a table's way only gets another name.
+    // MySQL cannot move a view to another database, so a view whose name a table needs is only renamed.
     const leaving = own.map(({ name, isView }, n) =>
       isView
         ? { from: at(db, name), to: at(db, `porpoise_${id}_${n}`) }

@@ -1,5 +1,5 @@
 /**
- * The cluster's primary, by the account that the controller has made for this Job
+ * Connects to the cluster's primary with the account that the controller created for this Job
  * (capabilities/backup/restores/login.ts).
  */
 import { readFile } from "node:fs/promises";
@@ -10,17 +10,17 @@ import { errorText } from "../../api/kinds/errorText";
 import type { Mysqld, Row } from "../copy/mysqld";
 import type { Reached } from "../dump/client";
 
-/** What is asked of a server, statement by statement. */
+/** Runs one statement and returns its rows. */
 export type Ask = Mysqld["query"];
 
 const CONNECT_MS = 10_000;
-/** A failover takes seconds; a cluster without a majority is none of this Job's. */
+/** A failover takes seconds. The Job does not wait for a cluster that has lost its quorum. */
 const AWAITED_MS = 300_000;
 const AGAIN_MS = 2_000;
 
 export type Address = Extract<Reached, { readonly host: string }>;
 
-/** As a MySQLUser's Secret has it, mounted as a folder. */
+/** Reads the connection details from a MySQLUser's mounted Secret. */
 export async function readLogin(
   folder: string,
   { signal, clients }: Pick<Reached, "signal" | "clients">,
@@ -32,15 +32,12 @@ export async function readLogin(
   };
 }
 
-/**
- * One session on the primary, which is awaited while there is none. It ends with `work`. @throws what `work`
- * throws
- */
+/** Runs `work` in one session on the primary, waiting for a primary if there is none. */
 export async function onPrimary<T>(address: Address, work: (ask: Ask) => Promise<T>): Promise<T> {
   const connection = await connected(address);
   const end = (): void => connection.destroy();
   address.signal.addEventListener("abort", end);
-  // A connection that breaks fails the statement that runs.
+  // A broken connection also fails the running statement.
   connection.on("error", () => undefined);
   try {
     return await work(async (statement) => {
@@ -71,7 +68,9 @@ async function connected({ host, port, user, password, ca, signal }: Address): P
   }
 }
 
-/** Whether it came of a primary that died or handed over: then the next one may be asked. */
+/**
+ * Checks whether a failover or switchover caused the error, so that a retry on the new primary may succeed.
+ */
 export function isOfFailover(error: unknown): boolean {
   // The mysql client prints the error number, whereas the driver keeps it out of the message.
   const text = `${error instanceof Error && "errno" in error ? String(error.errno) : ""} ${errorText(error)}`;

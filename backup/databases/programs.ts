@@ -1,7 +1,6 @@
 /**
- * What belongs to databases besides their tables: triggers, routines, views and events. MySQL moves no table
- * that has a trigger, and no view to another database: so they are read as statements, and made anew where
- * they belong. Pure but for what is asked of a server.
+ * Reads and recreates stored objects: triggers, routines, views and events. MySQL cannot move a view, or a
+ * table with triggers, to another database, so they are saved as statements and recreated after the move.
  */
 import { escape, escapeId } from "mysql2";
 import { errorText } from "../../api/kinds/errorText";
@@ -15,14 +14,14 @@ export interface Program {
   readonly db: string;
   readonly name: string;
   readonly sql: string;
-  /** Of the session that made it. */
+  /** The session variables with which the object was created. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
 export const named = (name: string): string => escapeId(name, true);
 export const listed = (names: readonly string[]): string => names.map((name) => escape(name)).join(", ");
 
-/** In the order in which they are made. `altered` tells one that has changed. */
+/** Builds a query that lists stored objects in creation order. `altered` changes whenever an object does. */
 export const programsIn = (databases: readonly string[]): string =>
   [
     `SELECT 'TRIGGER' kind, trigger_schema db, trigger_name name, CAST(created AS CHAR) altered, action_order n FROM information_schema.triggers WHERE trigger_schema IN (${listed(databases)})`,
@@ -31,10 +30,10 @@ export const programsIn = (databases: readonly string[]): string =>
     `SELECT 'EVENT', event_schema, event_name, CONCAT(last_altered, status), 0 FROM information_schema.events WHERE event_schema IN (${listed(databases)})`,
   ].join(" UNION ALL ") + " ORDER BY kind, db, n, name";
 
-/** For a session that exchanges databases: views are said in its words. */
+/** Prepares a session for a swap. These settings also determine how view definitions are printed. */
 export const SESSION = "SET SESSION sql_mode='', foreign_key_checks=0, character_set_results=utf8mb4";
 
-/** The answer to `programsIn` as statements. @throws the server's error */
+/** @param rows the result of `buildStoredObjectsQuery` */
 export async function readPrograms(ask: Ask, rows: readonly Row[]): Promise<Program[]> {
   const programs: Program[] = [];
   for (const { kind, db, name } of rows) {
@@ -56,7 +55,7 @@ function programOf(what: Pick<Program, "kind" | "db" | "name">, row: Row): Progr
   return { ...what, sql, settings: { sql_mode: "", ...Object.fromEntries(settings) } };
 }
 
-/** For one session, in this order. */
+/** The statements must run in this order in one session. */
 export const makingOf = ({ db, sql, settings }: Program): readonly string[] => [
   `USE ${named(db)}`,
   `SET SESSION ${Object.entries(settings)
@@ -65,7 +64,10 @@ export const makingOf = ({ db, sql, settings }: Program): readonly string[] => [
   sql,
 ];
 
-/** @returns why MySQL refuses it; undefined = it is there. @throws an error that a retry may overcome */
+/**
+ * @returns MySQL's reason for rejecting the object, or undefined on success
+ * @throws an error that a retry may overcome
+ */
 async function make(ask: Ask, program: Program): Promise<string | undefined> {
   try {
     for (const statement of makingOf(program)) await ask(statement);
@@ -77,8 +79,8 @@ async function make(ask: Ask, program: Program): Promise<string | undefined> {
 }
 
 /**
- * Makes them, views on views in whichever order they take. @returns what MySQL refuses, in words: data are
- * not given up for a view that was broken before
+ * Creates the objects in repeated passes, because views may depend on each other.
+ * @returns a message for each rejected object. A view that was already broken must not fail the restore.
  */
 export async function makePrograms(ask: Ask, programs: readonly Program[]): Promise<string[]> {
   let open = KINDS.flatMap((kind) => programs.filter((one) => one.kind === kind));
@@ -93,7 +95,7 @@ export async function makePrograms(ask: Ask, programs: readonly Program[]): Prom
   }
 }
 
-/** The server's own word, not the end of the connection. */
+/** Distinguishes an error returned by the server from a connection failure. */
 export const isServerError = (error: unknown): error is Error & { readonly errno: number } =>
   error instanceof Error && "errno" in error && Number(error.errno) > 0 && "sqlState" in error;
 
@@ -125,7 +127,7 @@ export const isRefusal = (error: unknown): boolean =>
 export const removalOf = ({ kind, db, name }: Pick<Program, "kind" | "db" | "name">): string =>
   `DROP ${kind} IF EXISTS ${named(db)}.${named(name)}`;
 
-/** Rights on routines go with these: MySQL revokes them when a routine is dropped. */
+/** Privileges on routines must be saved, because MySQL revokes them when a routine is dropped. */
 export const routineGrantsIn = (databases: readonly string[]): string =>
   `SELECT db db, routine_name name, routine_type kind, user user, host host, proc_priv rights FROM mysql.procs_priv WHERE db IN (${listed(databases)})`;
 

@@ -1,22 +1,22 @@
 /**
- * How far databases are that a restore brings back, in a table of the cluster itself: so every member knows
- * it, whoever leads. The table's name says which data are in use, and changes with them in one statement
- * (exchange.ts).
+ * Records the state of a database restore in a table in the cluster, so that it survives a failover. The
+ * table's name shows which data is live, and the table is renamed in the same statement as the data
+ * (swap.ts).
  */
 import { escape, escapeId } from "mysql2";
 import type { RestoredData } from "../../api/wire/backups";
 import type { Program } from "./programs";
 import type { Ask } from "./primary";
 
-/** ready: the restored data lie beside. served: they are in use. */
+/** The restored databases are either staged ("ready") or live ("served"). */
 export type ExchangeState = "ready" | "served";
 
-/** What the databases have besides their tables. */
+/** Everything in the databases other than their tables. */
 export interface SchemaObjects {
   readonly programs: readonly Program[];
-  /** Rights on routines, as statements. */
+  /** The GRANT statements for routines. */
   readonly grants: readonly string[];
-  /** Those that exist. */
+  /** The databases that exist. */
   readonly databases: readonly DatabaseOptions[];
 }
 
@@ -27,16 +27,16 @@ export interface DatabaseOptions {
 }
 
 export interface BroughtDatabases {
-  /** As the server writes their names. */
+  /** The database names as the server spells them. */
   readonly names: readonly string[];
   readonly restored: SchemaObjects;
   /** The backup and position that were loaded. Absent in records of releases before 0.4.0. */
   readonly origin?: Pick<RestoredData, "path" | "gtids" | "restoredTo">;
-  /** Known when they were exchanged. */
+  /** The objects of the previous databases, saved during the swap. */
   readonly former?: SchemaObjects;
-  /** Programs of the data in use are being made. */
+  /** Set while the stored objects of the live databases are being recreated. */
   readonly unsettled?: true;
-  /** What MySQL refused in the last exchange. A repeated Job reports it again. */
+  /** The objects that MySQL rejected in the last swap. A repeated Job reports them again. */
   readonly refused?: readonly string[];
 }
 
@@ -45,11 +45,11 @@ export interface FoundRecord {
   readonly record: BroughtDatabases;
 }
 
-/** In `porpoise`, which people do not write to. */
+/** The table is in the `porpoise` database, which users do not write to. */
 export const recordTable = (id: string, standing: ExchangeState): string =>
   `porpoise.${escapeId(`restore_${id}_${standing}`, true)}`;
 
-/** @returns undefined where nothing was brought yet. @throws the server's error */
+/** @returns undefined if no databases have been staged yet */
 export async function readRecord(ask: Ask, id: string): Promise<FoundRecord | undefined> {
   const names = (["ready", "served"] as const).map((standing) => `restore_${id}_${standing}`);
   const rows = await ask(
@@ -59,7 +59,7 @@ export async function readRecord(ask: Ask, id: string): Promise<FoundRecord | un
   if (name === undefined) return undefined;
   const standing = name === names[0] ? "ready" : "served";
   const [row] = await ask(`SELECT text text FROM ${recordTable(id, standing)}`);
-  // Made, and not written: its Job was killed between the two.
+  // The table is empty if a Job was killed between creating and writing it.
   return row && { standing, record: JSON.parse(String(row["text"])) as BroughtDatabases };
 }
 
@@ -68,7 +68,7 @@ export async function writeRecord(ask: Ask, id: string, { standing, record }: Fo
   await ask(`REPLACE INTO ${table} (id, text) VALUES (1, ${escape(JSON.stringify(record))})`);
 }
 
-/** With the first one the databases are whole. */
+/** Writes the first record, which marks the staged databases as complete. */
 export async function beginRecord(ask: Ask, id: string, record: BroughtDatabases): Promise<void> {
   await ask(
     `CREATE TABLE IF NOT EXISTS ${recordTable(id, "ready")} (id TINYINT NOT NULL PRIMARY KEY, text LONGTEXT NOT NULL) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4`,

@@ -1,4 +1,4 @@
-/** What databases have besides their tables, as a server tells it. */
+/** Reads the stored objects, routine privileges and options of databases. */
 import type { Row } from "../copy/mysqld";
 import type { Ask } from "./primary";
 import { grantOf, listed, readPrograms, routineGrantsIn } from "./programs";
@@ -7,7 +7,7 @@ import type { DatabaseOptions, SchemaObjects } from "./record";
 const optionsIn = (databases: readonly string[]): string =>
   `SELECT schema_name name, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata WHERE schema_name IN (${listed(databases)}) ORDER BY 1`;
 
-/** `rows`: the answer to `programsIn`. @throws the server's error */
+/** @param rows the result of `buildStoredObjectsQuery` */
 export async function schemaObjectsOf(
   ask: Ask,
   databases: readonly string[],

@@ -1,4 +1,4 @@
-/** Databases of a scratch server get the names that they will have beside those in use. */
+/** Gives the databases on the scratch server the names under which they will be staged in the cluster. */
 import { asideName } from "../../api/wire/setAside";
 import { settleEvents } from "../dump/events";
 import { assertClosed } from "./checks";
@@ -9,7 +9,9 @@ import type { BroughtDatabases } from "./record";
 import { schemaObjectsOf } from "./schemaObjects";
 
 /**
- * Foreign keys between them follow, as no change of a dump's text could tell. @returns what belongs to them
+ * Renaming on a server also updates the foreign keys between the databases, which editing a dump could not do
+ * reliably.
+ * @returns the databases' schema objects
  */
 export async function setApart(ask: Ask, id: string, names: readonly string[]): Promise<BroughtDatabases> {
   await ask(SESSION);
@@ -22,7 +24,7 @@ export async function setApart(ask: Ask, id: string, names: readonly string[]): 
     await ask(
       `CREATE DATABASE ${named(asideName(id, "restored", name))} CHARACTER SET ${charset} COLLATE ${collation}`,
     );
-  // As if those from before were set aside.
+  // The renames are those of a revert, which moves the live tables to the "restored" names.
   const leaving = { id, take: "former" } as const;
   const { renames } = movesOf(await ask(tablesIn(leaving, names)), leaving, names);
   if (renames.length > 0) await ask(`RENAME TABLE ${renames.join(", ")}`);

@@ -1,7 +1,7 @@
 /**
- * The accounts of a server as statements: people's and applications', with their passwords as hashes, and
- * what they may. MySQL's own and the agents' stay out: every cluster has those. An account that is there
- * already keeps its password. Pure but for accountsOf.
+ * Dumps user and application accounts as statements, with password hashes and privileges. MySQL's and the
+ * agents' accounts are excluded, because every cluster has them. When the dump is loaded, an existing account
+ * keeps its password.
  */
 import { escape } from "mysql2";
 import { IS_REMOTE_ROOT } from "../../api/mysql/ownData";
@@ -12,8 +12,8 @@ import { definersBut } from "./definers";
 import { revokeLost } from "./lostRights";
 
 /**
- * `kind`: how `porpoise.account` knows it; null where a person has made it. With which account root comes
- * from the network is the cluster's own affair.
+ * `kind` is the account's type in `porpoise.account`, or null if a user created it. The account for remote
+ * root logins is excluded, because each cluster manages its own.
  */
 const ACCOUNTS = `SELECT u.user, u.host, MIN(SUBSTRING_INDEX(a.name, ':', 1)) kind
   FROM mysql.user u LEFT JOIN porpoise.account a ON SUBSTRING(a.name, LOCATE(':', a.name) + 1) = CONVERT(u.user USING utf8mb4)
@@ -23,30 +23,30 @@ const ROLES = "SELECT from_user role, from_host role_host, to_user user, to_host
 
 export interface Accounts {
   readonly accounts: string;
-  /** On tables and routines. */
+  /** The grants on tables and routines. */
   readonly grants: string;
-  /** Names of those that the cluster's Secret made. */
+  /** The names of the administrator accounts that were created from the cluster's Secret. */
   readonly administrators: readonly string[];
   readonly lostDefiners: readonly string[];
 }
 
-/** What is asked of a server, statement by statement. */
 type Ask = Mysqld["query"];
 
 export interface GrantScope {
-  /** Those whose tables and routines are named in the grants. */
+  /** The databases whose table and routine grants are included. */
   readonly databases: readonly string[];
-  /** The server was started without accounts, and reads them now: only this session is let in then. */
+  /**
+   * The server was started without grant tables and must load them. Afterwards only this session has access.
+   */
   readonly isBare: boolean;
 }
 
-/** @throws the server's error */
 export async function accountsOf(ask: Ask, { databases, isBare }: GrantScope): Promise<Accounts> {
   if (isBare) {
     await ask("FLUSH PRIVILEGES");
     await revokeLost(ask);
   }
-  // A hash has any bytes.
+  // A password hash may contain arbitrary bytes.
   await ask("SET SESSION print_identified_with_as_hex=ON, SESSION sql_mode=''");
   const accounts = inOrder((await ask(ACCOUNTS)).filter(isPeoples), await ask(ROLES));
   const made: string[] = [];
@@ -74,17 +74,17 @@ export async function accountsOf(ask: Ask, { databases, isBare }: GrantScope): P
 
 const HEAD = "SET NAMES utf8mb4";
 
-/** The list of privileges up to it, in a grant on everything. */
+/** Matches a global grant up to the definer privilege of MySQL 8.0. */
 const FORMER = new RegExp(`^(GRANT (?:\\w+,)*)${DEFINER_PRIVILEGES.before}(?=(?:,\\w+)* ON \\*\\.\\* TO )`);
 
 /**
- * Whoever got ALL on 8.0 has a privilege at whose name later series stop. So the server that loads the dump
- * chooses the statement.
+ * An account granted ALL on 8.0 has a privilege whose name later series reject. The result lets the server
+ * that loads the dump choose the right statement.
  */
 export function forAnySeries(grant: string): string {
   if (!FORMER.test(grant)) return grant;
   const { since, now } = DEFINER_PRIVILEGES;
-  // In hexadecimal: the same under every sql_mode.
+  // A hexadecimal literal means the same under every sql_mode.
   const [later, own] = [grant.replace(FORMER, `$1${now.join(",")}`), grant].map(
     (one) => `_utf8mb4 ${escape(Buffer.from(one))}`,
   );
@@ -95,7 +95,7 @@ export function forAnySeries(grant: string): string {
   ].join(";\n");
 }
 
-/** Of a grant on a table or a routine, which must be there: its database. */
+/** Returns the database of a table or routine grant, which can only be loaded once the object exists. */
 export const objectDatabase = (grant: string): string | undefined =>
   / ON (?:[A-Z]+ )?`((?:[^`]|``)*)`\.`/.exec(grant)?.[1]?.replaceAll("``", "`");
 
@@ -104,7 +104,7 @@ function isPeoples({ user, kind }: Row): boolean {
   return kind === "root" || String(user) === "root" || !isReservedAccount(String(user));
 }
 
-/** Roles before those who have them: an account names its default roles. */
+/** Roles must precede their members, because CREATE USER names an account's default roles. */
 export function inOrder(accounts: readonly Row[], roles: readonly Row[]): Row[] {
   const keyOf = (user: unknown, host: unknown): string => JSON.stringify([user, host]);
   const byKey = new Map(accounts.map((one) => [keyOf(one["user"], one["host"]), one]));

@@ -1,23 +1,21 @@
-/** MySQL's own client programs, on a server of this Job's or on the cluster's primary. */
+/** Runs mysql and mysqldump against the Job's own server or the cluster's primary. */
 import { spawn } from "node:child_process";
 import type { Readable, Writable } from "node:stream";
 import type { BackupConfig } from "../../api/wire/backups";
 
-/**
- * By its socket, or over the network: then encrypted, and only where the server's certificate is of that CA.
- */
+/** A Unix socket, or a network address that requires TLS with a certificate signed by the given CA. */
 type ServerAddress =
   | { readonly socket: string }
   | { readonly host: string; readonly port: number; /** A PEM file. */ readonly ca: string };
 
-/** A server, whom to log in as, and with which programs. */
+/** A server address, the credentials, and the client commands to use. */
 export type Reached = ServerAddress & Login;
 
 interface Login {
   readonly user: string;
-  /** Absent: the account needs none. */
+  /** Absent if the account has no password. */
   readonly password?: string;
-  /** Ends the program at once. */
+  /** Kills the client process. */
   readonly signal: AbortSignal;
   readonly clients?: BackupConfig["clients"];
 }
@@ -26,14 +24,14 @@ export interface Client {
   readonly stdin: Writable;
   readonly stdout: Readable;
   /**
-   * Its exit code, and what it complained of. @throws Error when there is no such program, or it was ended
+   * Resolves to the exit code and standard error. Rejects if the executable is missing or the signal aborts.
    */
   readonly ended: Promise<{ readonly code: number | null; readonly complaints: string }>;
-  /** Does nothing to one that has ended. */
+  /** Does nothing if the process has already exited. */
   kill(): void;
 }
 
-/** MySQL's most: a row may have as much. */
+/** MySQL's maximum, which a single row can reach. */
 const PACKET = "--max-allowed-packet=1G";
 const COMPLAINTS_MAX = 64 * 1024;
 
@@ -51,7 +49,7 @@ export function startClient(server: Reached, name: "mysql" | "mysqldump", more: 
   const [file = "", ...leading] = clients?.[name] ?? [name];
   const login = [...placeOf(server), `--user=${user}`, "--default-character-set=utf8mb4", PACKET];
   const { MYSQL_PWD: _, ...others } = process.env;
-  // The environment of a process is its user's alone; a command line is everybody's.
+  // A process's environment is visible only to its user, whereas anyone can read its command line.
   const env = { ...others, ...(password !== undefined && { MYSQL_PWD: password }) };
   const child = spawn(file, [...leading, "--no-defaults", ...login, ...more], {
     ...{ env, signal, killSignal: "SIGKILL" },
@@ -61,7 +59,7 @@ export function startClient(server: Reached, name: "mysql" | "mysqldump", more: 
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     if (complaints.length < COMPLAINTS_MAX) complaints += text;
   });
-  // What it does not take any more is told by its end.
+  // If the client stops reading, its exit status explains why.
   child.stdin.on("error", () => undefined);
   const ended = new Promise<Awaited<Client["ended"]>>((resolve, reject) => {
     child.once("error", (error: NodeJS.ErrnoException) => {

@@ -1,8 +1,8 @@
-/** Which databases of a server are people's, and which of them are wanted. Pure. */
+/** Pure functions that list and select a server's user databases. */
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import type { Row } from "../copy/mysqld";
 
-/** Their names, and how many bytes the rows of each have: about as many as a dump of it. */
+/** Lists databases with the size of their rows, which approximates the size of a dump. */
 export const DATABASES = `SELECT s.schema_name name, COALESCE(SUM(t.data_length), 0) bytes
   FROM information_schema.schemata s LEFT JOIN information_schema.tables t ON t.table_schema = s.schema_name
   GROUP BY s.schema_name ORDER BY s.schema_name`;
@@ -17,7 +17,10 @@ export const peoplesDatabases = (rows: readonly Row[]): Database[] =>
     .map(({ name, bytes }) => ({ name: String(name), bytes: Number(bytes) }))
     .filter(({ name }) => !isReservedDatabase(name));
 
-/** `wanted` absent: all. @throws Error naming those that do not exist, and those that do */
+/**
+ * Selects all databases if `wanted` is undefined. @throws Error listing the missing and the available
+ * databases
+ */
 export function choose(
   all: readonly Database[],
   wanted: readonly string[] | undefined,

@@ -1,37 +1,37 @@
 /**
- * MySQL takes a view on another view only if the definer of that one may read what is below it. While a dump
- * is loaded he may not yet: grants on tables come after the tables. So all accounts may do everything for as
- * long as it takes; nobody can log in.
+ * MySQL creates a view on another view only if that view's definer can read the underlying tables. A dump
+ * grants table privileges after it creates the tables, so all accounts get broad privileges while it loads.
+ * No user can log in during that time.
  */
 import { escape } from "mysql2";
 import type { Mysqld, Row } from "../copy/mysqld";
 
 const ACCOUNTS =
   "SELECT user user, host host FROM mysql.user WHERE user NOT LIKE 'mysql.%' AND super_priv = 'N'";
-/** What a view, a routine, a trigger or an event may need. */
+/** The privileges that a view, routine, trigger or event may need. */
 const ALL =
   "SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, EXECUTE, SHOW VIEW, TRIGGER, EVENT";
 
 const accountOf = ({ user, host }: Row): string => `${escape(String(user))}@${escape(String(host))}`;
 
-/** `user@host` as information_schema has it; a user's name may have an @, too. */
+/** Quotes a `user@host` from information_schema. The user name may itself contain an @. */
 function definerOf(text: string): string {
   const at = text.lastIndexOf("@");
   return accountOf({ user: text.slice(0, at), host: text.slice(at + 1) });
 }
 
-/** Of views and programs. */
+/** Lists the definers of views and stored programs. */
 const DEFINERS = ["views", "routines", "triggers", "events"]
   .map((kind) => `SELECT definer definer FROM information_schema.${kind} WHERE definer NOT LIKE 'mysql.%'`)
   .join(" UNION ");
 
-/** The definers that are none of these accounts, as user@host. @throws the server's error */
+/** Returns the definers that are not among these accounts, as user@host. */
 export async function definersBut(ask: Mysqld["query"], accounts: readonly Row[]): Promise<string[]> {
   const there = new Set(accounts.map(({ user, host }) => `${String(user)}@${String(host)}`));
   return (await ask(DEFINERS)).map(({ definer }) => String(definer)).filter((one) => !there.has(one));
 }
 
-/** `lost`: definers that are gone. They are there while `load` runs. @throws what `load` throws */
+/** Runs `load` with the broad privileges, and with temporary accounts for definers that no longer exist. */
 export async function withDefiners(
   server: Pick<Mysqld, "query">,
   lost: readonly string[],
@@ -42,7 +42,7 @@ export async function withDefiners(
   const accounts = (await server.query(ACCOUNTS)).map(accountOf);
   for (const who of accounts) await server.query(`GRANT ${ALL} ON *.* TO ${who}`);
   await load();
-  // All of it: what they may is in the dump.
+  // Everything can be revoked, because the dump contains the accounts' real privileges.
   for (const who of accounts) await server.query(`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${who}`);
   for (const who of gone) await server.query(`DROP USER ${who}`);
 }

@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-/** What a dump says of itself, and what is read from a server for it. */
+/** Tests the manifest of a logical backup and how its contents are read from a server. */
 import { describe, expect, test } from "vitest";
 import type { DumpManifest } from "../../api/wire/backups";
 import { dumpPartName, parseDump, partsOf } from "../catalog/dump";
@@ -28,8 +28,8 @@ const MANIFEST: DumpManifest = {
   ...{ administrators: ["root"], lostDefiners: [] },
 };
 
-describe("manifest", () => {
-  test("is read as it was written, and names the parts of each file", () => {
+describe("logical backup manifest", () => {
+  test("round-trips and lists the parts of each file", () => {
     const manifest = parseDump("x", formatManifest(MANIFEST));
     expect(manifest).toEqual(MANIFEST);
     expect(manifest.files.map((file) => partsOf(manifest, file).map(({ name }) => name))).toEqual([
@@ -38,7 +38,7 @@ describe("manifest", () => {
     ]);
   });
 
-  test("what reads copies refuses it, and says what it is", () =>
+  test("is rejected as a logical backup where a physical backup is required", () =>
     expect(() => parseManifest("x", formatManifest(MANIFEST))).toThrow(
       "the manifest of x is of a dump: it holds statements, and this reads copies of a data directory",
     ));
@@ -47,12 +47,12 @@ describe("manifest", () => {
     ["a part that no file has", { files: MANIFEST.files.slice(0, 1) }, /names other parts in its files/],
     ["a database without a name", { files: [{ holds: "database", parts: [SHOP] }] }, /what its files hold/],
     ["no accounts", { administrators: undefined }, /whose accounts it needs/],
-  ])("%s", (_, change, says) =>
+  ])("is rejected when it has %s", (_, change, says) =>
     expect(() => parseDump("x", JSON.stringify({ ...MANIFEST, ...change }))).toThrow(says),
   );
 });
 
-test("names of parts are safe everywhere, sort as they follow each other, and are never the same", () => {
+test("dump part names use only safe characters, sort in order and are unique", () => {
   const name = (database: string, number = 0) => dumpPartName({ holds: "database", database }, number);
   expect(name("shop_2-b", 12)).toBe("databases/shop_2-b.0012.sql.zst");
   const odd = ["a b", "a.b", "a/b", "../b", "äb", "a'b", "a_b"].map((each) => name(each));
@@ -60,15 +60,15 @@ test("names of parts are safe everywhere, sort as they follow each other, and ar
   for (const each of odd) expect(each).toMatch(/^databases\/[\w-]+(~[0-9a-f]{8})?\.0000\.sql\.zst$/);
 });
 
-describe("databases", () => {
+describe("database selection", () => {
   const all = peoplesDatabases(
     ["app", "mysql", "porpoise", "Shop", "sys"].map((name) => ({ name, bytes: "10" })),
   );
 
-  test("the server's own and the agents' stay out", () =>
+  test("excludes MySQL's and Porpoise's system databases", () =>
     expect(all.map(({ name }) => name)).toEqual(["app", "Shop"]));
 
-  test("some of them, in any case where the server ignores it", () => {
+  test("selects databases by name, ignoring case only if the server does", () => {
     expect(choose(all, undefined, { ignoresCase: false })).toEqual(all);
     expect(choose(all, ["shop"], { ignoresCase: true })).toEqual([{ name: "Shop", bytes: 10 }]);
     expect(() => choose(all, ["shop", "app"], { ignoresCase: false })).toThrow(
@@ -77,8 +77,8 @@ describe("databases", () => {
   });
 });
 
-describe("accounts", () => {
-  test("roles come before those who have them", () => {
+describe("account dump", () => {
+  test("sorts roles before their members", () => {
     const account = (user: string) => ({ user, host: "%" });
     const edge = (role: string, user: string) => ({ role, role_host: "%", user, host: "%" });
     const all = ["ann", "boss", "reader", "writer"].map(account);
@@ -92,9 +92,11 @@ describe("accounts", () => {
     ["GRANT `reader`@`%` TO `ann`@`%`", undefined],
     ["GRANT SELECT (`id`), INSERT ON `a``b`.`t` TO `ann`@`%`", "a`b"],
     ["GRANT EXECUTE ON PROCEDURE `shop`.`spent` TO `ann`@`%`", "shop"],
-  ])("%s", (grant, database) => expect(objectDatabase(grant)).toBe(database));
+  ])("returns a database only for a table or routine grant: %s", (grant, database) =>
+    expect(objectDatabase(grant)).toBe(database),
+  );
 
-  test("people's and the administrator's, with rights on what is dumped; not those of MySQL and the agents", async () => {
+  test("includes users and administrators with their grants on dumped databases, but no system accounts", async () => {
     const named = (name: string, kind: string | null = null) => ({ user: name, host: "%", kind });
     const answers: Readonly<Record<string, readonly object[]>> = {
       "SHOW CREATE USER 'ann'@'%'": [{ a: "CREATE USER `ann`@`%` IDENTIFIED WITH 'x' AS 0x01" }],
@@ -133,7 +135,7 @@ describe("accounts", () => {
   });
 });
 
-test("events of a replica are on where the primary noted so, and not where they may have run", () => {
+test("enables a replica's events if they are enabled on the primary, except one-time events that may have run", () => {
   const event = (name: string, more = {}) => ({
     ...{ db: "shop", name, definer: "ann@x@%", altered: 5, gone: 0 },
     ...{ charset: "utf8mb4", collation: "utf8mb4_bin", ...more },
@@ -147,11 +149,11 @@ test("events of a replica are on where the primary noted so, and not where they 
     "ALTER DEFINER='ann@x'@'%' EVENT `shop`.`once` DISABLE",
     "ALTER DEFINER='ann@x'@'%' EVENT `shop`.`altered` DISABLE",
   ]);
-  // The bytes of such a name could end the quotes.
+  // In gbk, the bytes of this name could break the quoting.
   expect(eventStatements([event("größe", { charset: "gbk" })], notes)).toEqual([]);
 });
 
-test("a definition tells nothing of its server's encryption and tablespaces; comments keep such words", () => {
+test("strips encryption and tablespace clauses from definitions, but not from comments", () => {
   const comment = "COMMENT 'a'' /*!80016 ENCRYPTION=''Y'' */ ) /*!50100 TABLESPACE `a` */'";
   const table = (own: string, shared: string): string =>
     `CREATE TABLE \`t\` (\n  \`a\` int ${comment}\n)${shared} ENGINE=InnoDB${own}`;
@@ -167,7 +169,7 @@ test("a definition tells nothing of its server's encryption and tablespaces; com
   );
 });
 
-/** What `filled` makes of a frame in which nothing but these lines is told, in chunks of any size. */
+/** Runs `fillDumpSkeleton` on the text, split into chunks of the given size. */
 async function frameOf(text: string, size: number): Promise<string> {
   const chunks = async function* (): AsyncGenerator<Buffer> {
     for (let at = 0; at < text.length; at += size) yield Buffer.from(text.slice(at, at + size), "latin1");
@@ -183,7 +185,7 @@ async function frameOf(text: string, size: number): Promise<string> {
   return Buffer.concat(made).toString("latin1");
 }
 
-test("tables and rows are put into mysqldump's frame; bytes of programs stay", async () => {
+test("inserts tables and rows into mysqldump's skeleton and leaves stored programs unchanged", async () => {
   const key = "/*!40000 ALTER TABLE `a``b` DISABLE KEYS */;\n";
   const program =
     "DELIMITER ;;\nUSE `c`;\r\nCREATE TABLE `a` (\n\xe4;\n /*!80016 ENCRYPTION='Y' */;;\nDELIMITER ;\n";
@@ -192,7 +194,7 @@ test("tables and rows are put into mysqldump's frame; bytes of programs stay", a
     expect(await frameOf(frame, size)).toBe(`USE \`s\`;\nTABLE s a\`b;\n${key}ROWS s a\`b\n${program}end\n`);
 });
 
-/** Of what the server writes in chunks of this size. */
+/** Builds statements from server output that arrives in chunks of the given size. */
 async function statementsOf(written: string, size: number): Promise<string> {
   let at = 0;
   const read = (): Promise<Buffer> => Promise.resolve(Buffer.from(written.slice(at, (at += size))));
@@ -201,7 +203,7 @@ async function statementsOf(written: string, size: number): Promise<string> {
   return Buffer.concat(made).toString();
 }
 
-test("rows are divided into statements of a MiB, wherever a chunk ends", async () => {
+test("splits rows into statements of about 1 MiB regardless of chunk boundaries", async () => {
   const row = `('${"x".repeat(300_000)}')`;
   for (const size of [1 + 1, 65_536, 10_000_000]) {
     expect(await statementsOf(";\n", size)).toBe("");
@@ -221,7 +223,7 @@ test("rows are divided into statements of a MiB, wherever a chunk ends", async (
   ).toEqual(Array.from({ length: 10 }, () => `,${row}`));
 });
 
-test("what MySQL does not take back is named by the part of the dump that it stands in", async () => {
+test("names the object that a rejected line of a dump belongs to", async () => {
   const text =
     "USE `shop`;\n--\n-- Table structure for table `a`\n--\nCREATE\n--\n-- Dumping routines for database 'shop'\n--\nX\n";
   const at = (line: number) => partAt(Readable.from([Buffer.from(text)]), line);
@@ -232,7 +234,7 @@ test("what MySQL does not take back is named by the part of the dump that it sta
   ]);
 });
 
-test("a grant of 8.0 with SET_USER_ID is written for that series and for later ones; others stay", () => {
+test("rewrites an 8.0 grant of SET_USER_ID to work on later series and leaves other grants unchanged", () => {
   const grant = (rights: string): string => `GRANT ${rights} ON *.* TO \`ann\`@\`%\` WITH GRANT OPTION`;
   const written = forAnySeries(grant("ROLE_ADMIN,SET_USER_ID,SHOW_ROUTINE"));
   const choices = [...written.matchAll(/X'(\w+)'/g)].map(([, hex = ""]) =>

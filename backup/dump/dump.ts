@@ -1,7 +1,7 @@
 /**
- * A dump: databases as statements, one file for each, that any MySQL of the same or a newer series loads.
- * What is dumped is a copy of one instance (docs/adr/0015-dumps-from-a-copy.md): so all of it is of one
- * moment, and the instance does no more than for any other backup.
+ * Takes a logical backup: one SQL file per database, which MySQL of the same or a newer series can load. The
+ * dump is taken from a clone of one instance (docs/adr/0015-dumps-from-a-copy.md), so it is consistent and
+ * puts no more load on the instance than a physical backup.
  */
 import { rm } from "node:fs/promises";
 import type { BackupPart, DumpConfig, DumpFile, DumpManifest } from "../../api/wire/backups";
@@ -25,11 +25,14 @@ import { settleEvents } from "./events";
 import { keep, prove, type Script } from "./proof";
 import { dumpOf, type Source } from "./read";
 
-/** Makes the dump, or finds it made. After a failure nothing of it is left. @throws Error with the reason */
+/** Takes the backup unless an earlier attempt completed it. A failure leaves nothing behind. */
 export const dump = (config: DumpConfig, around: Surroundings): Promise<DumpManifest> =>
   madeOnce(config, around, { read: readDump, make: copyAndDump });
 
-/** @returns undefined where there is none. @throws BadManifest */
+/**
+ * @returns undefined if there is no backup at the path
+ * @throws InvalidManifestError
+ */
 export async function readDump(store: Store, path: string): Promise<DumpManifest | undefined> {
   const text = await manifestText(store, path);
   return text === undefined ? undefined : parseDump(path, text);
@@ -74,17 +77,17 @@ type What = Omit<DumpFile, "parts">;
 interface Stored {
   readonly what: What;
   readonly parts: readonly BackupPart[];
-  /** Unpacked. */
+  /** The uncompressed size. */
   readonly bytes: number;
 }
 
 interface Contents extends Pick<DumpManifest, "administrators" | "lostDefiners"> {
   readonly files: readonly Stored[];
-  /** The same without rows. */
+  /** The same files without rows, for verification. */
   readonly scripts: readonly Script[];
 }
 
-/** In the order in which they are loaded. */
+/** Returns the files in the order in which they must be loaded. */
 async function storeFiles(server: Mysqld, work: Work<DumpConfig>): Promise<Contents> {
   const { config, around } = work;
   const [row] = await server.query("SELECT @@lower_case_table_names <> 0 ignored");
@@ -102,7 +105,7 @@ async function storeFiles(server: Mysqld, work: Work<DumpConfig>): Promise<Conte
   };
   const names = wanted.map(({ name }) => name);
   for (const piece of piecesOf(source, names)) await store(piece);
-  // Last: from then on this server lets nobody in.
+  // Accounts are dumped last, because the server accepts no new connections afterwards.
   const { accounts, grants, ...named } = await server.inOneSession((ask) =>
     accountsOf(ask, { databases: names, isBare: true }),
   );
@@ -114,7 +117,7 @@ async function storeFiles(server: Mysqld, work: Work<DumpConfig>): Promise<Conte
 interface Piece {
   readonly what: What;
   read(): AsyncIterable<Buffer>;
-  /** Where there are rows: without them. */
+  /** Reads the file without its rows, if it has any. */
   readBare?(): AsyncIterable<Buffer>;
 }
 

@@ -1,12 +1,12 @@
 /**
- * A replica has every event of its primary switched off, so a dump of it would say that all are. The primary
- * notes in `porpoise.event` which of them run (agent/mysqld/scheduledEvents.ts): by these notes they are put
- * right in the copy that is dumped. No event runs there.
+ * Every event is disabled on a replica, so its dump would disable them all. The primary records the enabled
+ * events in `porpoise.event` (agent/mysqld/scheduledEvents.ts), and that table is used to correct their
+ * status in the clone that is dumped. No event runs on the clone.
  */
 import { escape, escapeId } from "mysql2";
 import type { Mysqld, Row } from "../copy/mysqld";
 
-/** A one-time event whose time is over may have run on the primary. */
+/** A one-time event whose time has passed (`gone`) may already have run on the primary. */
 const REPLICA_EVENTS = `SELECT event_schema db, event_name name, definer definer, UNIX_TIMESTAMP(last_altered) altered,
   event_type = 'ONE TIME' AND COALESCE(CONVERT_TZ(execute_at, time_zone, '+00:00') <= UTC_TIMESTAMP(), 1) gone,
   character_set_client charset, collation_connection collation
@@ -14,12 +14,12 @@ const REPLICA_EVENTS = `SELECT event_schema db, event_name name, definer definer
 
 const EVENT_NOTES = "SELECT `schema` db, name, altered FROM porpoise.event WHERE enabled = 1";
 
-/** An alteration that the agents make themselves is noted as this. */
+/** The `altered` value that an agent records when it changes the event itself. */
 const ENABLING = 0;
 
 const keyOf = ({ db, name }: Row): string => JSON.stringify([db, name]);
 
-/** In one session. @throws the server's error */
+/** `query` must run all statements in one session. */
 export async function settleEvents(ask: Mysqld["query"]): Promise<void> {
   const events = await ask(REPLICA_EVENTS);
   if (events.length === 0) return;
@@ -28,7 +28,7 @@ export async function settleEvents(ask: Mysqld["query"]): Promise<void> {
   for (const statement of eventStatements(events, notes)) await ask(statement);
 }
 
-/** Pure. For one session, in this order. */
+/** The statements must run in this order in one session. */
 export function eventStatements(events: readonly Row[], notes: readonly Row[]): string[] {
   const enabled = new Map(notes.map((note) => [keyOf(note), Number(note["altered"])]));
   return events.filter(isSafeToName).flatMap((event) => {

@@ -1,14 +1,14 @@
 /**
- * mysqldump knows in which order all that belongs to a database is made, and what a server has to be told
- * before. So it writes the frame, without any row; tables and their rows are put in as the server itself
- * tells them.
+ * mysqldump knows the order in which a database's objects must be created and the session settings they need,
+ * so it writes a skeleton without rows. Table definitions and rows are read directly from the server and
+ * inserted into it.
  */
 import { lines } from "./lines";
 import { portable } from "./portable";
 import type { Table } from "./table";
 
 export interface Inside {
-  /** @throws Error naming it */
+  /** @throws Error naming the table */
   table(db: string, name: string): Promise<Table>;
   rows(db: string, name: string, table: Table): AsyncIterable<Buffer>;
 }
@@ -18,19 +18,19 @@ const USE = new RegExp(`^USE ${NAME};$`);
 const CREATE = new RegExp(`^CREATE TABLE ${NAME} \\($`);
 const FILL = new RegExp(`^/\\*!40000 ALTER TABLE ${NAME} DISABLE KEYS \\*/;$`);
 const DELIMITER = /^DELIMITER (.+)$/;
-/** A table, and the default of a column, may have a date that is in no calendar. */
+/** A row or a column default may contain an invalid date. */
 const MODE = /^(\/\*!40101 SET @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE='NO_AUTO_VALUE_ON_ZERO)(?=' \*\/;$)/;
-/** What keeps rows out of the frame. */
+/** The comment that mysqldump writes for the condition that keeps rows out of the skeleton. */
 const CONDITION = "-- WHERE:  FALSE";
 
-/** `frame`: what mysqldump writes of databases without rows. @throws what it throws, and `inside` */
+/** @param skeleton mysqldump's output without rows */
 export async function* filled(frame: AsyncIterable<Buffer>, inside: Inside): AsyncGenerator<Buffer> {
   let db = "";
   let last: { readonly name: string; readonly table: Table } | undefined;
   let isProgram = false;
   const source = lines(frame);
   for await (const bytes of source) {
-    // Programs may have any bytes.
+    // Stored programs may contain arbitrary bytes.
     const line = bytes.toString("latin1", 0, bytes.length - 1);
     const delimiter = DELIMITER.exec(line)?.[1];
     if (delimiter !== undefined) isProgram = delimiter !== ";";

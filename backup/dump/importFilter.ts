@@ -1,7 +1,7 @@
 /**
- * A dump of another server has statements that a cluster refuses. examples/import.sed, which docs/dumps.md
- * tells people to use, changes them. It goes by how dump tools write their lines, so SQL that a person has
- * written does not pass through it.
+ * A dump from another server contains statements that a cluster rejects. examples/import.sed, which
+ * docs/dumps.md recommends, rewrites them. The filter relies on the line format of dump tools, so it is not
+ * applied to handwritten SQL.
  */
 import { spawn } from "node:child_process";
 import { dirname, join } from "node:path";
@@ -9,18 +9,18 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createInterface } from "node:readline";
 
-/** In one of the first lines. */
+/** Dump tools identify themselves in one of the first lines. */
 const TOOLS = /^-- (MySQL dump|MariaDB dump|phpMyAdmin SQL Dump|Dump created by MySQL pump)/m;
 const START_BYTES = 4_096;
 
-/** Beside this program, as the image and the tests' bundles have it. */
+/** The script is next to the bundle, both in the image and in tests. */
 const script = (): string => join(dirname(process.argv[1] ?? ""), "import.sed");
 
-/** Whether a dump tool has written it: `start` is how it begins. */
+/** Checks the start of a file for the header of a dump tool. */
 export const isToolMade = (start: Buffer): boolean =>
   TOOLS.test(start.subarray(0, START_BYTES).toString("latin1"));
 
-/** @throws what the source throws; Error when there is no sed */
+/** @throws the source's error, or Error if sed is missing or fails */
 export async function* filtered(
   source: AsyncIterable<Buffer>,
   more: readonly string[] = [],
@@ -45,7 +45,7 @@ export async function* filtered(
   }
 }
 
-/** Which line of the file became this one: sed says the number of each line before what it made of it. */
+/** Maps an output line back to the input, by making sed print each input line's number before its output. */
 export async function lineBefore(source: AsyncIterable<Buffer>, line: number): Promise<number> {
   const numbered = createInterface({
     input: Readable.from(filtered(source, ["-e", "="]), { objectMode: false }),

@@ -1,7 +1,7 @@
 /**
- * The data of a new cluster, made from the SQL that its spec names. It runs as the account of the
- * application, with the rights of an administrator for as long as it takes: so the application owns what it
- * makes, as after an import.
+ * Initialises a new cluster's data from the SQL files in its spec. The SQL runs as the application account
+ * with temporary administrator privileges, so the application owns the objects that it creates, as it does
+ * after an import.
  */
 import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
@@ -25,9 +25,9 @@ import { makeData } from "./newData";
 import { LOST_DEFINER, refusalText } from "./refusalText";
 import { begin, NoSql, sqlText } from "./sqlText";
 
-/** In place of a backup's path. */
+/** Recorded in the restore marker instead of a backup path. */
 const PATH = "sql";
-/** The administrator's rights, for one account and one time. */
+/** A temporary role with the administrator's privileges. */
 const ROLE = "porpoise_init";
 export const ANYWHERE = "`%`.*";
 
@@ -38,8 +38,8 @@ export interface InitSurroundings {
 }
 
 /**
- * Fills the volume, or finds it filled. @throws Error naming the file, the line and MySQL's words; the volume
- * is empty then
+ * Fills the volume unless an earlier attempt has done so.
+ * @throws Error with the file, the line and MySQL's message. The volume is then left empty.
  */
 export async function init(config: InitConfig, around: InitSurroundings): Promise<void> {
   const { data, options, database, owner, sql } = config;
@@ -64,7 +64,7 @@ export async function init(config: InitConfig, around: InitSurroundings): Promis
       await server.query(`DROP ROLE ${ROLE}`);
       await server.query(`REVOKE ALL ON ${ANYWHERE} FROM ${escape(owner)}@'%'`);
       await grantDatabases(server, owner);
-      // The agent gives it the one of the Secret.
+      // The agent later sets the password from the Secret.
       await server.query(`ALTER USER ${escape(owner)}@'%' IDENTIFIED BY RANDOM PASSWORD`);
     },
   );
@@ -82,7 +82,8 @@ async function makeDatabase(
 }
 
 /**
- * What he has made is his. In a grant the name of a database is a pattern, but not with `partial_revokes`.
+ * Grants the owner all privileges on every user database. A database name in a grant is a pattern unless
+ * `partial_revokes` is on.
  */
 export async function grantDatabases(server: Pick<Mysqld, "query">, owner: string): Promise<void> {
   const [row] = await server.query("SELECT @@partial_revokes is_literal");
@@ -93,7 +94,7 @@ export async function grantDatabases(server: Pick<Mysqld, "query">, owner: strin
   }
 }
 
-/** The account that may do for now what root may in a cluster. */
+/** Creates the owner's account, temporarily with the privileges that root has in a cluster. */
 function first({ owner }: InitConfig, version: string): string[] {
   const [anyDefiner = ""] = abilitiesOf(version).anyDefiner;
   const who = `${escape(owner)}@'%'`;
@@ -103,7 +104,7 @@ function first({ owner }: InitConfig, version: string): string[] {
     `GRANT ${ROOT_DYNAMIC}, ${anyDefiner} ON *.* TO ${ROLE} WITH GRANT OPTION`,
     `CREATE USER ${who}`,
     `GRANT ${ROLE} TO ${who}`,
-    // For his views: MySQL looks at the rights of a definer without his roles.
+    // Views need this grant, because MySQL ignores roles when it checks a definer's privileges.
     `GRANT ALL ON ${ANYWHERE} TO ${who}`,
   ];
 }
@@ -114,13 +115,13 @@ interface SqlFile {
   open(): AsyncIterable<Buffer>;
 }
 
-/** @throws Error where there is none */
+/** @throws Error if the source has no files */
 async function filesOf(
   { title, folder, path, isSecret = false }: SqlSource,
   store: Store | undefined,
 ): Promise<SqlFile[]> {
   if (folder !== undefined) {
-    // Kubernetes puts folders of its own there, which begin with two dots.
+    // Kubernetes adds its own folders, whose names start with two dots.
     const names = (await readdir(folder)).filter((name) => !name.startsWith("..")).sort();
     if (names.length === 0) throw new Error(`${title} is empty`);
     return names.map((name) => ({
@@ -160,14 +161,16 @@ async function loadFile(server: Reached, file: SqlFile, { database, progress }: 
   }
 }
 
-/** A view or a program of nobody fails when the application calls it. @throws Error naming the account */
+/**
+ * A view or stored program whose definer does not exist fails when it is used. @throws Error naming the
+ * account
+ */
 async function assertDefiners(server: Pick<Mysqld, "query">, { title }: SqlFile): Promise<void> {
   const accounts = await server.query("SELECT user user, host host FROM mysql.user");
   const [lost] = await definersBut((statement) => server.query(statement), accounts);
   if (lost !== undefined) throw new Error(`${title}: there is no account ${lost}. ${LOST_DEFINER}`);
 }
 
-/** With the file's name before it. */
 function told({ title, isSecret }: SqlFile, error: unknown): unknown {
   if (error instanceof NoSql) return new Error(`${title} ${error.message}`, { cause: error });
   if (error instanceof StatementRefused)

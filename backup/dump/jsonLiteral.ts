@@ -1,11 +1,11 @@
 /**
- * JSON documents of MySQL hold more types than their text tells: of 1.50 a number of the database's own, of a
- * time a time. Read back from the text, 1.50 is 1.5, and a number of thirty digits has lost half of them. So
- * these are put into the document anew. Pure.
+ * A MySQL JSON document holds more types than its text shows, such as DECIMAL and TIME. Parsing the text
+ * turns 1.50 into 1.5 and loses half the digits of a 30-digit number. This module builds SQL that puts such
+ * values back with their original types.
  */
 import { quoted } from "./quoted";
 
-/** As text they would come back as another type. */
+/** The types that change when a document is parsed from text. */
 const LOST = "'DECIMAL','DATE','TIME','DATETIME','BLOB','OPAQUE'";
 
 const isLost = (value: string): string => `JSON_TYPE(${value}) IN (${LOST})`;
@@ -15,7 +15,7 @@ const anyLost = (value: string, path: string): string =>
 
 const TEXT = "JSON_UNQUOTE(w.v)";
 const OF_TYPE: Readonly<Record<string, string>> = {
-  // With a point also where there is nothing behind it: else it would be an integer.
+  // Without a decimal point the value would become an integer.
   DECIMAL: `CONCAT(${TEXT},IF(LOCATE('.',${TEXT}),'','.'))`,
   DATE: `CONCAT('DATE''',${TEXT},'''')`,
   TIME: `CONCAT('TIME''',${TEXT},'''')`,
@@ -26,8 +26,8 @@ const CODED = `SUBSTRING_INDEX(${TEXT},':',-1)`;
 const LENGTH = `LENGTH(FROM_BASE64(${CODED}))`;
 
 /**
- * Binary values remember the type of the column that they came from: `base64:type252:3q2+7w==`. JSON_TABLE
- * has these alone.
+ * A binary value records the type of the column that it came from: `base64:type252:3q2+7w==`. JSON_TABLE can
+ * produce only these types.
  */
 const COLUMN_TYPES: Readonly<Record<string, string>> = {
   "15": "'VARBINARY(65535)'",
@@ -38,17 +38,17 @@ const CASES = Object.entries(COLUMN_TYPES).map(([code, type]) => `WHEN '${code}'
 const CODE = `SUBSTRING_INDEX(SUBSTRING_INDEX(${TEXT},':',2),':type',-1)`;
 const COLUMN_TYPE = `CASE ${CODE} ${CASES.join(" ")} END`;
 
-/** So they come from such a column again; others become their text. */
+/** Recreates a binary value from a column of its original type. Values of other types become text. */
 const BINARY = `CONCAT('(SELECT c FROM JSON_TABLE(JSON_ARRAY(FROM_BASE64(''',REPLACE(${CODED},0x0A,''),''')),''$[0]'' COLUMNS (c ',${COLUMN_TYPE},' PATH ''$'')) x)')`;
 
-/** ASCII in the session's character set: MySQL 8.4 does not mix that of JSON with it. */
+/** Converts ASCII to the session's character set, which MySQL 8.4 does not mix with that of JSON. */
 const plainText = (text: string): string => `CAST(${text} AS CHAR)`;
 
 const LEAF = `CASE JSON_TYPE(w.v) ${Object.entries(OF_TYPE)
   .map(([type, made]) => `WHEN '${type}' THEN ${plainText(made)}`)
   .join(" ")} ELSE IFNULL(${plainText(BINARY)},${quoted(`CAST(${TEXT} AS BINARY)`)}) END`;
 
-/** All values of a document with their paths. */
+/** Lists all values in a document with their paths. */
 const walk = (value: string): string => `WITH RECURSIVE w (p, v) AS (
   SELECT CAST('$' AS CHAR(1000000) CHARACTER SET utf8mb4), ${value}
   UNION ALL

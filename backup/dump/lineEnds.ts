@@ -1,16 +1,15 @@
 /**
- * Line ends as MySQL's clients want them: with those of Windows, DELIMITER would not know its own word again.
+ * Normalises line endings for the mysql client, which does not recognise a custom DELIMITER with Windows line
+ * endings.
  */
 
 const RETURN = 0x0d;
 const LINE = 0x0a;
 
-/**
- * Those of Windows become plain ones. So do those of the old Macintosh, where the first one is of that kind.
- */
+/** Converts CRLF to LF. Also converts a lone CR (classic Mac OS) if the first line ends with one. */
 export async function* plainLineEnds(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let isMac: boolean | undefined;
-  /** The chunk before ended in the middle of what may be one. */
+  /** Set if the previous chunk ended with a CR that may be part of a CRLF. */
   let held = false;
   for await (const part of source) {
     const chunk: Buffer = held ? Buffer.concat([Buffer.of(RETURN), part]) : part;
@@ -22,7 +21,7 @@ export async function* plainLineEnds(source: AsyncIterable<Buffer>): AsyncGenera
   if (held) yield Buffer.of(isMac === true ? LINE : RETURN);
 }
 
-/** Whether the first line ends so; undefined while no line has ended. */
+/** Checks whether the first line ends with a lone CR. Returns undefined until a line has ended. */
 function isFirstBare(chunk: Buffer): boolean | undefined {
   const [returned, line] = [chunk.indexOf(RETURN), chunk.indexOf(LINE)];
   if (returned < 0) return line < 0 ? undefined : false;

@@ -1,8 +1,8 @@
-/** The lines of a stream of any bytes. */
+/** Splits a stream of arbitrary bytes into lines. */
 
 const LINE = 0x0a;
 
-/** Each with its end; the last one gets one. */
+/** Each line includes its newline, which is added to the last line if necessary. */
 export async function* lines(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let open: Buffer[] = [];
   for await (const chunk of source) {

@@ -1,7 +1,7 @@
 /**
- * How a server is asked for the values of a column so that another one gets the same bits. mysqldump prints a
- * FLOAT with six digits, loses the sign of a zero, characters that Unicode has once and their character set
- * twice, and the types within JSON documents. Pure: SQL that makes SQL.
+ * Builds SQL expressions that print column values as literals that reload bit for bit. mysqldump prints a
+ * FLOAT with six digits, and loses the sign of zero, the types inside JSON documents, and the difference
+ * between characters that map to the same Unicode code point.
  */
 import { escapeId } from "mysql2";
 import { jsonLiteral } from "./jsonLiteral";
@@ -9,26 +9,26 @@ import { quoted } from "./quoted";
 
 export interface Column {
   readonly name: string;
-  /** As information_schema has it: `float`. */
+  /** The data type as information_schema reports it, such as `float`. */
   readonly type: string;
-  /** With its members and lengths. */
+  /** The type including its length or members. */
   readonly fullType: string;
-  /** Of texts. */
+  /** Set for text columns. */
   readonly charset: string | undefined;
 }
 
-/** Each of their characters is one of utf8mb4, and comes back as it was. */
+/** Character sets that convert to utf8mb4 and back without loss. */
 const READABLE = new Set(["utf8mb4", "utf8mb3", "ascii", "latin1"]);
 
 const bytes = (value: string): string => `CONCAT('_binary ',${quoted(`CAST(${value} AS BINARY)`)})`;
-/** A number in quotes keeps the sign of its zero. */
+/** Quoting a number preserves negative zero. */
 const inQuotes = (value: string): string => `CONCAT('''',${value},'''')`;
 const asText = (value: string): string => quoted(`CAST(CONVERT(${value} USING utf8mb4) AS BINARY)`);
 const asNumber = (value: string): string => `CAST(${value} AS UNSIGNED)`;
 
 const OF_TYPE: Readonly<Record<string, (value: string) => string>> = {
   float: (value) => inQuotes(`CAST(${value} AS DOUBLE)`),
-  // Not by CAST, whose text has 22 characters at most.
+  // CAST would limit the text to 22 characters.
   double: inQuotes,
   bit: asNumber,
   json: jsonLiteral,
@@ -41,7 +41,7 @@ const OF_TYPE: Readonly<Record<string, (value: string) => string>> = {
   ),
 };
 
-/** An expression for the text of the value, as a statement would have it. */
+/** Returns an expression that evaluates to the column's value as an SQL literal. */
 export function literal(column: Column): string {
   const value = escapeId(column.name, true);
   return `IF(${value} IS NULL,'NULL',${(OF_TYPE[column.type] ?? ofText(column))(value)})`;
@@ -50,6 +50,6 @@ export function literal(column: Column): string {
 function ofText({ type, fullType, charset }: Column): (value: string) => string {
   const isReadable = charset !== undefined && READABLE.has(charset);
   if (type !== "enum" && type !== "set") return isReadable ? asText : bytes;
-  // By its number: an empty member reads like the value that is none of them.
+  // With an empty member the index is used, because its text is the same as that of an invalid value.
   return isReadable && !/[(,]''[,)]/.test(fullType) ? asText : asNumber;
 }

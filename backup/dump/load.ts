@@ -1,12 +1,12 @@
-/** Statements run on a server, by the mysql client. */
+/** Runs SQL on a server through the mysql client. */
 import { pipeline } from "node:stream/promises";
 import { startClient, type Reached } from "./client";
 
-/** What MySQL refused, in its own words. */
+/** MySQL rejected a statement. The message is MySQL's own. */
 export class StatementRefused extends Error {
   constructor(
     message: string,
-    /** Where the statement begins, from 1; undefined where the client does not say. */
+    /** The one-based line on which the statement starts, if the client reports it. */
     readonly line?: number,
   ) {
     super(message);
@@ -14,15 +14,15 @@ export class StatementRefused extends Error {
 }
 
 /**
- * Nothing but DELIMITER is a command of the client's: a file reads no other file, and starts no program.
- * Older clients do not know all of these, and that of 8.0 takes the comments out of stored programs unless it
- * is told.
+ * Disables all client commands except DELIMITER, so that a file cannot read other files or start programs.
+ * Older clients do not know all these flags, and the 8.0 client strips comments from stored programs by
+ * default.
  */
 const AS_IT_IS = ["--binary-mode", "--comments", "--loose-skip-commands", "--loose-skip-system-command"];
 
 /**
- * Runs them up to the first one that is refused. What they select is thrown away. `database`: where they
- * begin. @throws Refused; what the source throws
+ * Runs statements until one fails, discarding result sets. `database` is the initial default database.
+ * @throws StatementRejectedError, or the source's error
  */
 export async function load(server: Reached, source: AsyncIterable<Buffer>, database?: string): Promise<void> {
   const at = database === undefined ? [] : ["--", database];
@@ -38,7 +38,7 @@ export async function load(server: Reached, source: AsyncIterable<Buffer>, datab
     }
   };
   try {
-    // A client that has ended takes no more, and its words say why.
+    // Writing fails once the client has exited, and its standard error explains why.
     await pipeline(reading, client.stdin).catch(() => undefined);
     if ("broken" in failure) throw failure.broken;
     const { code, complaints } = await client.ended;

@@ -1,6 +1,6 @@
 /**
- * MySQL keeps rights on tables, columns and routines that were dropped, and tells them as grants that no
- * server takes. So they are taken away in the copy that is dumped.
+ * MySQL keeps privileges on dropped tables, columns and routines, and prints them as grants that no server
+ * accepts. They are therefore revoked in the clone before it is dumped.
  */
 import { escape, escapeId } from "mysql2";
 import type { Mysqld, Row } from "../copy/mysqld";
@@ -30,8 +30,8 @@ function revokeColumn(row: Row): string[] {
 }
 
 /**
- * In one session of a server that nobody else uses. A right that it does not let go stays in the dump.
- * @throws the server's error
+ * Must run in one session on a server that nobody else uses. A privilege that cannot be revoked stays in the
+ * dump.
  */
 export async function revokeLost(ask: Ask): Promise<void> {
   for (const [question, revoke] of [
