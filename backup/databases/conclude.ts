@@ -29,7 +29,7 @@ const LOCK_S = 60;
 
 async function alone(ask: Ask, id: string, step: ExchangeConfig["step"]): Promise<readonly string[]> {
   const [row] = await ask(`SELECT GET_LOCK('porpoise_restore_${id}', ${LOCK_S}) is_mine`);
-  if (Number(row?.["is_mine"]) !== 1) throw new Error("another Job of this restore is still at work");
+  if (Number(row?.["is_mine"]) !== 1) throw new Error("another Job for this restore is still running");
   return STEPS[step](ask, id);
 }
 
@@ -50,7 +50,7 @@ export const STEPS: Readonly<Record<ExchangeConfig["step"], Step>> = {
   async giveUp(ask, id) {
     const found = await readRecord(ask, id);
     if (found?.standing === "served")
-      throw new Error("the restored databases are in use already: accept or revert them");
+      throw new Error("the restored databases are already in use: accept or revert the restore");
     // A swap was interrupted before the tables moved, so triggers may be missing.
     if (found?.record.unsettled) await abandonExchange(ask, id, found);
     await discard(ask, id);

@@ -57,7 +57,8 @@ export async function abandonExchange(ask: Ask, id: string, found: FoundRecord):
 
 async function recordOf(ask: Ask, id: string): Promise<FoundRecord> {
   const found = await readRecord(ask, id);
-  if (!found) throw new Error("the restored databases are not there: somebody has deleted them");
+  if (!found)
+    throw new Error("the restored databases no longer exist: they were deleted outside this restore");
   return found;
 }
 
@@ -66,7 +67,7 @@ async function moveWhenFree(ask: Ask, wanted: Exchange, names: readonly string[]
   // it.
   for (let tries = 1; !(await move(ask, wanted, await recordOf(ask, wanted.id))); tries += 1) {
     if (tries === TRIES)
-      throw new Error(`${names.join(", ")} cannot be exchanged: ${await whoHolds(ask, names)}`);
+      throw new Error(`cannot swap the tables of ${names.join(", ")}: ${await whoHolds(ask, names)}`);
     await sleep(PAUSE_MS);
   }
 }
@@ -190,11 +191,12 @@ const namesLike = (prefix: string): string =>
 export async function discard(ask: Ask, id: string): Promise<void> {
   await ask(SESSION);
   const found = await readRecord(ask, id);
-  if (found?.record.unsettled) throw new Error("the databases are being exchanged: that comes first");
+  if (found?.record.unsettled)
+    throw new Error("the database swap is still in progress and must finish first");
   const former = await ask(namesLike(asideName(id, "former", "")));
   if (!found && former.length > 0)
     throw new Error(
-      `somebody has deleted porpoise.restore_${id}_served, which says what belongs together. The data from before are in ${former.map(({ name }) => String(name)).join(", ")}`,
+      `table porpoise.restore_${id}_served, which tracks this restore, has been deleted. The data from before the restore is in ${former.map(({ name }) => String(name)).join(", ")}`,
     );
   for (const { name } of [...former, ...(await ask(namesLike(asideName(id, "restored", ""))))])
     await ask(`DROP DATABASE IF EXISTS ${named(String(name))}`);

@@ -12,9 +12,9 @@ const holders = (databases: readonly string[]): string =>
 /** Returns a clause that explains why the tables could not be locked. */
 export async function whoHolds(ask: Ask, databases: readonly string[]): Promise<string> {
   const found = await ask(holders(databases));
-  if (found.length === 0) return "somebody changes their tables, views or programs all the time";
+  if (found.length === 0) return "another session keeps changing the tables, views or stored programs";
   const all = found.map(
-    ({ id, user, host, what }) => `connection ${id} of ${user}@${host} has a transaction on ${what}`,
+    ({ id, user, host, what }) => `connection ${id} (${user}@${host}) has an open transaction on ${what}`,
   );
-  return `${all.join("; ")}. End it, or wait: it is tried again`;
+  return `${all.join("; ")}. Kill the ${all.length === 1 ? "connection" : "connections"} or wait: the swap is retried automatically`;
 }

@@ -62,7 +62,7 @@ async function connected({ host, port, user, password, ca, signal }: Address): P
       return await createConnection({ host, port, user, password, ssl, connectTimeout: CONNECT_MS });
     } catch (error) {
       if (performance.now() - sinceMs > AWAITED_MS)
-        throw new Error(`the primary did not let ${user} in: ${errorText(error)}`, { cause: error });
+        throw new Error(`cannot connect to the primary as ${user}: ${errorText(error)}`, { cause: error });
       await sleep(AGAIN_MS, undefined, { signal });
     }
   }

@@ -50,7 +50,9 @@ function programOf(what: Pick<Program, "kind" | "db" | "name">, row: Row): Progr
   const [, sql] =
     Object.entries(row).find(([column]) => /^(Create |SQL Original Statement$)/.test(column)) ?? [];
   if (typeof sql !== "string")
-    throw new Error(`MySQL does not show ${what.kind} ${what.db}.${what.name} to this account`);
+    throw new Error(
+      `the restore account is not allowed to read the definition of ${what.kind} ${what.db}.${what.name}`,
+    );
   const settings = SETTINGS.flatMap((name) => (row[name] === undefined ? [] : [[name, String(row[name])]]));
   return { ...what, sql, settings: { sql_mode: "", ...Object.fromEntries(settings) } };
 }

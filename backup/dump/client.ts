@@ -64,7 +64,7 @@ export function startClient(server: Reached, name: "mysql" | "mysqldump", more: 
   const ended = new Promise<Awaited<Client["ended"]>>((resolve, reject) => {
     child.once("error", (error: NodeJS.ErrnoException) => {
       const isMissing = error.code === "ENOENT";
-      const lacks = `this image has no ${name}: set an image that has MySQL's client programs`;
+      const lacks = `the image does not contain ${name}. Use an image that includes the MySQL client programs`;
       reject(isMissing ? new Error(lacks) : signal.aborted ? (signal.reason as Error) : error);
     });
     child.once("close", (code) => resolve({ code, complaints: complaints.trim() }));

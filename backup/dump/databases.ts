@@ -32,6 +32,7 @@ export function choose(
   const missing = wanted.filter((name) => !byKey.has(keyOf(name)));
   if (missing.length === 0) return [...new Set(wanted.flatMap((name) => byKey.get(keyOf(name)) ?? []))];
   const there = all.map(({ name }) => name).join(", ");
-  const what = missing.length === 1 ? "there is no database" : "there are no databases";
-  throw new Error(`${what} ${missing.join(", ")}; there ${there === "" ? "is none" : `are: ${there}`}`);
+  const list = missing.join(", ");
+  const problem = missing.length === 1 ? `database ${list} does not exist` : `databases ${list} do not exist`;
+  throw new Error(`${problem}. Available databases: ${there || "none"}`);
 }

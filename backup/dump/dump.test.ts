@@ -40,13 +40,17 @@ describe("logical backup manifest", () => {
 
   test("is rejected as a logical backup where a physical backup is required", () =>
     expect(() => parseManifest("x", formatManifest(MANIFEST))).toThrow(
-      "the manifest of x is of a dump: it holds statements, and this reads copies of a data directory",
+      "the manifest of x describes a logical backup (SQL dump), but a physical backup is required",
     ));
 
   test.each<[string, object, RegExp]>([
-    ["a part that no file has", { files: MANIFEST.files.slice(0, 1) }, /names other parts in its files/],
-    ["a database without a name", { files: [{ holds: "database", parts: [SHOP] }] }, /what its files hold/],
-    ["no accounts", { administrators: undefined }, /whose accounts it needs/],
+    [
+      "a part that no file has",
+      { files: MANIFEST.files.slice(0, 1) },
+      /lists different parts in "files" and "parts"/,
+    ],
+    ["a database without a name", { files: [{ holds: "database", parts: [SHOP] }] }, /no valid "files" list/],
+    ["no list of administrators", { administrators: undefined }, /no valid "administrators"/],
   ])("is rejected when it has %s", (_, change, says) =>
     expect(() => parseDump("x", JSON.stringify({ ...MANIFEST, ...change }))).toThrow(says),
   );
@@ -72,7 +76,7 @@ describe("database selection", () => {
     expect(choose(all, undefined, { ignoresCase: false })).toEqual(all);
     expect(choose(all, ["shop"], { ignoresCase: true })).toEqual([{ name: "Shop", bytes: 10 }]);
     expect(() => choose(all, ["shop", "app"], { ignoresCase: false })).toThrow(
-      "there is no database shop; there are: app, Shop",
+      "database shop does not exist. Available databases: app, Shop",
     );
   });
 });
@@ -230,7 +234,7 @@ test("names the object that a rejected line of a dump belongs to", async () => {
   expect([await at(1), await at(5), await at(9)]).toEqual([
     undefined,
     "table shop.a",
-    "the programs of shop",
+    "the stored programs of shop",
   ]);
 });
 

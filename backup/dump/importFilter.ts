@@ -30,7 +30,11 @@ export async function* filtered(
   let complaints = "";
   sed.stderr.on("data", (text: Buffer) => (complaints += text.toString()));
   const ended = new Promise<number | null>((resolve, reject) => {
-    sed.once("error", () => reject(new Error("this image has no sed, which dumps of other servers need")));
+    sed.once("error", () =>
+      reject(
+        new Error("the image does not contain sed, which is required to import dumps from other servers"),
+      ),
+    );
     sed.once("close", resolve);
   });
   const feeding = pipeline(Readable.from(source, { objectMode: false }), sed.stdin);
@@ -39,7 +43,7 @@ export async function* filtered(
     yield* sed.stdout as AsyncIterable<Buffer>;
     const code = await ended;
     await feeding;
-    if (code !== 0) throw new Error(`sed: ${complaints.trim()}`);
+    if (code !== 0) throw new Error(`the import filter (sed) failed: ${complaints.trim()}`);
   } finally {
     sed.kill("SIGKILL");
   }

@@ -77,7 +77,7 @@ async function makeDatabase(
   const set = charset === undefined ? "" : ` CHARACTER SET ${escape(charset)}`;
   const order = collation === undefined ? "" : ` COLLATE ${escape(collation)}`;
   await server.query(`CREATE DATABASE ${escapeId(database, true)}${set}${order}`).catch((error: unknown) => {
-    throw new Error(`database ${database}: ${errorText(error)}`, { cause: error });
+    throw new Error(`cannot create database ${database}: ${errorText(error)}`, { cause: error });
   });
 }
 
@@ -129,7 +129,7 @@ async function filesOf(
       open: () => createReadStream(join(folder, name)) as AsyncIterable<Buffer>,
     }));
   }
-  if (store === undefined || path === undefined) throw new Error(`${title} names no SQL`);
+  if (store === undefined || path === undefined) throw new Error(`${title} does not specify an SQL file`);
   const open = async function* (): AsyncGenerator<Buffer> {
     yield* (await store.get(path)) as AsyncIterable<Buffer>;
   };
@@ -168,11 +168,12 @@ async function loadFile(server: Reached, file: SqlFile, { database, progress }: 
 async function assertDefiners(server: Pick<Mysqld, "query">, { title }: SqlFile): Promise<void> {
   const accounts = await server.query("SELECT user user, host host FROM mysql.user");
   const [lost] = await definersBut((statement) => server.query(statement), accounts);
-  if (lost !== undefined) throw new Error(`${title}: there is no account ${lost}. ${LOST_DEFINER}`);
+  if (lost !== undefined)
+    throw new Error(`${title}: the definer account ${lost} does not exist. ${LOST_DEFINER}`);
 }
 
 function told({ title, isSecret }: SqlFile, error: unknown): unknown {
-  if (error instanceof NoSql) return new Error(`${title} ${error.message}`, { cause: error });
+  if (error instanceof NoSql) return new Error(`${title}: ${error.message}`, { cause: error });
   if (error instanceof StatementRefused)
     return new Error(`${title}: ${refusalText(error.message, { isSecret })}`, { cause: error });
   return error;

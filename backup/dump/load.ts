@@ -52,7 +52,8 @@ export async function load(server: Reached, source: AsyncIterable<Buffer>, datab
 export function refusal(complaints: string, code: number | null): StatementRefused {
   const [, number, line, words = ""] =
     /^ERROR (\d+ \(\w+\))(?: at line (\d+))?: ([^]*)/m.exec(complaints) ?? [];
-  if (number === undefined) return new StatementRefused(complaints || `the mysql client ended with ${code}`);
+  if (number === undefined)
+    return new StatementRefused(complaints || `the mysql client exited with code ${code}`);
   return new StatementRefused(
     `ERROR ${number}: ${words.trim()}`,
     line === undefined ? undefined : Number(line),
