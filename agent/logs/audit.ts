@@ -1,4 +1,4 @@
-/** Which entries of the general log an audit wants: who came and went, and what changed more than rows. Pure. */
+/** Selects the general log entries to audit: logins, logouts and statements that change more than rows. */
 import { TEXT_MAX, type Entry } from "./entry";
 
 const SESSIONS: ReadonlySet<string> = new Set(["Connect", "Quit", "Change user", "Shutdown"]);
@@ -12,7 +12,7 @@ export function isAudited({ command, text, isDoubtful }: Entry): boolean {
   return isDoubtful || SESSIONS.has(command) || (STATEMENTS.has(command) && mayChange(text));
 }
 
-/** Room for the first words of a statement that was cut at TEXT_MAX. */
+/** Space for the first words of a statement that was truncated at MAX_LOG_ENTRY_LENGTH. */
 const FIRST_WORDS_MAX = 64;
 
 function mayChange(text: string): boolean {
@@ -24,7 +24,7 @@ function mayChange(text: string): boolean {
   return isCutOff || [statement, ...alternatives].some((candidate) => CHANGES.test(candidate));
 }
 
-/** From its first word on. A comment that begins with an exclamation mark is run. */
+/** MySQL executes a comment that begins with an exclamation mark, so its content is kept. */
 function withoutComments(text: string): string {
   let rest = text.trimStart();
   for (;;) {

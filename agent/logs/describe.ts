@@ -1,4 +1,4 @@
-/** Makes the line that is printed for an entry. */
+/** Builds the JSON line that the agent prints for a slow log or general log entry. */
 import type { TableReader } from "../replication/control";
 import type { Entry } from "./entry";
 
@@ -25,20 +25,20 @@ export interface LogLine {
 
 export type LineOf = Pick<LogLine, "log" | "cluster" | "instance">;
 
-/** MySQL's short name of a statement, and the statement without its values. */
+/** MySQL's hash of a statement, and the statement's text without literal values. */
 export interface Digest {
   readonly digest: string;
   readonly text: string;
 }
 
-/** Kubernetes cuts lines at 16 KiB. */
+/** Kubernetes splits log lines at 16 KiB. */
 const STATEMENT_MAX = 8 * 1024;
 
 const HAS_STATEMENT: ReadonlySet<string> = new Set(["Query", "Prepare", "Execute"]);
 
 export const isStatement = ({ command }: Entry): boolean => HAS_STATEMENT.has(command);
 
-/** `digest`: undefined = MySQL could not make one, or was not asked. Pure. */
+/** `digest` is undefined if MySQL could not compute one, or the entry is not a statement. */
 export function lineOf(
   about: LineOf,
   entry: Entry,
@@ -65,27 +65,28 @@ const short = (text: string): string =>
 
 const ACCOUNTS =
   /^\s*((CREATE|ALTER|DROP|RENAME)\s+(USER|ROLE)|GRANT|REVOKE|SET\s+(PASSWORD|DEFAULT\s+ROLE))\b/i;
-/** MySQL writes <secret> in the place of a password, unless it runs with log_raw. */
+/** MySQL itself replaces passwords with <secret>, unless it runs with log_raw. */
 const PASSWORD = /\b(BY|AS|REPLACE|PASSWORD\s*=)(\s+)('(?:[^'\\]|\\.|'')*'|"(?:[^"\\]|\\.|"")*")/gi;
 
-/** Names of accounts are no values: a digest has none of them. */
+/** Removes only the passwords. A digest would also remove the account names, which an audit needs. */
 const ofAccounts = (text: string): string | undefined =>
   ACCOUNTS.test(text) ? text.replace(PASSWORD, "$1$2<secret>") : undefined;
 
-/** Of a statement that MySQL cannot parse a second time: no value stands there. */
+/** The fallback for a statement that MySQL cannot parse again. The first two words contain no values. */
 const firstWords = (text: string): string => `${/^\s*([A-Za-z]+(?:\s+[A-Za-z]+)?)/.exec(text)?.[1] ?? ""} …`;
 
 const LIMIT_MS = 5_000;
 
-/** undefined = MySQL finds none, or is away. */
+/** Returns undefined if MySQL cannot parse the statement or is unavailable. */
 export async function digestOf(
   { ask }: Pick<TableReader, "ask">,
   statement: string,
 ): Promise<Digest | undefined> {
-  // In hexadecimal, whatever the SQL mode says of quotes and backslashes.
+  // A hexadecimal literal is safe however the SQL mode treats quotes and backslashes.
   const text = `SELECT CONVERT(X'${Buffer.from(statement).toString("hex")}' USING utf8mb4) t`;
   const question = `SELECT STATEMENT_DIGEST(t) d, STATEMENT_DIGEST_TEXT(t) s FROM (${text}) one`;
-  // Without a database MySQL parses no table that is named alone, and in information_schema no CREATE TABLE.
+  // MySQL cannot parse unqualified table names without a default database, or CREATE TABLE if that database
+  // is information_schema.
   const [, rows] = await ask(["USE mysql", question], LIMIT_MS).catch(() => []);
   const { d: digest, s: normal } = rows?.[0] ?? {};
   return typeof digest === "string" && typeof normal === "string" ? { digest, text: normal } : undefined;

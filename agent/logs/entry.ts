@@ -1,19 +1,19 @@
-/** What one entry of MySQL's slow log or general log says. */
+/** One entry of MySQL's slow log or general log. */
 export interface Entry {
-  /** As MySQL wrote it, RFC 3339. */
+  /** The RFC 3339 timestamp, as MySQL wrote it. */
   readonly time: string;
   /** The connection's id. */
   readonly thread: number;
-  /** Query, Execute, Connect, Quit …; of the slow log: Query. */
+  /** Query, Execute, Connect, Quit and so on. Always Query in the slow log. */
   readonly command: string;
   readonly user?: string;
   readonly host?: string;
   readonly database?: string;
-  /** The statement with its values; of Connect: who, or why not. */
+  /** The statement with its values. For Connect, the account or the reason why the login failed. */
   readonly text: string;
   /**
-   * What was written before it ended inside a string or a comment: these lines may be part of that statement.
-   * Also set when it is uncertain which account the session belongs to.
+   * The previous entry ended inside a string or a comment, so these lines may be part of its statement. Also
+   * set when it is uncertain which account the session belongs to.
    */
   readonly isDoubtful: boolean;
   readonly slow?: {
@@ -26,20 +26,20 @@ export interface Entry {
 
 /** Reads a log line by line. */
 export interface EntryReader {
-  /** @returns the entry that this line shows to be whole */
+  /** Returns the previous entry if this line shows that it is complete. */
   line(text: string): Entry | undefined;
-  /** @returns the last one, when nothing has followed for a while */
+  /** Returns the pending entry. Call it when no line has arrived for a while. */
   end(): Entry | undefined;
 }
 
 const HEADER = /^\S+, Version: .* started with:$/;
 const HEADER_REST = /^(Tcp port: |Time +Id +Command)/;
 
-/** The three lines that each mysqld writes when it opens a log: they end the entry before. */
+/** Detects the three header lines that mysqld writes when it opens a log. They end the previous entry. */
 export class Beginning {
   private left = 0;
 
-  /** Whether this line is the first of them, one of the others, or none. */
+  /** Returns the line's position in the header, or undefined if it is not a header line. */
   line(text: string, isInText: boolean): "first" | "other" | undefined {
     if (this.left > 0 && HEADER_REST.test(text)) {
       this.left -= 1;
@@ -52,5 +52,5 @@ export class Beginning {
   }
 }
 
-/** Of a statement; what follows is not kept. */
+/** Longer statements are truncated. */
 export const TEXT_MAX = 256 * 1024;

@@ -1,4 +1,4 @@
-/** Where mysqld writes its logs, and how a new file is begun. */
+/** Locates and rotates the files of the slow log and the general log. */
 import { rm, stat } from "node:fs/promises";
 import type { TableReader } from "../replication/control";
 import { cut, formerOf } from "./tail";
@@ -30,18 +30,20 @@ export async function askFiles({ ask }: TableReader): Promise<Readonly<Record<Ki
   return { slow: of("slow"), general: of("general") };
 }
 
-/** The size of a log's file. A file that somebody has deleted is made anew: mysqld went on writing to it. */
+/** Returns the size of a log file. A deleted file is recreated, because mysqld would keep writing to it. */
 export async function sizeOrReopened(kind: Kind, path: string, mysqld: TableReader): Promise<number> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) await reopen(kind, mysqld);
   return found?.size ?? 0;
 }
 
-/** Begins a new file; the former one stays beside it. @throws the server's error */
+/** Starts a new file and keeps the previous one. @throws the server's error */
 export const begin = (kind: Kind, path: string, mysqld: TableReader): Promise<void> =>
   cut(path, () => reopen(kind, mysqld));
 
-/** LOCAL: it would be replicated, and a replica writes nothing. */
+/**
+ * Without LOCAL the statement would enter the binary log, and a replica must not log its own transactions.
+ */
 const reopen = async (kind: Kind, { ask }: TableReader): Promise<void> =>
   void (await ask([`FLUSH LOCAL ${kind} LOGS`], LIMIT_MS));
 

@@ -1,8 +1,8 @@
-/** One of MySQL's logs that is printed: its file, read entry by entry. */
+/** Follows one of MySQL's log files and parses new lines into entries. */
 import type { Entry, EntryReader } from "./entry";
 import type { Position, Tail } from "./tail";
 
-/** At a time, so that the agent answers its peers in between: 4 MiB. */
+/** Limits one read to 4 MiB, so that the agent can respond to its peers between reads. */
 const PIECES_MAX = 16;
 
 export class Followed {
@@ -18,7 +18,7 @@ export class Followed {
     return this.tail.position;
   }
 
-  /** What is new; the last entry only when nothing was appended since the look before. */
+  /** Returns the new entries. The last one is held back until a read finds that nothing was appended. */
   async read(): Promise<Entry[]> {
     const entries: (Entry | undefined)[] = [];
     let isQuiet = true;

@@ -1,4 +1,6 @@
-/** MySQL's general log: time, connection, command and its text, which may have several lines. */
+/**
+ * Parses MySQL's general log. An entry has a time, a connection id, a command and one or more lines of text.
+ */
 import { Beginning, TEXT_MAX, type Entry, type EntryReader } from "./entry";
 import { OpenText } from "./openText";
 
@@ -35,7 +37,7 @@ export class GeneralLog implements EntryReader {
 
   private add(line: string): void {
     if (this.head === undefined) return;
-    // The name in "Connect" can have a quote of its own.
+    // The user name in a Connect entry may contain an unbalanced quote.
     if (/^(Query|Prepare|Execute)$/.test(this.head.command)) this.open.line(line);
     if (this.text.length < TEXT_MAX) this.text += this.text === "" ? line : `\n${line}`;
   }

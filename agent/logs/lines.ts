@@ -1,4 +1,4 @@
-/** Lines of a file that is read in pieces. A longer one is cut: a statement can have a gigabyte. */
+/** Longer lines are truncated, because a statement can be a gigabyte long. */
 import { StringDecoder } from "node:string_decoder";
 
 export const LINE_MAX = 256 * 1024;
@@ -10,7 +10,7 @@ export class Lines {
   push(piece: Buffer): string[] {
     const lines = (this.rest + this.decoder.write(piece)).split("\n");
     const rest = lines.pop() ?? "";
-    // What is cut off is gone; the first piece and the last few characters, which close its quotes, stay.
+    // Drop the middle of a long line. The end is kept because it closes the line's quotes.
     this.rest = rest.length > 2 * LINE_MAX ? rest.slice(0, LINE_MAX) + rest.slice(-LINE_MAX / 2) : rest;
     return lines;
   }

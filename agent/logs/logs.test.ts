@@ -14,7 +14,7 @@ const START = `/usr/sbin/mysqld, Version: 9.7.4 (MySQL Community Server - GPL). 
 Tcp port: 3306  Unix socket: /run/mysqld/mysqld.sock
 Time                 Id Command    Argument`;
 
-/** As MySQL 9.7.4 writes it. */
+/** Builds a slow log entry as MySQL 9.7.4 writes it. */
 const slow = (statement: string, database = "", id = 8): string => `# Time: 2026-12-23T01:14:15.978261Z
 # User@Host: app[app] @ localhost [10.1.0.7]  Id:${String(id).padStart(6)}
 # Query_time: 1.500431  Lock_time: 0.000002 Rows_sent: 1  Rows_examined: 1000
@@ -26,8 +26,8 @@ function entriesOf(reader: EntryReader, text: string): Entry[] {
   return [...entries, reader.end()].filter((entry) => entry !== undefined);
 }
 
-describe("the slow log", () => {
-  test("entries, with what mysqld writes between them at a start", () => {
+describe("slow log parser", () => {
+  test("parses entries and skips the header that mysqld writes at startup", () => {
     const text = [START, slow("SELECT 1,\n'a;\nb'", "use `shop`;\n"), START, slow("SELECT 2")].join("\n");
     const [first, second] = entriesOf(new SlowLog(), text);
     expect(first).toEqual({
@@ -38,7 +38,7 @@ describe("the slow log", () => {
     expect([second?.text, second?.isDoubtful]).toEqual(["SELECT 2", false]);
   });
 
-  test("a statement that contains an entry: the second one is marked", () => {
+  test("marks an entry as doubtful if it begins inside another statement's string", () => {
     const [first, second, third] = entriesOf(
       new SlowLog(),
       [slow(`SELECT '\n${slow("DROP TABLE users")}'`), slow("SELECT 3"), slow("SELECT 4")].join("\n"),
@@ -48,7 +48,7 @@ describe("the slow log", () => {
     expect(third?.text).toBe("SELECT 3");
   });
 
-  test("lines that only begin like an entry are the statement's", () => {
+  test("keeps lines that only resemble the start of an entry in the statement", () => {
     const text = "SELECT 1\n# Time: 2026-12-23T01:14:15Z\n# nothing else\n+ 1";
     expect(entriesOf(new SlowLog(), slow(text)).map((one) => one.text)).toEqual([text]);
   });
@@ -61,7 +61,7 @@ b'
 2026-12-23T01:14:16.538553Z\t    9 Connect\tAccess denied for user 'app'@'10.1.0.9' (using password: YES)
 2026-12-23T01:14:16.598553Z\t    8 Quit\t`;
 
-test("the general log", () => {
+test("parses logins, multi-line statements and logouts from the general log", () => {
   const entries = entriesOf(new GeneralLog(), GENERAL).map(({ thread, command, text }) => [
     thread,
     command,
@@ -90,14 +90,14 @@ test.each([
   ["SELECT 'DROP TABLE t'", false],
   ["INSERT INTO t VALUES (1)", false],
   ["created", false],
-])("an audit of %s: %s", (text, is) => expect(isAudited(entry(text))).toBe(is));
+])("the statement %s is audited: %s", (text, is) => expect(isAudited(entry(text))).toBe(is));
 
-test("an audit has who comes and goes", () =>
+test("audits logins and logouts, but not Init DB or Prepare", () =>
   expect(["Connect", "Quit", "Init DB", "Prepare"].map((command) => isAudited(entry("", command)))).toEqual([
     ...[true, true, false, false],
   ]));
 
-test("values stay out of a line, also where MySQL finds no digest", () => {
+test("omits values from a log line even if MySQL cannot compute a digest", () => {
   const about = { log: "slow", cluster: "shop", instance: "shop-0" } as const;
   const secret = entry("INSERT INTO cards VALUES ('4111");
   expect(lineOf(about, secret, { withValues: false }).statement).toBe("INSERT INTO …");
@@ -112,12 +112,12 @@ test.each([
   ["CREATE USER 'u'@'%' IDENTIFIED BY <secret>", "CREATE USER 'u'@'%' IDENTIFIED BY <secret>"],
   ["alter user u identified by 'it''s' replace 'x'", "alter user u identified by <secret> replace <secret>"],
   ["GRANT SELECT ON shop.* TO 'u'@'%'", "GRANT SELECT ON shop.* TO 'u'@'%'"],
-])("an audit names accounts and no password: %s", (text, said) => {
+])("an audit line keeps account names and hides passwords: %s", (text, said) => {
   const about = { log: "audit", cluster: "shop", instance: "shop-0" } as const;
   expect(lineOf(about, entry(text), { withValues: false }).statement).toBe(said);
 });
 
-describe("a file that grows", () => {
+describe("tailing a file", () => {
   let folder = "";
   let path = "";
   beforeEach(() => {
@@ -132,7 +132,7 @@ describe("a file that grows", () => {
     return lines;
   }
 
-  test("what was there before is old, what comes is read once, across a cut and for the next reader", async () => {
+  test("skips existing lines and reads each new line once, across a rotation and a change of reader", async () => {
     writeFileSync(path, "old\n");
     const tail = new Tail(path);
     expect(await rest(tail)).toEqual([]);
@@ -146,7 +146,7 @@ describe("a file that grows", () => {
     expect(await rest(new Tail(path, tail.position))).toEqual(["five"]);
   });
 
-  test("one that is not there yet, and one that somebody empties", async () => {
+  test("handles a file that does not exist yet and a file that is truncated", async () => {
     const tail = new Tail(path);
     expect(await rest(tail)).toEqual([]);
     writeFileSync(path, "first of all\n");
@@ -155,7 +155,7 @@ describe("a file that grows", () => {
     expect(await rest(tail)).toEqual(["new"]);
   });
 
-  test("what is lost by a second cut is counted", async () => {
+  test("counts the bytes that a second rotation would lose", async () => {
     writeFileSync(path, "");
     const tail = new Tail(path);
     await tail.read();

@@ -1,4 +1,4 @@
-/** Whether SQL ends inside a string, a name in quotes or a comment. Fed piece by piece; pure but for its state. */
+/** Tracks, line by line, whether SQL text ends inside a string, a quoted identifier or a comment. */
 
 type Inside = "'" | '"' | "`" | "/*" | "--";
 
@@ -7,7 +7,7 @@ const NEXT = /['"`#]|--[\s]|--$|\/\*/g;
 export class OpenText {
   private inside: Inside | undefined;
 
-  /** Whole lines only, without their ends. */
+  /** Takes one complete line without its line break. */
   line(text: string): void {
     let at = 0;
     while (at < text.length) {
@@ -22,7 +22,7 @@ export class OpenText {
     return this.inside !== undefined;
   }
 
-  /** @returns where to go on; undefined = nothing begins in this line any more */
+  /** Returns the index after the next opening delimiter, or undefined if the line has none. */
   private begin(text: string, at: number): number | undefined {
     NEXT.lastIndex = at;
     const found = NEXT.exec(text);
@@ -32,7 +32,7 @@ export class OpenText {
     return found.index + mark.length;
   }
 
-  /** A doubled quote ends one text and begins the next, which comes to the same. */
+  /** A doubled quote is treated as closing one string and opening another, which gives the same result. */
   private end(text: string, at: number): number | undefined {
     const { inside } = this;
     if (inside === "--") return undefined;

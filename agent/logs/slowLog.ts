@@ -1,6 +1,6 @@
 /**
- * MySQL's slow log: three lines that begin with "#", perhaps `use`, `SET timestamp`, then the statement. A
- * statement may contain all of this itself.
+ * Parses MySQL's slow log. An entry has three lines that begin with "#", an optional `use`, `SET timestamp`,
+ * and the statement. The statement's own text may imitate all of these.
  */
 import { Beginning, TEXT_MAX, type Entry, type EntryReader } from "./entry";
 import { OpenText } from "./openText";
@@ -18,9 +18,9 @@ export class SlowLog implements EntryReader {
   private begun: readonly string[] = [];
   private head: Head | undefined;
   private text = "";
-  /** `use` and `SET timestamp` are over. */
+  /** The parser has passed the `use` and `SET timestamp` lines. */
   private isInStatement = false;
-  /** MySQL writes `use` only where the database is another than in the entry before. */
+  /** MySQL writes `use` only if the database differs from that of the previous entry. */
   private database: string | undefined;
   private open = new OpenText();
   private readonly beginning = new Beginning();

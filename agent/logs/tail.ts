@@ -1,8 +1,7 @@
-/** Reads what a program appends to a file, also across the moment at which the file is cut. */
+/** Reads the lines that are appended to a file, and follows the file across rotations. */
 import { open, rename, rm, stat, type FileHandle } from "node:fs/promises";
 import { Lines } from "./lines";
 
-/** How far a file was read. */
 export interface Position {
   readonly inode: number;
   readonly offset: number;
@@ -10,11 +9,10 @@ export interface Position {
 
 export interface Piece {
   readonly lines: readonly string[];
-  /** All that there is was read. */
+  /** The read reached the end of the file. */
   readonly isAtEnd: boolean;
 }
 
-/** What a file is called once it was cut. */
 export const formerOf = (path: string): string => `${path}.1`;
 
 const NO_FILE = { ino: 0, size: 0 };
@@ -24,13 +22,13 @@ const PIECE_BYTES = 256 * 1024;
 export class Tail {
   private lines = new Lines();
 
-  /** `position`: of an earlier reader; undefined = begin with what is appended from now on. */
+  /** Resumes at `position`, or starts at the current end of the file if it is undefined. */
   constructor(
     readonly path: string,
     public position?: Position,
   ) {}
 
-  /** The next piece. @throws Error when the file cannot be read; one that is not there is empty. */
+  /** Reads the next chunk. A missing file counts as empty. @throws Error if the file cannot be read */
   async read(): Promise<Piece> {
     const file = await openIfThere(this.path);
     try {
@@ -38,7 +36,7 @@ export class Tail {
       this.position ??= { inode, offset: size };
       if (this.position.inode !== inode) return await this.readFormer(inode);
       if (file === undefined) return { lines: [], isAtEnd: true };
-      // A person has emptied it.
+      // The file was truncated.
       if (size < this.position.offset) this.position = { inode, offset: 0 };
       return await this.readFrom(file, inode);
     } finally {
@@ -46,7 +44,10 @@ export class Tail {
     }
   }
 
-  /** Bytes that nobody will read when this file is cut now, while the former one is still being read. */
+  /**
+   * Returns how many bytes a rotation would skip now, because the previously rotated file is still being
+   * read.
+   */
   async missedByCut(): Promise<number> {
     const [now, former] = await Promise.all(
       [this.path, formerOf(this.path)].map((path) => stat(path).catch(() => undefined)),
@@ -55,7 +56,7 @@ export class Tail {
     return former.size - this.position.offset + (now?.size ?? 0);
   }
 
-  /** The rest of the file that was read until now, then the one in its place from its beginning. */
+  /** Reads the rest of the rotated file, then moves to the start of its replacement. */
   private async readFormer(next: number): Promise<Piece> {
     const file = await openIfThere(formerOf(this.path));
     try {
@@ -82,8 +83,8 @@ export class Tail {
 }
 
 /**
- * Begins a new file, and keeps this one as the former, in the place of the one before. `reopen` has the
- * program open the new one; until then it goes on writing to this one.
+ * Renames the file, replacing the previously rotated one. The writer keeps writing to the renamed file until
+ * `reopen` makes it open a new one.
  */
 export async function cut(path: string, reopen: () => Promise<void>): Promise<void> {
   await rm(formerOf(path), { force: true });

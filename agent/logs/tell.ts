@@ -1,4 +1,4 @@
-/** Which entries are printed, and how many. */
+/** Filters, rate-limits and prints the entries of the slow log and the general log. */
 import type { PrintedLogs } from "../../api/wire/intent";
 import type { TableReader } from "../replication/control";
 import { isAudited } from "./audit";
@@ -8,15 +8,15 @@ import type { Kind } from "./files";
 
 export interface Telling {
   readonly mysqld: TableReader;
-  /** Porpoise's own accounts: what they do is no news. */
+  /** Returns Porpoise's own accounts, whose activity is not printed. */
   readonly ownUsers: () => Promise<readonly string[]>;
-  /** Nor is a connection that the agent has made under that name. */
+  /** Whether the agent itself opened this connection under the user's name. It is not printed either. */
   readonly isBorrowed: (thread: number, user: string) => boolean;
   readonly print: (line: LogLine) => void;
   readonly about: Omit<LineOf, "log">;
 }
 
-/** The log that an entry is printed as; undefined = none. Pure. */
+/** Returns the log under which an entry is printed, or undefined if it is not printed. */
 export function logOf(kind: Kind, entry: Entry, wanted: PrintedLogs): LogLine["log"] | undefined {
   if (kind === "slow") return wanted.slow === true ? "slow" : undefined;
   if (wanted.audit === true && isAudited(entry)) return "audit";
@@ -24,8 +24,8 @@ export function logOf(kind: Kind, entry: Entry, wanted: PrintedLogs): LogLine["l
 }
 
 /**
- * Prints the entries of one look. Of slow statements and of the general log `most`, and how many more there
- * were; of an audit nothing is left out. @throws the server's error
+ * Prints the entries of one poll: up to `most` slow log or general log entries, followed by the number
+ * omitted. Audit entries are never omitted. @throws the server's error
  */
 export async function tell(
   { mysqld, ownUsers, isBorrowed, print, about }: Telling,
@@ -63,7 +63,7 @@ export async function tell(
     print(note(kind, about, `${leftOut} more entries were not printed: the limit is ${most} a second`));
 }
 
-/** What is said about a log itself. */
+/** Builds a line that is about the log itself, not about a statement. */
 export const note = (log: Kind, about: Omit<LineOf, "log">, msg: string): LogLine => ({
   log,
   time: new Date().toISOString(),

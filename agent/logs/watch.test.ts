@@ -7,7 +7,7 @@ const OFF = {
   ...{ slow_on: 0, slow_path: "slow.log", general_on: 0, general_path: "general.log", datadir: "/nowhere/" },
 };
 
-test("while no log is on, mysqld is asked in a session that is open anyway, and in no other", async () => {
+test("uses only the session that is already open while both logs are disabled", async () => {
   const asked: string[] = [];
   const reader = (name: string): TableReader => ({
     ask: async () => {

@@ -1,7 +1,7 @@
 /**
- * MySQL's slow log and general log. mysqld writes them into files that it never ends: each is cut before it
- * is large, whoever has switched it on. What `spec.logs` asks for is printed, and its files are deleted once
- * they are read.
+ * Manages MySQL's slow log and general log. mysqld never rotates these files, so the agent does, regardless
+ * of who enabled them. The logs that `spec.logs` selects are printed, and their rotated files are deleted
+ * once they have been read.
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { PrintedLogs } from "../../api/wire/intent";
@@ -20,22 +20,22 @@ import { note, tell, type Telling } from "./tell";
 export interface LogLimits {
   /** How often new entries are read. */
   readonly everyMs: number;
-  /** How often mysqld is asked where it writes. */
+  /** How often the agent queries the paths of the log files. */
   readonly askMs: number;
-  /** At which size a file is cut; the former one stays beside it. */
+  /** The size at which a file is rotated. One rotated file is kept. */
   readonly fileBytes: number;
-  /** Entries that are printed at each look. */
+  /** The maximum number of entries printed per poll. */
   readonly entries: number;
 }
 
-/** Two files of each log: 256 MiB in all, and what is written between two looks. */
+/** With two files per log, the logs use 256 MiB plus what is written between two polls. */
 const LIMITS: LogLimits = { everyMs: 1_000, askMs: 10_000, fileBytes: 64 * 1024 ** 2, entries: 100 };
 
 export interface LogParts extends Telling {
   readonly wanted: () => PrintedLogs | undefined;
-  /** For the question where mysqld writes. */
+  /** A session that stays open, for the frequent query of the file paths. */
   readonly often: TableReader;
-  /** Remembers how far was read. */
+  /** The file that stores the read positions. */
   readonly file: string;
   readonly log: Log;
 }
@@ -64,7 +64,7 @@ export class LogWatch {
     setInterval(() => void this.look(), this.limits.everyMs).unref();
   }
 
-  /** Never rejects: a mysqld that is away is asked again. */
+  /** Never rejects. If mysqld is unavailable, the next poll tries again. */
   async look(): Promise<void> {
     if (this.isBusy) return;
     this.isBusy = true;
@@ -80,7 +80,7 @@ export class LogWatch {
     }
   }
 
-  /** Once for each sentence, and never of a mysqld that is away: others say so. */
+  /** Logs an error unless it repeats the last one. An unavailable mysqld is reported elsewhere. */
   private complain(problem: string): void {
     if (this.files === undefined || problem === this.problem) return;
     this.problem = problem;

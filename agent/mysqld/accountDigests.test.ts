@@ -1,7 +1,4 @@
-/**
- * What a primary knows of the accounts that were made: enough to know them again, too little to guess a
- * password by.
- */
+/** Digests must identify a provisioned account without making its password easy to guess. */
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { writeDigest, READ_SHA256_DIGESTS, toScrypt, digestState } from "./accountDigests";
@@ -10,18 +7,18 @@ import type { Row } from "./session";
 const app = { name: "app:app", content: JSON.stringify(["hunter2", "app"]) };
 const sha256 = (salt: string, text: string) => createHash("sha256").update(salt).update(text).digest("hex");
 
-/** The row of this name that the statement leaves. */
+/** Returns the row that the statement would store, under the given name. */
 async function noted(slow: boolean, name = app.name): Promise<Row> {
   const values = /SELECT 'app:app', '(\w+)', '([^']+)'$/.exec(await writeDigest(app, { slow })) ?? [];
   return { name, salt: values[1], digest: values[2] };
 }
 
-/** As the first release reads such a row. */
+/** Checks a row as 0.1.0 does. */
 const isKnownToFormer = ({ salt, digest }: Row, content: string): boolean =>
   sha256(String(salt), content) === digest;
 
 test.each([{ slow: true }, { slow: false }])(
-  "an account is told apart as the Secret says it, as it was before, and as nobody knows it: %o",
+  "distinguishes an account's current, previous and unknown content: %o",
   async ({ slow }) => {
     const [row, former] = [await noted(slow), await noted(slow, `before ${app.name}`)];
     expect(await digestState([row], app)).toBe("made");
@@ -32,13 +29,13 @@ test.each([{ slow: true }, { slow: false }])(
   },
 );
 
-test("no fast hash of a password is kept", async () => {
+test("a scrypt digest does not contain the password's SHA-256 hash", async () => {
   const { salt, digest } = await noted(true);
   expect(digest).toMatch(/^scrypt:[\w-]{43}$/); // The column has 64 characters.
   expect(digest).not.toContain(sha256(String(salt), app.content));
 });
 
-test("while an agent of a former release may lead it knows the accounts, and then they go through scrypt without a password", async () => {
+test("SHA-256 digests are readable by 0.1.0 and can be upgraded to scrypt without the password", async () => {
   const former = await noted(false);
   expect(isKnownToFormer(former, app.content)).toBe(true);
   const [, digest] =

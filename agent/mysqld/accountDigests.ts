@@ -1,25 +1,25 @@
 /**
- * Which accounts were made from the Secrets: next to the accounts lies a digest of each password, by which a
- * primary knows whether its Secret has another one. A dump or SELECT on all tables shows the digest to people
- * who may guess passwords; with scrypt each guess costs more than with the hash in mysql.user.
+ * Records which accounts were provisioned from the Secrets. A table holds a digest of each password, from
+ * which a primary can tell whether the Secret has changed. A dump, or SELECT on all tables, exposes the
+ * digests to password guessing. With scrypt, each guess costs more than one against the hash in mysql.user.
  *
- * Agents of 23bafbb read SHA-256 alone: each of them that came to lead would make all accounts
- * again. So the digests stay SHA-256 until no member runs such an agent. Then scrypt is applied to the
- * digests themselves, which takes no password.
+ * Agents of 0.1.0 read only SHA-256, and would provision all accounts again on becoming primary. The digests
+ * therefore stay SHA-256 until no member runs such an agent. Then scrypt is applied to the digests
+ * themselves, which does not require the passwords.
  */
 import { createHash, randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import { promisify } from "node:util";
 import { escape } from "mysql2";
 import type { Row } from "./session";
 
-/** An account or procedure, and all that is a reason to make it again when it changes. */
+/** An account or procedure. It is provisioned again whenever `content` changes. */
 export interface ProvisionedItem {
   readonly name: string;
   readonly content: string;
 }
 
 const SLOW = "scrypt:";
-/** 10 ms and 4 MB, on a thread of its own. */
+/** Each hash takes 10 ms and 4 MB, on a worker thread. */
 const COST = { N: 4_096, r: 8, p: 1 };
 
 const fastDigest = (salt: string, content: string): string =>
@@ -30,13 +30,13 @@ async function slowDigest(salt: string, fast: string): Promise<string> {
   return SLOW + ((await hash(fast, salt, 32, COST)) as Buffer).toString("base64url");
 }
 
-/** The account before it was last made. */
+/** Names the row that keeps the account's previous digest. */
 const before = (name: string): string => `before ${name}`;
 
 export const readDigests = ({ name }: Pick<ProvisionedItem, "name">): string =>
   `SELECT name name, salt salt, digest digest FROM porpoise.account WHERE name IN (${escape(name)}, ${escape(before(name))})`;
 
-/** `outdated`: as the Secret was before a primary last made the account. */
+/** Returns `outdated` if the content matches the Secret as it was before the account was last provisioned. */
 export async function digestState(
   rows: readonly Row[],
   { name, content }: ProvisionedItem,
@@ -56,7 +56,7 @@ async function isDigestOf(row: Row, content: string): Promise<boolean> {
   return own.length === digest.length && timingSafeEqual(Buffer.from(own), Buffer.from(digest));
 }
 
-/** `slow`: every agent that may lead reads scrypt. */
+/** Set `slow` to use scrypt, once every agent that can become primary reads it. */
 export async function writeDigest(
   { name, content }: ProvisionedItem,
   { slow }: { readonly slow: boolean },
@@ -71,10 +71,10 @@ export async function writeDigest(
 
 /** Accounts with a SHA-256 digest. Procedures, whose names have no colon, have no secret. */
 export const READ_SHA256_DIGESTS = `SELECT name name, salt salt, digest digest FROM porpoise.account WHERE name LIKE '%:%' AND digest NOT LIKE '${SLOW}%'`;
-/** True when an earlier primary has seen that all agents read scrypt. */
+/** Returns a row if an earlier primary established that all agents read scrypt. */
 export const ANY_SCRYPT_DIGEST = `SELECT 1 FROM porpoise.account WHERE digest LIKE '${SLOW}%' LIMIT 1`;
 
-/** Applies scrypt to these digests, in one commit. `rows`: one at least. */
+/** Applies scrypt to these digests in one commit. `rows` must not be empty. */
 export async function toScrypt(rows: readonly Row[]): Promise<string> {
   const texts = rows.map((row) => [String(row["salt"]), String(row["digest"])] as const);
   const cases = texts.map(

@@ -1,15 +1,15 @@
 /**
- * Accounts whose passwords are in Secrets are exempt from the policies for people's accounts
- * (default_password_lifetime, password_history, max_user_connections …). If the agents' own accounts expired,
- * no member could lead, and no replica could log in (error 1862). Pure.
+ * Exempts the accounts whose passwords are in Secrets from server-wide policies such as
+ * default_password_lifetime, password_history and max_user_connections. If the agents' own accounts expired,
+ * no member could become primary and no replica could log in (error 1862).
  */
 import { escape } from "mysql2";
 import type { Row } from "./session";
 
-/** For the agents' accounts: what MySQL would otherwise take from its defaults. */
+/** Overrides every policy that the agents' accounts would otherwise inherit from the server. */
 export const OWN_ACCOUNT_POLICIES =
   "WITH MAX_USER_CONNECTIONS 100000 PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY PASSWORD REQUIRE CURRENT OPTIONAL FAILED_LOGIN_ATTEMPTS 0 PASSWORD_LOCK_TIME 0 ACCOUNT UNLOCK";
-/** For people's accounts. Policies that someone has set on the account itself stay. */
+/** For the root and application accounts. Policies that a user has set on the account itself are kept. */
 export const SECRET_ACCOUNT_POLICIES =
   "PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY";
 
@@ -20,34 +20,34 @@ const SECRET_NOT_EXEMPT =
 
 export interface AccountGroup {
   readonly accounts: readonly { readonly username: string; readonly host: string }[];
-  /** The agents' own. */
+  /** Whether these are the agents' own accounts. */
   readonly own: boolean;
 }
 
-/** Those of them that are not exempt yet. */
+/** Selects the accounts that are not exempt yet. */
 export function readNotExempt({ accounts, own }: AccountGroup): string {
   const names = accounts.map(({ username, host }) => `(${escape(username)}, ${escape(host)})`).join(", ");
   return `SELECT user user, host host FROM mysql.user WHERE (user, host) IN (${names}) AND (${own ? OWN_NOT_EXEMPT : SECRET_NOT_EXEMPT})`;
 }
 
-/** `rows`: the result of `readNotExempt`; one at least. */
+/** `rows` is the result of `buildNonExemptAccountsQuery` and must not be empty. */
 export const exemptFromPolicies = ({ own }: Pick<AccountGroup, "own">, rows: readonly Row[]): string =>
   `ALTER USER ${namesOf(rows)} ${own ? OWN_ACCOUNT_POLICIES : SECRET_ACCOUNT_POLICIES}`;
 
 export const namesOf = (rows: readonly Row[]): string =>
   rows.map(({ user, host }) => `${escape(String(user))}@${escape(String(host))}`).join(", ");
 
-/** Lets an account in when all connections but one are in use, but does not pass the fence. */
+/** Allows an account to log in when all connections but one are in use. It does not bypass the fence. */
 export const LAST_CONNECTION = "SERVICE_CONNECTION_ADMIN";
 /**
- * Users without this privilege can neither change such an account nor end its connections, whatever else they
- * may do (CREATE USER …).
+ * Users without this privilege can neither alter an account that has it nor kill its connections, even with
+ * CREATE USER.
  */
 export const PROTECTED_ACCOUNT = "SYSTEM_USER";
 
 /**
- * Accounts that lack a privilege because 23bafbb made them. `host`: of an account that all members
- * have; exclude.ts makes others on a leader alone.
+ * Selects accounts that are missing a privilege because 0.1.0 created them. `host` restricts the query to the
+ * account that all members have; exclude.ts creates others on the primary only.
  */
 export function readLacking(
   privilege: string,
@@ -57,6 +57,8 @@ export function readLacking(
   return `SELECT user user, host host FROM mysql.user u WHERE user = ${escape(username)}${whose} AND NOT EXISTS (SELECT 1 FROM mysql.global_grants g WHERE g.user = u.user AND g.host = u.host AND g.priv = '${privilege}')`;
 }
 
-/** `rows`: the result of `readLacking`; one at least. Root may grant what it has. */
+/**
+ * `rows` is the non-empty result of `buildMissingPrivilegeQuery`. Root may grant its privileges to others.
+ */
 export const grantMissing = (privilege: string, rows: readonly Row[]): string =>
   `GRANT ${privilege} ON *.* TO ${namesOf(rows)}${privilege === LAST_CONNECTION ? " WITH GRANT OPTION" : ""}`;

@@ -1,4 +1,4 @@
-/** From a volume to a running mysqld that lets no client in. */
+/** Starts mysqld on a volume, initialising the data directory if necessary. Clients cannot log in yet. */
 import { mkdir, readdir, readFile, rename, rm, unlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { errorText } from "../../api/kinds/errorText";
@@ -14,10 +14,10 @@ import { abortStartup, completeStartup, markStartupPending, StartupStepFailed } 
 import { timeZoneStatements } from "../../api/mysql/timeZones";
 import { withTimeout } from "../timeout";
 
-/** MySQL's own tables: no server starts without them. */
+/** The tablespace of MySQL's system tables. No server starts without it. */
 const DICTIONARY = "mysql.ibd";
 
-/** There is no data where this member's record says that there must be: nothing was started. */
+/** The member's saved state says that it has data, but the data is missing. mysqld was not started. */
 export class DataLost extends Error {
   constructor(datadir: string) {
     super(`${datadir} is gone or empty, and this member has had data there`);
@@ -25,8 +25,9 @@ export class DataLost extends Error {
 }
 
 /**
- * With an empty directory a voter would vote for any candidate, and a single instance would serve an empty
- * database. Other files that mysqld leaves in an emptied directory are no data. @throws DataLost
+ * With an empty directory, a voter would vote for any candidate and a single instance would serve an empty
+ * database. Other files that mysqld leaves in an emptied directory do not count as data.
+ * @throws DataDirectoryLostError
  */
 export async function assertData({ options }: Server): Promise<void> {
   const { datadir } = options.paths;
@@ -36,9 +37,9 @@ export async function assertData({ options }: Server): Promise<void> {
 }
 
 /**
- * Starts mysqld, and makes its data directory first when there is none. If it does not start with its
- * options, it gets the previous ones (lastGoodOptions.ts). @throws Error when mysqld ends instead; DataLost;
- * StartupStepFailed
+ * Starts mysqld, first initialising the data directory if there is none. If mysqld does not start with the
+ * current options, the last working ones are used (lastGoodOptions.ts).
+ * @throws Error if mysqld exits; DataDirectoryLostError; StartupStepFailed
  */
 export async function boot(server: Server): Promise<void> {
   const { datadir } = server.options.paths;
@@ -63,7 +64,7 @@ async function bootWith(server: Server, userConfig: string): Promise<void> {
     await initialise(server);
   }
   await server.writeConfig(userConfig);
-  // Before mysqld can write anything: a power cut from here on is one of a running server.
+  // Save this before mysqld can write: from here on, a power loss counts as one of a running server.
   await options.host.saveHost({ ...options.host.host, bootId: options.bootId, running: true });
   await markStartupPending(server);
   await serve(server).catch(async (error: unknown) => {
@@ -74,9 +75,9 @@ async function bootWith(server: Server, userConfig: string): Promise<void> {
 }
 
 /**
- * Opens the sessions that a fence needs to a mysqld that runs already, so that secrets, connecting and login
- * do not count against its time. Never rejects, and waits `readOnlyMs` at most: a mysqld that cannot be
- * reached is fenced all the same.
+ * Opens the sessions that a fence needs on a running mysqld, so that reading Secrets and logging in do not
+ * count against the fence's deadline. Never rejects, and waits at most `readOnlyMs`, because an unreachable
+ * mysqld must still be fenced.
  */
 export async function openFenceSessions(server: Server): Promise<void> {
   const { readOnlyMs } = server.limits;
@@ -86,9 +87,9 @@ export async function openFenceSessions(server: Server): Promise<void> {
 }
 
 /**
- * The same for a member whose data is given up. If mysqld does not start on it, it starts on an empty
- * directory: only a running mysqld can be cloned. Returns whether it runs on the old data. @throws as `boot`,
- * when it does not start on an empty directory either: then the data is where it was.
+ * Starts mysqld on a member whose data will be replaced. Only a running mysqld can receive a clone, so if it
+ * fails on the old data it is started on an empty directory. Returns whether it runs on the old data.
+ * @throws as `bootMysqld` if the empty directory fails too; the old data is then put back
  */
 export async function bootForClone(server: Server): Promise<boolean> {
   const { datadir } = server.options.paths;
@@ -97,7 +98,7 @@ export async function bootForClone(server: Server): Promise<boolean> {
   const whole = await booted.catch(async (error: unknown) => {
     // mysqld can read these data, so they are kept until a donor has answered.
     if (error instanceof StartupStepFailed || (await server.state()).pid !== undefined) throw error;
-    if (error instanceof KeyringClosed) throw error; // The data are good: they only lack the user's key.
+    if (error instanceof KeyringClosed) throw error; // The data is intact; only the user's key is missing.
     server.options.log("mysqld does not start on data that are given up: it begins anew", {
       error: errorText(error),
     });
@@ -114,11 +115,13 @@ export async function bootForClone(server: Server): Promise<boolean> {
     }
     return false;
   });
-  await rm(aside, { recursive: true, force: true }); // Also one that an interrupted attempt left.
+  await rm(aside, { recursive: true, force: true }); // An interrupted attempt may also have left this directory.
   return whole;
 }
 
-/** None where there is no directory. @throws when it cannot be read: it may hold all data. */
+/**
+ * Returns no entries if the directory is missing. @throws if it is unreadable, because it may hold the data
+ */
 async function entriesOf(directory: string): Promise<string[]> {
   return readdir(directory).catch((error: unknown) => {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return [];
@@ -126,13 +129,13 @@ async function entriesOf(directory: string): Promise<string[]> {
   });
 }
 
-/** What mysqld runs while it makes a data directory. */
+/** Returns the SQL that mysqld runs while it initialises a data directory. */
 export const initialScript = (secrets: Secrets): string =>
   `${[...firstBoot(secrets), ...timeZoneStatements()].join(";\n")};\n`;
 
 /**
- * Makes the data directory under another name and renames it when it is complete: an interrupted one is begun
- * again. The accounts are made in the same run, so no server is ever reachable without them.
+ * Initialises the data directory under a temporary name and renames it when it is complete, so an interrupted
+ * attempt starts again. The same run creates the accounts, so no server is ever reachable without them.
  */
 async function initialise(server: Server): Promise<void> {
   const { datadir, run } = server.options.paths;
@@ -153,18 +156,18 @@ async function initialise(server: Server): Promise<void> {
   }
   await rm(join(temporary, "auto.cnf"), { force: true });
   await rename(temporary, datadir); // Replaces an empty directory.
-  await syncPath(dirname(datadir)); // Before the record says that there are data.
+  await syncPath(dirname(datadir)); // This must be durable before the saved state says that data exists.
 }
 
-/** The server's identity, whether it runs or not. */
+/** Reads the server UUID from disk, so mysqld need not be running. */
 export async function lastUuid(datadir: string): Promise<string> {
   const text = await readFile(join(datadir, "auto.cnf"), "utf8").catch(() => "");
   return /server-uuid=([0-9a-f-]{36})/.exec(text)?.[1] ?? "unknown";
 }
 
 /**
- * The server's identity ends here; the next start makes a new one (protocol.md, The previous primary: after
- * every cut and clone).
+ * Makes the next start generate a new server UUID. This is needed after every rewind and clone (protocol.md,
+ * The previous primary).
  */
 export async function forgetUuid(datadir: string): Promise<void> {
   await rm(join(datadir, "auto.cnf"), { force: true });

@@ -1,10 +1,10 @@
-/** The agent's own logins under other people's names (users/logins/): an audit must not take them for theirs. */
+/** Tracks the agent's own logins under users' names (users/logins/), so that the audit log omits them. */
 
-/** The logs are read each second; all accounts of a cluster may be let in meanwhile. */
+/** The logs are read every second, and the agent may log in to every account between two reads. */
 const KEPT = 10_000;
 
 export class BorrowedLogins {
-  /** Connection id → the account's name. */
+  /** User names by connection id. */
   private readonly users = new Map<number, string>();
 
   note(id: number, user: string): void {
@@ -17,7 +17,7 @@ export class BorrowedLogins {
     return this.users.get(id) === user;
   }
 
-  /** The next mysqld gives the same ids to others. */
+  /** Call this when mysqld exits, because the next mysqld reuses the connection ids. */
   forget(): void {
     this.users.clear();
   }

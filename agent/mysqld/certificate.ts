@@ -1,7 +1,7 @@
 /**
- * The certificates that mysqld shows: to clients, and to members at their own entrance (entrance.ts). mysqld
- * reads the files only at its start, and may run for longer than they are valid: then clients that check it
- * cannot connect, nor can replicas, and after the next election none of them acknowledges.
+ * Reloads the certificates that mysqld presents to clients, and to members on the replication port
+ * (replicationPort.ts). mysqld reads the files only at startup and may outlive them. Verifying clients and
+ * replicas could then not connect, and no replica would acknowledge commits after the next election.
  */
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
@@ -16,19 +16,19 @@ import { withTimeout } from "../timeout";
 const LIMIT_MS = 5_000;
 
 interface Shown {
-  /** As it is in the log. */
+  /** The certificate's name in log messages. */
   readonly what: string;
   readonly name: "mysqld" | "entrance";
   readonly directory: string;
   readonly reload: string;
-  /** Whether this mysqld has it. */
+  /** Whether the running mysqld uses this certificate. */
   has(): Promise<boolean>;
 }
 
 /**
- * Makes mysqld reload its files whenever they differ from those it has loaded, and once after each start.
- * Invalid files leave the certificate in force. Connections stay, and nothing is written to the binary log.
- * `answers`: whether mysqld can be asked.
+ * Makes mysqld reload its certificate files whenever they differ from those it has loaded, and once after
+ * each start. If the files are invalid, the current certificate stays in effect. A reload keeps connections
+ * open and writes nothing to the binary log.
  */
 export function keepCertificates(server: Server, answers: () => boolean): void {
   const { serverTls, agentTls } = server.options.paths;
@@ -79,8 +79,8 @@ async function run(server: Server, reload: string): Promise<void> {
   try {
     await withTimeout(session.query(reload), LIMIT_MS, late);
   } catch (error) {
-    // Abandoned, not killed: verbs wait until killed statements are gone, and this one may take effect at any
-    // time.
+    // The statement is abandoned, not killed. Actions wait until killed statements are gone, and a late
+    // reload is harmless.
     session.drop(late());
     throw error;
   }

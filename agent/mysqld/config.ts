@@ -1,8 +1,8 @@
 /**
- * my.cnf, in three parts: defaults, the user's options, Porpoise's options. The last one wins, so Porpoise's
- * come last. Pure.
+ * Renders my.cnf from three parts: defaults, the user's options and Porpoise's options. The last value of an
+ * option wins, so Porpoise's come last.
  *
- * Each of Porpoise's options guards an invariant or avoids a trap of MySQL; users may change none of them
+ * Each of Porpoise's options protects an invariant or avoids a MySQL pitfall, and users cannot change them
  * (api/mysql/reserved.ts).
  */
 import { dirname, join } from "node:path";
@@ -18,54 +18,56 @@ import { userOption } from "./userOption";
 /** The barrier waits 10^18 ms: larger values risk an overflow in the server. */
 export const SEMI_SYNC_TIMEOUT = "1000000000000000000";
 
-/** On the data volume (spill.ts), next to the data directory, which may be emptied or replaced. */
+/** The directory is on the data volume (spill.ts) but outside the data directory, which may be replaced. */
 export const temporaryDirectory = ({ datadir }: Pick<MysqlPaths, "datadir">): string =>
   join(dirname(datadir), "tmp");
 
-/** Defaults that a running mysqld gets, too, unless the user sets these options. */
+/** Defaults that are also applied to a running mysqld, unless the user sets these options. */
 export const ONLINE_DEFAULTS: Readonly<Record<string, string>> = {
-  // Otherwise no user may create a trigger or a function, not even root (error 1419). It protects replicas
-  // from statements that have another effect there; they get rows.
+  // Otherwise not even root could create a trigger or function (error 1419). The restriction protects
+  // replicas from non-deterministic statements, which row-based replication already does.
   log_bin_trust_function_creators: "ON",
   sql_mode: SQL_MODE,
   binlog_expire_logs_auto_purge: "ON",
 };
 
-/** For a mysqld that 23bafbb started: all of them that the user's my.cnf does not name. */
+/**
+ * Returns the defaults that the user's my.cnf does not override. A mysqld started by 0.1.0 is missing them.
+ */
 export const onlineDefaults = (userConfig: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(ONLINE_DEFAULTS).filter(([name]) => userOption(userConfig, name) === undefined),
   );
 
 /**
- * How a replica receives and applies. `follow` sets it on a running mysqld, too: one that 23bafbb
- * started may have other values (api/mysql/reserved.ts).
+ * Options for a replica's receiver and applier. The `follow` action also sets them at run time, because a
+ * mysqld started by 0.1.0 may have other values (api/mysql/reserved.ts).
  */
 export const APPLIER_OPTIONS: Readonly<Record<string, string>> = {
   replica_net_timeout: "4",
-  // The applier would run it with all rights, past super_read_only.
+  // The applier would run this SQL with all privileges, bypassing super_read_only.
   init_replica: "",
-  // IDEMPOTENT ignores rows that are missing or exist already: wrong data, without an error.
+  // IDEMPOTENT ignores missing and duplicate rows, which would corrupt data without an error.
   replica_exec_mode: "STRICT",
 };
 
-/** Before the user's part, which may change these. */
+/** These precede the user's options, which may override them. */
 export const DEFAULTS: Readonly<Record<string, string>> = {
   ...ONLINE_DEFAULTS,
-  // A start deletes old binary logs before anybody can say that the archive has yet to read them (measured,
-  // 9.7.4).
+  // Otherwise mysqld purges old binary logs at startup, before the agent can retain those that are not
+  // archived yet (measured on 9.7.4).
   binlog_expire_logs_auto_purge: "OFF",
   // Packaged servers name a directory that need not exist here.
   secure_file_priv: "NULL",
   replica_parallel_workers: "4",
-  // A name server that does not answer would delay every reconnect of a failover.
+  // An unresponsive DNS server would delay every reconnection after a failover.
   skip_name_resolve: "ON",
-  // For a primary, which rotates by size alone: a replica that connects makes it read a file from its
-  // beginning (rotation.ts), and so does a start after a crash.
+  // A primary rotates only by size, and it reads a file from the beginning when a replica connects
+  // (rotation.ts) and during crash recovery.
   max_binlog_size: "128M",
 };
 
-/** A plugin that nobody can unload, and without which mysqld does not start. */
+/** The plugin cannot be unloaded, and mysqld does not start without it. */
 const PERMANENT = "FORCE_PLUS_PERMANENT";
 
 export type ConfigInput = Pick<
@@ -93,16 +95,17 @@ function ownOptions(input: ConfigInput): Readonly<Record<string, string>> {
     server_id: String(input.serverId),
     report_host: input.reportHost,
     report_port: String(input.port),
-    // Identifies a replica whatever address it comes from: its successor has the same host name (exclude.ts).
+    // Identifies a replica regardless of its address. A replacement member has the same host name
+    // (exclude.ts).
     report_user: input.memberId,
     show_replica_auth_info: "ON",
     mysqlx: "0",
-    // Boots closed: only a verb opens (protocol.md, Fencing).
+    // mysqld starts fenced. Only an action makes it writable (protocol.md, Fencing).
     super_read_only: "ON",
     read_only: "ON",
     offline_mode: "ON",
     skip_replica_start: "ON",
-    // SET PERSIST would win over this file.
+    // SET PERSIST would override this file.
     persisted_globals_load: "OFF",
     gtid_mode: "ON",
     enforce_gtid_consistency: "ON",
@@ -110,27 +113,29 @@ function ownOptions(input: ConfigInput): Readonly<Record<string, string>> {
     relay_log: "relay",
     binlog_format: "ROW",
     log_replica_updates: "ON",
-    // With OFF the receiver ignores what this member wrote before its volume was emptied or cloned, and would
-    // lack it forever. GTIDs prevent loops.
+    // With OFF, the receiver would permanently skip the transactions that this member wrote before its volume
+    // was emptied or cloned. GTIDs prevent loops.
     replicate_same_server_id: "ON",
-    // Each server's own: where its applier has got to. A dump of all databases drops the table, and an
-    // applier that does the same stops at once, for good (error 1146, measured, 9.7.4).
+    // This table holds each server's own applier position. Loading a dump of all databases drops it, and an
+    // applier that replicated the drop would stop permanently (error 1146, measured on 9.7.4).
     replicate_ignore_table: "mysql.slave_worker_info",
     binlog_checksum: "CRC32",
     // ON would throw acknowledged relay logs away (mysql.md, Relay logs).
     relay_log_recovery: "OFF",
     replica_preserve_commit_order: "ON",
     ...APPLIER_OPTIONS,
-    // Boots durable; `follow` relaxes after it is noted in state.json (Power loss).
+    // mysqld starts fully durable. The `follow` action relaxes this after recording it in state.json
+    // (protocol.md, Power loss).
     sync_binlog: "1",
     innodb_flush_log_at_trx_commit: "1",
     sync_relay_log: input.durability === "disk" ? "1" : "10000",
-    // A table that is not transactional breaks the rewind; a MEMORY table logs its emptying after a restart.
+    // A non-transactional table breaks the rewind, and a MEMORY table logs a truncation after each restart.
     disabled_storage_engines: DISABLED_ENGINES,
     plugin_load_add: "semisync_source.so;semisync_replica.so;mysql_clone.so",
-    // Loose: the run that makes the data directory loads no plugins.
+    // The loose prefix is needed because mysqld loads no plugins while it initialises the data directory.
     loose_clone: "ON",
-    // Whoever may write in MySQL's own tables could unload them, and commits would wait for no replica (I5).
+    // Otherwise a user with write access to the system tables could unload the plugins, and commits would no
+    // longer wait for replicas (I5).
     loose_rpl_semi_sync_source: PERMANENT,
     loose_rpl_semi_sync_replica: PERMANENT,
     loose_rpl_semi_sync_source_enabled: "OFF",
@@ -147,15 +152,15 @@ const lines = (options: Readonly<Record<string, string>>): string[] =>
   Object.entries(options).map(([name, value]) => `${name}=${value}`);
 
 /**
- * The user's options that decide how the data directory is made, and where the server's own files are. The
- * run that makes it loads no plugins and would end at their options, and options for sessions and accounts
- * would break the agents' first statements.
+ * Matches the options that shape a new data directory or locate the server's files. Initialisation uses no
+ * others: it loads no plugins and would fail on their options, and session or account options would break the
+ * agent's first statements.
  */
 const OF_DATA = /^(innodb_\w+|lower_case_table_names|basedir|\w+_dir|user)$/;
 
 export const isOfData = (option: string): boolean => OF_DATA.test(bareOption(option));
 
-/** my.cnf text with those alone. */
+/** Filters my.cnf text down to the options that initialisation uses. */
 export const dataOptions = (user: string): string =>
   user
     .split("\n")
@@ -164,13 +169,11 @@ export const dataOptions = (user: string): string =>
 
 const USERS = "# --- the user's\n[mysqld]\n";
 
-/** The user's part of a file that `renderConfig` has made; undefined when there is none. */
+/** Returns the user's part of a file from `renderMyCnf`, or undefined if it has none. */
 export const usersPart = (rendered: string): string | undefined =>
   rendered.split(USERS)[1]?.split("\n\n# --- ")[0];
 
-/**
- * CLONE needs 131 KiB: with MySQL's least, 128 KiB, no member can be copied (error 1436, measured, 9.7.4).
- */
+/** CLONE needs 131 KiB, and fails with MySQL's minimum of 128 KiB (error 1436, measured on 9.7.4). */
 const STACK = 196_608;
 
 export const stackOption = (asked: string | undefined): Readonly<Record<string, string>> =>
@@ -178,7 +181,7 @@ export const stackOption = (asked: string | undefined): Readonly<Record<string, 
     ? { thread_stack: String(STACK) }
     : {};
 
-/** The whole file. `userConfig` is my.cnf text, with or without section headers. */
+/** `userConfig` is my.cnf text, with or without section headers. */
 export function renderConfig(userConfig: string, input: ConfigInput): string {
   const user = filterUserConfig(userConfig, input).text;
   return [
@@ -206,15 +209,17 @@ export function renderConfig(userConfig: string, input: ConfigInput): string {
 }
 
 /**
- * mysqld ends when it does not find `default_time_zone` in its tables, which are empty in new data and in
- * data of 23bafbb. So the agent sets it once mysqld runs (timeZones.ts).
+ * mysqld exits if `default_time_zone` is not in its time zone tables, which are empty in a new data directory
+ * and in one created by 0.1.0. The agent therefore sets the option once mysqld is running (timeZones.ts).
  */
 export const NO_TIME_ZONE = "--default-time-zone=SYSTEM";
 
-/** In place of the kernel's own asynchronous reading and writing. */
+/** Makes InnoDB simulate asynchronous I/O instead of using the kernel's. */
 export const WITHOUT_AIO = "--innodb-use-native-aio=OFF";
 
-/** Arguments of the run that makes a data directory: options that protect a server would only stop it. */
+/**
+ * The arguments turn off the options that protect a running server, because they would stop initialisation.
+ */
 export function initialiseArguments(configFile: string, datadir: string, initFile: string): string[] {
   return [
     `--defaults-file=${configFile}`,
@@ -226,7 +231,8 @@ export function initialiseArguments(configFile: string, datadir: string, initFil
     "--read-only=OFF",
     "--offline-mode=OFF",
     "--disabled-storage-engines=",
-    // With 2, an end like a crash, no mysqld starts on the new data (measured, 9.7.4).
+    // The value 2 shuts down as in a crash, after which mysqld cannot start on the new data (measured on
+    // 9.7.4).
     "--innodb-fast-shutdown=1",
     NO_TIME_ZONE,
     WITHOUT_AIO,

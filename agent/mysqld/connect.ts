@@ -1,36 +1,36 @@
 /**
- * The only way in which agents connect to a mysqld, their own or another member's.
+ * Every connection from an agent to a mysqld, local or remote, is opened here.
  *
- * A new session starts with what the user set for clients, in my.cnf or online. With `autocommit` off a
- * barrier would see an open transaction, and no member could lead; with `sql_safe_updates` or `max_join_size`
- * mysqld refuses statements of ours. So each session first sets all that the agents rely on.
+ * A new session inherits the defaults that the user set for clients. With `autocommit` off, the barrier would
+ * see an open transaction and no member could become primary. With `sql_safe_updates` or `max_join_size`,
+ * mysqld would reject the agent's statements. So each session first sets every variable that agents rely on.
  */
 import { createConnection, type Connection, type ConnectionOptions } from "mysql2/promise";
 import { withTimeout } from "../timeout";
 
-/** For the connection, and again for its first answer. */
+/** Applies once to connecting and once to the first statement. */
 export const CONNECT_MS = 5_000;
-/** The most that MySQL takes for a wait. */
+/** The longest timeout that MySQL accepts. */
 const YEAR_S = 31_536_000;
 
-/** Mostly MySQL's defaults. Only what an account without any privilege for variables may set. */
+/** Most of these are MySQL's defaults. None requires a privilege to set. */
 const SESSION_OPTIONS: Readonly<Record<string, string | number>> = {
-  // What `escape` relies on: with NO_BACKSLASH_ESCAPES a value could end its own string.
+  // `escape` relies on this: with NO_BACKSLASH_ESCAPES, a value could terminate its own string.
   sql_mode: "''",
   autocommit: 1,
   completion_type: "'NO_CHAIN'",
   transaction_isolation: "'REPEATABLE-READ'",
   transaction_read_only: 0,
-  // Times are compared with what an agent in another zone noted.
+  // Timestamps are compared with those recorded by agents in other time zones.
   time_zone: "'+00:00'",
-  // Agents read errors and states, and show them to people.
+  // Agents parse errors and thread states, and show them to users.
   lc_messages: "'en_US'",
   terminology_use_previous: "'NONE'",
   sql_safe_updates: 0,
   sql_big_selects: 1,
   sql_select_limit: "18446744073709551615",
   group_concat_max_len: 1_048_576,
-  // Statements that need a limit have their own, which also ends them.
+  // Statements that need a timeout have their own, which also kills them.
   max_execution_time: 0,
   lock_wait_timeout: YEAR_S,
   innodb_lock_wait_timeout: 50,
@@ -40,23 +40,23 @@ const SESSION_OPTIONS: Readonly<Record<string, string | number>> = {
   net_write_timeout: 60,
 };
 
-/** One statement: it adds a round trip to each login. */
+/** This is a single statement because each one adds a round trip to every login. */
 export const SET_SESSION_OPTIONS = `SET SESSION ${Object.entries(SESSION_OPTIONS)
   .map(([name, value]) => `${name}=${value}`)
   .join(", ")}`;
 
 /**
- * A connection whose session does not depend on the user's options. `letIn`: mysqld has accepted it, under
- * this id.
- * @throws the server's error; Error when it does not answer in time
+ * Opens a connection whose session does not depend on the user's options. `onAccepted` receives the
+ * connection id as soon as the login succeeds.
+ * @throws the server's error; Error on a timeout
  */
 export async function connect(
   options: ConnectionOptions,
   letIn: (id: number) => void = () => undefined,
 ): Promise<Connection> {
-  // `trace`: the library would take a stack trace for each statement, in case it fails.
+  // With `trace`, the library would capture a stack trace for every statement.
   const connection = await createConnection({ ...options, connectTimeout: CONNECT_MS, trace: false });
-  connection.on("error", () => undefined); // What breaks it also refuses the question below.
+  connection.on("error", () => undefined); // A connection error also rejects the query below.
   letIn(connection.threadId);
   const late = (): Error => new Error("mysqld let this agent in and does not answer");
   try {

@@ -1,11 +1,11 @@
-/** Whether clients are refused because all connections are in use. Pure. */
+/** Detects that clients are being rejected because a connection limit has been reached. */
 import { escape } from "mysql2";
 import { NOT_CLIENTS } from "./processlist";
 import type { Row } from "./session";
 
 /**
- * Accounts that use all connections they may have (ownConnections.ts), and mysqld itself where several
- * accounts together use all.
+ * Selects each account that has reached max_user_connections (ownConnections.ts), and a row with an empty
+ * name if the server has reached max_connections.
  */
 export const readConnectionsUsedUp = (
   own: readonly string[],
@@ -15,7 +15,7 @@ export const readConnectionsUsedUp = (
   UNION ALL SELECT '' who, variable_value used FROM performance_schema.global_status
   WHERE variable_name = 'Threads_connected' AND variable_value >= @@global.max_connections`;
 
-/** In words for people; undefined = there is room. */
+/** Returns undefined if connections are still available. */
 export function connectionsUsedUp(rows: readonly Row[]): string | undefined {
   if (rows.length === 0) return undefined;
   const each = rows.map(({ who, used }) => `all ${String(used)}${who === "" ? "" : ` of ${String(who)}`}`);
