@@ -60,7 +60,13 @@ export async function tell(
     );
   }
   if (leftOut > 0)
-    print(note(kind, about, `${leftOut} more entries were not printed: the limit is ${most} a second`));
+    print(
+      note(
+        kind,
+        about,
+        `omitted ${formatCount(leftOut, "log entry", "log entries")}: the limit is ${most} per second`,
+      ),
+    );
 }
 
 /** Builds a line that is about the log itself, not about a statement. */

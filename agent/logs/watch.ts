@@ -84,7 +84,7 @@ export class LogWatch {
   private complain(problem: string): void {
     if (this.files === undefined || problem === this.problem) return;
     this.problem = problem;
-    this.parts.log.warn({ error: problem }, "MySQL's slow and general log cannot be read now");
+    this.parts.log.warn({ error: problem }, "failed to read the MySQL slow log or general log");
   }
 
   private async ask(): Promise<void> {
@@ -111,9 +111,15 @@ export class LogWatch {
     if (size < this.limits.fileBytes) return;
     const missed = (await this.printed.get(kind)?.followed.missedByCut()) ?? 0;
     await begin(kind, path, mysqld);
-    log.info({ path, size }, "a log of MySQL was cut");
+    log.info({ path, size }, "rotated a MySQL log file");
     if (missed > 0)
-      print(note(kind, about, `${missed} bytes were not read: more is written than can be printed`));
+      print(
+        note(
+          kind,
+          about,
+          `skipped ${formatCount(missed, "byte")} of the log: MySQL writes it faster than the agent can print it`,
+        ),
+      );
   }
 
   private async print(kind: Kind, path: string, wanted: PrintedLogs): Promise<void> {

@@ -20,7 +20,7 @@ const DICTIONARY = "mysql.ibd";
 /** The member's saved state says that it has data, but the data is missing. mysqld was not started. */
 export class DataLost extends Error {
   constructor(datadir: string) {
-    super(`${datadir} is gone or empty, and this member has had data there`);
+    super(`the data directory ${datadir} is missing or empty, but this member previously had data in it`);
   }
 }
 
@@ -47,9 +47,12 @@ export async function boot(server: Server): Promise<void> {
   server.refusedOptions = {};
   await bootWith(server, wanted).catch(async (error: unknown) => {
     if (!(error instanceof EndedEarly) || proven === undefined || proven === wanted) throw error;
-    server.options.log("mysqld does not start with the options of the spec: it gets those before", {
-      error: error.message,
-    });
+    server.options.log(
+      "mysqld failed to start with the options in spec.config; retrying with the last working options",
+      {
+        error: error.message,
+      },
+    );
     await bootWith(server, proven);
     const names = changedOptions(proven, wanted);
     server.refusedOptions = Object.fromEntries(names.map((name) => [name, error.message]));
@@ -82,7 +85,9 @@ async function bootWith(server: Server, userConfig: string): Promise<void> {
 export async function openFenceSessions(server: Server): Promise<void> {
   const { readOnlyMs } = server.limits;
   const opening = server.openSessions(["control", "fence"]);
-  await withTimeout(opening, readOnlyMs, () => new Error("late")).catch(() => undefined);
+  await withTimeout(opening, readOnlyMs, () => new Error("timed out opening the fencing sessions")).catch(
+    () => undefined,
+  );
   server.keepSessions("replica");
 }
 
@@ -99,9 +104,12 @@ export async function bootForClone(server: Server): Promise<boolean> {
     // mysqld can read these data, so they are kept until a donor has answered.
     if (error instanceof StartupStepFailed || (await server.state()).pid !== undefined) throw error;
     if (error instanceof KeyringClosed) throw error; // The data is intact; only the user's key is missing.
-    server.options.log("mysqld does not start on data that are given up: it begins anew", {
-      error: errorText(error),
-    });
+    server.options.log(
+      "mysqld failed to start on the data that a clone will replace; starting on an empty data directory",
+      {
+        error: errorText(error),
+      },
+    );
     await rm(aside, { recursive: true, force: true });
     await rename(datadir, aside);
     try {
@@ -149,7 +157,7 @@ async function initialise(server: Server): Promise<void> {
   try {
     await server.launch("initialise", initialiseArguments(server.configFile, temporary, initFile));
     const { code } = await next.exit;
-    if (code !== 0) throw await whyEnded(server, "mysqld could not make its data directory");
+    if (code !== 0) throw await whyEnded(server, "mysqld failed to initialise its data directory");
   } finally {
     next.forget();
     await unlink(initFile);

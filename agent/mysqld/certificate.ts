@@ -34,7 +34,7 @@ export function keepCertificates(server: Server, answers: () => boolean): void {
   const { serverTls, agentTls } = server.options.paths;
   if (serverTls !== undefined)
     keep(server, answers, {
-      what: "certificate",
+      what: "server certificate",
       name: "mysqld",
       directory: serverTls,
       reload: "ALTER INSTANCE RELOAD TLS",
@@ -42,7 +42,7 @@ export function keepCertificates(server: Server, answers: () => boolean): void {
     });
   if (agentTls !== undefined)
     keep(server, answers, {
-      what: "certificate for members",
+      what: "replication certificate",
       name: "entrance",
       directory: agentTls,
       reload: "ALTER INSTANCE RELOAD TLS FOR CHANNEL mysql_admin",
@@ -64,10 +64,10 @@ function keep(server: Server, answers: () => boolean, { what, name, directory, r
       server.certificates = { ...server.certificates, [name]: inForceDigest(cert, ca) };
       const until = new X509Certificate(cert).validTo;
       if (name === "mysqld") server.certificateEndsAt = Date.parse(until);
-      log(`${what} loaded`, { until });
+      log(`loaded the ${what}`, { until });
     },
     onError: (error: unknown) =>
-      log(`${what} not loaded: mysqld keeps the one it has`, { error: errorText(error) }),
+      log(`failed to load the ${what}; mysqld keeps using the previous one`, { error: errorText(error) }),
   };
   syncSecret(mounted, server.limits.filesMs);
 }
@@ -75,7 +75,7 @@ function keep(server: Server, answers: () => boolean, { what, name, directory, r
 /** @throws the server's error */
 async function run(server: Server, reload: string): Promise<void> {
   const session = server.session("tls");
-  const late = (): Error => new Error(`no answer within ${LIMIT_MS} ms`);
+  const late = (): Error => new Error(`mysqld did not respond within ${LIMIT_MS} ms`);
   try {
     await withTimeout(session.query(reload), LIMIT_MS, late);
   } catch (error) {

@@ -58,7 +58,7 @@ export async function connect(
   const connection = await createConnection({ ...options, connectTimeout: CONNECT_MS, trace: false });
   connection.on("error", () => undefined); // A connection error also rejects the query below.
   letIn(connection.threadId);
-  const late = (): Error => new Error("mysqld let this agent in and does not answer");
+  const late = (): Error => new Error("mysqld accepted the agent's login but is not responding");
   try {
     await withTimeout(connection.query(SET_SESSION_OPTIONS), CONNECT_MS, late);
   } catch (error) {

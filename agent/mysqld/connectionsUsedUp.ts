@@ -18,6 +18,8 @@ export const readConnectionsUsedUp = (
 /** Returns undefined if connections are still available. */
 export function connectionsUsedUp(rows: readonly Row[]): string | undefined {
   if (rows.length === 0) return undefined;
-  const each = rows.map(({ who, used }) => `all ${String(used)}${who === "" ? "" : ` of ${String(who)}`}`);
-  return `connections are used up (${each.join(", ")}): new ones are refused`;
+  const each = rows.map(
+    ({ who, used }) => `${String(used)} in use${who === "" ? " in total" : ` by user ${String(who)}`}`,
+  );
+  return `the connection limit has been reached (${each.join(", ")}), so new connections are rejected`;
 }
