@@ -1,5 +1,6 @@
 /**
- * Everything that the port needs to know. Nothing is read from the environment: tests run several at once.
+ * The configuration and dependencies for managing one mysqld. Nothing is read from the environment, because
+ * tests run several instances in one process.
  */
 import { GLANCE_MS } from "../glance";
 import type { GtidText } from "../../api/mysql/gtid";
@@ -11,8 +12,8 @@ export interface Account {
   readonly username: string;
   readonly password: string;
   /**
-   * For the agents' own accounts: the previous password, where this agent saw it change. mysqld may not have
-   * the new one yet.
+   * The previous password of an agent account, if this agent saw it change. mysqld may not have the new one
+   * yet.
    */
   readonly previousPassword?: string;
 }
@@ -20,9 +21,9 @@ export interface Account {
 export interface Secrets {
   /** The agent's own account, `@localhost`. */
   readonly system: Account;
-  /** For replication and clones between members; by default `porpoise_repl` with the agent's password. */
+  /** The account for replication and clones. Defaults to `porpoise_repl` with the agent's password. */
   readonly replication?: Account;
-  /** Administrator without the privileges that would pass the fence (protocol.md, Acknowledgements). */
+  /** The administrator. It has no privileges that would bypass the fence (protocol.md, Acknowledgements). */
   readonly root?: Account;
   readonly app?: Account & { readonly database: string };
 }
@@ -31,7 +32,7 @@ export interface Secrets {
 export interface HostStore {
   readonly host: HostRecord;
   readonly durable: { readonly clusterId: string };
-  /** Whether an empty data directory is a loss. */
+  /** Whether an empty data directory means that data was lost. */
   readonly mustHaveData: boolean;
   /** The data directory comes from a backup, and the member has not joined a cluster yet. */
   readonly restored: boolean;
@@ -40,14 +41,16 @@ export interface HostStore {
 
 export interface MysqlPaths {
   readonly datadir: string;
-  /** Generated my.cnf, pid file. Emptied with the pod. */
+  /** The directory for the generated my.cnf and the pid file. It is deleted with the pod. */
   readonly run: string;
   readonly socket: string;
   readonly supervisorSocket: string;
   readonly discarded: string;
-  /** my.cnf text of the user; may be missing. */
+  /** The file with the user's my.cnf text. It may be missing. */
   readonly userConfig: string;
-  /** Directories with tls.crt, tls.key, ca.crt; undefined = no TLS at all (tests of one server only). */
+  /**
+   * Directories with tls.crt, tls.key and ca.crt. Undefined disables TLS, which only single-server tests do.
+   */
   readonly serverTls?: string;
   readonly agentTls?: string;
 }
@@ -60,7 +63,7 @@ interface Host {
 export interface MysqlOptions {
   readonly memberId: MemberId;
   readonly paths: MysqlPaths;
-  /** Program and leading arguments of mysqld. */
+  /** The mysqld executable and its leading arguments. */
   readonly command: readonly string[];
   readonly serverId: number;
   readonly port: number;
@@ -68,80 +71,94 @@ export interface MysqlOptions {
   readonly bindAddress: string;
   /** Name by which the other members reach this one. */
   readonly reportHost: string;
-  /** Address for the replicas' slice, handed on in `observed`. */
+  /** The address for the replicas' EndpointSlice, reported in `observed` events. */
   readonly address: string;
   /** The kernel's boot id. */
   readonly bootId: string;
-  /** process: replicas flush lazily; disk: an acknowledgement is on disk (protocol.md, Power loss). */
+  /**
+   * With `process`, replicas flush lazily. With `disk`, they flush before acknowledging (protocol.md, Power
+   * loss).
+   */
   readonly durability: "process" | "disk";
-  /** More of our own options, after ours. */
+  /** Additional reserved MySQL options, written after the standard ones. */
   readonly config?: Readonly<Record<string, string>>;
-  /** The user's my.cnf is a local file, not a ConfigMap, and may say where MySQL is installed. */
+  /** The user's my.cnf is a local file, not a ConfigMap, and may specify where MySQL is installed. */
   readonly isOutsidePod?: boolean;
-  /** More of mysqld's environment. */
+  /** Additional environment variables for mysqld. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Hosts root may come from. */
+  /** The hosts from which root may log in. */
   readonly rootHosts: readonly string[];
-  /** Where a member's mysqld listens, by its name. */
+  /** Returns the DNS name and port of a member's mysqld. */
   resolve(member: MemberId): Host;
-  /** The same by its address where that is known: no DNS is needed. */
+  /** Like `resolve`, but returns the IP address if it is known, to avoid depending on DNS. */
   locate(member: MemberId): Host;
-  /** The last address of this very member, not of another one of the same instance. */
+  /** Returns the last address of this exact member, ignoring other members of the same instance. */
   heardAt(member: MemberId): string | undefined;
-  /** Another member has used that address since: the pod that had it is gone. */
+  /** Whether another member has since used the address, which proves that the pod that had it is gone. */
   isTaken(member: MemberId, address: string): boolean;
   secrets(): Promise<Secrets>;
-  /** Absent = the data are not encrypted. */
+  /** Undefined if the data is not encrypted. */
   readonly encryption?: Encryption & { readonly binlog: boolean };
-  /** Whether all other members' agents read scrypt (accountDigests.ts); absent = there are no others. */
+  /**
+   * Whether all other agents read scrypt digests (accountDigests.ts). Undefined if there are no other
+   * members.
+   */
   othersReadScrypt?(): Promise<boolean>;
   /** Every UUID under which this cluster's members, past and present, have committed transactions. */
   readonly clusterUuids?: () => readonly string[];
-  /** Proxies hold their clients, as far as they can; resolves soon. @returns whether there is one */
+  /**
+   * Asks the proxies to pause their clients, on a best-effort basis. Resolves quickly, with whether a proxy
+   * exists.
+   */
   holdClients?(): Promise<boolean>;
   readonly host: HostStore;
   readonly limits?: Partial<Limits>;
   log(text: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
-/** In milliseconds, unless it says otherwise. */
+/** Timeouts, intervals and thresholds. */
 export interface Limits {
-  /** Of a fence, until it is confirmed; absent = what the lease leaves (verbs/fence.ts). */
+  /** The time allowed to confirm a fence. Defaults to what the lease leaves (actions/fence.ts). */
   readonly fenceMs?: number;
-  /** Of a fenced mysqld, to become super_read_only; else SIGKILL. */
+  /** The time that a fenced mysqld has to become super_read_only before it is killed. */
   readonly readOnlyMs: number;
-  /** A drain fails when its applier does nothing for so long. */
+  /** A drain fails if the applier makes no progress for this long. */
   readonly drainStallMs: number;
-  /** For the receiver to be connected. */
+  /** The time allowed for the receiver to connect. */
   readonly followMs: number;
-  /** Transactions a member without data replays; where its leader has more, a clone is faster. */
+  /** The maximum number of transactions that an empty member replays. Beyond that, a clone is faster. */
   readonly replayTransactions: number;
-  /** A clone that moves nothing for so long has failed (a waiting commit blocks the donor). */
+  /** A clone fails if it transfers nothing for this long. A waiting commit can block the donor. */
   readonly cloneStallMs: number;
   readonly observeMs: number;
   readonly monitorMs: number;
-  /** Commits that wait so long without progress get a nudge. */
+  /** Commits that wait this long without progress trigger a nudge (nudge.ts). */
   readonly nudgeMs: number;
-  /** How often an open leader writes a probe row. */
+  /** How often a writable primary writes a probe row. */
   readonly probeMs: number;
-  /** When commits or the probe wait so long, the leader is reported as `stalled` and hands over. */
+  /** If commits or the probe wait this long, the primary is reported as `stalled` and steps down. */
   readonly stalledMs: number;
-  /** The same, while the volume has no room. */
+  /** Replaces `stalledMs` while the volume is full. */
   readonly fullMs: number;
-  /** Transactions after which a replica begins a new binary log (rotation.ts). */
+  /** The number of transactions after which a replica rotates its binary log (rotation.ts). */
   readonly logTransactions: number;
-  /** How often files that the kubelet changes in place are looked at: certificates and passwords. */
+  /** How often the mounted certificates and passwords are checked for changes. */
   readonly filesMs: number;
   /** How often declared accounts and databases are compared with mysqld, and tablespaces are checked. */
   readonly declaredMs: number;
   /**
-   * How long the nodes' proxies may lead clients to a former primary, at most. It answers that it is offline,
-   * upon which clients connect again; as a replica it would let them in, and refuse what they write.
+   * The longest time for which the nodes' proxies may still route clients to a former primary. It stays
+   * offline for that long, so clients reconnect. As a replica it would accept them and then reject their
+   * writes.
    */
   readonly lateMs: number;
-  /** How long a former leader waits for its successor to get from the other site what it has itself. */
+  /**
+   * How long a former primary waits for the new one to catch up with it on the remote cluster's transactions.
+   */
   readonly otherSiteMs: number;
-  /** How long the kubelet may take for a changed Secret: one pod has it so much later than another. */
+  /**
+   * How long the kubelet may take to update a mounted Secret, and so how far one pod can lag behind another.
+   */
   readonly mountsMs: number;
 }
 
@@ -165,7 +182,6 @@ export const DEFAULT_LIMITS: Limits = {
   mountsMs: 150_000,
 };
 
-/** What a verb learned of the server's sets. */
 export interface Sets {
   readonly retrieved: GtidText;
   readonly executed: GtidText;

@@ -1,14 +1,14 @@
 /**
- * Which of the agent's sessions stay open while they are idle. Each is one of mysqld's connections, and
- * clients must get all that they were promised. Pure.
+ * Budgets the agent's own connections. Each idle session uses one of mysqld's connections, and clients must
+ * still get as many as the user configured.
  */
 
 const ALWAYS = ["control", "fence", "nudge0", "observe"] as const;
 
 export const KEPT_SESSIONS = {
   /**
-   * Voting, winning and following need these too: otherwise a login each, on a machine that has just lost a
-   * node and whose clients all reconnect.
+   * These include the sessions for voting, promotion and following. Otherwise each would need a login during
+   * a failover, just when all clients are reconnecting.
    */
   replica: [
     ...ALWAYS,
@@ -25,19 +25,18 @@ export const KEPT_SESSIONS = {
   primary: [...ALWAYS, "monitor", "probe", "scheduler"],
 } as const satisfies Record<string, readonly string[]>;
 
-/** Others log out after so long. */
+/** All other sessions are closed after this idle time. */
 export const IDLE_MS = 10_000;
 
-/** The agent's own, at most fourteen, one for each replica that follows, and those of a clone. */
+/** Covers up to 14 agent sessions, one connection per replica, and the connections of a clone. */
 const OWN_CONNECTIONS = 24;
-/** MySQL's greatest. */
+/** The largest value that MySQL accepts. */
 const CONNECTIONS_MAX = 100_000;
 
 /**
- * What mysqld gets when the user asks for so many connections: those, plus Porpoise's own. Only Porpoise's
- * accounts may use more than the user asked for, unless the user sets that limit: otherwise many clients
- * could keep out root, who could end them, and replicas, for whose acknowledgement commits wait. mysqld
- * refuses what is not a number.
+ * Adds Porpoise's reserve to the requested max_connections. Unless the user sets max_user_connections, other
+ * accounts are limited to the requested number. Otherwise clients could lock out root, who can kill them, and
+ * the replicas that acknowledge commits. A non-numeric value is left for mysqld to reject.
  */
 export function connectionOptions({
   max_connections: asked,

@@ -1,13 +1,13 @@
 /**
- * For people: `agent.js binlog FILE | mysqlbinlog -` in the pod of an encrypted member. `mysqlbinlog` has no
- * keyring, and what a member has discarded is in no server's list.
+ * Implements `agent.js binlog FILE | mysqlbinlog -`, which users run in the pod of an encrypted member.
+ * `mysqlbinlog` has no keyring, and it cannot fetch discarded binary logs through a server.
  */
 import { pipeline } from "node:stream/promises";
 import { KeyringKeeper } from "../../keyring/keeper";
 import { clearLog } from "../binlog/copyRanges";
 import { encryptionOf, type AgentEnv } from "../env";
 
-/** @throws Error that says what is missing */
+/** @throws Error if the member is not encrypted or a key is missing */
 export async function printLog(env: AgentEnv, file: string): Promise<void> {
   const encryption = encryptionOf(env, () => undefined);
   if (encryption === undefined)

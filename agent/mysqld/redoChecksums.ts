@@ -1,9 +1,10 @@
 /**
- * Keeps the checksums of the redo log on.
+ * Keeps redo log checksums enabled.
  *
- * After a crash, mysqld with checksums ends its recovery at the first block that was written without: commits
- * are lost, and whole tables (measured, 9.7.4). A mysqld without checksums reads both kinds. So one that may
- * have written blocks without them is started without them, and they are switched on while it runs.
+ * With checksums enabled, crash recovery stops at the first block that was written without one, which loses
+ * commits and entire tables (measured on 9.7.4). With checksums disabled, mysqld reads both kinds of block.
+ * So a mysqld that may have written such blocks starts with checksums disabled, and they are enabled at run
+ * time.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { saveLastGood, saveStarted, startedWith } from "./lastGoodOptions";
@@ -13,15 +14,15 @@ import { userOption } from "./userOption";
 
 const OPTION = "innodb_log_checksums";
 
-/** Without this one, which the user may have written: RedoChecksums sets it. */
+/** The user may have set the option, but only RedoChecksumEnforcer changes it. */
 export const withoutChecksums = (
   online: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(online).filter(([name]) => name !== OPTION));
 
 /**
- * Arguments for a start on data that a mysqld with this my.cnf of the user's has written; the present one may
- * say otherwise.
+ * Returns the arguments for starting on data that was written under `previousUserConfig`, which may differ
+ * from the current configuration.
  */
 export function readsBothKinds(before: string | undefined): readonly string[] {
   const value = userOption(before ?? "", OPTION);
@@ -32,20 +33,20 @@ const LSN =
   "SHOW GLOBAL STATUS WHERE variable_name IN ('Innodb_redo_log_checkpoint_lsn', 'Innodb_redo_log_current_lsn')";
 const POLL_MS = 200;
 const LIMIT_MS = 5_000;
-/** For the pages of a large buffer pool to be written. */
+/** Long enough to flush a large buffer pool. */
 const FLUSH_LIMIT_MS = 600_000;
 
 export class RedoChecksums {
-  /** Pages are being written until no recovery needs what is in the log without checksums. */
+  /** Pages are being flushed until recovery no longer needs the redo log blocks without checksums. */
   isFlushing = false;
 
-  /** @param flushed the pages are written, or the wait was given up */
+  /** @param onFlushed called when the flush has finished or timed out */
   constructor(
     private readonly server: Server,
     private readonly flushed: () => void,
   ) {}
 
-  /** Switches them on where they are off. Never rejects. @returns by option: what kept it from that */
+  /** Enables checksums if they are disabled. Never rejects: an error is returned under the option's name. */
   switchOn(): Promise<Readonly<Record<string, string>>> {
     return this.trySwitchOn().then(
       () => ({}),
@@ -67,14 +68,14 @@ export class RedoChecksums {
     });
   }
 
-  /** For the next start, should mysqld crash before the pages are written. */
+  /** Makes the next start disable checksums, in case mysqld crashes before the pages are flushed. */
   private async noteOff(): Promise<void> {
     const { options, configFile } = this.server;
     const started = (await startedWith(configFile)) ?? "";
     await saveLastGood(options.paths.datadir, `${started}\n${OPTION}=OFF\n`);
   }
 
-  /** Until a recovery would begin behind `end`. Never rejects. */
+  /** Waits until the checkpoint reaches `end`. Never rejects. */
   private async flush(end: bigint): Promise<void> {
     const { options, runningPid } = this.server;
     options.log("the redo log was written without checksums: writing its pages to the data files");
@@ -87,7 +88,7 @@ export class RedoChecksums {
     options.log("the pages of a redo log without checksums were not written in time");
   }
 
-  /** From here on a recovery needs the checksums again, and the next start is with them. */
+  /** From here on recovery relies on checksums again, so the next start enables them. */
   private async done(): Promise<void> {
     const { options, configFile } = this.server;
     options.log("no recovery needs the redo log that was written without checksums");

@@ -12,7 +12,7 @@ const former = [
   { user: "admin", host: "localhost" },
 ];
 
-test("accounts of the Secrets get their passwords and keep no other; what only the former cluster knew is locked", () => {
+test("resets restored accounts to the Secrets' passwords and locks those that only the source cluster had", () => {
   const statements = presentAccounts(secrets, ["localhost"], former);
   const text = statements.join(";\n").replace(/'\$A\$005\$(\\.|[^'])*'/g, "HASH");
   expect(text).not.toMatch(/new/);
@@ -26,7 +26,7 @@ test("accounts of the Secrets get their passwords and keep no other; what only t
   expect(statements.at(-1)).toBe("DELETE FROM porpoise.account");
 });
 
-test("an account with which root came from the network there is closed until the primary has given it this cluster's password", () => {
+test("locks the restored remote root account until the primary sets this cluster's password", () => {
   const remote = { user: "root", host: "%", remote: 1 };
   const own = { user: "root", host: "10.%", remote: 0 };
   const statements = presentAccounts(secrets, ["localhost"], [...former.slice(0, 2), remote, own]);
@@ -35,7 +35,7 @@ test("an account with which root came from the network there is closed until the
   ]);
 });
 
-test("a Secret that names an account of the agents gets nothing", () => {
+test("grants nothing to an application Secret that names an agent account", () => {
   const app = { username: "porpoise_repl", password: "x", database: "mysql" };
   const text = presentAccounts({ ...secrets, app }, ["localhost"], []).join(";");
   expect(text).not.toMatch(/GRANT ALL ON `mysql`|CREATE DATABASE/);

@@ -1,6 +1,6 @@
 /**
- * A backup has the accounts of its cluster, with the passwords of that cluster's Secrets. These must not open
- * the new cluster. Accounts that users have created stay as they are in the backup. Pure.
+ * Resets the managed accounts after a restore. A backup contains the passwords of the source cluster's
+ * Secrets, which must not give access to the new cluster. Accounts that users created are left unchanged.
  */
 import { escape } from "mysql2";
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
@@ -11,13 +11,13 @@ import { reservedNames, without } from "./secretNames";
 import type { Row } from "./session";
 import { appAccount, ownAccounts, replicationAccount, rootAccount, setPassword, usernamesOf } from "./sql";
 
-/** The agents' accounts and the administrator's, as the Secrets of that cluster named them. */
+/** Selects the agent and root accounts, under the names that the source cluster's Secrets gave them. */
 export const READ_FORMER = `SELECT user user, host host, ${IS_REMOTE_ROOT} remote FROM mysql.user WHERE ${IS_REMOTE_ROOT} OR user IN (SELECT SUBSTRING(name, LOCATE(':', name) + 1) FROM porpoise.account WHERE name LIKE 'root:%' OR name LIKE 'system:%')`;
 
 /**
- * Gives the accounts of the present Secrets their passwords, and removes any second password. Administrators
- * that only the former cluster had are locked, not dropped: views and procedures may have them as definer.
- * `former`: the answer to READ_FORMER.
+ * Sets the passwords from the current Secrets and discards secondary passwords. Administrators that only the
+ * source cluster had are locked, not dropped, because they may be the definer of views and procedures.
+ * `former` is the result of SOURCE_CLUSTER_ACCOUNTS_QUERY.
  */
 export function presentAccounts(
   secrets: Secrets,
@@ -29,8 +29,9 @@ export function presentAccounts(
 }
 
 /**
- * The part of `presentAccounts` that one member of a running cluster can do alone. It changes no replicated
- * row. Once a primary has provisioned the accounts, their passwords and remote root are already correct.
+ * The part of `buildResetRestoredAccountsSql` that one member of a running cluster can do alone. It changes
+ * no replicated row. Once a primary has provisioned the accounts, their passwords and remote root are already
+ * correct.
  */
 export function repairAccounts(
   secrets: Secrets,
@@ -53,7 +54,7 @@ const lockAccounts = (accounts: readonly Row[]): string[] =>
 
 function resetAccounts(secrets: Secrets, rootHosts: readonly string[], former: readonly Row[]): string[] {
   const { root, app } = without(secrets, reservedNames(secrets));
-  // Where root may log in from the network here, too, the primary opens its account again.
+  // If this cluster also allows remote root logins, the primary unlocks that account again.
   const gone = former.filter((account) => Number(account["remote"]) === 1 || !isInSecrets(account, secrets));
   const own = ownAccounts(secrets).accounts.map(
     ({ username, host }) => `${escape(username)}@${escape(host)} DISCARD OLD PASSWORD`,

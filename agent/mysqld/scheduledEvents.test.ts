@@ -1,4 +1,4 @@
-/** Which scheduled events a new primary enables: what the one before it noted decides. */
+/** A new primary enables scheduled events according to the states that its predecessor saved. */
 import { expect, test } from "vitest";
 import { eventChanges, ENABLING, wantsEvents, type EventNote, type Scheduled } from "./scheduledEvents";
 import { alterEvent, forgetEvent, noteEvent } from "./sql";
@@ -18,7 +18,7 @@ const note: EventNote = { schema: "app", name: "purge", enabled: true, altered: 
 interface Case {
   readonly name: string;
   readonly event?: Partial<Scheduled>;
-  /** `null` = it was never noted. */
+  /** `null` means that no state was saved. */
   readonly note?: Partial<EventNote> | null;
   readonly to?: "ENABLE" | "DISABLE";
   readonly unknown?: true;
@@ -46,14 +46,14 @@ test.each<Case>([
     note: { name: "中" },
     unknown: true,
   },
-])("an event on a new primary: $name", (row) => {
+])("a scheduled event on a new primary $name", (row) => {
   const found = { ...event, ...row.event };
   const care = eventChanges([found], row.note === null ? [] : [{ ...note, ...row.note }]);
   expect(care.alter).toEqual(row.to === undefined ? [] : [{ event: found, to: row.to }]);
   expect(care.unknown).toEqual(row.unknown ? [found] : []);
 });
 
-test("what changes is noted, once: the next primary goes by it", () => {
+test("saves each change of a scheduled event's state exactly once", () => {
   const running = { ...event, status: "ENABLED" };
   const first = eventChanges(
     [running, { ...running, name: "off", status: "DISABLED" }],
@@ -62,11 +62,11 @@ test("what changes is noted, once: the next primary goes by it", () => {
   expect(first.note).toEqual([note, { ...note, name: "off", enabled: false }]);
   expect(first.forget).toEqual([{ ...note, name: "gone" }]);
   expect(eventChanges([running], [note])).toEqual({ note: [], forget: [], alter: [], unknown: [] });
-  // Before it is enabled, which alters it.
+  // The state is saved first, because enabling the event alters it.
   expect(eventChanges([event], [note]).note).toEqual([{ ...note, altered: ENABLING }]);
 });
 
-test("an event keeps its definer and character set; no name ends its quotes", () => {
+test("event statements keep the definer and character set, and escape names", () => {
   const odd = { ...event, schema: "a`b", name: "it's", definer: "o'x@y@%" };
   expect(alterEvent(odd, "ENABLE")).toEqual([
     "SET character_set_client='utf8mb4', collation_connection='utf8mb4_0900_ai_ci'",
@@ -84,6 +84,6 @@ test.each([
   { online: undefined, file: "[mysqld]\nloose-event-scheduler = OFF\n", wanted: false },
   { online: "ON", file: "event_scheduler=OFF", wanted: true },
   { online: "DISABLED", file: "", wanted: false },
-])("the user's event_scheduler: $online online, $file in my.cnf", ({ online, file, wanted }) => {
+])("event_scheduler is $wanted with $online at run time and $file in my.cnf", ({ online, file, wanted }) => {
   expect(wantsEvents(online, file)).toBe(wanted);
 });

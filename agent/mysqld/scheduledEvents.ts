@@ -1,9 +1,8 @@
 /**
- * Which scheduled events (CREATE EVENT) run on a new primary. Pure.
+ * Decides which scheduled events (CREATE EVENT) a new primary enables.
  *
- * A replica stores every event of its primary as REPLICA_SIDE_DISABLED, even one that the user has disabled,
- * so a new primary cannot tell them apart. So the primary keeps notes in a replicated table, and a new one
- * goes by them.
+ * A replica stores every event as REPLICA_SIDE_DISABLED, including those that the user disabled, so a new
+ * primary cannot tell them apart. The primary therefore saves each event's state in a replicated table.
  */
 import type { Row } from "./session";
 import { userOption } from "./userOption";
@@ -15,48 +14,49 @@ interface EventName {
 
 /** An event as in information_schema. */
 export interface Scheduled extends EventName {
-  /** `user@host`; a user's name may have an @, too. */
+  /** `user@host`. The user name may itself contain an @. */
   readonly definer: string;
   readonly status: string;
   /** When it was last created or altered: Unix seconds, the same on every member. */
   readonly altered: number;
   /**
-   * A one-time event whose time is over, and that is preserved: only the server that ran it knows whether it
-   * ran.
+   * This is a preserved one-time event whose time has passed. Only the server that was primary then knows
+   * whether it ran.
    */
   readonly mayHaveRun: boolean;
   /**
-   * Of the session that wrote it: its text is stored in that character set, and an alteration takes on the
-   * session's own.
+   * The character set of the session that created the event. The body is stored in it, and ALTER EVENT
+   * replaces it with that of the current session.
    */
   readonly charset: string;
   readonly collation: string;
 }
 
-/** What a primary noted of an event. */
+/** The state of an event as a primary saved it. */
 export interface EventNote extends EventName {
   readonly enabled: boolean;
   /**
-   * The alteration that this was true after; ENABLING = an agent is enabling it, which is an alteration, too.
+   * The event's alteration time when the state was saved. It is EVENT_BEING_ENABLED while an agent enables
+   * the event, because enabling changes that time.
    */
   readonly altered: number;
 }
 
 export const ENABLING = 0;
 
-/** What has to be done, in this order. */
+/** The states to save (`note`), the states to delete (`forget`) and the events to alter, in that order. */
 export interface EventChanges {
   readonly note: readonly EventNote[];
   readonly forget: readonly EventNote[];
   readonly alter: readonly { readonly event: Scheduled; readonly to: "ENABLE" | "DISABLE" }[];
   /**
-   * They stay off, although no note says that they should: for example altered just before the failover. A
-   * person may know.
+   * Events that stay disabled because their state is unknown, for example after an alteration just before the
+   * failover. An administrator has to decide.
    */
   readonly unknown: readonly Scheduled[];
 }
 
-/** Compares the events of a primary with what was noted, by this one or the one before. */
+/** Compares a primary's events with the states that it or its predecessor saved. */
 export function eventChanges(events: readonly Scheduled[], notes: readonly EventNote[]): EventChanges {
   const noted = new Map(notes.map((note) => [keyOf(note), note]));
   const there = new Set(events.map(keyOf));
@@ -77,7 +77,7 @@ export function eventChanges(events: readonly Scheduled[], notes: readonly Event
 
 const keyOf = ({ schema, name }: EventName): string => JSON.stringify([schema, name]);
 
-/** SLAVESIDE_DISABLED until 8.3. */
+/** The status is called SLAVESIDE_DISABLED up to MySQL 8.3. */
 const isOffAsReplica = ({ status }: Scheduled): boolean => status.endsWith("SIDE_DISABLED");
 
 function change(event: Scheduled, note: EventNote | undefined): "ENABLE" | "DISABLE" | undefined {
@@ -85,14 +85,14 @@ function change(event: Scheduled, note: EventNote | undefined): "ENABLE" | "DISA
   const isCurrent = note.altered === event.altered || note.altered === ENABLING;
   if (!isSafeToName(event)) return undefined;
   if (isOffAsReplica(event)) return isCurrent && note.enabled && !event.mayHaveRun ? "ENABLE" : undefined;
-  // A clone of the primary's data has it enabled; it has run there since.
+  // The event was enabled when this member was cloned, but has since run on the primary.
   const hasRun = event.status === "ENABLED" && event.mayHaveRun && isNotedOff(event, note);
   return hasRun ? "DISABLE" : undefined;
 }
 
 /**
- * Its statement is written in the event's own character set. In one like gbk the bytes of a name could absorb
- * the following quote, and the rest of the name would run with the agent's rights.
+ * ALTER EVENT is sent in the event's own character set. In one such as gbk, the bytes of a name could absorb
+ * the closing quote, and the rest of the name would run as SQL with the agent's privileges.
  */
 const isSafeToName = ({ charset, schema, name, definer }: Scheduled): boolean =>
   charset.startsWith("utf8") || /^[ -~]*$/.test(schema + name + definer);
@@ -100,7 +100,7 @@ const isSafeToName = ({ charset, schema, name, definer }: Scheduled): boolean =>
 const isNotedOff = ({ altered }: Scheduled, note: EventNote | undefined): boolean =>
   note !== undefined && !note.enabled && note.altered === altered;
 
-/** What the next primary must know if this one ends now. */
+/** Returns the state that the next primary needs if this one fails now. */
 function noteOf(
   { schema, name, status, altered }: Scheduled,
   to: "ENABLE" | "DISABLE" | undefined,
@@ -112,7 +112,6 @@ function noteOf(
 const isSame = (a: EventNote | undefined, b: EventNote): boolean =>
   a?.enabled === b.enabled && a.altered === b.altered;
 
-/** Reads a row of EVENTS. */
 export function scheduled(row: Row): Scheduled {
   const text = (name: string): string => String(row[name]);
   const [altered, mayHaveRun] = [Number(row["altered"]), Number(row["mayHaveRun"]) === 1];
@@ -122,16 +121,12 @@ export function scheduled(row: Row): Scheduled {
   };
 }
 
-/** Reads a row of EVENT_NOTES. */
 export function noted(row: Row): EventNote {
   const of = { schema: String(row["schema"]), name: String(row["name"]) };
   return { ...of, enabled: Number(row["enabled"]) === 1, altered: Number(row["altered"]) };
 }
 
-/**
- * Whether the user wants events to run at all: what was set online last, else what my.cnf says, else MySQL's
- * default.
- */
+/** The value last set at run time takes precedence, then my.cnf, then MySQL's default. */
 export function wantsEvents(online: string | undefined, userConfig: string): boolean {
   const asked = online ?? userOption(userConfig, "event_scheduler") ?? "ON";
   return !/^(off|0|disabled|false)$/i.test(asked.trim());

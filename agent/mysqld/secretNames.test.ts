@@ -26,11 +26,11 @@ test.each([
     secrets({ username: "mysql.session", database: "sys" }),
     ["app username mysql.session", "app database sys"],
   ],
-])("%s", (_, given, wanted) => {
+])("validation of names in Secrets %s", (_, given, wanted) => {
   expect(reservedNames(given).map(({ secret, key, name }) => `${secret} ${key} ${name}`)).toEqual(wanted);
 });
 
-test("a cluster goes on with a name that is only set aside, and with no other", () => {
+test("a cluster keeps a reserved name only if the name is harmless and already exists", () => {
   const stays = (app: object): boolean[] =>
     reservedNames(secrets(app)).map((one) => mayStay(one, secrets(app), [{ 1: 1 }]));
   expect(stays({ username: "root", database: "porpoise_shop" })).toEqual([true, true]);
@@ -44,7 +44,7 @@ test("a cluster goes on with a name that is only set aside, and with no other", 
   ]);
 });
 
-test("the other Secret is as good as before", () => {
+test("a reserved name in one Secret does not affect the other Secrets", () => {
   const given = secrets({ database: "mysql" });
   expect(without(given, reservedNames(given))).toEqual({ ...given, app: undefined });
   expect(without(given, [])).toEqual(given);

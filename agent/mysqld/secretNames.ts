@@ -1,7 +1,7 @@
 /**
- * Names in the Secrets `<c>-root` and `<c>-app` that are refused. A tool that may write such a Secret, for
- * example to rotate passwords, must not gain access to the data through it: `database: mysql` would give the
- * application all rights, `username: porpoise_repl` the replicas' account. Pure.
+ * Rejects reserved names in the Secrets `<c>-root` and `<c>-app`. A tool that can write these Secrets, for
+ * example to rotate passwords, must not gain access to the data: `database: mysql` would give the application
+ * all privileges, and `username: porpoise_repl` would give it the replication account.
  */
 import { escape } from "mysql2";
 import { isHarmless, isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedNames";
@@ -15,7 +15,7 @@ export interface ReservedName {
   readonly name: string;
 }
 
-/** All of them; `<c>-root` is where root's name belongs. */
+/** The name `root` is allowed in `<c>-root` only. */
 export function reservedNames(secrets: Secrets): ReservedName[] {
   const { root, app } = secrets;
   const own = usernamesOf(secrets);
@@ -30,17 +30,16 @@ export function reservedNames(secrets: Secrets): ReservedName[] {
   return found;
 }
 
-/** Asks whether 23bafbb has made it, as `readDigests` and MySQL know it. */
+/** Checks whether 0.1.0 already created the database, or the account according to its digest. */
 export const readIsThere = ({ secret, key, name }: ReservedName): string =>
   key === "database"
     ? `SELECT 1 FROM information_schema.schemata WHERE schema_name = ${escape(name)}`
     : `SELECT 1 FROM porpoise.account WHERE name = ${escape(`${secret}:${name}`)}`;
 
-/** Whether a cluster that has it may keep it. */
+/** A cluster that already uses a reserved name may keep it if the name is harmless. */
 export const mayStay = ({ name }: ReservedName, secrets: Secrets, isThere: readonly Row[]): boolean =>
   isThere.length > 0 && isHarmless(name) && !usernamesOf(secrets).includes(name);
 
-/** Without the Secrets that have one of these names. */
 export function without(secrets: Secrets, refused: readonly ReservedName[]): Secrets {
   const isRefused = (which: ReservedName["secret"]): boolean =>
     refused.some(({ secret }) => secret === which);

@@ -4,7 +4,7 @@ import { syncSecret } from "./secretSync";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** What is wanted, and what was brought; `refuses` = mysqld takes none. */
+/** Syncs `wanted` and records each attempt in `brought`. While `refuses` is set, every attempt fails. */
 function errand(first: string | undefined) {
   const state = { wanted: first, refuses: false, brought: [] as (string | undefined)[], errors: 0 };
   const look = syncSecret(
@@ -21,7 +21,7 @@ function errand(first: string | undefined) {
   return { state, look };
 }
 
-test("what is wanted is brought once, another one again, and nothing while there is nobody to bring it to", async () => {
+test("applies each change of a Secret once, and nothing while no content is desired", async () => {
   const { state } = errand(undefined);
   await vi.advanceTimersByTimeAsync(20_000);
   expect(state.brought).toEqual([]);
@@ -32,7 +32,7 @@ test("what is wanted is brought once, another one again, and nothing while there
   expect(state.brought).toEqual(["a", "b", "b"]);
 });
 
-test("what is refused is tried again, ever more rarely, and no more when it is no longer wanted", async () => {
+test("retries rejected content with backoff until it is no longer desired", async () => {
   const { state, look } = errand("bad");
   state.refuses = true;
   await look();
@@ -46,7 +46,7 @@ test("what is refused is tried again, ever more rarely, and no more when it is n
   expect(state.brought.length).toBe(tries);
 });
 
-test("files that are read amid their change are left for the next look", async () => {
+test("defers to the next poll if the files change while they are being read", async () => {
   const reads = ["old key, new certificate", "new", "new", "new"];
   const apply = vi.fn(() => Promise.resolve());
   const wanted = (): Promise<string> => Promise.resolve(reads.shift() ?? "new");

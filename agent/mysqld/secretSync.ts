@@ -1,28 +1,28 @@
 /**
- * Files of a mounted Secret whose content must be in mysqld: its certificate, people's accounts. The kubelet
- * changes such files in place. A look every few seconds notices that, without inotify, which misses the
- * symbolic link's swap on some file systems; it also notices what changed while the agent or mysqld was away.
+ * Keeps mysqld in sync with a mounted Secret, such as a certificate or an account's password. The kubelet
+ * updates these files in place. They are polled because inotify misses the symlink swap on some file systems,
+ * and because polling also finds changes made while the agent or mysqld was down.
  */
 import { createReconciler } from "../reconciler";
 
-/** The longest pause between two tries of what mysqld refuses; a person has to fix it meanwhile. */
+/** The longest delay between retries of content that mysqld rejects, which an administrator has to fix. */
 const RETRY_MAX_MS = 60_000;
 
 export interface SyncedSecret {
-  /** A digest of what should be in mysqld now; undefined = nothing. */
+  /** Returns a digest of the content that mysqld should have, or undefined if there is nothing to apply. */
   wanted(): Promise<string | undefined>;
-  /** Brings it into mysqld. @throws why it could not: it is tried again, with growing pauses */
+  /** Applies the content to mysqld. If it throws, it is retried with backoff. */
   apply(): Promise<void>;
   onError(error: unknown): void;
 }
 
 /**
- * Applies the content whenever it differs from what was applied last. Returns a function that looks at once,
- * and never rejects.
+ * Applies the content whenever it differs from what was last applied. Returns a function that polls
+ * immediately and never rejects.
  */
 export function syncSecret({ wanted, apply, onError }: SyncedSecret, everyMs: number): () => Promise<void> {
   const reconciler = createReconciler<string | undefined>({
-    // mysqld, or the leadership, may have ended since.
+    // mysqld may have exited, or this member may no longer be the primary.
     apply: async () => ((await wanted()) === undefined ? undefined : apply()),
     same: (a, b) => a === b,
     everyMs: 0,
@@ -33,7 +33,7 @@ export function syncSecret({ wanted, apply, onError }: SyncedSecret, everyMs: nu
   const look = async (): Promise<void> => {
     try {
       const seen = await wanted();
-      // Files that are read while they change are a mixture of old and new: the next look has the new ones.
+      // A read during an update can mix old and new files. The next poll sees only the new ones.
       if (seen !== last && seen !== (await wanted())) return;
       last = seen;
       reconciler.want(seen);

@@ -7,7 +7,7 @@ import { readSecrets, withFormerPasswords } from "./secrets";
 
 const system = (password: string, username = "porpoise"): Secrets["system"] => ({ username, password });
 
-test("the agents' own accounts keep their names, and their previous passwords are known, each by itself", async () => {
+test("keeps the names of the agent accounts and tracks each account's previous password separately", async () => {
   const read: Secrets[] = [
     { system: system("1") },
     { system: system("1") },
@@ -24,7 +24,7 @@ test("the agents' own accounts keep their names, and their previous passwords ar
   expect([await secrets(), await secrets()]).toEqual([both, both]);
 });
 
-test("people's passwords are taken byte for byte, names and the agents' own without the white space around them", async () => {
+test("reads root and application passwords byte for byte, and trims names and agent passwords", async () => {
   const directory = mkdtempSync(join(tmpdir(), "porpoise-secrets-"));
   const files = {
     "system/username": "porpoise\n",

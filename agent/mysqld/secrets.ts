@@ -1,8 +1,9 @@
 /**
- * Passwords as the kubelet mounts them: a directory each, a file a key. They rotate.
+ * Reads credentials as the kubelet mounts them: one directory per Secret and one file per key. They can be
+ * rotated.
  *
- * People's passwords are taken byte for byte: an application that reads the same Secret also gets the line
- * break that `echo` left at its end. Names are trimmed, and so are the agents' own passwords, on members of
+ * The root and application passwords are used byte for byte, because an application that reads the same
+ * Secret also gets any trailing newline from `echo`. Names and the agents' own passwords are trimmed, in
  * every release.
  */
 import { readFile } from "node:fs/promises";
@@ -11,7 +12,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Account, Secrets } from "./options";
 import { replicationAccount } from "./sql";
 
-/** @throws Error when `system` is missing; root and app may be. */
+/** @throws Error if the `system` Secret is missing. The root and application Secrets are optional. */
 export async function readSecrets(directory: string): Promise<Secrets> {
   const [system, replication, root, app, database] = await Promise.all([
     account(join(directory, "system")),
@@ -29,19 +30,18 @@ export async function readSecrets(directory: string): Promise<Secrets> {
   };
 }
 
-/** How old the passwords in memory may be, ms. */
 const KEPT_MS = 5_000;
 
 /**
- * The same from memory: an election asks six times for nine files, on busy CPUs. If a later read fails, the
- * last values stay. The first call reads. @throws as {@link readSecrets}
+ * Caches the Secrets, because an election would otherwise read nine files six times on busy CPUs. The first
+ * call reads them. If a refresh fails, the cached values are kept. @throws as `readAccountSecrets`
  */
 export function cachedSecrets(directory: string, everyMs = KEPT_MS): () => Promise<Secrets> {
   let kept: Promise<Secrets> | undefined;
   const read = async (): Promise<Secrets> => {
     const secrets = await readSecrets(directory);
     if (isDeepStrictEqual(secrets, await kept)) return secrets;
-    // Files that are read while they change are a mixture of old and new: the next look has the new ones.
+    // A read during an update can mix old and new files. The next refresh sees only the new ones.
     if (isDeepStrictEqual(secrets, await readSecrets(directory))) kept = Promise.resolve(secrets);
     return secrets;
   };
@@ -50,9 +50,9 @@ export function cachedSecrets(directory: string, everyMs = KEPT_MS): () => Promi
 }
 
 /**
- * The same, with the previous passwords of the agents' own accounts. Members read a changed Secret up to
- * minutes apart: until the leader has brought it into mysqld, the previous passwords are the ones that work.
- * Names stay as they were first read: the accounts are made once, and a fence spares them by their names.
+ * Adds the previous passwords of the agents' accounts. Members see a changed Secret up to minutes apart, and
+ * only the previous passwords work until the primary has applied it. User names stay as first read, because
+ * the accounts are created once and a fence exempts them by name.
  */
 export function withFormerPasswords(read: () => Promise<Secrets>): () => Promise<Secrets> {
   const [system, replication] = [memory(), memory()];

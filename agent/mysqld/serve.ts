@@ -1,4 +1,6 @@
-/** Starts mysqld on a data directory until it lets the agent in, or finds out why it does not. */
+/**
+ * Starts mysqld on an existing data directory and waits until the agent can log in, or reports why it cannot.
+ */
 import { unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { errorText } from "../../api/kinds/errorText";
@@ -14,36 +16,33 @@ import { admitMembers, hasEntrance } from "./entrance";
 import { addPassword, ownAccounts, restoreOwnAccounts, replicationAccount } from "./sql";
 
 const POLL_MS = 15;
-/** For the last lines of a log to be read. */
+/** The time for the supervisor to read the last lines of mysqld's error log. */
 const LOG_MS = 100;
 
-/**
- * mysqld refuses the agent: the password is another one, has expired, the account is locked or has too many
- * sessions.
- */
+/** Login errors: wrong or expired password, locked account, or too many sessions. */
 const REFUSED: readonly (number | undefined)[] = [ACCESS_DENIED, 1862, 1820, 3118, 3955, 1203, 1226];
 const isRefused = (error: unknown): boolean => REFUSED.includes(errorNumber(error));
 
 /**
- * All pods of a node share its asynchronous requests (fs.aio-max-nr, 65,536): two mysqlds with 64 threads for
- * reading and for writing take them all, and the next one does not start. InnoDB can do without.
+ * All pods on a node share its asynchronous I/O slots (fs.aio-max-nr, 65,536). Two mysqlds with 64 read and
+ * 64 write threads use them all, and the next one fails to start. InnoDB also works without native AIO.
  */
 const NO_AIO = /io_setup\(\) failed|AIO sub-system/;
 
-/** mysqld ended by itself before it let the agent in. */
+/** mysqld exited unexpectedly before the agent could log in. */
 export class EndedEarly extends Error {}
 
 /**
- * A dump of all databases, loaded in spite of its errors, replaces MySQL's own tables of accounts: mysqld
- * then no longer starts, or cannot read all of them. With this option it makes them again.
+ * Loading a dump of all databases while ignoring errors replaces MySQL's grant tables, after which mysqld
+ * fails to start or cannot read them all. This flag makes it recreate them.
  */
 const TABLES_ANEW = "--upgrade=FORCE";
 const lacksTables = (error: unknown): boolean =>
   error instanceof EndedEarly && /MySQL upgrade procedure|privilege (tables|system)/.test(error.message);
 
 /**
- * Resolves when mysqld lets the agent in. @throws EndedEarly; Error when it was killed meanwhile, or refuses
- * the agent for good
+ * Resolves when the agent has logged in.
+ * @throws MysqldExitedEarlyError; Error if mysqld was killed or still rejects the login after a repair
  */
 export async function serve(server: Server): Promise<void> {
   const mendedBy =
@@ -66,7 +65,7 @@ async function serveOnce(server: Server, ...more: readonly string[]): Promise<vo
 }
 
 async function start(server: Server, more: readonly string[]): Promise<void> {
-  // Events wait until it is open (eventScheduler.ts); the user's my.cnf may say otherwise.
+  // Scheduled events run only on a writable primary (eventScheduler.ts), whatever the user's my.cnf says.
   const own = [`--defaults-file=${server.configFile}`, "--event-scheduler=OFF", NO_TIME_ZONE];
   const before = await readLastGood(server.options.paths.datadir);
   await server.launch("serve", [...own, ...readsBothKinds(before), ...more]);
@@ -74,11 +73,11 @@ async function start(server: Server, more: readonly string[]): Promise<void> {
 }
 
 /**
- * Restarts a mysqld that refuses the agents, and gives their accounts the password in the Secret in addition
- * to the present one. This is needed when the Secret was changed while this member was away, or was lost and
- * made again: the member would never reach the leader, which could bring it the password. It is also needed
- * when the accounts have expired, or a dump has removed them, so that no member can lead. Without the binary
- * log: equal on every member, as at the first boot.
+ * Restarts a mysqld that rejects the agent, and adds the Secret's password to the agents' accounts. This is
+ * needed if the Secret was changed while this member was down, or was recreated: the member could never
+ * replicate the new password from the primary. It is also needed if the accounts have expired or a dump
+ * removed them, so that no member can become primary. As at first boot, the statements are the same on every
+ * member and are not logged.
  */
 async function serveWithSecret(server: Server, why: string, more: readonly string[]): Promise<void> {
   server.options.log("mysqld refuses the agent: it is started again with the password in the secret", {
@@ -110,8 +109,8 @@ async function serveWithSecret(server: Server, why: string, more: readonly strin
 }
 
 /**
- * Resolves when the agent's account is let in. Crash recovery may take long: only the end of mysqld ends the
- * wait.
+ * There is no timeout, because crash recovery can take long. The wait fails if mysqld exits or rejects the
+ * login.
  */
 async function reachable(server: Server): Promise<void> {
   for (;;) {
@@ -126,7 +125,7 @@ async function reachable(server: Server): Promise<void> {
   }
 }
 
-/** After its end: `what` with mysqld's own words, if it ended by itself. */
+/** Call this after mysqld has exited. If the exit was unexpected, the error quotes mysqld's error log. */
 export async function whyEnded(server: Server, what: string): Promise<Error> {
   await server.gone();
   await sleep(LOG_MS);

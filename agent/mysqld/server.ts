@@ -1,6 +1,6 @@
 /**
- * mysqld as a process and as sessions, for the verbs: start and kill through the supervisor, one session a
- * purpose.
+ * The agent's handle on its mysqld. It starts and kills the process through the supervisor, keeps one session
+ * per purpose, and holds the state that the actions share.
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -24,40 +24,50 @@ import { processlistRow, type ProcesslistRow } from "./processlist";
 import { replicationAccount } from "./sql";
 import { SupervisorClient } from "./supervisorClient";
 
-/** The session that kills others' connections. */
+/** The session that kills other connections. */
 const CONTROL = "control";
 
 export interface ServerListener {
-  /** Not called for ends that are part of a verb (`withoutExitReports`). */
+  /** Not called for exits that are part of an action (`withoutExitReports`). */
   onExit(exit: Exit): void;
-  /** The pod ends, in so many ms at the latest. */
+  /** The pod is terminating and will be killed after `limitMs`. */
   onShutdown(limitMs: number): void;
 }
 
 export class Server {
   readonly limits: Limits;
   readonly supervisor: SupervisorClient;
-  /** Of an encrypted member. */
+  /** Defined only on an encrypted member. */
   readonly keyring: KeyringKeeper | undefined;
   readonly borrowed = new BorrowedLogins();
   readonly logins = new HeldLogins(() => this.session("open"));
-  /** k of the last arming; -1 = this agent has not armed mysqld since it started. */
+  /**
+   * The number of acknowledgements that commits wait for, or -1 if this agent has not armed the current
+   * mysqld.
+   */
   armedWith = -1;
-  /** Other members are on their way into its group: a commit waits for them, and they have to log in here. */
+  /**
+   * Other members are joining this member's group. A commit waits for them, so they must be able to log in.
+   */
   awaitsLogins = false;
-  /** The barrier of this arming was begun: from then on other sessions of the agent may write, too. */
+  /** The barrier has started since the last arming, so the agent's other sessions may write too. */
   barrierBegun = false;
-  /** The gate was closed and all commits answered: no client can get an OK until the next arming. */
+  /**
+   * The write gate is closed and all commits have returned. No client can get an OK until the next arming.
+   */
   quiesced = false;
-  /** The term in which it had executed all of a primary that closed for it: no transaction is half received. */
+  /**
+   * The term in which this member applied everything from a quiesced primary, so no transaction is partly
+   * received.
+   */
   wholeIn: number | undefined;
-  /** Members were told to turn to this one, and the leader has not handed over with them there. */
+  /** Members were repointed to this one for a switchover that the primary has not completed. */
   hasOpenTurn = false;
-  /** What the receiver logs in with, also when its connection breaks. */
+  /** The password with which the receiver logs in and reconnects. */
   receiverPassword: string | undefined;
-  /** The replicas' password that this mysqld alone was given (accounts.ts). */
+  /** The replication password that was added on this mysqld only (accounts.ts). */
   admitted: string | undefined;
-  /** This mysqld has let the agent in. */
+  /** The agent has logged in to the current mysqld. */
   hasServed = false;
   /** This agent has run every startup step on the current mysqld (startupSteps.ts). */
   isStartupComplete = false;
@@ -67,51 +77,56 @@ export class Server {
   tablespaces: TablespaceEncryption | undefined;
   /** The first statement that MySQL rejected when the data were last encrypted, and its error. */
   encryptionError: string | undefined;
-  /** Options that this mysqld was not started with, by name: why. */
+  /** For each option that mysqld had to be started without, the error that it caused. */
   refusedOptions: Readonly<Record<string, string>> = {};
-  /** Reserved names in people's Secrets, when this member last led: nothing is made of them. */
+  /** The reserved names found in the Secrets when this member was last primary. They are not provisioned. */
   reservedNames: readonly ReservedName[] = [];
-  /** The last end of a mysqld here that nobody had asked for. */
+  /** The last unexpected exit of mysqld. */
   lastEnd: SupervisorState["lastEnd"];
-  /** When clients could last write here, monotonic ms. */
+  /** When clients could last write here, in monotonic milliseconds. */
   ledUntil = -Infinity;
-  /** `spec.readOnly`: whether clients may not write where this member leads next. */
+  /** `spec.readOnly`, which takes effect the next time that this member opens as primary. */
   isReadOnly = false;
-  /** Whether it was so when this member opened last. */
+  /** The value of `isReadOnly` when this member last opened as primary. */
   openedReadOnly = false;
-  /** The own cluster's id, then those it had before a recovery (agent/site). */
+  /** This cluster's id, followed by the ids that it had before recoveries (agent/site). */
   clusterIds: readonly string[] = [];
-  /** Another cluster whose data this one follows; undefined = none. */
+  /** The remote cluster that this one replicates from, if any. */
   followedSite: FollowedSite | undefined;
-  /** The latest word that the other has taken the writes by force; the rows say whether it still counts. */
+  /**
+   * The latest notice that the remote cluster was promoted by force. The site rows decide whether it still
+   * applies.
+   */
   deposed: Deposed | undefined;
   /** Site rows older than this epoch do not make this cluster the writer. Infinity if its role is unknown. */
   minimumWriterEpoch = 0;
-  /** Its rows, when this member opened last. */
+  /** The rows of the site table when this member last opened as primary. */
   siteRows: readonly SiteRow[] = [];
-  /** There is a table that says which of two clusters takes writes. */
+  /** The site table, which records which of two clusters accepts writes, exists. */
   hasSiteTable = false;
-  /** Since when it waits for a leader that has not yet got what this member has of the other site. */
+  /**
+   * When this member began waiting for the primary to catch up with it on the remote cluster's transactions.
+   */
   foreignSince: number | undefined;
-  /** It began to hand over: nothing may open it until the next arming. */
+  /** A switchover has started. Nothing may reopen this member until the next arming. */
   handsOver = false;
-  /** Whether root may log in from the network; undefined = nobody has said yet. */
+  /** Whether root may log in from the network. Undefined until the setting has been received. */
   remoteRoot: boolean | undefined;
-  /** When this member last led, another account had the place of the one that root needs for it. */
+  /** When this member was last primary, an unmanaged account had the name and host that remote root needs. */
   isRootTaken = false;
-  /** Somebody has tried to make the accounts of the Secrets since this agent started. */
+  /** This agent has tried to provision the accounts from the Secrets. */
   hasProvisioned = false;
-  /** The user's own limit for one commit, bytes (commitLimit.ts). */
+  /** The user's own size limit for one commit, in bytes (commitLimit.ts). */
   askedCommitLimit: number | undefined;
-  /** Where it lets other members in (entrance.ts); undefined = it was not asked yet. */
+  /** The port on which other members connect (replicationPort.ts). Undefined until it has been queried. */
   membersPort: number | undefined;
-  /** What it has loaded (certificate.ts). */
+  /** Digests of the certificates that mysqld has loaded (certificate.ts). */
   certificates: Readonly<Partial<Record<"mysqld" | "entrance", string>>> = {};
-  /** When the one that it shows to clients ends, ms since 1970; undefined = none was loaded yet. */
+  /** When the server certificate expires, in Unix milliseconds. Undefined until one has been loaded. */
   certificateEndsAt: number | undefined;
-  /** Whom the receiver was last pointed to. */
+  /** The member that the receiver was last pointed to. */
   source: MemberId | undefined;
-  /** How far behind its source this member should apply: for a delayed learner. */
+  /** The configured replication delay of a delayed read replica. */
   delayMs = 0;
   private readonly sessions = new Map<string, Session>();
   private kept: readonly string[] = KEPT_SESSIONS.replica;
@@ -139,7 +154,7 @@ export class Server {
     });
   }
 
-  /** For how long yet clients that want to write may be led here, ms; 0 = no longer. */
+  /** How much longer writers may still be routed to this former primary. Zero once that time has passed. */
   get lateMs(): number {
     return Math.max(0, this.ledUntil + this.limits.lateMs - performance.now());
   }
@@ -148,7 +163,7 @@ export class Server {
     return this.pid;
   }
 
-  /** What runs, from the parent itself. */
+  /** Fetches the process state from the supervisor, which is mysqld's parent. */
   async state(): Promise<SupervisorState> {
     const state = await this.supervisor.request({ do: "state" });
     this.pid = state.pid;
@@ -156,7 +171,7 @@ export class Server {
     return state;
   }
 
-  /** Resolves when a dead mysqld can no longer write. @throws Error when it does not go. */
+  /** Resolves when a dying mysqld can no longer write. @throws Error if the process does not exit */
   async gone(): Promise<void> {
     await this.supervisor.request({ do: "gone" });
   }
@@ -171,26 +186,23 @@ export class Server {
         this.hasServed = true;
         this.kills.onOpened(id);
       },
-      // What this session runs may end late: it only kills and reads. If it had to kill its own statements,
-      // there would be ever more to kill.
+      // The control session only kills and reads, so its statements may safely finish late. Killing them
+      // would create ever more statements to kill.
       kill: (id) => (purpose === CONTROL ? undefined : this.kills.end(id)),
     });
     this.sessions.set(purpose, session);
     return session;
   }
 
-  /** Opens those of these sessions that are not. @throws what keeps one from it */
+  /** Opens the sessions that are not open yet. @throws the first connection error */
   async openSessions(purposes: readonly string[]): Promise<void> {
     await Promise.all(purposes.map((purpose) => this.session(purpose).open()));
   }
 
-  /**
-   * From now on the sessions of a replica (opened now if they are not) or of a primary stay open, and no
-   * others.
-   */
+  /** Keeps only the given role's sessions open while idle. A replica's sessions are opened immediately. */
   keepSessions(of: keyof typeof KEPT_SESSIONS): void {
     this.kept = KEPT_SESSIONS[of];
-    // Not waited for: a caller that needs a session which is not there opens it.
+    // There is no need to wait, because a caller opens any session that is still closed.
     if (of === "replica" && this.pid !== undefined) void this.openSessions(this.kept).catch(() => undefined);
   }
 
@@ -200,16 +212,17 @@ export class Server {
   }
 
   /**
-   * Resolves when killed statements can no longer take effect: verbs begin only after this (I5, I8). @throws
-   * Error when mysqld does not show that in time.
+   * Resolves when killed statements can no longer take effect. Actions start only after this (I5, I8).
+   * @throws Error if mysqld does not confirm it in time
    */
   settled(): Promise<void> {
     return this.kills.settled();
   }
 
   /**
-   * Ends what a previous agent has left running: a batch continues without it, and could start a receiver
-   * after this agent has stopped it (I8). However long that takes, `settled` waits for it, too.
+   * Kills the statements that a previous agent left running. A batch outlives its agent and could start a
+   * receiver that this agent has stopped (I8). `waitForKilledStatements` also waits for this, however long it
+   * takes.
    */
   async endPreviousAgent(): Promise<void> {
     await this.kills.endPreviousAgent((await this.options.secrets()).system.username);
@@ -219,7 +232,7 @@ export class Server {
     return join(this.options.paths.run, "my.cnf");
   }
 
-  /** my.cnf text of the user as it is now; a running mysqld may have started with another. */
+  /** Reads the user's current my.cnf text. A running mysqld may have started with an older version. */
   userConfig(): Promise<string> {
     return readFile(this.options.paths.userConfig, "utf8").catch(() => "");
   }
@@ -235,7 +248,9 @@ export class Server {
     await writeFile(this.configFile, renderConfig(userConfig, this.options), { mode: 0o600 });
   }
 
-  /** @throws Error when one runs already or the program cannot be started; KeyringClosed */
+  /**
+   * @throws Error if mysqld is already running or cannot be executed, or if the keyring cannot be decrypted
+   */
   async launch(kind: "serve" | "initialise", given: readonly string[]): Promise<void> {
     const { command: words, args } = await this.frame(kind, given);
     const [command = "", ...leading] = words;
@@ -257,8 +272,8 @@ export class Server {
   }
 
   /**
-   * An encrypted server has a program and options of its own. New data are made without: they hold accounts
-   * alone.
+   * An encrypted server has its own executable path and options. Initialisation runs without them, because a
+   * new data directory holds only accounts.
    */
   private async frame(
     kind: "serve" | "initialise",
@@ -275,7 +290,7 @@ export class Server {
     };
   }
 
-  /** Runs `work`, during which ends of mysqld are not reported. */
+  /** Runs `work` without reporting mysqld's exits to the listener. */
   async withoutExitReports<T>(work: () => Promise<T>): Promise<T> {
     this.internal += 1;
     try {
@@ -285,7 +300,7 @@ export class Server {
     }
   }
 
-  /** The next end of mysqld. Ask before causing it. */
+  /** Returns a promise for mysqld's next exit. Call this before causing the exit. */
   nextExit(): { readonly exit: Promise<Exit>; forget(): void } {
     let waiter: (exit: Exit) => void = () => undefined;
     const exit = new Promise<Exit>((resolve) => (waiter = resolve));
@@ -293,7 +308,7 @@ export class Server {
     return { exit, forget: () => void this.exitWaiters.delete(waiter) };
   }
 
-  /** SIGKILL; resolves when mysqld is dead. Nothing running is fine. */
+  /** Sends SIGKILL and resolves when mysqld is dead. Does nothing if mysqld is not running. */
   async kill(): Promise<void> {
     const next = this.nextExit();
     const asked = await this.supervisor.request({ do: "signal", signal: "SIGKILL" }).catch(() => undefined);
@@ -301,13 +316,13 @@ export class Server {
     else await next.exit;
   }
 
-  /** @throws the server's error; TimedOut after `limitMs`. */
+  /** @throws the server's error; QueryTimeoutError after `limitMs` */
   async processlist(purpose: string, limitMs?: number): Promise<ProcesslistRow[]> {
     const rows = await this.session(purpose).query("SHOW PROCESSLIST", limitMs);
     return rows.map(processlistRow);
   }
 
-  /** Never rejects: tables of accounts that a dump has replaced must keep no member from starting. */
+  /** Never rejects, because grant tables that a dump has replaced must not prevent a member from starting. */
   async readMembersPort(purpose: string, limitMs?: number): Promise<void> {
     const account = replicationAccount(await this.options.secrets());
     const read = readMembersPort(this.session(purpose), account, limitMs);
@@ -318,7 +333,7 @@ export class Server {
     return setsOf(await session.batch(READ_SETS));
   }
 
-  /** Ends the agent's own sessions: a mysqld that stops waits 10 s for open sessions. */
+  /** Closes the agent's sessions. At shutdown, mysqld would wait 10 s for them. */
   closeSessions(): void {
     for (const session of this.sessions.values()) session.drop(new Error("closed"));
   }
@@ -341,20 +356,20 @@ export class Server {
   }
 }
 
-/** Retrieved first, then executed: what moves from one to the other in between is in both. */
+/** The retrieved set is read before the executed set, so a transaction applied in between appears in both. */
 export const READ_SETS = ["SHOW REPLICA STATUS", "SELECT @@global.gtid_executed executed"] as const;
 
-/** Of the answers to READ_SETS. */
+/** Parses the results of GTID_SETS_QUERIES. */
 export function setsOf([status = [], set]: readonly (readonly Row[])[]): Sets {
   const retrieved = clean(ofMembers(status)?.["Retrieved_Gtid_Set"]);
   return { retrieved, executed: clean(set?.[0]?.["executed"]) };
 }
 
-/** Members replicate by the default channel. A leader may have another beside it (agent/site). */
+/** Members replicate over the default channel. A primary may have a second channel (agent/site). */
 export const ofMembers = (status: readonly Row[]): Row | undefined =>
   status.find((row) => (row["Channel_Name"] ?? "") === "");
 
-/** Of a channel's status: receiver and applier do. */
+/** Whether both the receiver and the applier are running. */
 export const runs = (status: Row | undefined): boolean =>
   status?.["Replica_IO_Running"] === "Yes" && status["Replica_SQL_Running"] === "Yes";
 
@@ -363,15 +378,15 @@ export async function replicaStatus(session: Session, limitMs?: number): Promise
   return ofMembers(await session.query("SHOW REPLICA STATUS", limitMs));
 }
 
-/** A set as the server prints it, without its line breaks. */
+/** The server prints GTID sets with line breaks. */
 export function clean(set: unknown): string {
   return typeof set === "string" ? set.replace(/\s/g, "") : "";
 }
 
 /**
- * MySQL's error of a replication thread, for everybody who reaches the pod: without the statement at its end,
- * which may have the hash of a password, and without values of rows. Of a row that cannot be applied the
- * number and the table.
+ * Makes a MySQL error safe to show to anyone who can reach the pod. Removes row values and the trailing
+ * statement, which may contain a password hash. For a row that cannot be applied, only the error number and
+ * table remain.
  */
 export function withoutValues(error: unknown): string {
   const text = String(error).split(/\s*Query: /)[0] ?? "";
@@ -380,7 +395,9 @@ export function withoutValues(error: unknown): string {
   return text.replace(/(entry|value:?) '.*'(?= for (key|column))/gs, "$1").replace(/(value:?) '.*'/gs, "$1");
 }
 
-/** The receiver ended because the source no longer has the binary logs it needs: only a CLONE helps. */
+/**
+ * Whether the receiver stopped because the source has purged binary logs that it needs. Only a clone helps.
+ */
 export function isPurged(status: Row | undefined): boolean {
   return (
     status?.["Replica_IO_Running"] === "No" &&

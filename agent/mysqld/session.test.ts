@@ -5,12 +5,12 @@ import { createServer } from "mysql2";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Session, TimedOut } from "./session";
 
-/** Tells broken from slow. */
+/** A generous timeout, so that a slow machine does not fail the test. */
 const PATIENT = { timeout: 10_000 };
 
 /**
- * A server that answers a question with the connection's id, but for HANG; which of its connections have
- * ended.
+ * Starts a server that responds to every query except HANG with the connection id, and records which
+ * connections have closed.
  */
 async function serverAt(socketPath: string): Promise<{ readonly ended: number[] }> {
   const ended: number[] = [];
@@ -27,7 +27,7 @@ async function serverAt(socketPath: string): Promise<{ readonly ended: number[] 
       ...{ connectionId, capabilityFlags: 0xffffff },
       authCallback: (_: unknown, accept: () => void) => answer(accept),
     });
-    connection.on("stmt_prepare", () => answer(() => connection.writeOk())); // A SET, to mysql2.
+    connection.on("stmt_prepare", () => answer(() => connection.writeOk())); // mysql2 reports a SET as this event.
     connection.on("query", (sql: string) => {
       if (sql !== "HANG") answer(() => connection.writeOk({ insertId: id }));
     });
@@ -39,7 +39,7 @@ async function serverAt(socketPath: string): Promise<{ readonly ended: number[] 
   return { ended };
 }
 
-test("the late end of a connection that was given up does not make the next one forgotten", async () => {
+test("keeps the new connection when the close event of an abandoned one arrives late", async () => {
   const directory = await mkdtemp(join(tmpdir(), "session-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   const socketPath = join(directory, "s.sock");

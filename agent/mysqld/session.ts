@@ -1,8 +1,8 @@
 /**
- * One connection for one purpose, opened when first used and again after it broke.
+ * A connection for one purpose, opened on first use and reopened after a failure.
  *
- * A statement ends in one of three ways: its rows, its error, or `abort`, which rejects it at once and has
- * the server kill it (a statement of a lost term must not take effect later; protocol.md, Promotion).
+ * A statement ends with its rows, with its error, or through `abort`, which rejects it immediately and kills
+ * it on the server. A statement from a lost term must not take effect later (protocol.md, Promotion).
  */
 import type { Connection } from "mysql2/promise";
 import { connect } from "./connect";
@@ -13,7 +13,7 @@ export type Row = Readonly<Record<string, unknown>>;
 
 export class TimedOut extends Error {
   constructor(sql: string, limitMs: number) {
-    // It will be logged, and must not contain a password.
+    // The message is logged, so it must not contain a password.
     super(`no answer within ${limitMs} ms: ${sql.slice(0, 60).replace(/(IDENTIFIED|PASSWORD).*/s, "…")}`);
   }
 }
@@ -21,9 +21,9 @@ export class TimedOut extends Error {
 export interface SessionOptions {
   readonly socketPath: string;
   account(): Promise<Account>;
-  /** mysqld let a connection in, under this id. */
+  /** Called with the connection id when mysqld accepts a login. */
   opened(id: number): void;
-  /** Kills a connection of the server by id and makes sure that it is gone; never rejects. */
+  /** Kills a connection on the server and ensures that it is gone. Never throws. */
   kill(id: number): void;
 }
 
@@ -31,28 +31,30 @@ interface Open {
   readonly connection: Connection;
   readonly id: number;
   /**
-   * Refused when the session is aborted or the connection breaks: mysql2 forgets queries of a destroyed one.
+   * Pending queries, which are rejected when the session is aborted or the connection breaks. mysql2 never
+   * settles the queries of a destroyed connection.
    */
   readonly waiters: Waiters;
 }
 
 export class Session {
   private opening: Promise<Open> | undefined;
-  /** Questions that are not answered yet. */
   private asking = 0;
   private usedAt = -Infinity;
 
   constructor(private readonly options: SessionOptions) {}
 
-  /** @throws the server's error, TimedOut (then the statement is killed), or the reason of an abort. */
+  /**
+   * @throws the server's error, QueryTimeoutError (the statement is then killed), or the reason for an abort
+   */
   async query(sql: string, limitMs?: number): Promise<readonly Row[]> {
     return (await this.batch([sql], limitMs))[0] ?? [];
   }
 
   /**
-   * One after the other in one round trip, which takes 1 ms on a quiet machine and up to 20 on a busy one,
-   * since both ends wait for CPU. The rows of each; the first error ends them, and so does an abort. @throws
-   * as `query`
+   * Runs the statements in order in one round trip and returns the rows of each. A round trip takes 1 ms on
+   * an idle machine and up to 20 ms on a busy one. The first error, or an abort, stops the batch.
+   * @throws as `query`
    */
   async batch(statements: readonly string[], limitMs?: number): Promise<readonly (readonly Row[])[]> {
     this.asking += 1;
@@ -71,7 +73,7 @@ export class Session {
     const sql = statements.join(";\n");
     const open = await this.open();
     const answer = open.connection.query(sql);
-    answer.catch(() => undefined); // Nobody waits for it once the connection has broken.
+    answer.catch(() => undefined); // Nothing awaits this promise once the connection has broken.
     const timer =
       limitMs === undefined ? undefined : setTimeout(() => this.abort(new TimedOut(sql, limitMs)), limitMs);
     try {
@@ -82,14 +84,14 @@ export class Session {
     }
   }
 
-  /** The first row. @throws Error when there is none. */
+  /** Returns the first row. @throws Error if there is none */
   async row(sql: string, limitMs?: number): Promise<Row> {
     const [row] = await this.query(sql, limitMs);
     if (row === undefined) throw new Error(`no row: ${sql.slice(0, 60)}`);
     return row;
   }
 
-  /** Connects if not connected, so that the first statement need not. */
+  /** Connects if necessary, so that the first statement does not have to. */
   async open(): Promise<Open> {
     this.usedAt = performance.now();
     const opening = (this.opening ??= this.connect(() => this.forget(opening)));
@@ -101,22 +103,27 @@ export class Session {
     }
   }
 
-  /** The end of a connection that was given up is heard late: by then a newer one may have its place. */
+  /**
+   * The close event of an abandoned connection arrives late, when a newer connection may have replaced it.
+   */
   private forget(opening: Promise<Open>): void {
     if (this.opening === opening) this.opening = undefined;
   }
 
-  /** Ends what runs here with `error`, on the server too. The next query opens a new connection. */
+  /** Rejects running statements with `error` and kills them on the server. The next query reconnects. */
   abort(error: Error): void {
     this.end(error, (id) => this.options.kill(id));
   }
 
-  /** The same when the server is gone: the ids of its connections mean nothing to its successor. */
+  /**
+   * Like `abort`, but kills nothing. Use it when mysqld has exited, because the next one reuses connection
+   * ids.
+   */
   drop(error: Error): void {
     this.end(error, () => undefined);
   }
 
-  /** Logs out where nothing was asked for so long. The next query opens a new connection. */
+  /** Closes the connection if it has been idle for `idleMs`. The next query reconnects. */
   closeIfIdle(idleMs: number): void {
     const { opening } = this;
     if (opening === undefined || this.asking > 0 || performance.now() - this.usedAt < idleMs) return;
@@ -140,7 +147,9 @@ export class Session {
     );
   }
 
-  /** If mysqld does not have the newest password yet, with the previous one. @throws the server's error */
+  /**
+   * Falls back to the previous password if mysqld does not have the new one yet. @throws the server's error
+   */
   private async logIn(): Promise<Connection> {
     const { username, password, previousPassword } = await this.options.account();
     const logInWith = (secret: string): Promise<Connection> =>
@@ -183,7 +192,7 @@ function isRow(value: unknown): value is Row {
   return typeof value === "object" && value !== null;
 }
 
-/** The error number of the server, or undefined for another kind of error. */
+/** Returns undefined for an error that did not come from the server. */
 export function errorNumber(error: unknown): number | undefined {
   if (typeof error !== "object" || error === null || !("errno" in error)) return undefined;
   return typeof error.errno === "number" && error.errno > 0 ? error.errno : undefined;
@@ -198,15 +207,13 @@ export function isRejection(error: unknown): boolean {
   return number !== undefined && !INTERRUPTIONS.includes(number);
 }
 
-/** For another password, too. */
+/** Also returned for a wrong password. */
 export const ACCESS_DENIED = 1045;
-/** Of a row or of a table, or the global one. */
+/** Applies to row locks, table locks and the global read lock. */
 export const LOCK_WAIT_TIMEOUT = 1205;
 const NO_SUCH_THREAD = 1094;
 
-/**
- * Has `run` kill another connection; one that has gone by itself is fine. @throws what `run` does otherwise
- */
+/** Kills another connection through `run`. A connection that has already closed is not an error. */
 export async function killOther(run: (sql: string) => Promise<unknown>, id: number): Promise<void> {
   await run(`KILL CONNECTION ${id}`).catch((error: unknown) => {
     if (errorNumber(error) !== NO_SUCH_THREAD) throw error;

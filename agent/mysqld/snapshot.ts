@@ -1,9 +1,9 @@
-/** A member's mysqld as it was a moment ago, for people; never for decisions about who writes. */
+/** The last observed state of a member's mysqld. It is for display only, never for deciding who may write. */
 import type { KeyringStatus, MemberStatus, OnlineOptions } from "../../api/wire/memberStatus";
 
 import type { SiteStatus } from "../../api/wire/site";
 
-/** MySQL counts one for a group of commits. They begin at 0 with each start of mysqld. */
+/** MySQL counts one wait per group commit. The counters reset when mysqld starts. */
 export interface AcknowledgementWaits {
   readonly count: number;
   readonly seconds: number;
@@ -14,42 +14,42 @@ export interface MysqldSnapshot {
   readonly version?: string;
   readonly serverUuid?: string;
   readonly executed?: string;
-  /** What its binary logs no longer have. */
+  /** The GTIDs that are no longer in the binary logs. */
   readonly purged?: string;
   readonly received?: string;
   readonly lagMs?: number;
-  /** Why, as MemberStatus has it. */
+  /** The cause of the replication lag, as in MemberStatus. */
   readonly lagsFor?: string;
-  /** It has caught up at least once since it was started. */
+  /** The replica has caught up at least once since it started. */
   readonly caughtUp?: boolean;
   /** Commits that wait for an acknowledgement. */
   readonly waiting?: number;
   readonly waits?: AcknowledgementWaits;
-  /** On a primary: what all writers wait for, since when (ms since 1970). */
+  /** On a primary, what is blocking all writes, and since when in Unix milliseconds. */
   readonly blocked?: { readonly by: string; readonly since: number };
   readonly externalAcknowledgers?: MemberStatus["externalAcknowledgers"];
-  /** Nobody may write, not even the agents: it is no leader. */
+  /** Not even the agents can write, because the member is not the primary. */
   readonly readOnly?: boolean;
-  /** Whether clients may not write where this member is open; undefined = it is not. */
+  /** Whether this primary rejects client writes. Undefined unless the member is open as primary. */
   readonly refusesWrites?: boolean | undefined;
   readonly offline?: boolean;
-  /** On the leader of one of two clusters with the same data. */
+  /** Set on the primary of a cluster that is paired with another for disaster recovery. */
   readonly site?: SiteStatus | undefined;
-  /** All connections are in use, in words for people; undefined = there is room. */
+  /** A message that is set while a connection limit is reached. */
   readonly crowd?: string;
-  /** As MemberStatus has it. */
+  /** See MemberStatus. */
   readonly dirtyBytes?: number;
   readonly options?: OnlineOptions;
   readonly keyring?: KeyringStatus;
   readonly startupFailure?: string;
   readonly lastEnd?: MemberStatus["lastEnd"];
   readonly certificates?: Omit<NonNullable<MemberStatus["certificates"]>, "agent">;
-  /** Of the one that it shows to clients, ms since 1970. */
+  /** When the server certificate expires, in Unix milliseconds. */
   readonly certificateEndsAt?: number | undefined;
-  /** Where it lets other members in, and where it replicates from. */
+  /** The port on which other members connect. `sourcePort` is the port that this member replicates from. */
   readonly membersPort?: number;
   readonly sourcePort?: number;
-  /** As MemberStatus has them. */
+  /** See MemberStatus. */
   readonly reservedNames?: readonly string[];
   readonly accountsDue?: true;
   readonly isRootTaken?: true;
