@@ -11,7 +11,7 @@ import { encryptionOf, type AgentEnv } from "../env";
 export async function printLog(env: AgentEnv, file: string): Promise<void> {
   const encryption = encryptionOf(env, () => undefined);
   if (encryption === undefined)
-    throw new Error("the data of this member are not encrypted: read the file as it is");
+    throw new Error("this member's data is not encrypted; pass the file directly to mysqlbinlog");
   const { mysqld: command, paths } = env;
   const keys = await new KeyringKeeper({ command, encryption, datadir: paths.datadir }).logKeys();
   await pipeline(clearLog(file, keys), process.stdout);

@@ -78,22 +78,24 @@ export class RedoChecksums {
   /** Waits until the checkpoint reaches `end`. Never rejects. */
   private async flush(end: bigint): Promise<void> {
     const { options, runningPid } = this.server;
-    options.log("the redo log was written without checksums: writing its pages to the data files");
+    options.log("the redo log was written without checksums; flushing dirty pages to the data files");
     const endsAt = performance.now() + FLUSH_LIMIT_MS;
     while (this.server.runningPid === runningPid && performance.now() < endsAt) {
       const position = await this.positions().catch(() => undefined);
       if (position !== undefined && position.checkpoint >= end) return this.done();
       await sleep(POLL_MS);
     }
-    options.log("the pages of a redo log without checksums were not written in time");
+    options.log("timed out flushing dirty pages after enabling redo log checksums");
   }
 
   /** From here on recovery relies on checksums again, so the next start enables them. */
   private async done(): Promise<void> {
     const { options, configFile } = this.server;
-    options.log("no recovery needs the redo log that was written without checksums");
+    options.log(
+      "flushed dirty pages; crash recovery no longer needs the redo log that was written without checksums",
+    );
     await saveStarted(options.paths.datadir, configFile).catch((error: unknown) =>
-      options.log("options not saved", { error: errorText(error) }),
+      options.log("failed to save the last working MySQL options", { error: errorText(error) }),
     );
   }
 

@@ -25,23 +25,42 @@ interface Case {
 }
 
 test.each<Case>([
-  { name: "it ran on the former primary", to: "ENABLE" },
-  { name: "the same until MySQL 8.3", event: { status: "SLAVESIDE_DISABLED" }, to: "ENABLE" },
-  { name: "the user had disabled it", note: { enabled: false } },
-  { name: "it was altered after the last look of the former primary", note: { altered: 99 }, unknown: true },
-  { name: "nobody noted it", note: null, unknown: true },
-  { name: "the one before died while enabling it", note: { altered: ENABLING }, to: "ENABLE" },
-  { name: "it runs once, and may have", event: { mayHaveRun: true }, unknown: true },
-  { name: "it runs here", event: { status: "ENABLED" } },
-  { name: "it came enabled with a clone, and is to run", event: { status: "ENABLED", mayHaveRun: true } },
+  { name: "is enabled if it was enabled on the former primary", to: "ENABLE" },
   {
-    name: "it came enabled with a clone, and has run since",
+    name: "is enabled from SLAVESIDE_DISABLED, the status up to MySQL 8.3",
+    event: { status: "SLAVESIDE_DISABLED" },
+    to: "ENABLE",
+  },
+  { name: "stays disabled if the user disabled it", note: { enabled: false } },
+  {
+    name: "is reported as unknown if it was altered after its state was saved",
+    note: { altered: 99 },
+    unknown: true,
+  },
+  { name: "is reported as unknown if no state was saved", note: null, unknown: true },
+  {
+    name: "is enabled if the former primary failed while enabling it",
+    note: { altered: ENABLING },
+    to: "ENABLE",
+  },
+  {
+    name: "is reported as unknown if it is a one-time event that may have run",
+    event: { mayHaveRun: true },
+    unknown: true,
+  },
+  { name: "is left alone if it is already enabled", event: { status: "ENABLED" } },
+  {
+    name: "stays enabled if it was cloned enabled and has not run yet",
+    event: { status: "ENABLED", mayHaveRun: true },
+  },
+  {
+    name: "is disabled if it was cloned enabled and has since run",
     event: { status: "ENABLED", mayHaveRun: true },
     note: { enabled: false },
     to: "DISABLE",
   },
   {
-    name: "its name could end its own quotes in the character set it was written in",
+    name: "is not altered if its name cannot be quoted safely in its character set",
     event: { charset: "gbk", name: "中" },
     note: { name: "中" },
     unknown: true,

@@ -11,18 +11,22 @@ const secrets = (app: object = {}, root = "root"): Secrets => ({
 });
 
 test.each([
-  ["what every cluster has", secrets(), []],
-  ["names of people's own", secrets({ username: "shop.web", database: "mysql_shop" }, "admin"), []],
-  ["MySQL's accounts", secrets({ database: "mysql" }), ["app database mysql"]],
-  ["in capitals", secrets({ database: "MySQL" }), ["app database MySQL"]],
-  ["Porpoise's state", secrets({ database: "porpoise" }), ["app database porpoise"]],
-  ["the replicas' account", secrets({ username: "porpoise_repl" }), ["app username porpoise_repl"]],
-  ["by the name it has here", secrets({ username: "repl" }), ["app username repl"]],
-  ["the agents'", secrets({}, "porpoise"), ["root username porpoise"]],
-  ["a server's own", secrets({}, "mysql.sys"), ["root username mysql.sys"]],
-  ["root's", secrets({ username: "root" }), ["app username root"]],
+  ["allows the default names", secrets(), []],
+  ["allows custom names", secrets({ username: "shop.web", database: "mysql_shop" }, "admin"), []],
+  ["rejects the mysql database", secrets({ database: "mysql" }), ["app database mysql"]],
+  ["rejects the mysql database in mixed case", secrets({ database: "MySQL" }), ["app database MySQL"]],
+  ["rejects the porpoise database", secrets({ database: "porpoise" }), ["app database porpoise"]],
   [
-    "both",
+    "rejects the default replication account",
+    secrets({ username: "porpoise_repl" }),
+    ["app username porpoise_repl"],
+  ],
+  ["rejects a custom replication account", secrets({ username: "repl" }), ["app username repl"]],
+  ["rejects the agent account", secrets({}, "porpoise"), ["root username porpoise"]],
+  ["rejects a MySQL system account", secrets({}, "mysql.sys"), ["root username mysql.sys"]],
+  ["rejects root as the application user", secrets({ username: "root" }), ["app username root"]],
+  [
+    "reports both a reserved user and a reserved database",
     secrets({ username: "mysql.session", database: "sys" }),
     ["app username mysql.session", "app database sys"],
   ],

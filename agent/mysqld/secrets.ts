@@ -21,7 +21,10 @@ export async function readSecrets(directory: string): Promise<Secrets> {
     account(join(directory, "app"), "", whole),
     key(join(directory, "app"), "database"),
   ]);
-  if (system === undefined) throw new Error(`no secret at ${join(directory, "system")}`);
+  if (system === undefined)
+    throw new Error(
+      `the system Secret is not mounted at ${join(directory, "system")}, or has no username or password`,
+    );
   return {
     system,
     replication,

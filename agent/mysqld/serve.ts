@@ -57,9 +57,12 @@ export async function serve(server: Server): Promise<void> {
 async function serveOnce(server: Server, ...more: readonly string[]): Promise<void> {
   await start(server, more).catch((error: unknown) => {
     if (!(error instanceof EndedEarly && NO_AIO.test(error.message))) throw error;
-    server.options.log("the node has no asynchronous requests left: mysqld is started without", {
-      why: error.message,
-    });
+    server.options.log(
+      "the node has no asynchronous I/O slots left (fs.aio-max-nr); starting mysqld without native AIO",
+      {
+        why: error.message,
+      },
+    );
     return start(server, [...more, WITHOUT_AIO]);
   });
 }
@@ -80,9 +83,12 @@ async function start(server: Server, more: readonly string[]): Promise<void> {
  * member and are not logged.
  */
 async function serveWithSecret(server: Server, why: string, more: readonly string[]): Promise<void> {
-  server.options.log("mysqld refuses the agent: it is started again with the password in the secret", {
-    why,
-  });
+  server.options.log(
+    "the agent cannot log in to mysqld; restarting mysqld to repair the agent's accounts from the Secret",
+    {
+      why,
+    },
+  );
   const secrets = await server.options.secrets();
   const { system } = secrets;
   const own = ownAccounts(secrets);
@@ -120,7 +126,7 @@ async function reachable(server: Server): Promise<void> {
     } catch (error) {
       if (isRefused(error)) throw error;
     }
-    if (server.runningPid === undefined) throw await whyEnded(server, "mysqld ended while starting");
+    if (server.runningPid === undefined) throw await whyEnded(server, "mysqld exited during startup");
     await sleep(POLL_MS);
   }
 }
@@ -131,6 +137,6 @@ export async function whyEnded(server: Server, what: string): Promise<Error> {
   await sleep(LOG_MS);
   const { lastExit, complaints = [] } = await server.state();
   if (lastExit?.wanted === true) return new Error(`${what}: it was killed`);
-  const how = lastExit?.signal ?? `code ${lastExit?.code}`;
-  return new EndedEarly(`${what}: ${startFailure(complaints) ?? `${how}; its log says why`}`);
+  const how = lastExit?.signal ?? `exit code ${lastExit?.code}`;
+  return new EndedEarly(`${what}: ${startFailure(complaints) ?? `${how}; see the pod's log for details`}`);
 }

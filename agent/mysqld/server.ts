@@ -150,7 +150,7 @@ export class Server {
     this.supervisor = new SupervisorClient(options.paths.supervisorSocket, {
       onExit: (exit) => this.onExit(exit),
       onShutdown: (limitMs) => listener.onShutdown(limitMs),
-      onLost: (error) => options.log("the supervisor is gone", { error: error.message }),
+      onLost: (error) => options.log("lost the connection to the supervisor", { error: error.message }),
     });
   }
 
@@ -335,7 +335,7 @@ export class Server {
 
   /** Closes the agent's sessions. At shutdown, mysqld would wait 10 s for them. */
   closeSessions(): void {
-    for (const session of this.sessions.values()) session.drop(new Error("closed"));
+    for (const session of this.sessions.values()) session.drop(new Error("the agent closed the session"));
   }
 
   close(): void {
@@ -348,7 +348,7 @@ export class Server {
     this.pid = undefined;
     this.armedWith = -1;
     this.borrowed.forget();
-    for (const session of this.sessions.values()) session.drop(new Error("mysqld ended"));
+    for (const session of this.sessions.values()) session.drop(new Error("mysqld exited"));
     const waiters = [...this.exitWaiters];
     this.exitWaiters.clear();
     for (const waiter of waiters) waiter(exit);

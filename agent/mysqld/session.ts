@@ -14,7 +14,9 @@ export type Row = Readonly<Record<string, unknown>>;
 export class TimedOut extends Error {
   constructor(sql: string, limitMs: number) {
     // The message is logged, so it must not contain a password.
-    super(`no answer within ${limitMs} ms: ${sql.slice(0, 60).replace(/(IDENTIFIED|PASSWORD).*/s, "…")}`);
+    super(
+      `mysqld did not respond within ${limitMs} ms: ${sql.slice(0, 60).replace(/(IDENTIFIED|PASSWORD).*/s, "…")}`,
+    );
   }
 }
 
@@ -87,7 +89,7 @@ export class Session {
   /** Returns the first row. @throws Error if there is none */
   async row(sql: string, limitMs?: number): Promise<Row> {
     const [row] = await this.query(sql, limitMs);
-    if (row === undefined) throw new Error(`no row: ${sql.slice(0, 60)}`);
+    if (row === undefined) throw new Error(`the query returned no rows: ${sql.slice(0, 60)}`);
     return row;
   }
 
