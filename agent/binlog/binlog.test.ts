@@ -1,6 +1,6 @@
 /**
- * Files of mysqld 9.7.4 (testdata/) and files built here, byte by byte, for what a server does not write on
- * demand.
+ * These tests read files written by mysqld 9.7.4 (testdata/), and synthetic files for cases that a server
+ * cannot produce on demand.
  */
 import { copyFile, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -27,7 +27,7 @@ async function transactionsOf(path: string): Promise<Transaction[]> {
   return all;
 }
 
-test("a real file: untagged, tagged and foreign GTIDs with their offsets", async () => {
+test("reads untagged, tagged and foreign GTIDs with their offsets from a real binary log", async () => {
   expect(await transactionsOf(real(1))).toEqual([
     { offset: 158, gtid: `${SERVER}:1` },
     { offset: 334, gtid: `${SERVER}:2` },
@@ -37,22 +37,22 @@ test("a real file: untagged, tagged and foreign GTIDs with their offsets", async
   ]);
 });
 
-test("a real file: PREVIOUS_GTIDS with tags", async () => {
+test("reads a tagged PREVIOUS_GTIDS event from a real binary log", async () => {
   const { previous } = await scanFile(real(2), () => true);
   expect(previous).toEqual(parseGtidSet(`${SERVER}:1-3:foo:1,aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa:7`));
 });
 
-// ---------------------------------------------------------------- built files
+// The following tests use synthetic files.
 
 const logs = (...files: (Built | Buffer)[]): Promise<string> => writeLogs(directory, files);
 const keep = (text: string): ReturnType<typeof parseGtidSet> => parseGtidSet(text);
 
-test("nothing to cut when the leader has all", async () => {
+test("finds no tail when the primary has every transaction", async () => {
   const index = await logs({ previous: `${A}:1-4`, gtids: [`${A}:5`, `${A}:6`] });
   expect(await findTail(index, keep(`${A}:1-9`))).toEqual({ kind: "none" });
 });
 
-test("the cut is where the first lacked transaction begins", async () => {
+test("truncates at the first transaction that the primary does not have", async () => {
   const gtids = [`${A}:1`, `${A}:2`, `${A}:3`, `${B}:7`];
   const index = await logs({ gtids: [] }, { gtids });
   const tail = await findTail(index, keep(`${A}:1-2`));
@@ -102,19 +102,19 @@ const refused: { name: string; files: (Built | Buffer)[]; has: string; says: Reg
     errant: "",
   },
 ];
-test.each(refused)("a cut is refused when $name", async ({ files, has, says, errant }) => {
+test.each(refused)("does not truncate when $name", async ({ files, has, says, errant }) => {
   const tail = await findTail(await logs(...files), keep(has));
   expect(tail).toMatchObject({ kind: "impossible", errant });
   expect(tail.kind === "impossible" && tail.reason).toMatch(says);
 });
 
-test("a torn last event is no transaction", async () => {
+test("does not count an incomplete last event as a transaction", async () => {
   const whole = build({ gtids: [`${A}:1`, `${A}:2`] });
-  const torn = whole.subarray(0, whole.length - (19 + 50 + 4) - 10); // In the GTID event of A:2.
+  const torn = whole.subarray(0, whole.length - (19 + 50 + 4) - 10); // The file ends inside the GTID event of A:2.
   expect(await findTail(await logs(torn), keep(`${A}:1`))).toEqual({ kind: "none" });
 });
 
-test("the cut saves the tail as a readable log that names its GTIDs, then truncates", async () => {
+test("saves the tail as a readable log with a record of its GTIDs, then truncates", async () => {
   const index = await logs({ gtids: [`${A}:1`, `${A}:2`, `${A}:3`] });
   const tail = await findTail(index, keep(`${A}:1`));
   if (tail.kind !== "cut") throw new Error("not a cut");
@@ -135,7 +135,7 @@ test("the cut saves the tail as a readable log that names its GTIDs, then trunca
   expect(saved.includes(uuidBytes(A))).toBe(true);
 });
 
-test("a real tagged transaction is cut by its tag", async () => {
+test("truncates a real binary log at a tagged transaction", async () => {
   await copyFile(real(1), join(directory, "binlog.000001"));
   const index = join(directory, "binlog.index");
   await writeFile(index, "./binlog.000001\n");
@@ -147,7 +147,7 @@ test("a real tagged transaction is cut by its tag", async () => {
   });
 });
 
-test("a file of 200 MB is walked in bounded memory", { timeout: 30_000 }, async () => {
+test("scans a 200 MB file in bounded memory", { timeout: 30_000 }, async () => {
   const gtids = Array.from({ length: 40 }, (_, at) => `${A}:${at + 1}`);
   const index = await logs({ gtids, payload: 5_000_000 });
   const before = process.memoryUsage().rss;

@@ -1,11 +1,11 @@
-/** Ranges of binary logs as one log of its own. */
+/** Combines byte ranges of binary logs into a standalone binary log. */
 import { createReadStream } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { ENCRYPTED_MAGIC, MAGIC } from "../../api/mysql/binlog";
 import { coderOf, HEAD_BYTES, newLog, type Coder, type LogKeys } from "./encrypted";
 import type { LogRange } from "./locate";
 
-/** Encrypted where the first of the logs is: then by a password of its own. */
+/** If the first log is encrypted, the output is encrypted too, with a new file password. */
 export async function* contentsOf(pieces: readonly LogRange[], keys?: LogKeys): AsyncGenerator<Buffer> {
   const head = pieces[0] && (await headOf(pieces[0].file));
   if (head === undefined || keys === undefined) return yield* plainContents(pieces, keys);
@@ -19,7 +19,7 @@ export async function* contentsOf(pieces: readonly LogRange[], keys?: LogKeys): 
 }
 
 /**
- * The head (format description, at offset 4) goes before the ranges of its file, or no tool could read them.
+ * Each file's format description event (at offset 4) precedes its ranges, because tools need it to read them.
  */
 async function* plainContents(pieces: readonly LogRange[], keys?: LogKeys): AsyncGenerator<Buffer> {
   let last: string | undefined;
@@ -34,7 +34,7 @@ async function* plainContents(pieces: readonly LogRange[], keys?: LogKeys): Asyn
   }
 }
 
-/** A whole log as `mysqlbinlog` reads it. @throws Error where its key is missing */
+/** Streams a complete log in the form that `mysqlbinlog` reads. @throws Error if its key is missing. */
 export async function* clearLog(file: string, keys: LogKeys): AsyncGenerator<Buffer> {
   const head = await headOf(file);
   const { size } = await stat(file);
@@ -47,7 +47,7 @@ interface Log {
   readonly decrypt?: Coder;
 }
 
-/** Offsets count without the head of an encrypted log. */
+/** The offsets exclude the encryption header. */
 async function* read({ file, decrypt }: Log, start: number, end: number): AsyncGenerator<Buffer> {
   const base = decrypt ? HEAD_BYTES : 0;
   let offset = start;
@@ -67,7 +67,7 @@ async function formatDescriptionEnd(log: Log): Promise<number> {
   return MAGIC.length;
 }
 
-/** Of an encrypted log. */
+/** Returns undefined if the log is not encrypted. */
 export async function headOf(path: string): Promise<Buffer | undefined> {
   const file = await open(path, "r");
   try {

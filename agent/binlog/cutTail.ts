@@ -1,14 +1,15 @@
 /**
- * Takes the tail off a binary log, after saving it: a discarded transaction can still be read by a person.
+ * Removes the tail of a binary log after saving it, so that an administrator can inspect discarded
+ * transactions.
  */
 import { open } from "node:fs/promises";
 import { saveDiscarded, type DiscardPlace } from "./discarded";
 import type { Tail } from "./tail";
 
 /**
- * Saves the tail (discarded.ts), then truncates the log. mysqld must be down. An interrupted cut can be
+ * Saves the tail (discarded.ts), then truncates the log. mysqld must be stopped. An interrupted call can be
  * repeated.
- * @returns what became of the tail, for people
+ * @returns a message that says whether and where the tail was saved
  */
 export async function cutTail(tail: Extract<Tail, { kind: "cut" }>, place: DiscardPlace): Promise<string> {
   const log = await open(tail.file, "r+");

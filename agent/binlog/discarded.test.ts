@@ -1,4 +1,4 @@
-/** What a member gives up: located in its logs, kept within limits, and reported. */
+/** Discarded transactions are located in a member's logs, saved within size limits, and reported. */
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -23,23 +23,23 @@ const month: Built[] = [
   { previous: `${A}:1-4,${B}:1`, gtids: [`${A}:5`, `${B}:2`] },
 ];
 
-describe("where transactions lie", () => {
+describe("locating transactions", () => {
   const filesOf = async (index: string, wanted: string): Promise<(string | undefined)[]> =>
     (await locate(index, parseGtidSet(wanted))).pieces.map(({ file }) => file.split(".").at(-1));
 
-  test("neighbours are one piece, oldest first; others are left out", async () => {
+  test("merges adjacent transactions into one range and returns the ranges oldest first", async () => {
     const index = await logs(...month);
     expect(await filesOf(index, `${A}:2-5`)).toEqual(["000002", "000002", "000004"]);
     expect(await filesOf(index, `${B}:2`)).toEqual(["000004"]);
     expect((await locate(index, parseGtidSet(`${A}:2-5`))).missing).toBe(0);
   });
 
-  test("no file is read that is older than the oldest of them", async () => {
+  test("reads no file older than the oldest requested transaction", async () => {
     const index = await logs(Buffer.from("not read"), ...month.slice(1));
     expect(await locate(index, parseGtidSet(`${A}:4-5`))).toMatchObject({ missing: 0, problems: [] });
   });
 
-  test("of a damaged file it is what lies before the damage; the rest is missing, with the reason", async () => {
+  test("returns the readable part of a corrupt file and reports what is missing", async () => {
     const whole = build({ gtids: [`${A}:1`, `${A}:2`] });
     const index = await logs(Buffer.concat([whole, Buffer.alloc(4096)]), month[1] ?? { gtids: [] });
     const { pieces, missing, problems } = await locate(index, parseGtidSet(`${A}:1:3,${A}:9`));
@@ -48,13 +48,13 @@ describe("where transactions lie", () => {
     expect(problems).toEqual([expect.stringMatching(/damaged at \d+: not an event/)]);
   });
 
-  test("a member that never replicated has no relay logs", async () => {
+  test("finds nothing when the member has no relay logs", async () => {
     const index = join(directory, "relay.index");
     expect(await locate(index, parseGtidSet(`${A}:1`))).toEqual({ pieces: [], missing: 1, problems: [] });
   });
 });
 
-describe("what a server that does not start had", () => {
+describe("reading the GTIDs of a server that cannot start", () => {
   const held = async (...files: (Built | Buffer)[]): Promise<object> => {
     const { gtids, problem } = await gtidsInLogs(await logs(...files));
     return { gtids: formatGtidSet(gtids), problem };
@@ -62,18 +62,18 @@ describe("what a server that does not start had", () => {
   const old: Built = { gtids: [`${A}:1`, `${A}:2`] };
   const next: Built = { previous: `${A}:1-2`, gtids: [`${B}:1`] };
 
-  test("is in the newest log: its own transactions, and those of all before it", async () => {
+  test("combines the newest log's transactions with its previous GTIDs", async () => {
     expect(await held(old, next)).toEqual({ gtids: `${A}:1-2,${B}:1`, problem: undefined });
     expect(await held()).toEqual({ gtids: "", problem: undefined });
   });
 
-  test("one that was torn at birth had none", async () => {
+  test("skips a log whose first events are incomplete", async () => {
     const unborn = build({ gtids: [] }).subarray(0, 100);
     expect(await held(old, unborn)).toEqual({ gtids: `${A}:1-2`, problem: undefined });
     expect(await held(old, Buffer.alloc(0))).toEqual({ gtids: `${A}:1-2`, problem: undefined });
   });
 
-  test("of a damaged one it is what lies before the damage; of an unreadable one, nothing", async () => {
+  test("reads a corrupt log up to the corruption and skips an unreadable log", async () => {
     const damaged = Buffer.concat([build(next), Buffer.alloc(100)]);
     const problem = (pattern: RegExp): unknown => expect.stringMatching(pattern);
     expect(await held(old, damaged)).toEqual({ gtids: `${A}:1-2,${B}:1`, problem: problem(/damaged/) });
@@ -81,7 +81,7 @@ describe("what a server that does not start had", () => {
   });
 });
 
-describe("what is kept", () => {
+describe("saving discarded transactions", () => {
   const place = (at = 0) => ({ directory: join(directory, "discarded"), serverUuid: A, at: new Date(at) });
   const name = `1970-01-01T00-00-00-000Z-${A}`;
   const discard = async (gtids: string, lacks?: string) => ({
@@ -89,7 +89,7 @@ describe("what is kept", () => {
     pieces: (await locate(await logs(...month), parseGtidSet(gtids))).pieces,
   });
 
-  test("the transactions alone, behind the head of each file they come from", async () => {
+  test("saves only the requested transactions, after the format description of each file", async () => {
     const fate = await saveDiscarded(await discard(`${A}:2:5`), place());
     expect(fate).toMatchObject({ gtids: `${A}:2:5`, kept: `kept in discarded/${name}.binlog` });
     const saved = await readFile(join(directory, "discarded", `${name}.binlog`));
@@ -104,13 +104,13 @@ describe("what is kept", () => {
       expect(saved.includes(gtidEvent(gtid))).toBe(there);
   });
 
-  test("once: a later attempt finds the note, whatever is left of the logs by then", async () => {
+  test("reuses the record of an earlier attempt even if the logs have changed", async () => {
     const first = await saveDiscarded(await discard(`${A}:2-4`), place());
     expect(await saveDiscarded({ gtids: `${A}:4`, pieces: [] }, place(1000))).toEqual(first);
     expect(await readdir(join(directory, "discarded"))).toHaveLength(2);
   });
 
-  test("a part, when that is all there is; a note at least, when there is nothing", async () => {
+  test("saves a partial copy, or only a record, when transactions are missing", async () => {
     const part = await saveDiscarded(await discard(`${A}:5`, "1 of 2 not found, x is encrypted"), place());
     expect([isWhole(part), isWhole({ kept: `kept in discarded/${name}.binlog` })]).toEqual([false, true]);
     expect(part.kept).toBe(`kept in part in discarded/${name}.binlog: 1 of 2 not found, x is encrypted`);
@@ -121,12 +121,12 @@ describe("what is kept", () => {
     expect(JSON.parse(last)).toMatchObject({ gtids: `${B}:7`, kept: none.kept, from: [] });
   });
 
-  test("nothing, and no error, where nothing can be written: the member must come back", async () => {
+  test("reports a write failure without rejecting, so that the member can rejoin", async () => {
     await writeFile(join(directory, "discarded"), "in the way");
     expect((await saveDiscarded(await discard(`${A}:5`), place())).kept).toMatch(/^not kept: E/);
   });
 
-  test("notes that are torn or of an older release are passed over", async () => {
+  test("ignores records that are incomplete or from an older release", async () => {
     await mkdir(join(directory, "discarded"));
     await writeFile(join(directory, "discarded", "a.json"), '{"gtids": "');
     await writeFile(join(directory, "discarded", "b.json"), JSON.stringify({ gtids: `${A}:5` }));
@@ -146,7 +146,7 @@ describe("what is kept", () => {
       room: { bytes: 600 * MIB, heldBytes: 0, freeBytes: 1_000 * MIB },
       says: "they take 600 MiB, and the volume has 1000 MiB free",
     },
-  ])("room for $name", ({ room, says }) => {
+  ])("checks the space for $name", ({ room, says }) => {
     expect(refusalOf(room)).toBe(says);
   });
 });

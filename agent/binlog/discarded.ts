@@ -1,6 +1,7 @@
 /**
- * `discarded/`, on the data volume next to mysqld's directory: what a member gave up because no leader has
- * it. A person can still read it; Porpoise neither reads nor deletes anything there.
+ * The `discarded/` directory, next to mysqld's data directory, holds transactions that a member discarded
+ * because the primary does not have them. They are for an administrator to inspect: Porpoise neither replays
+ * nor deletes them.
  */
 import { createWriteStream } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
@@ -15,19 +16,20 @@ import type { LogKeys } from "./encrypted";
 import { freeBytes } from "../store/diskFull";
 
 const MIB = 1024 ** 2;
-/** Limit for the whole directory. A tail has some kilobytes; the volume is there for the data. */
+/**
+ * The limit for the whole directory. A typical tail is a few kilobytes, and the volume is needed for data.
+ */
 const KEPT_BYTES_MAX = 1024 * MIB;
 
-/** Transactions that are about to go. */
 export interface Discard {
   readonly gtids: GtidText;
   readonly pieces: readonly LogRange[];
-  /** Why the ranges are not complete; absent = they are. */
+  /** Why the ranges are incomplete. Absent if they are complete. */
   readonly lacks?: string;
 }
 
 export interface DiscardPlace {
-  /** Of encrypted logs: their copy is encrypted, too. */
+  /** The keys for encrypted logs. The saved copy of an encrypted log is also encrypted. */
   readonly keys?: LogKeys;
   readonly directory: string;
   readonly serverUuid: string;
@@ -36,28 +38,33 @@ export interface DiscardPlace {
 
 export interface SavedDiscard {
   readonly gtids: GtidText;
-  /** What became of them, for people: "kept in ...", "not kept: ...". */
+  /**
+   * The outcome, which starts with "kept in", "kept in part in" or "not kept:". These prefixes are stored on
+   * the volume and read back, also across releases, so they must not change.
+   */
   readonly kept: string;
 }
 
-/** Whether all of them can still be read, or there were none. */
+/** Returns true if every discarded transaction was saved, or if there were none. */
 export const isWhole = ({ kept }: Pick<SavedDiscard, "kept">): boolean =>
   kept === "" || /^kept in (?!part )/.test(kept);
 
-/** `<name>.json`, next to `<name>.binlog` if there was something to keep and room for it. */
+/**
+ * The content of `<name>.json`. `<name>.binlog` exists only if there was something to save and enough space.
+ */
 interface Note extends SavedDiscard {
-  /** Names of the logs they were in. */
+  /** The names of the logs that contained the transactions. */
   readonly from: readonly string[];
   readonly serverUuid: string;
   readonly at: string;
 }
 
 /**
- * Saves the ranges to `<directory>/<timestamp>-<server uuid>.binlog`, a binary log of its own that
- * `mysqlbinlog` reads, and a note that names the GTIDs; both are on disk when it resolves. A note of an
- * earlier attempt remains: it may name more, some of which is gone already.
+ * Saves the ranges to `<directory>/<timestamp>-<server uuid>.binlog`, a standalone log that `mysqlbinlog` can
+ * read, with a record that lists the GTIDs. Both are on disk when the promise resolves. A record from an
+ * earlier attempt is preserved, because it may cover transactions that have since been removed.
  *
- * Never rejects: the member must come back, with a copy or without.
+ * Never rejects: the member must rejoin whether or not a copy could be saved.
  */
 export async function saveDiscarded(
   discard: Discard,
@@ -72,7 +79,7 @@ export async function saveDiscarded(
   );
   const from = [...new Set(pieces.map(({ file }) => basename(file)))];
   const note: Note = { gtids, kept, from, serverUuid, at: at.toISOString() };
-  await writeNote(`${base}.json`, note).catch(() => undefined); // The event says it, too.
+  await writeNote(`${base}.json`, note).catch(() => undefined); // The event reports the same outcome.
   return note;
 }
 
@@ -86,7 +93,7 @@ async function findNote(directory: string, gtids: GtidText): Promise<Note | unde
   return undefined;
 }
 
-/** Undefined for a note that was torn, or that has no `kept`. */
+/** Returns undefined for a record that is incomplete or has no `kept` field. */
 function parseNote(text: string): Note | undefined {
   try {
     const note = JSON.parse(text) as Partial<Note>;
@@ -96,7 +103,7 @@ function parseNote(text: string): Note | undefined {
   }
 }
 
-/** @throws Error that says why there is no copy. */
+/** @throws Error that explains why no copy was saved. */
 async function save({ pieces, lacks }: Discard, to: string, keys?: LogKeys): Promise<string> {
   if (pieces.length === 0) throw new Error(lacks ?? "no log holds them");
   const directory = dirname(to);
@@ -123,14 +130,14 @@ async function save({ pieces, lacks }: Discard, to: string, keys?: LogKeys): Pro
 
 export interface DiscardSize {
   readonly bytes: number;
-  /** In the directory already. */
+  /** The current size of the directory. */
   readonly heldBytes: number;
   readonly freeBytes: number;
 }
 
 /**
- * Why so many bytes are not kept; undefined = they are. Half of what is free is left: mysqld starts next, or
- * a clone.
+ * Returns why the transactions are too large to save, or undefined if they fit. Half of the free space is
+ * reserved for the mysqld start or clone that follows.
  */
 export function refusalOf({ bytes, heldBytes, freeBytes }: DiscardSize): string | undefined {
   if (heldBytes + bytes > KEPT_BYTES_MAX)

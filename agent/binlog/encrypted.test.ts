@@ -1,5 +1,6 @@
 /**
- * A file of an encrypted mysqld 9.7.4 (testdata/): found, cut and copied like any other, and never in clear.
+ * An encrypted log written by mysqld 9.7.4 (testdata/) is scanned, truncated and copied without writing
+ * plaintext.
  */
 import { copyFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -17,7 +18,7 @@ import { findTail } from "./tail";
 const SERVER = "11111111-2222-4333-8444-555555555555";
 const KEY = Buffer.from("008D4154DFB0221F70A51C9FEDE3E68553CE248DB509500F4E4F437DA5731136", "hex");
 const keys: LogKeys = (name) => (name === `MySQLReplicationKey_${SERVER}_1` ? KEY : undefined);
-/** In a row of the file. */
+/** A value in one of the file's rows. */
 const TEXT = "geheimgeheim";
 
 let directory: string;
@@ -37,7 +38,7 @@ async function clear(path: string): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-test("its transactions are found with the key, and without it the file is said to be encrypted", async () => {
+test("reads an encrypted log with its key and reports a missing or wrong key", async () => {
   const { gtids, problem } = await gtidsInLogs(index, keys);
   expect([gtids, problem]).toEqual([parseGtidSet(`${SERVER}:1-9`), undefined]);
   await expect(scanFile(file, () => true)).rejects.toThrow("is encrypted");
@@ -57,7 +58,7 @@ test("its transactions are found with the key, and without it the file is said t
   ).rejects.toThrow("encrypted by another key");
 });
 
-test("a tail is cut off where it begins; what is kept of it is readable with the key alone", async () => {
+test("truncates an encrypted log and encrypts the saved tail", async () => {
   const tail = await findTail(index, parseGtidSet(`${SERVER}:1-2`), keys);
   if (tail.kind !== "cut") throw new Error(`no cut: ${JSON.stringify(tail)}`);
   const place = { directory: join(directory, "discarded"), serverUuid: SERVER, at: new Date(0), keys };

@@ -1,9 +1,8 @@
 /**
- * Binary and relay logs as an encrypted mysqld writes them: a head of 512 bytes, and behind it the log as it
- * would be, encrypted byte by byte. So a log can be cut anywhere. The head has the log's own password,
- * encrypted by a master key.
+ * An encrypted binary or relay log is a 512-byte header followed by the ordinary log under a stream cipher,
+ * so it can be truncated at any offset. The header contains the file password, encrypted with a master key.
  *
- * Source: files of MySQL 9.7.4, and the manual's "Encrypting Binary Log Files and Relay Log Files".
+ * Sources: files written by MySQL 9.7.4, and the manual's "Encrypting Binary Log Files and Relay Log Files".
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from "node:crypto";
 import { ENCRYPTED_MAGIC } from "../../api/mysql/binlog";
@@ -13,7 +12,7 @@ const PASSWORD_BYTES = 32;
 const BLOCK = 16;
 const FIELD = { keyName: 1, password: 2, iv: 3 } as const;
 
-/** A master key by the name that a head has; undefined = there is none. */
+/** Returns the master key that an encryption header names, or undefined if the keyring does not have it. */
 export type LogKeys = (name: string) => Buffer | undefined;
 
 interface Head {
@@ -22,7 +21,7 @@ interface Head {
   readonly iv: Buffer;
 }
 
-/** @throws Error when it is damaged */
+/** @throws Error if the header is corrupt. */
 export function parseHead(head: Buffer): Head {
   const found = new Map<number, Buffer>();
   for (let at = ENCRYPTED_MAGIC.length + 1; head[at] !== undefined && head[at] !== 0;) {
@@ -39,10 +38,10 @@ export function parseHead(head: Buffer): Head {
   return { keyName: name.toString("latin1"), password, iv };
 }
 
-/** Decrypts what stands at `offset` of the log, counted without the head; encrypts as well. */
+/** Encrypts or decrypts the bytes at `offset` of a log. The offset excludes the encryption header. */
 export type Coder = (offset: number, bytes: Buffer) => Buffer;
 
-/** @throws Error when the key is not there */
+/** @throws Error if the master key is missing. */
 export function coderOf(head: Buffer, keys: LogKeys): Coder {
   const { keyName, password, iv } = parseHead(head);
   const key = keys(keyName);
@@ -62,7 +61,7 @@ function coder(password: Buffer): Coder {
   };
 }
 
-/** A new log, closed by the master key of another one. */
+/** Creates the header and cipher for a new log that uses the same master key as an existing log. */
 export function newLog(like: Buffer, keys: LogKeys): { readonly head: Buffer; readonly encrypt: Coder } {
   const { keyName } = parseHead(like);
   const key = keys(keyName);

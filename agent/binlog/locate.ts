@@ -1,7 +1,7 @@
 /**
- * Where given transactions are in a server's binary or relay logs. Searches from the newest file back, and no
- * further than needed: what a member has to give up was written last, and a log of a month has thousands of
- * files.
+ * Locates transactions in a server's binary or relay logs. The search starts at the newest file and stops as
+ * early as possible, because transactions to discard were written last and a month of logs can be thousands
+ * of files.
  */
 import { existsSync } from "node:fs";
 import { errorText } from "../../api/kinds/errorText";
@@ -18,30 +18,33 @@ import type { LogKeys } from "./encrypted";
 import { scanFile, EmptyLog, Unreadable, type Transaction } from "./scan";
 import { readIndex } from "./tail";
 
-/** Whole transactions in sequence. */
+/** A run of consecutive, complete transactions. */
 export interface LogRange {
   readonly file: string;
   readonly from: number;
-  /** The first byte behind it. */
+  /** The end offset, exclusive. */
   readonly to: number;
 }
 
 export interface Located {
   /** Oldest first. */
   readonly pieces: readonly LogRange[];
-  /** How many of the transactions were not found, or not whole. */
+  /** The number of transactions that were not found or are incomplete. */
   readonly missing: number;
   /** What could not be read, and why. */
   readonly problems: readonly string[];
 }
 
-/** Newest first. No index means no logs; a file that is named but missing went with an interrupted clone. */
+/**
+ * Returns the logs, newest first. A missing index means no logs. An interrupted clone can remove listed
+ * files.
+ */
 async function logsOf(index: string): Promise<string[]> {
   const files = await readIndex(index).catch(() => []);
   return files.filter((file) => existsSync(file)).reverse();
 }
 
-/** Looks in the files that `index` names. Never rejects. */
+/** Searches the files that `index` lists. Never rejects. */
 export async function locate(index: string, wanted: GtidSet, keys?: LogKeys): Promise<Located> {
   const pieces: LogRange[] = [];
   const problems: string[] = [];
@@ -50,7 +53,7 @@ export async function locate(index: string, wanted: GtidSet, keys?: LogKeys): Pr
     if (left.size === 0) break;
     try {
       const { previous } = await scanFile(file, () => false, keys);
-      // What was there before this file was begun is in older ones.
+      // The transactions in PREVIOUS_GTIDS are in older files.
       const here = subtractGtid(left, previous);
       left = subtractGtid(left, here);
       const hits = here.size === 0 ? undefined : await search(file, here, keys);
@@ -67,7 +70,7 @@ export async function locate(index: string, wanted: GtidSet, keys?: LogKeys): Pr
 interface Hits {
   readonly pieces: readonly LogRange[];
   readonly count: number;
-  /** Where the file is damaged: what comes after is not included. */
+  /** Where the file is corrupt. Anything after that point is not included. */
   readonly problem?: string;
 }
 
@@ -93,7 +96,7 @@ async function search(file: string, wanted: GtidSet, keys?: LogKeys): Promise<Hi
     return { pieces, count };
   } catch (error) {
     if (!(error instanceof Unreadable)) throw error;
-    if (from !== undefined) count -= 1; // The last one may not be whole.
+    if (from !== undefined) count -= 1; // The last transaction may be incomplete.
     close(error.end);
     return { pieces, count, problem: error.message };
   }
@@ -101,13 +104,13 @@ async function search(file: string, wanted: GtidSet, keys?: LogKeys): Promise<Hi
 
 export interface LoggedGtids {
   readonly gtids: GtidSet;
-  /** Why there may be more. */
+  /** Why the set may be incomplete. */
   readonly problem?: string;
 }
 
 const FOLD_EVERY = 1_000;
 
-/** All GTIDs that the logs name, for a server that no longer starts on them. Never rejects. */
+/** Returns all GTIDs in the logs of a server that can no longer start. Never rejects. */
 export async function gtidsInLogs(index: string, keys?: LogKeys): Promise<LoggedGtids> {
   let problem: string | undefined;
   const note = (error: unknown): void => {
@@ -118,7 +121,7 @@ export async function gtidsInLogs(index: string, keys?: LogKeys): Promise<Logged
     const names: string[] = [];
     const fold = (): void => void (held = unionGtid(held ?? EMPTY, parseGtidSet(names.splice(0).join(","))));
     await scanFile(file, () => false, keys).then(({ previous }) => (held = previous), note);
-    if (held === undefined) continue; // The one before names what came before this one.
+    if (held === undefined) continue; // Fall back to the previous file.
     const add = ({ gtid }: Transaction): boolean => {
       if (gtid !== undefined && names.push(gtid) >= FOLD_EVERY) fold();
       return true;

@@ -1,4 +1,6 @@
-/** Walks a binary-log file event by event in bounded memory, however long the file or an event is. */
+/**
+ * Scans a binary log event by event. Memory use is bounded regardless of the size of the file or of an event.
+ */
 import { open, type FileHandle } from "node:fs/promises";
 import { errorText } from "../../api/kinds/errorText";
 import type { GtidSet } from "../../api/mysql/gtid";
@@ -8,26 +10,29 @@ import { coderOf, HEAD_BYTES, type Coder, type LogKeys } from "./encrypted";
 const CHUNK_BYTES = 1024 * 1024;
 
 export interface Transaction {
-  /** Where its GTID event begins in the file: the place to cut. */
+  /** The file offset of the GTID event, which is where the log can be truncated. */
   readonly offset: number;
-  /** undefined = anonymous. */
+  /** Undefined for an anonymous transaction. */
   readonly gtid?: string;
 }
 
 export interface Scan {
-  /** GTIDs of all earlier files, purged ones too. */
+  /** The GTIDs of all earlier files, including purged ones. */
   readonly previous: GtidSet;
-  /** End of the last whole event in the file; what follows was torn by a crash. */
+  /** The end of the last complete event. Anything after it is a partial write left by a crash. */
   readonly end: number;
 }
 
-/** The file lacks its key, is no binary log, or damaged: it cannot be cut, only a CLONE helps. */
+/**
+ * The file is corrupt, is not a binary log, or its key is missing. It cannot be truncated, so the member
+ * needs a clone.
+ */
 export class Unreadable extends Error {
   readonly code = "BINLOG_UNREADABLE";
 
   constructor(
     message: string,
-    /** So far it could be read. */
+    /** The offset up to which the file was readable. */
     readonly end = 0,
     options?: ErrorOptions,
   ) {
@@ -35,12 +40,12 @@ export class Unreadable extends Error {
   }
 }
 
-/** The file was torn when it was created: it never held a transaction. */
+/** The creation of the file was interrupted, so it never contained a transaction. */
 export class EmptyLog extends Unreadable {}
 
 /**
- * Calls `each` for every transaction of the file in order; `each` ends the walk by returning false.
- * @throws Unreadable
+ * Calls `visit` for each transaction in order, until it returns false.
+ * @throws UnreadableBinlogError
  */
 export async function scanFile(
   path: string,
@@ -60,10 +65,10 @@ async function scan(file: Window, each: (transaction: Transaction) => boolean): 
   let checksum = 0;
   let offset = format.MAGIC.length;
   while (offset + format.HEADER_BYTES <= file.size) {
-    // No promise for bytes in the buffer: a file has a million events.
+    // Buffered bytes are read without a promise, because a file can have a million events.
     const header = file.held(offset, format.HEADER_BYTES) ?? (await file.read(offset, format.HEADER_BYTES));
     const { type, length } = decode(file, offset, format.eventHeader, header);
-    if (offset + length > file.size) break; // Torn; mysqld cuts it itself.
+    if (offset + length > file.size) break; // mysqld truncates an incomplete event itself.
     const from = offset + format.HEADER_BYTES;
     const bodyBytes = length - format.HEADER_BYTES;
     if (type === format.EVENT.formatDescription) {
@@ -95,7 +100,7 @@ const TRANSACTION: ReadonlySet<number> = new Set([
 const gtidOf = (type: number, body: Buffer): string | undefined =>
   type === format.EVENT.anonymous ? undefined : format.gtidOf(type, body);
 
-/** Bytes that make no sense mean a damaged file, and no reason to try again. @throws Unreadable */
+/** Reports a parse failure as corruption, which a retry cannot fix. @throws UnreadableBinlogError */
 function decode<A extends unknown[], T>(
   { path }: Window,
   offset: number,
@@ -111,15 +116,15 @@ function decode<A extends unknown[], T>(
 
 export interface Window {
   readonly path: string;
-  /** Where the log begins in the file: all offsets here count from there. */
+  /** The file offset at which the log starts. All other offsets are relative to it. */
   readonly base: number;
   readonly size: number;
   read(offset: number, length: number): Promise<Buffer>;
-  /** The same of what was read last; undefined = it has to be read. */
+  /** Returns the bytes if they are already buffered. */
   held(offset: number, length: number): Buffer | undefined;
 }
 
-/** Reads through one buffer, moved forward as needed: small events cost no system call each. */
+/** Reads through one sliding buffer, which avoids a system call for each small event. */
 async function window(file: FileHandle, path: string, decrypt?: Coder): Promise<Window> {
   const base = decrypt === undefined ? 0 : HEAD_BYTES;
   const size = (await file.stat()).size - base;
@@ -152,7 +157,7 @@ async function window(file: FileHandle, path: string, decrypt?: Coder): Promise<
   return { path, base, size, read, held };
 }
 
-/** @throws Unreadable */
+/** @throws UnreadableBinlogError */
 export async function openWindow(file: FileHandle, path: string, keys?: LogKeys): Promise<Window> {
   const plain = await window(file, path);
   const magic = await plain.read(0, format.MAGIC.length);

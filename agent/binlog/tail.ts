@@ -1,10 +1,10 @@
 /**
- * The tail of a previous primary's binary log: what an elected leader lacks (protocol.md, The previous
- * primary; mysql.md, Rewinding).
+ * Finds the tail of a previous primary's binary log: the transactions that the elected leader does not have
+ * (protocol.md, The previous primary; mysql.md, Rewinding).
  *
- * Only the last file may be cut: only there can be transactions that the engine has not committed (a rotation
- * waits for them). If a wanted transaction follows an unwanted one, the tail cannot be cut, since both would
- * go.
+ * Only the last file may be truncated. No other file can contain transactions that the engine has not
+ * committed, because log rotation waits for them. Truncation is also impossible if a transaction to keep
+ * follows an errant one, since it would remove both.
  */
 import { readFile } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
@@ -24,14 +24,17 @@ export type Tail =
     }
   | { readonly kind: "impossible"; readonly reason: string; readonly errant: GtidText };
 
-/** Paths of the binary logs in order, from the index; relative ones are relative to it. */
+/**
+ * Returns the paths of the binary logs in order. Relative paths are resolved against the index's directory.
+ */
 export async function readIndex(index: string): Promise<string[]> {
   const lines = (await readFile(index, "utf8")).split("\n").filter((line) => line !== "");
   return lines.map((line) => (isAbsolute(line) ? line : join(dirname(index), line)));
 }
 
 /**
- * Finds what the binary logs hold that `keep` lacks. Reads the last file only; names what earlier ones hold.
+ * Finds logged transactions that are not in `keep`. It reads only the last file, whose PREVIOUS_GTIDS covers
+ * the others.
  */
 export async function findTail(index: string, keep: GtidSet, keys?: LogKeys): Promise<Tail> {
   const file = (await readIndex(index)).at(-1);
@@ -60,7 +63,7 @@ interface FoundTail {
   readonly file: string;
   readonly keep: GtidSet;
   readonly errantBefore: GtidSet;
-  /** From the first errant one on. */
+  /** The first errant transaction and all that follow it. */
   readonly transactions: readonly Transaction[];
 }
 

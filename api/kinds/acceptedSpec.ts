@@ -1,15 +1,17 @@
-/** What the controller made of a spec, as the object's status has it. Pure. */
+/** Reads from a cluster's status whether the controller accepted its spec. Pure. */
 import type { MySQLCluster } from "./mysqlcluster";
 
-/** Its words, where it refused a spec that came while no webhook answered. */
+/**
+ * Returns the controller's reason for rejecting a spec that was stored while the webhooks were unavailable.
+ */
 export function refusedWith({ status }: Pick<MySQLCluster, "status">): string | undefined {
   const stalled = status?.conditions?.find(({ type }) => type === "Stalled");
   return stalled?.status === "True" && stalled.reason === "Refused" ? stalled.message : undefined;
 }
 
 /**
- * Whether it carries this very spec out. What was taken once is not refused by a rule that comes with a
- * release.
+ * Returns true if the controller has accepted this generation of the spec. A rule added by a later release
+ * does not reject a spec that was already accepted.
  */
 export function isAccepted(cluster: Pick<MySQLCluster, "metadata" | "status">): boolean {
   const { metadata, status } = cluster;

@@ -69,11 +69,11 @@ export interface Target extends Party {
 
 export interface AccessDenial {
   readonly reason: "NotAdmitted" | "NotTrusted" | "NoRule";
-  /** The cause without a full stop, such as "east/shop does not trust west". */
+  /** The cause without a full stop, such as "east/shop does not trust namespace west". */
   readonly cause: string;
   /** A complete sentence. */
   readonly remedy: string;
-  /** Cause and remedy as the end of a sentence that begins "It waits for". */
+  /** The cause and remedy as a phrase that follows "Waiting for". */
   readonly waitsFor: string;
 }
 

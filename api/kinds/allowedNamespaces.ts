@@ -1,13 +1,11 @@
-/**
- * Whose objects may name a cluster, and what the others are told: by admission, and by the controller. Pure.
- */
+/** Decides which namespaces may refer to a cluster. Admission and the controller share these errors. Pure. */
 import { accessDenial, type Target } from "./access";
 import { clusterNamespaceOf, type ApiObject, type ClusterRef } from "./object";
 import { refuse, type Problem } from "./problem";
 
 export type Admitting = Target;
 
-/** All other namespaces that may name the cluster, ALL among them where it stands there. */
+/** Returns the other namespaces that may refer to the cluster, which can include NAMESPACE_WILDCARD. */
 export const admittedBy = ({ spec = {} }: Pick<Admitting, "spec">): readonly string[] => [
   ...(spec.allowedNamespaces ?? []),
   ...(spec.trustedNamespaces ?? []),
@@ -18,8 +16,8 @@ export const admits = (cluster: Admitting, namespace: string): boolean =>
   accessDenial({ metadata: { namespace } }, "reference", cluster) === undefined;
 
 /**
- * What is wrong with an object about a cluster of another namespace; undefined where that admits it.
- * `cluster`: null = there is none, undefined = nobody could tell.
+ * Returns an error if the object refers to a cluster that does not allow the object's namespace.
+ * @param cluster null if the cluster does not exist, undefined if it could not be read
  */
 export function notAdmitted(
   object: ApiObject<string, ClusterRef>,

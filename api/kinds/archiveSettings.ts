@@ -1,18 +1,18 @@
-/** What `spec.backup.archive` asks for. Pure. */
+/** Resolves `spec.backup.archive`. Pure. */
 import { parseDurationMs } from "./duration";
 import type { MySQLClusterSpec } from "./mysqlcluster";
 
 export interface ArchiveSettings {
-  /** Of `spec.backup.stores`; absent = the first. */
+  /** The name of an entry in `spec.backup.stores`. Defaults to the first entry. */
   readonly store?: string;
   readonly intervalMs: number;
   readonly keepMs: number;
 }
 
-/** The schema's defaults: the API server writes none where the block itself is not written. */
+/** The schema's defaults. The API server does not apply them if the whole block is omitted. */
 const DEFAULTS = { interval: "30s", keep: "7d" } as const;
 
-/** undefined = binary logs are not archived: there is no store, or somebody turned it off. */
+/** Returns undefined if binary logs are not archived, because there is no store or archiving is disabled. */
 export function archiveSettings({ backup }: Pick<MySQLClusterSpec, "backup">): ArchiveSettings | undefined {
   const { enabled = true, store, interval, keep } = backup?.archive ?? {};
   if ((backup?.stores ?? []).length === 0 || !enabled) return undefined;

@@ -1,23 +1,27 @@
-/** How a new cluster begins. Pure. */
+/** Determines where a new cluster's initial data comes from. Pure. */
 import type { MySQLClusterSpec } from "./mysqlcluster";
 import { movesIn } from "./outside";
 import { isInPods } from "./podData";
 
 type Spec = Pick<MySQLClusterSpec, "bootstrap" | "storage" | "replicaOf">;
 
-/** What an empty server has not: a Job makes its data. */
+/**
+ * Returns true if a Job must create the initial data, because an empty server does not satisfy
+ * `bootstrap.init`.
+ */
 export function beginsWithSql({ bootstrap }: Pick<Spec, "bootstrap">): boolean {
   const { charset, collation, sqlFrom = [] } = bootstrap?.init ?? {};
   return charset !== undefined || collation !== undefined || sqlFrom.length > 0;
 }
 
-/** Its data are copied from a server that Porpoise does not run. */
+/** Returns true if the initial data is copied from a server that Porpoise does not manage. */
 export const beginsOutside = (spec: Spec): boolean =>
   movesIn(spec) || spec.bootstrap?.clone?.endpoints !== undefined;
 
 /**
- * They are copied from another cluster: a follower's are, unless it names others. Without volumes it begins
- * empty, and reads the other's binary logs from their beginning.
+ * Returns true if the initial data is cloned from another cluster, which is the default for a replica
+ * cluster. A replica cluster without persistent volumes starts empty instead, and replays all of the source's
+ * binary logs.
  */
 export function beginsAsCopy(spec: Spec): boolean {
   const { bootstrap, replicaOf, storage } = spec;
@@ -26,7 +30,7 @@ export function beginsAsCopy(spec: Spec): boolean {
   return replicaOf !== undefined && !movesIn(spec) && !isNamed && !isInPods(spec);
 }
 
-/** Its first instance finds data on its volume, and founds the cluster with them. */
+/** Returns true if the first instance bootstraps the cluster from data that is already on its volume. */
 export const beginsWithData = (spec: Spec): boolean =>
   spec.bootstrap?.restore !== undefined ||
   spec.storage?.dataSource !== undefined ||

@@ -1,19 +1,19 @@
-/** When a schedule runs; the only file that knows the library for cron expressions. Pure. */
+/** Computes the run times of a schedule. This is the only file that uses the cron library. Pure. */
 import { Cron } from "croner";
 import type { MySQLBackupScheduleSpec } from "./mysqlbackupschedule";
 
 export interface Clock {
-  /** The first run after that moment; undefined = there is none, as for the 30th of February. */
+  /** Returns the first run after the given time, or undefined if there is none, as for 30 February. */
   next(after: Date): Date | undefined;
-  /** The last `count` runs up to and with that moment, newest first. */
+  /** Returns the last `count` runs at or before the given time, newest first. */
   last(count: number, until: Date): readonly Date[];
 }
 
 export type Times = Pick<MySQLBackupScheduleSpec, "schedule" | "timeZone">;
 
-/** @throws Error for what is no time, and for a time zone that nobody knows */
+/** @throws Error for an invalid expression or an unknown time zone. */
 export function clockOf({ schedule, timeZone = "UTC" }: Times): Clock {
-  // 5/15 is what cron takes for 5-59/15.
+  // As in cron, 5/15 means 5-59/15.
   const cron = new Cron(schedule, { timezone: timeZone, mode: "5-part", sloppyRanges: true, paused: true });
   return {
     next: (after) => cron.nextRun(after) ?? undefined,
@@ -21,16 +21,16 @@ export function clockOf({ schedule, timeZone = "UTC" }: Times): Clock {
   };
 }
 
-/** Any day will do: whether a time is one does not depend on it. */
+/** An arbitrary date. The validity of a schedule does not depend on it. */
 const SOME_DAY = new Date(Date.UTC(2026, 0, 1));
 
 export interface TimesFault {
   readonly field: "schedule" | "timeZone";
-  /** What is wrong with it. */
+  /** What is wrong with the field. */
   readonly what: string;
 }
 
-/** By the library's own words, without its name; undefined = it takes them. */
+/** Returns the cron library's error without its prefix, or undefined if the schedule is valid. */
 export function faultOfTimes({ schedule, timeZone }: Times): TimesFault | undefined {
   const said = refusal({ schedule });
   if (said !== undefined) {
@@ -50,7 +50,10 @@ function refusal(times: Times): string | undefined {
   }
 }
 
-/** The shortest time between the first runs of a year, ms; undefined = it never comes. @throws as clockOf */
+/**
+ * Returns the shortest interval between the first runs of a year, or undefined if the schedule never runs.
+ * @throws Error if the schedule is invalid.
+ */
 export function shortestPauseMs(times: Times): number | undefined {
   const clock = clockOf(times);
   const runs: Date[] = [];

@@ -1,12 +1,11 @@
 /**
- * What mysqld_exporter can collect (0.19), and what Porpoise asks of it. Admission and controller go by the
- * same list. Pure.
+ * The collectors of mysqld_exporter 0.19, and those that Porpoise enables. Admission and the controller share
+ * this list. Pure.
  */
 
-/** What it collects by itself. */
 const ITS_OWN = ["global_status", "global_variables", "slave_status"];
 
-/** What the usual dashboards ask for besides; each is one cheap statement. */
+/** Additional collectors that common dashboards need. Each runs one cheap query. */
 const OURS = [
   "info_schema.processlist",
   "info_schema.innodb_metrics",
@@ -15,7 +14,7 @@ const OURS = [
   "perf_schema.replication_group_member_stats",
 ];
 
-/** The same on every member: one of them is asked. */
+/** These return the same values on every member, so only one member is queried. */
 const OF_CLUSTER = ["info_schema.tables", "info_schema.innodb_tablespaces", "auto_increment.columns"];
 
 const OTHERS = [
@@ -32,13 +31,16 @@ const OTHERS = [
 export const COLLECTORS: readonly string[] = [...ITS_OWN, ...OURS, ...OF_CLUSTER, ...OTHERS].sort();
 
 export interface ChosenCollectors {
-  /** Of every member. */
+  /** Collectors that run on every member. */
   readonly each: readonly string[];
-  /** Of one. */
+  /** Collectors that run on one member. */
   readonly once: readonly string[];
 }
 
-/** `asked`: by the spec, in addition. `args`: the exporter's further arguments, which may name some, too. */
+/**
+ * @param requested additional collectors from the spec
+ * @param args extra exporter arguments, which can also enable or disable collectors
+ */
 export function chosenCollectors(
   asked: readonly string[] = [],
   args: readonly string[] = [],

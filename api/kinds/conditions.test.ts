@@ -15,7 +15,7 @@ const up: Observed = {
   message: "shop-0 takes writes.",
 };
 
-test("the time is that of the last change of status, not of the message", () => {
+test("updates lastTransitionTime when the status changes, but not when only the message does", () => {
   const first = setCondition([], down, T1);
   const reworded = setCondition(first, { ...down, reason: "NoQuorum", message: "1 of 3 voters lives." }, T2);
   expect(reworded).toEqual([
@@ -24,7 +24,7 @@ test("the time is that of the last change of status, not of the message", () => 
   expect(setCondition(reworded, up, T2)).toEqual([{ ...up, lastTransitionTime: T2 }]);
 });
 
-test("nothing new is the same list, and other conditions stay", () => {
+test("returns the same list for an unchanged condition and preserves other conditions", () => {
   const list = setCondition(setCondition([], up, T1), { ...up, type: "Ready" }, T1);
   expect(setCondition(list, up, T2)).toBe(list);
   expect(setCondition(list, down, T2).map(({ type, status }) => [type, status])).toEqual([
@@ -40,9 +40,9 @@ test.each([
   ["Reconciling", "False", false],
   ["Failed", "True", true],
   ["Failed", "False", false],
-] as const)("%s %s is bad: %s", (type, status, bad) => expect(isBad({ type, status })).toBe(bad));
+] as const)("%s=%s is abnormal: %s", (type, status, bad) => expect(isBad({ type, status })).toBe(bad));
 
-test("every condition is some kind's, and every kind can tell that it is well or done", () => {
+test("every condition belongs to a kind, and every kind starts with Ready or Complete", () => {
   const told = new Set<string>(Object.values(CONDITIONS_OF).flat());
   expect([...told].sort()).toEqual(Object.keys(CONDITIONS).sort());
   for (const types of Object.values(CONDITIONS_OF)) expect(types[0]).toMatch(/^(Ready|Complete)$/);

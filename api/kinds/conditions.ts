@@ -1,14 +1,14 @@
 /**
- * The conditions of all kinds: one vocabulary for the controller, its tests and the docs.
+ * The status conditions of all kinds, shared by the controller, its tests and the docs.
  *
- * A thing that lasts (MySQLCluster, MySQLUser, MySQLDatabase, MySQLBackupSchedule, MySQLBackupStore) has
- * Ready; an act (MySQLBackup, MySQLRestore, MySQLOperation) has Complete and Failed, of which at most one is
- * ever True, and that one for ever.
+ * Long-lived resources (MySQLCluster, MySQLUser, MySQLDatabase, MySQLBackupSchedule, MySQLBackupStore) have
+ * Ready. One-off actions (MySQLBackup, MySQLRestore, MySQLOperation) have Complete and Failed. At most one of
+ * those two becomes True, and it then stays True.
  */
 
 /**
- * Condition type → its reasons when it is bad. Ready carries the first bad condition's reason; Complete is
- * not an alarm while False, its reasons say where the act stands.
+ * The reasons of each condition type in its abnormal state. Ready takes the reason of the first abnormal
+ * condition. Complete=False is not an error: its reason reports the action's progress.
  */
 export const CONDITIONS = {
   Ready: [
@@ -66,7 +66,7 @@ export const CONDITIONS = {
 
 export type ConditionType = keyof typeof CONDITIONS;
 
-/** Which conditions each kind has, in the order in which they are told. */
+/** The conditions of each kind, in the order in which the status lists them. */
 export const CONDITIONS_OF = {
   MySQLCluster: [
     "Ready",
@@ -94,35 +94,40 @@ export const CONDITIONS_OF = {
   MySQLOperation: ["Complete", "Failed"],
 } as const satisfies Record<string, readonly ConditionType[]>;
 
-/** They come with what they are about: the compiler lets no code tell them until they leave this list. */
+/**
+ * Reasons reserved for future use. The compiler rejects code that reports them while they are in this list.
+ */
 export const NOT_TOLD_YET = ["Fenced", "Promoting"] as const;
 
 type BadReason = Exclude<(typeof CONDITIONS)[ConditionType][number], (typeof NOT_TOLD_YET)[number]>;
 
-/** The reason of a condition in its good state: Kubernetes wants one word always. */
+/** Kubernetes requires a reason even when a condition is in its normal state. */
 export const GOOD = "AsExpected";
 export type Reason = BadReason | typeof GOOD;
 
-/** True is bad news for these (kstatus' convention, and an act's Failed); False is for the rest. */
+/**
+ * These conditions are abnormal when True (the kstatus convention, plus Failed). The others are abnormal when
+ * False.
+ */
 export const BAD_WHEN_TRUE: readonly ConditionType[] = ["Reconciling", "Stalled", "Failed"];
 
 export interface Condition {
   readonly type: ConditionType;
   readonly status: "True" | "False" | "Unknown";
   readonly reason: Reason;
-  /** A sentence; says what was seen and, when bad, what will happen next. */
+  /** A sentence that says what was observed and, if it is abnormal, what happens next. */
   readonly message: string;
   readonly observedGeneration?: number;
   /** RFC 3339. */
   readonly lastTransitionTime: string;
 }
 
-/** A condition as decided, without its time. */
+/** A condition before its transition time is assigned. */
 export type Observed = Omit<Condition, "lastTransitionTime">;
 
 /**
- * The list with this condition in it: its time is `now` (RFC 3339) only where the status changed, and a
- * condition that says what it said before leaves the list as it was, so that a status write can be skipped.
+ * Returns the list with the condition added or replaced. The transition time becomes `now` (RFC 3339) only if
+ * the status changed. An unchanged condition returns the same list, so that the status write can be skipped.
  */
 export function setCondition(
   conditions: readonly Condition[],
@@ -138,7 +143,7 @@ export function setCondition(
   return conditions.map((condition, i) => (i === at ? next : condition));
 }
 
-/** Whether the condition tells of something wrong or unfinished; Unknown is not known to be good. */
+/** Returns true if the condition reports a problem or unfinished work. Unknown does not count as True. */
 export function isBad({ type, status }: Pick<Condition, "type" | "status">): boolean {
   return BAD_WHEN_TRUE.includes(type) ? status === "True" : status !== "True";
 }

@@ -1,20 +1,20 @@
 /**
- * Another cluster takes this one's writes by force: an annotation of the MySQLCluster, which `promote` writes
- * before the other opens. It goes when the data say the same. Pure.
+ * The annotation on a MySQLCluster that was replaced as the writer by a forced promotion. `promote` sets it
+ * before the new writer accepts writes. It is removed once the cluster's data records the same change. Pure.
  */
 import { ANNOTATION } from "./labels";
 import type { Metadata } from "./metadata";
 
 export interface Deposition {
   readonly epoch: number;
-  /** The other's cluster id, and its name as `status.replicaOf.source` has it. */
+  /** The new writer's cluster ID. `by` is its name, in the format of `status.replicaOf.source`. */
   readonly writer: string;
   readonly by: string;
 }
 
 export const formatDeposition = ({ epoch, writer, by }: Deposition): string => `${by} ${writer} ${epoch}`;
 
-/** What somebody has spoilt deposes nobody. */
+/** A malformed annotation is ignored. */
 export function depositionOf({ metadata }: { readonly metadata: Metadata }): Deposition | undefined {
   const text = metadata.annotations?.[ANNOTATION.deposed] ?? "";
   const [, by, writer = "", epoch] = /^([^\s/@]+[/@][^\s/]+) ([0-9a-f-]{36}) (\d{1,15})$/i.exec(text) ?? [];

@@ -12,13 +12,14 @@ test.each([
   ["5 m", 300_000],
   ["1h 30m", 5_400_000],
   ["0", 0],
-])("%s is %i ms", (text, expected) => expect(parseDurationMs(text)).toBe(expected));
+])("parses %s as %i ms", (text, expected) => expect(parseDurationMs(text)).toBe(expected));
 
-test.each([[""], ["10"], ["1.5s"], ["-1s"], ["1h30"], ["h"], ["5m s"], ["1w"]])("refuses %s", (text) =>
-  expect(() => parseDurationMs(text)).toThrow(/not a duration/),
+test.each([[""], ["10"], ["1.5s"], ["-1s"], ["1h30"], ["h"], ["5m s"], ["1w"]])(
+  "rejects the duration '%s'",
+  (text) => expect(() => parseDurationMs(text)).toThrow(/not a duration/),
 );
 
-test("what is formatted reads back", () => {
+test("a formatted duration parses to the same value", () => {
   fc.assert(
     fc.property(fc.nat(), (n) => {
       expect(parseDurationMs(formatDuration(n))).toBe(n);
@@ -27,5 +28,5 @@ test("what is formatted reads back", () => {
   expect([1500, 60_000, 0, -5].map(formatDuration)).toEqual(["1500ms", "1m", "0s", "0s"]);
 });
 
-test("refuses what no number holds exactly", () =>
+test("rejects a duration beyond the safe integer range", () =>
   expect(() => parseDurationMs(`${"9".repeat(30)}s`)).toThrow(/too long a duration/));

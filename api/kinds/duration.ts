@@ -1,14 +1,12 @@
-/**
- * Durations: whole numbers, each with one of ms, s, m, h, d behind it, as people write them: 10s, 1h30m, 5 m.
- */
+/** A duration is one or more integers, each followed by ms, s, m, h or d: 10s, 1h30m, 5 m. */
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 const PART = /(\d+) ?(ms|s|m|h|d) ?/g;
 
 /**
- * Milliseconds of "150ms", "10s", "1h30m"; 0 needs no unit. @throws Error for any other text; the schema lets
- * none through.
+ * Parses "150ms", "10s" or "1h30m". Zero needs no unit.
+ * @throws Error for any other text, which the schema also rejects.
  */
 export function parseDurationMs(text: string | number): number {
   const written = String(text);
@@ -21,7 +19,7 @@ export function parseDurationMs(text: string | number): number {
   return ms;
 }
 
-/** "150ms", "10s", "2m": in the largest unit that takes no fraction. Below zero is zero. */
+/** Uses the largest unit that gives an integer: "150ms", "10s", "2m". Negative values become zero. */
 export function formatDuration(milliseconds: number): string {
   const whole = Math.max(0, Math.round(milliseconds));
   if (whole === 0) return "0s";

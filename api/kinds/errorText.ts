@@ -1,4 +1,4 @@
-/** The message of anything thrown, for logs and answers. */
+/** Returns the message of any thrown value, for logs and responses. */
 export function errorText(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -1,6 +1,6 @@
 /**
- * Reasons of the events we write about any kind, each with its sort: Warning wants a human's eye. What is not
- * supported yet has its reasons here, too; no code writes those.
+ * The reasons of the Kubernetes events that Porpoise emits, each with its type. A Warning needs an
+ * administrator's attention. Some reasons are reserved for future features and are never emitted.
  */
 
 export const EVENTS = {
@@ -46,7 +46,7 @@ export const EVENTS = {
   Granted: "Normal",
   Revoked: "Normal",
   Dropped: "Normal",
-  // Acts: backups, restores, operations, the runs of a schedule.
+  // One-off actions: backups, restores, operations and scheduled runs.
   Queued: "Normal",
   Succeeded: "Normal",
   Failed: "Warning",
@@ -58,7 +58,7 @@ export const EVENTS = {
 
 export type EventReason = keyof typeof EVENTS;
 
-/** An event before it is one: about which object is said where it is recorded. */
+/** The content of an event. The code that records it supplies the involved object. */
 export interface ClusterEvent {
   readonly reason: EventReason;
   readonly message: string;

@@ -1,11 +1,11 @@
 /**
- * Instances whose mysqld stays off while their pods run: an annotation of the MySQLCluster, which a
- * MySQLOperation writes and takes back. Pure.
+ * The MySQLCluster annotation that lists fenced instances, whose pods run while mysqld stays stopped. A
+ * MySQLOperation adds and removes the entries. Pure.
  */
 import { ANNOTATION } from "./labels";
 import type { Metadata } from "./metadata";
 
-/** Who asked for it, and since when (RFC 3339). */
+/** Who requested the fence, and when (RFC 3339). */
 export interface Fence {
   readonly by: string;
   readonly since: string;
@@ -13,7 +13,7 @@ export interface Fence {
 
 export type Fences = Readonly<Record<string, Fence>>;
 
-/** By instance. What somebody has spoilt fences nobody. */
+/** Malformed entries are ignored. */
 export function fencesOf({ metadata }: { readonly metadata: Metadata }): Fences {
   const text = metadata.annotations?.[ANNOTATION.fenced];
   try {
@@ -29,6 +29,6 @@ function isFence(value: unknown): value is Fence {
   return typeof by === "string" && typeof since === "string";
 }
 
-/** null takes the annotation away. */
+/** Returns null, which removes the annotation, if no instance is fenced. */
 export const formatFences = (fences: Fences): string | null =>
   Object.keys(fences).length === 0 ? null : JSON.stringify(fences);

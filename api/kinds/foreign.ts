@@ -1,7 +1,10 @@
-/** What a person is told of an object that stands under a cluster's name and is not its own. Pure. */
+/** The message for an object that has a name a cluster needs, but does not belong to that cluster. Pure. */
 import { LABEL } from "./labels";
 
-/** `object` in words; `owner`: the cluster whose label it bears, undefined = none's. */
+/**
+ * @param object the object's kind and name
+ * @param owner the cluster that the object's label names, if any
+ */
 export function notOursText(object: string, owner: string | undefined, cluster: string): string {
   if (owner !== undefined)
     return `${object} belongs to cluster ${owner}: left alone. One of the two needs another name.`;

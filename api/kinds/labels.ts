@@ -10,20 +10,20 @@ export const LABEL = {
   member: "porpoise.dev/instance",
   /** Name of a read replica's pool, "witness" on the witness; absent on the instances of spec.instances. */
   pool: "porpoise.dev/pool",
-  /** Written by the pod's own agent; absent = unknown = not served. */
+  /** Set by the pod's own agent. Without this label the role is unknown and the pod receives no traffic. */
   role: "porpoise.dev/role",
-  /** On a Secret: the MySQLUser whose password it holds. Of no other Secret a MySQLUser learns anything. */
+  /** On a Secret: the MySQLUser whose password it holds. A MySQLUser has no access to any other Secret. */
   user: "porpoise.dev/user",
-  /** On a MySQLBackup: the schedule that made it, and that removes it. */
+  /** On a MySQLBackup: the schedule that created it and will prune it. */
   schedule: "porpoise.dev/schedule",
-  /** On a MySQLBackup that was made because its cluster is deleted: UID of that MySQLCluster. */
+  /** On the final MySQLBackup of a deleted cluster: the UID of that MySQLCluster. */
   final: "porpoise.dev/final-backup-of",
   /**
-   * On pods that mount a volume which only one node can mount: its claim. They seek the node where others
-   * have it.
+   * On pods that mount a single-node volume: the name of the claim. Pods with the same value are scheduled
+   * onto the same node.
    */
   claim: "porpoise.dev/claim",
-  /** On ConfigMaps with our programs: which of them (api/wire/packages.ts). */
+  /** On a ConfigMap that holds a program bundle: the bundle's name (api/wire/packages.ts). */
   package: "porpoise.dev/package",
 } as const;
 
@@ -33,86 +33,83 @@ export const ANNOTATION = {
   requestedBy: "porpoise.dev/requested-by",
   revision: "porpoise.dev/revision",
   clusterId: "porpoise.dev/cluster-id",
-  /** Ids the cluster had before recoveries, oldest first, joined by commas. */
+  /** The cluster's IDs before quorum recoveries, oldest first, separated by commas. */
   formerClusterIds: "porpoise.dev/former-cluster-ids",
   /** "true" on a MySQLCluster that has had a primary: never bootstrap it again, whatever its status says. */
   initialised: "porpoise.dev/initialised",
   /**
-   * Since when (RFC 3339) the password of a MySQLUser, or the master keys of an encrypted MySQLCluster, are
-   * to be new ones. On `<c>-ca`: the CA,
+   * The time (RFC 3339) at which a rotation was requested. It applies to the password of a MySQLUser, the
+   * master keys of an encrypted MySQLCluster, or the CA in Secret `<c>-ca`.
    */
   rotate: "porpoise.dev/rotate",
-  /** On a MySQLUser, beside `rotate`: `manual` = the former password works until the next rotation. */
+  /** On a MySQLUser, with `rotate`: `manual` keeps the previous password valid until the next rotation. */
   discard: "porpoise.dev/discard",
-  /** Like `rotate`, of the certificates that a CA signs. */
+  /** Like `rotate`, but for the certificates that the CA signs. */
   rotateCertificates: "porpoise.dev/rotate-certificates",
   /** On the data EndpointSlices: the term whose leader wrote them. */
   term: "porpoise.dev/term",
-  /**
-   * On a StatefulSet: the last `kubectl rollout restart` of it that is no wish any more; "never" = none was.
-   */
+  /** On a StatefulSet: the last `kubectl rollout restart` that has been handled, or "never". */
   restartedAt: "porpoise.dev/restarted-at",
   /**
-   * On `<c>-tls` with a certificate that others signed: where it is from, and when the first of its chain
-   * ends (RFC 3339).
+   * On `<c>-tls` with an externally signed certificate: its source, and the earliest expiry in its chain (RFC
+   * 3339).
    */
   certificate: "porpoise.dev/certificate",
   certificateEnds: "porpoise.dev/certificate-ends",
-  /** On `<c>-tls`: when the certificate, or what clients check it by, last changed (RFC 3339). */
+  /** On `<c>-tls`: when the certificate or its CA bundle last changed (RFC 3339). */
   changed: "porpoise.dev/changed",
-  /** On what the controller applies: a hash of what was applied last. */
+  /** On objects that the controller applies: a hash of the last applied content. */
   applied: "porpoise.dev/applied",
   /** On the pod of a Job: its configuration, which it reads as a file. */
   job: "porpoise.dev/job",
   /** On a proxy's pod: the proxy's own configuration, which it reads as a file. */
   proxy: "porpoise.dev/proxy",
-  /** Beside it: that of MySQL Router. */
+  /** On a proxy's pod: the MySQL Router configuration. */
   router: "porpoise.dev/router",
-  /** On the Job of a backup: UID of the pod that it copies. */
+  /** On a backup Job: the UID of the source pod. */
   source: "porpoise.dev/source",
-  /** On the Job of a restore: the generation of the spec that asked for it. */
+  /** On a restore Job: the generation of the spec that requested it. */
   generation: "porpoise.dev/generation",
-  /**
-   * On the data volume of a new cluster's first instance: "begun", then the path of the backup that is on it.
-   */
+  /** On the data volume of a new cluster's first instance: "begun", then the path of the restored backup. */
   restored: "porpoise.dev/restored",
-  /** Beside it: what the data hold, as the Job of a restore has answered (RestoredStatus). */
+  /** Set with `restored`: the restore Job's description of the data (RestoredStatus). */
   restoredData: "porpoise.dev/restored-data",
   /**
-   * On a StatefulSet: the MySQLBackup that the volume of its instance is filled from. Until that is done it
-   * has no pod.
+   * On a StatefulSet: the MySQLBackup from which its volume is being restored. It has no pod until that
+   * finishes.
    */
   fillFrom: "porpoise.dev/fill-from",
   /**
-   * On a data volume's claim: bytes of its file system when its growth was last asked for. Until there are
-   * more nobody asks again.
+   * On a data volume's claim: the file system size in bytes when expansion was last requested. No further
+   * expansion is requested until the file system has grown.
    */
   grownFrom: "porpoise.dev/grown-from",
-  /** Beside it: the StorageClass of the volume that it is to be exchanged for. */
+  /** On a data volume's claim: the StorageClass of the volume that will replace it. */
   movesTo: "porpoise.dev/moves-to",
-  /** Beside it: the size that the spec last asked of the volume (capabilities/storage/shrink.ts). */
+  /** On a data volume's claim: the size that the spec last requested (capabilities/storage/shrink.ts). */
   specSize: "porpoise.dev/spec-size",
-  /** On a pod: which of its volumes the node has still to enlarge, and to which size. */
+  /** On a pod: the volumes that the node still has to expand, with their target sizes. */
   grows: "porpoise.dev/grows",
-  /** On a MySQLCluster: the instances whose mysqld stays off, with who asked for it (fences.ts). */
+  /** On a MySQLCluster: the fenced instances and who fenced them (fences.ts). */
   fenced: "porpoise.dev/fenced",
-  /** On a MySQLCluster whose writes another has taken by force, until it has returned (deposed.ts). */
+  /** On a MySQLCluster that was replaced by a forced promotion, until it has rejoined (deposed.ts). */
   deposed: "porpoise.dev/deposed",
   /** On a MySQLCluster promoted by force: the ID of the cluster that it replaced, and the epoch. */
   tookOver: "porpoise.dev/took-over",
   /** On a MySQLCluster with replicaOf: the lowest epoch in which it may be the writer, or "unknown". */
   writerEpoch: "porpoise.dev/writer-epoch",
   /**
-   * On a StatefulSet: the CPU and memory that its present pod gets in place (capabilities/cluster/sizing.ts).
+   * On a StatefulSet: the CPU and memory for an in-place resize of its current pod
+   * (capabilities/cluster/sizing.ts).
    */
   resize: "porpoise.dev/resize",
-  /** On a MySQLCluster with hours: whether it was to run or to rest when that was last acted upon. */
+  /** On a MySQLCluster with scheduled hours: whether the last scheduled action was a start or a stop. */
   hours: "porpoise.dev/hours",
-  /** On a MySQLCluster: the repository of its MySQL images, where neither spec nor installation names one. */
-  engine: "porpoise.dev/mysql-image",
   /**
-   * On a MySQLCluster: the image that it has taken from a catalog, or with a release (api/mysql/catalog.ts).
+   * On a MySQLCluster: its MySQL image repository, if neither the spec nor the installation specifies one.
    */
+  engine: "porpoise.dev/mysql-image",
+  /** On a MySQLCluster: the image that it has adopted from a catalog or a release (api/mysql/catalog.ts). */
   takenImage: "porpoise.dev/taken-image",
   /** On a MySQLCluster: the MySQL series for which the upgrade check has passed, or is waived. */
   upgradeChecked: "porpoise.dev/upgrade-checked",
@@ -120,21 +117,21 @@ export const ANNOTATION = {
   imageCatalog: "porpoise.dev/image-catalog",
   /** On a MySQLCluster: signed approvals on their way from admission to `status.access`. */
   approval: "porpoise.dev/approval",
-  /** On a MySQLCluster that is deleted: the MySQLBackup that was made first; "none" where none can be. */
+  /** On a MySQLCluster that is being deleted: its final MySQLBackup, or "none" if no backup is possible. */
   finalBackup: "porpoise.dev/final-backup",
 } as const;
 
 /**
- * On what has no owner, since it outlives its cluster. Argo CD that tracks by `app.kubernetes.io/instance`
- * takes such objects for an application's own, and would delete what git does not have. Flux goes by a list
- * of what it applied: it leaves them alone.
+ * Annotations for objects that outlive their cluster and therefore have no owner reference. When Argo CD
+ * tracks by `app.kubernetes.io/instance`, it treats them as part of an application and would prune them
+ * because they are not in Git. Flux prunes only what it applied, so it needs no annotation.
  */
 export const UNPRUNED = {
   "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
   "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
 } as const;
 
-/** What of that an object still lacks; whoever wrote something else there is left his word. */
+/** Returns the annotations that an ownerless object is missing. Values that a user has set are preserved. */
 export function lackingUnpruned({
   annotations = {},
   ownerReferences = [],
