@@ -61,41 +61,41 @@ test("truncates at the first transaction that the primary does not have", async 
     errant: `${A}:3,${B}:7`,
     file: join(directory, "binlog.000002"),
   });
-  if (tail.kind !== "cut") throw new Error("not a cut");
+  if (tail.kind !== "cut") throw new Error("expected a tail that can be truncated");
   expect((await transactionsOf(tail.file)).find(({ offset }) => offset === tail.offset)?.gtid).toBe(`${A}:3`);
 });
 
 const refused: { name: string; files: (Built | Buffer)[]; has: string; says: RegExp; errant: string }[] = [
   {
-    name: "an earlier file holds one",
+    name: "an earlier file contains an errant transaction",
     files: [{ gtids: [`${A}:1`, `${A}:2`] }, { previous: `${A}:1-2`, gtids: [`${A}:3`] }],
     has: `${A}:1`,
     says: /earlier binary log/,
     errant: `${A}:2-3`,
   },
   {
-    name: "a wanted one lies behind",
+    name: "a transaction to keep follows an errant one",
     files: [{ gtids: [`${A}:1`, `${A}:2`, `${B}:1`] }],
     has: `${A}:1,${B}:1`,
-    says: /behind/,
+    says: /followed by/,
     errant: `${A}:2`,
   },
   {
-    name: "it is encrypted",
+    name: "the file is encrypted",
     files: [Buffer.from("fd62696e00", "hex")],
     has: "",
     says: /encrypted/,
     errant: "",
   },
   {
-    name: "it is no binary log",
+    name: "the file is not a binary log",
     files: [Buffer.from("hello world")],
     has: "",
     says: /not a binary log/,
     errant: "",
   },
   {
-    name: "it was torn at birth",
+    name: "the file's first events are incomplete",
     files: [build({ gtids: [] }).subarray(0, 100)],
     has: "",
     says: /PREVIOUS/,
@@ -117,7 +117,7 @@ test("does not count an incomplete last event as a transaction", async () => {
 test("saves the tail as a readable log with a record of its GTIDs, then truncates", async () => {
   const index = await logs({ gtids: [`${A}:1`, `${A}:2`, `${A}:3`] });
   const tail = await findTail(index, keep(`${A}:1`));
-  if (tail.kind !== "cut") throw new Error("not a cut");
+  if (tail.kind !== "cut") throw new Error("expected a tail that can be truncated");
   const discarded = join(directory, "discarded");
   const kept = await cutTail(tail, { directory: discarded, serverUuid: A, at: new Date(0) });
 

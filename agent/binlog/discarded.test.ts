@@ -45,7 +45,7 @@ describe("locating transactions", () => {
     const { pieces, missing, problems } = await locate(index, parseGtidSet(`${A}:1:3,${A}:9`));
     expect(pieces.map(({ to }) => to)).toEqual([expect.any(Number), expect.any(Number)]);
     expect(missing).toBe(1);
-    expect(problems).toEqual([expect.stringMatching(/damaged at \d+: not an event/)]);
+    expect(problems).toEqual([expect.stringMatching(/corrupt at offset \d+: invalid event header/)]);
   });
 
   test("finds nothing when the member has no relay logs", async () => {
@@ -76,7 +76,7 @@ describe("reading the GTIDs of a server that cannot start", () => {
   test("reads a corrupt log up to the corruption and skips an unreadable log", async () => {
     const damaged = Buffer.concat([build(next), Buffer.alloc(100)]);
     const problem = (pattern: RegExp): unknown => expect.stringMatching(pattern);
-    expect(await held(old, damaged)).toEqual({ gtids: `${A}:1-2,${B}:1`, problem: problem(/damaged/) });
+    expect(await held(old, damaged)).toEqual({ gtids: `${A}:1-2,${B}:1`, problem: problem(/corrupt/) });
     expect(await held(old, Buffer.alloc(100))).toEqual({ gtids: `${A}:1-2`, problem: problem(/not a/) });
   });
 });
@@ -135,16 +135,16 @@ describe("saving discarded transactions", () => {
 
   const MIB = 1024 ** 2;
   test.each([
-    { name: "a tail", room: { bytes: 9_000, heldBytes: 0, freeBytes: 900 * MIB }, says: undefined },
+    { name: "a small tail", room: { bytes: 9_000, heldBytes: 0, freeBytes: 900 * MIB }, says: undefined },
     {
-      name: "more than all may take",
+      name: "a copy that exceeds the directory limit",
       room: { bytes: 600 * MIB, heldBytes: 500 * MIB, freeBytes: 9_000 * MIB },
-      says: "they take 600 MiB, and discarded/ with 500 MiB may hold 1024 MiB",
+      says: "the transactions need 600 MiB, but discarded/ already uses 500 MiB of its 1024 MiB limit",
     },
     {
-      name: "more than half of what is free",
+      name: "a copy that needs more than half of the free space",
       room: { bytes: 600 * MIB, heldBytes: 0, freeBytes: 1_000 * MIB },
-      says: "they take 600 MiB, and the volume has 1000 MiB free",
+      says: "the transactions need 600 MiB, more than half of the 1000 MiB free on the volume",
     },
   ])("checks the space for $name", ({ room, says }) => {
     expect(refusalOf(room)).toBe(says);

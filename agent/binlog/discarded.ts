@@ -105,7 +105,7 @@ function parseNote(text: string): Note | undefined {
 
 /** @throws Error that explains why no copy was saved. */
 async function save({ pieces, lacks }: Discard, to: string, keys?: LogKeys): Promise<string> {
-  if (pieces.length === 0) throw new Error(lacks ?? "no log holds them");
+  if (pieces.length === 0) throw new Error(lacks ?? "the transactions were not found in any log");
   const directory = dirname(to);
   await mkdir(directory, { recursive: true });
   const refusal = refusalOf({
@@ -141,8 +141,9 @@ export interface DiscardSize {
  */
 export function refusalOf({ bytes, heldBytes, freeBytes }: DiscardSize): string | undefined {
   if (heldBytes + bytes > KEPT_BYTES_MAX)
-    return `they take ${mib(bytes)}, and discarded/ with ${mib(heldBytes)} may hold ${mib(KEPT_BYTES_MAX)}`;
-  if (bytes > freeBytes / 2) return `they take ${mib(bytes)}, and the volume has ${mib(freeBytes)} free`;
+    return `the transactions need ${mib(bytes)}, but discarded/ already uses ${mib(heldBytes)} of its ${mib(KEPT_BYTES_MAX)} limit`;
+  if (bytes > freeBytes / 2)
+    return `the transactions need ${mib(bytes)}, more than half of the ${mib(freeBytes)} free on the volume`;
   return undefined;
 }
 

@@ -48,19 +48,20 @@ test("reads an encrypted log with its key and reports a missing or wrong key", a
       () => true,
       () => undefined,
     ),
-  ).rejects.toThrow(`the keyring lacks MySQLReplicationKey_${SERVER}_1`);
+  ).rejects.toThrow(`the keyring does not contain key MySQLReplicationKey_${SERVER}_1`);
   await expect(
     scanFile(
       file,
       () => true,
       () => Buffer.alloc(32),
     ),
-  ).rejects.toThrow("encrypted by another key");
+  ).rejects.toThrow("encrypted with a different key");
 });
 
 test("truncates an encrypted log and encrypts the saved tail", async () => {
   const tail = await findTail(index, parseGtidSet(`${SERVER}:1-2`), keys);
-  if (tail.kind !== "cut") throw new Error(`no cut: ${JSON.stringify(tail)}`);
+  if (tail.kind !== "cut")
+    throw new Error(`expected a tail that can be truncated, got ${JSON.stringify(tail)}`);
   const place = { directory: join(directory, "discarded"), serverUuid: SERVER, at: new Date(0), keys };
   expect(await cutTail(tail, place)).toMatch(/^kept in discarded/);
   expect((await gtidsInLogs(index, keys)).gtids).toEqual(parseGtidSet(`${SERVER}:1-2`));

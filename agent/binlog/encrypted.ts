@@ -34,7 +34,7 @@ export function parseHead(head: Buffer): Head {
   }
   const [name, password, iv] = [FIELD.keyName, FIELD.password, FIELD.iv].map((field) => found.get(field));
   if (name === undefined || password?.length !== PASSWORD_BYTES || iv?.length !== BLOCK)
-    throw new Error("its head is damaged");
+    throw new Error("invalid encryption header");
   return { keyName: name.toString("latin1"), password, iv };
 }
 
@@ -45,7 +45,7 @@ export type Coder = (offset: number, bytes: Buffer) => Buffer;
 export function coderOf(head: Buffer, keys: LogKeys): Coder {
   const { keyName, password, iv } = parseHead(head);
   const key = keys(keyName);
-  if (key === undefined) throw new Error(`the keyring lacks ${keyName}`);
+  if (key === undefined) throw new Error(`the keyring does not contain key ${keyName}`);
   const opening = createDecipheriv("aes-256-cbc", key, iv).setAutoPadding(false);
   return coder(Buffer.concat([opening.update(password), opening.final()]));
 }
@@ -65,7 +65,7 @@ function coder(password: Buffer): Coder {
 export function newLog(like: Buffer, keys: LogKeys): { readonly head: Buffer; readonly encrypt: Coder } {
   const { keyName } = parseHead(like);
   const key = keys(keyName);
-  if (key === undefined) throw new Error(`the keyring lacks ${keyName}`);
+  if (key === undefined) throw new Error(`the keyring does not contain key ${keyName}`);
   const [password, iv] = [randomBytes(PASSWORD_BYTES), randomBytes(BLOCK)];
   const closing = createCipheriv("aes-256-cbc", key, iv).setAutoPadding(false);
   const fields = [

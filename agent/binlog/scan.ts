@@ -87,7 +87,7 @@ async function scan(file: Window, each: (transaction: Transaction) => boolean): 
     offset += length;
   }
   // Every file begins with PREVIOUS_GTIDS.
-  if (previous === undefined) throw new EmptyLog(`${file.path} ends before its PREVIOUS_GTIDS`);
+  if (previous === undefined) throw new EmptyLog(`${file.path} ends before its PREVIOUS_GTIDS event`);
   return { previous, end: file.base + offset };
 }
 
@@ -110,7 +110,7 @@ function decode<A extends unknown[], T>(
   try {
     return read(...from);
   } catch (cause) {
-    throw new Unreadable(`${path} is damaged at ${offset}: ${errorText(cause)}`, offset, { cause });
+    throw new Unreadable(`${path} is corrupt at offset ${offset}: ${errorText(cause)}`, offset, { cause });
   }
 }
 
@@ -143,14 +143,15 @@ async function window(file: FileHandle, path: string, decrypt?: Coder): Promise<
   const read = async (offset: number, length: number): Promise<Buffer> => {
     if (length > CHUNK_BYTES) {
       const large = Buffer.alloc(length);
-      if ((await fill(large, offset)) !== length) throw new Unreadable(`${path} is shorter than it was`);
+      if ((await fill(large, offset)) !== length)
+        throw new Unreadable(`${path} was truncated while it was being read`);
       return large;
     }
     const known = held(offset, length);
     if (known !== undefined) return known;
     from = offset;
     have = await fill(chunk, offset);
-    if (have < length) throw new Unreadable(`${path} is shorter than it was`);
+    if (have < length) throw new Unreadable(`${path} was truncated while it was being read`);
     return chunk.subarray(0, length);
   };
   if (size < format.MAGIC.length) throw new EmptyLog(`${path} is empty`);
@@ -168,6 +169,6 @@ export async function openWindow(file: FileHandle, path: string, keys?: LogKeys)
   const head = Buffer.from(await plain.read(0, HEAD_BYTES));
   const inside = await window(file, path, decode(plain, 0, coderOf, head, keys));
   const known = await inside.read(0, format.MAGIC.length);
-  if (!known.equals(format.MAGIC)) throw new Unreadable(`${path} is encrypted by another key`);
+  if (!known.equals(format.MAGIC)) throw new Unreadable(`${path} is encrypted with a different key`);
   return inside;
 }

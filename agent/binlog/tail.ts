@@ -73,12 +73,13 @@ function judge({ file, keep, errantBefore, transactions }: FoundTail): Tail {
   const impossible = (reason: string, all = errant): Tail => ({ kind: "impossible", reason, errant: all });
   if (errantBefore.size > 0) {
     const all = gtidText([formatGtidSet(errantBefore), errant]);
-    return impossible("an earlier binary log holds transactions that the leader lacks", all);
+    return impossible("an earlier binary log contains transactions that the primary does not have", all);
   }
   const [first] = transactions;
   if (first === undefined) return { kind: "none" };
-  if (names.length < transactions.length) return impossible("the tail holds transactions without a GTID");
+  if (names.length < transactions.length)
+    return impossible("the end of the binary log contains transactions without a GTID");
   if (transactions.some((transaction) => isKept(transaction, keep)))
-    return impossible("the leader has transactions behind the first one that it lacks");
+    return impossible("an errant transaction is followed by transactions that the primary has");
   return { kind: "cut", file, offset: first.offset, errant };
 }

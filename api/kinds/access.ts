@@ -7,7 +7,7 @@ import type { MySQLCluster } from "./mysqlcluster";
 /**
  * What the target's owner must have granted to the requesting namespace:
  * - `allowed`: an entry in `allowedNamespaces` or `trustedNamespaces`.
- * - `approved`: an entry in `trustedNamespaces`, or one in `allowedNamespaces` together with an Approval.
+ * - `approved`: an entry in `trustedNamespaces`, or one in `allowedNamespaces` together with an approval.
  * - `trusted`: an entry in `trustedNamespaces`.
  */
 export type AccessLevel = "allowed" | "approved" | "trusted";
@@ -102,13 +102,13 @@ export function accessDenial(requester: Party, action: Action, target: Target): 
   const needsTrust =
     level === "trusted" || (level === "approved" && !findApproval(requester, action, target));
   if (isAllowed && !needsTrust) return undefined;
-  const verb = isAllowed ? "trust" : "admit";
+  const verb = isAllowed ? "trust" : "allow";
   const list = needsTrust ? "trustedNamespaces" : "allowedNamespaces";
   return {
     reason: isAllowed ? "NotTrusted" : "NotAdmitted",
-    cause: `${name} does not ${verb} ${namespace}`,
-    remedy: `Add it to its ${list}.`,
-    waitsFor: `${name} to ${verb} ${namespace}: add it to its ${list}`,
+    cause: `${name} does not ${verb} namespace ${namespace}`,
+    remedy: `Add ${namespace} to spec.${list} of ${name}.`,
+    waitsFor: `${name} to ${verb} namespace ${namespace} (add ${namespace} to its spec.${list})`,
   };
 }
 

@@ -29,8 +29,12 @@ export function notAdmitted(
   const name = `${namespace}/${object.spec.cluster}`;
   const problem = (what: string, remedy: string): Problem =>
     refuse(["spec", "clusterNamespace"], what, { remedy });
-  if (cluster) return problem(`${name} does not admit ${own}`, "Add it to its allowedNamespaces.");
+  if (cluster)
+    return problem(
+      `${name} does not allow namespace ${own}`,
+      `Add ${own} to spec.allowedNamespaces of ${name}.`,
+    );
   return cluster === null
-    ? problem(`cluster ${name} does not exist`, `Make it first, with ${own} in its allowedNamespaces.`)
-    : problem(`cluster ${name} cannot be read now, so nobody knows whether it admits ${own}`, "Try again.");
+    ? problem(`cluster ${name} does not exist`, `Create it first, with ${own} in spec.allowedNamespaces.`)
+    : problem(`could not read cluster ${name} to check whether it allows namespace ${own}`, "Try again.");
 }

@@ -38,7 +38,7 @@ export function faultOfTimes({ schedule, timeZone }: Times): TimesFault | undefi
     return { field: "schedule", what };
   }
   if (timeZone === undefined || refusal({ schedule, timeZone }) === undefined) return undefined;
-  return { field: "timeZone", what: "not known" };
+  return { field: "timeZone", what: "unknown time zone" };
 }
 
 function refusal(times: Times): string | undefined {

@@ -16,7 +16,7 @@ test.each([
 
 test.each([[""], ["10"], ["1.5s"], ["-1s"], ["1h30"], ["h"], ["5m s"], ["1w"]])(
   "rejects the duration '%s'",
-  (text) => expect(() => parseDurationMs(text)).toThrow(/not a duration/),
+  (text) => expect(() => parseDurationMs(text)).toThrow(/invalid duration/),
 );
 
 test("a formatted duration parses to the same value", () => {
@@ -29,4 +29,4 @@ test("a formatted duration parses to the same value", () => {
 });
 
 test("rejects a duration beyond the safe integer range", () =>
-  expect(() => parseDurationMs(`${"9".repeat(30)}s`)).toThrow(/too long a duration/));
+  expect(() => parseDurationMs(`${"9".repeat(30)}s`)).toThrow(/duration "9+s" is too long/));

@@ -13,9 +13,9 @@ export function parseDurationMs(text: string | number): number {
   if (written === "0") return 0;
   const parts = [...written.matchAll(PART)];
   if (parts.length === 0 || parts.map(([part]) => part).join("") !== written)
-    throw new Error(`not a duration: "${text}"; write a number and ms, s, m, h or d`);
+    throw new Error(`invalid duration "${text}": use an integer followed by ms, s, m, h or d`);
   const ms = parts.reduce((sum, [, number, unit = ""]) => sum + Number(number) * (UNIT_MS[unit] ?? 0), 0);
-  if (!Number.isSafeInteger(ms)) throw new Error(`too long a duration: "${text}"`);
+  if (!Number.isSafeInteger(ms)) throw new Error(`duration "${text}" is too long`);
   return ms;
 }
 

@@ -7,7 +7,7 @@ import { LABEL } from "./labels";
  */
 export function notOursText(object: string, owner: string | undefined, cluster: string): string {
   if (owner !== undefined)
-    return `${object} belongs to cluster ${owner}: left alone. One of the two needs another name.`;
-  const what = `${object} is not ours (no label ${LABEL.cluster}: ${cluster}): left alone.`;
-  return `${what} Delete it; or label it so, then it is overwritten and goes with the cluster.`;
+    return `${object} belongs to cluster ${owner} and was not modified. Use a different name for one of the two clusters.`;
+  const what = `${object} is not managed by Porpoise (it has no label ${LABEL.cluster}: ${cluster}) and was not modified.`;
+  return `${what} Delete it, or add the label to let Porpoise overwrite it and delete it with the cluster.`;
 }
