@@ -1,10 +1,10 @@
 /**
- * Fields that a tool keeps as they stand in a repository (GitOps): who changes one elsewhere has it undone at
- * the tool's next look. Who owns which field, Kubernetes keeps in metadata.managedFields. Pure.
+ * Finds the fields that a GitOps tool manages, from metadata.managedFields. The tool reverts any other change
+ * to such a field at its next sync. Pure.
  */
 import type { Metadata } from "./metadata";
 
-/** Names under which the tools write, and how people call them. */
+/** Patterns for field manager names, each with the tool's display name. */
 const TOOLS: readonly (readonly [RegExp, string])[] = [
   [/^argocd/, "argocd"],
   [/^(kustomize-controller|helm-controller|flux)/, "flux"],
@@ -24,7 +24,7 @@ interface Owned {
   readonly metadata: Metadata;
 }
 
-/** The tool that wrote a part of the object; undefined = none did. */
+/** Returns the GitOps tool that manages any part of the object, if there is one. */
 export function toolOf({ metadata }: Owned): string | undefined {
   const { managedFields = [] } = metadata as Managed;
   return managedFields.flatMap(({ manager = "" }) => toolNamed(manager) ?? [])[0];
@@ -33,7 +33,7 @@ export function toolOf({ metadata }: Owned): string | undefined {
 const toolNamed = (manager: string): string | undefined =>
   TOOLS.find(([pattern]) => pattern.test(manager))?.[1];
 
-/** Leaf of the spec, as "spec.config.max_connections" → the tool that owns it. */
+/** Maps each managed leaf of the spec, such as "spec.config.max_connections", to the tool that owns it. */
 export function toolsByField({ metadata }: Owned): ReadonlyMap<string, string> {
   const { managedFields = [] } = metadata as Managed;
   return new Map(
@@ -47,7 +47,7 @@ export function toolsByField({ metadata }: Owned): ReadonlyMap<string, string> {
   );
 }
 
-/** "." and items of lists (k:, v:) name no field of their own: the list is one. */
+/** The "." key and list items (k:, v:) are not fields. A list counts as one field. */
 function leaves(fields: Fields, at: string): string[] {
   const inner = Object.entries(fields).filter(([key]) => key.startsWith("f:"));
   if (inner.length === 0) return [at];

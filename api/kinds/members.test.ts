@@ -21,14 +21,14 @@ test.each<[string, MySQLClusterSpec, string[]]>([
     },
     ["shop-0 voter", "shop-reports-0 learner", "shop-reports-1 learner", "shop-hourago-0 learner 1h"],
   ],
-])("the members of %s", (_, spec, list) => {
+])("lists the members of a cluster with %s", (_, spec, list) => {
   const text = membersOf(shop(spec)).map(
     ({ name, kind, delay }) => `${name} ${kind}${delay === "0s" ? "" : ` ${delay}`}`,
   );
   expect(text).toEqual(list);
 });
 
-test("server ids count up from the base that the spec names; a pool's is none of theirs", () => {
+test("server IDs count up from serverIdBase and never collide with those of read replicas", () => {
   const pools = [..."abcdef"].map((name) => ({ name }));
   const idsAt = (serverIdBase: number) => {
     const cluster = shop({ serverIdBase, skipOrdinals: [1], readReplicas: pools });
@@ -39,14 +39,14 @@ test("server ids count up from the base that the spec names; a pool's is none of
   for (const id of others) expect(new Set(idsAt(id - 2)).size).toBe(9);
 });
 
-test("who votes", () => {
+test("the instances and the witness vote, but read replicas do not", () => {
   const spec = { instances: 2, witness: {}, readReplicas: [{ name: "reports" }] };
   expect(votersOf(shop(spec)).map(({ name }) => name)).toEqual(["shop-0", "shop-1", "shop-witness"]);
 });
 
-test("restarts begin where nobody counts on it and end at the primary", () => {
+test("restarts read replicas first and the primary last", () => {
   const spec = { instances: 4, witness: {}, readReplicas: [{ name: "reports", instances: 2 }] };
-  // Four instances and a witness: the schema allows it, and every kind is in it.
+  // The schema allows four instances with a witness, so this spec covers every kind of member.
   expect(restartOrder(membersOf(shop(spec)), "shop-2").map(({ name }) => name)).toEqual([
     "shop-reports-1",
     "shop-reports-0",

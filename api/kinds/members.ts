@@ -1,13 +1,13 @@
 /**
- * Everyone a MySQLCluster's spec asks for: the instances of spec.instances, the witness, the pools of read
- * replicas. The one list that admission, the controller and the intent are made of.
+ * Lists the members that a MySQLCluster's spec declares: the instances, the witness and the read replicas.
+ * Admission, the controller and the intent all use this list.
  */
 import { instanceOrdinals, withDefaults, type MySQLCluster, type MySQLClusterSpec } from "./mysqlcluster";
 import { names } from "./names";
 
 export type MemberKind = "voter" | "witness" | "learner";
 
-/** "" = spec.instances, "witness", or the name of a pool: members of one group have the same pod template. */
+/** "" for spec.instances, "witness", or the name of a pool. Members of a group share a pod template. */
 export type GroupName = string;
 export const VOTERS: GroupName = "";
 export const WITNESS: GroupName = "witness";
@@ -17,15 +17,15 @@ export interface SpecMember {
   readonly name: string;
   readonly kind: MemberKind;
   readonly group: GroupName;
-  /** Within its group. */
+  /** The member's ordinal within its group. */
   readonly ordinal: number;
-  /** Of a learner; "0s" = none. */
+  /** The replication delay of a read replica, or "0s" for none. */
   readonly delay: string;
 }
 
 export type ReadReplicas = NonNullable<MySQLClusterSpec["readReplicas"]>[number];
 
-/** Members in the order in which people list them: by ordinal, then the witness, then the pools. */
+/** Returns the instances by ordinal, then the witness, then the pools. */
 export function membersOf(cluster: Pick<MySQLCluster, "metadata" | "spec">): readonly SpecMember[] {
   const c = cluster.metadata.name;
   const spec = withDefaults(cluster.spec);
@@ -60,8 +60,9 @@ export function votersOf(cluster: Pick<MySQLCluster, "metadata" | "spec">): read
 }
 
 /**
- * Data volumes of voters that are deleted and go with their pods, as the status has them: until their
- * instances have others, the cluster can spare no pod more than those that the controller takes itself.
+ * Returns the voters' data volumes that the status reports as deleted, and that will disappear with their
+ * pods. Until they are replaced, the cluster can tolerate only the pod deletions that the controller performs
+ * itself.
  */
 export function deletedVolumesOf(
   cluster: Pick<MySQLCluster, "metadata" | "spec" | "status">,

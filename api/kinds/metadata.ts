@@ -1,4 +1,4 @@
-/** Metadata of Kubernetes objects, as far as anybody here reads it. */
+/** The Kubernetes object metadata fields that Porpoise reads. */
 
 export interface OwnerReference {
   readonly apiVersion: string;
@@ -22,11 +22,11 @@ export interface Metadata {
   readonly creationTimestamp?: string;
   /** Present while the object is being deleted and a finalizer holds it. */
   readonly deletionTimestamp?: string;
-  /** Of a pod that is going: how long it may take. */
+  /** The time that a terminating pod has to shut down. */
   readonly deletionGracePeriodSeconds?: number;
 }
 
-/** Of an object of one of our kinds: each is in a namespace. */
+/** The metadata of a Porpoise custom resource. All of them are namespaced. */
 export interface ObjectMeta extends Metadata {
   readonly namespace: string;
 }

@@ -1,4 +1,4 @@
-/** A MySQLBackup as every part of Porpoise holds it. The types come from crds/mysqlbackup.yaml. */
+/** The MySQLBackup resource. Its types are generated from crds/mysqlbackup.yaml. */
 import type { MySQLBackupSpec, MySQLBackupStatus } from "../generated/mysqlbackup";
 import type { ApiObject } from "./object";
 
@@ -8,5 +8,5 @@ export const MYSQLBACKUP_KIND = "MySQLBackup";
 
 export type MySQLBackup = ApiObject<typeof MYSQLBACKUP_KIND, MySQLBackupSpec, MySQLBackupStatus>;
 
-/** Whether a cluster can be had back from it: a dump of some databases leaves out the rest. */
+/** Returns false for a dump of selected databases, which cannot restore a whole cluster. */
 export const isOfAll = ({ spec }: Pick<MySQLBackup, "spec">): boolean => spec.databases === undefined;

@@ -1,7 +1,4 @@
-/**
- * A MySQLBackupSchedule as every part of Porpoise holds it. The types come from
- * crds/mysqlbackupschedule.yaml.
- */
+/** The MySQLBackupSchedule resource. Its types are generated from crds/mysqlbackupschedule.yaml. */
 import type { MySQLBackupScheduleSpec, MySQLBackupScheduleStatus } from "../generated/mysqlbackupschedule";
 import type { ApiObject } from "./object";
 

@@ -1,4 +1,4 @@
-/** A MySQLBackupStore as every part of Porpoise holds it. The types come from crds/mysqlbackupstore.yaml. */
+/** The MySQLBackupStore resource. Its types are generated from crds/mysqlbackupstore.yaml. */
 import type { MySQLBackupStoreSpec, MySQLBackupStoreStatus } from "../generated/mysqlbackupstore";
 import type { ApiObject } from "./object";
 

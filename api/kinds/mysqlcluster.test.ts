@@ -15,12 +15,12 @@ const cluster = (spec: MySQLClusterSpec = {}): MySQLCluster => ({
   spec,
 });
 
-test("an empty spec is a highly available cluster of three", () => {
+test("an empty spec defaults to three instances", () => {
   expect(withDefaults(undefined)).toEqual(MySQLClusterDefaults);
   expect(instanceNames(cluster())).toEqual(["shop-0", "shop-1", "shop-2"]);
 });
 
-test("what is written stays, field by field, and the defaults fill in the rest", () => {
+test("defaults fill in only the fields that the spec omits", () => {
   const spec = withDefaults({
     instances: 5,
     resources: { requests: { memory: "4Gi" } },
@@ -33,7 +33,7 @@ test("what is written stays, field by field, and the defaults fill in the rest",
   expect(spec.failover).toMatchObject({ heartbeat: "150ms", electionTimeout: "1s", auto: false });
 });
 
-test("the limit, where there is one, is the memory MySQL has", () => {
+test("MySQL's memory is the limit if set, and otherwise the request", () => {
   expect(memoryOf(cluster())).toBe("1Gi");
   expect(memoryOf(cluster({ resources: { limits: { memory: "16Gi" } } }))).toBe("16Gi");
 });

@@ -1,4 +1,4 @@
-/** A MySQLCluster as every part of Porpoise holds it. The types come from crds/mysqlcluster.yaml. */
+/** The MySQLCluster resource. Its types are generated from crds/mysqlcluster.yaml. */
 import type { ObjectMeta } from "./metadata";
 import {
   MySQLClusterDefaults,
@@ -22,7 +22,6 @@ export type {
 
 export const MYSQLCLUSTER_KIND = "MySQLCluster";
 
-/** What we read of an object's metadata. */
 export type { ObjectMeta };
 
 export interface MySQLCluster {
@@ -30,24 +29,24 @@ export interface MySQLCluster {
   readonly kind: typeof MYSQLCLUSTER_KIND;
   readonly metadata: ObjectMeta;
   /**
-   * Always there: the schema's default is {}. Its fields may lack theirs in tests and files; see
-   * `withDefaults`.
+   * Always present, because the schema defaults it to {}. In tests and files its fields may be missing their
+   * defaults: see `applyClusterDefaults`.
    */
   readonly spec: MySQLClusterSpec;
   readonly status?: MySQLClusterStatus;
 }
 
 /**
- * The spec with the schema's defaults, as the API server would store it. Admission sees objects that it
- * already filled in; tests and files have not been there.
+ * Returns the spec with the schema's defaults, as the API server would store it. Objects at admission already
+ * have their defaults, but objects from tests and files do not.
  */
 export function withDefaults(spec: MySQLClusterSpec | undefined): DefaultedMySQLClusterSpec {
   return overlay(MySQLClusterDefaults, belowLists(spec ?? {})) as DefaultedMySQLClusterSpec;
 }
 
 /**
- * What the schema cannot fill in: a tool that merges compares lists as a whole, and would see a difference
- * for ever.
+ * Applies defaults inside list items. The schema cannot do this, because tools that merge manifests compare
+ * lists as a whole and would report a permanent difference.
  */
 function belowLists(spec: MySQLClusterSpec): MySQLClusterSpec {
   const { readReplicas, backup } = spec;
@@ -70,7 +69,7 @@ const poolWithDefaults = (pool: Pool): Pool => ({
   ...(pool.service && { service: { type: "ClusterIP" as const, ...pool.service } }),
 });
 
-/** `written` over `defaults`, object by object; the defaults hold no maps, so a key is always a field. */
+/** Deeply merges `overrides` into `defaults`. The defaults contain no maps, so every key is a field. */
 function overlay(defaults: object, written: object): object {
   const merged: Record<string, unknown> = { ...defaults };
   for (const [field, value] of Object.entries(written) as [string, unknown][]) {
@@ -84,7 +83,7 @@ function overlay(defaults: object, written: object): object {
 const isObject = (value: unknown): value is object =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** Ordinals of the instances: the lowest that are not to be skipped. */
+/** Returns the lowest ordinals that are not in `skipOrdinals`, one for each instance. */
 export function instanceOrdinals({
   instances,
   skipOrdinals = [],
@@ -105,5 +104,5 @@ export function memoryOf(cluster: MySQLCluster): string {
   return String(limits?.memory ?? requests.memory);
 }
 
-/** The same in bytes, as my.cnf's defaults and percentages see it. */
+/** Returns the memory on which the defaults and percentages in my.cnf are based. */
 export const memoryBytes = (cluster: MySQLCluster): number => parseQuantity(memoryOf(cluster));

@@ -1,4 +1,4 @@
-/** A MySQLDatabase as every part of Porpoise holds it. The types come from crds/mysqldatabase.yaml. */
+/** The MySQLDatabase resource. Its types are generated from crds/mysqldatabase.yaml. */
 import type { MySQLDatabaseSpec, MySQLDatabaseStatus } from "../generated/mysqldatabase";
 import type { ApiObject } from "./object";
 

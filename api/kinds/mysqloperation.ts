@@ -1,4 +1,4 @@
-/** A MySQLOperation as every part of Porpoise holds it. The types come from crds/mysqloperation.yaml. */
+/** The MySQLOperation resource. Its types are generated from crds/mysqloperation.yaml. */
 import {
   MySQLOperationDefaults,
   type DefaultedMySQLOperationSpec,
@@ -16,7 +16,7 @@ export type MySQLOperation = ApiObject<typeof MYSQLOPERATION_KIND, MySQLOperatio
 
 export type OperationType = MySQLOperationSpec["type"];
 
-/** Types that this version carries out; admission denies the others. */
+/** The operation types that this release implements. Admission rejects the others. */
 export const SUPPORTED_TYPES = [
   "switchover",
   "restart",
@@ -34,7 +34,6 @@ export const SUPPORTED_TYPES = [
 ] as const;
 export type SupportedType = (typeof SUPPORTED_TYPES)[number];
 
-/** Whether this version carries it out. */
 export function isSupported(type: OperationType): type is SupportedType {
   return (SUPPORTED_TYPES as readonly string[]).includes(type);
 }
@@ -45,12 +44,12 @@ export function withOperationDefaults(spec: MySQLOperationSpec): DefaultedMySQLO
 }
 
 /**
- * Whatever `timeout` says: what an act counts on is not true for weeks, and an open act stands before all
- * others.
+ * The cap on `timeout`. An operation's preconditions do not hold for weeks, and an unfinished operation
+ * blocks all others.
  */
 export const TIMEOUT_MAX = "7d";
 
-/** For how long the act may take: `timeout`, and no more than that. */
+/** Returns `timeout`, capped at MAX_OPERATION_TIMEOUT. */
 export function timeoutOf({ timeout }: Pick<DefaultedMySQLOperationSpec, "timeout">): string {
   const isLonger = parseDurationMs(timeout) > parseDurationMs(TIMEOUT_MAX);
   return isLonger ? TIMEOUT_MAX : String(timeout);

@@ -1,4 +1,4 @@
-/** A MySQLReadPool as every part of Porpoise holds it. The types come from crds/mysqlreadpool.yaml. */
+/** The MySQLReadPool resource. Its types are generated from crds/mysqlreadpool.yaml. */
 import type { MySQLReadPoolSpec, MySQLReadPoolStatus } from "../generated/mysqlreadpool";
 import type { ApiObject } from "./object";
 

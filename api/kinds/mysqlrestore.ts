@@ -1,4 +1,4 @@
-/** A MySQLRestore as every part of Porpoise holds it. The types come from crds/mysqlrestore.yaml. */
+/** The MySQLRestore resource. Its types are generated from crds/mysqlrestore.yaml. */
 import type { MySQLRestoreSpec, MySQLRestoreStatus } from "../generated/mysqlrestore";
 import type { ApiObject } from "./object";
 

@@ -1,4 +1,4 @@
-/** A MySQLUser as every part of Porpoise holds it. The types come from crds/mysqluser.yaml. */
+/** The MySQLUser resource. Its types are generated from crds/mysqluser.yaml. */
 import type { MySQLUserSpec, MySQLUserStatus } from "../generated/mysqluser";
 import type { ApiObject } from "./object";
 

@@ -1,35 +1,39 @@
-/** The one home of object names. `c` is the name of a MySQLCluster, at most 32 characters. */
+/**
+ * Defines the names of all Kubernetes objects. `c` is the name of a MySQLCluster, at most 32 characters long.
+ */
 
 export const GROUP = "porpoise.dev";
 export const API_VERSION = `${GROUP}/v1`;
 
-/** Where the controller's pods are, and the label that Pepr gives them; it knows no other names. */
+/** The namespace and `app` label of the controller's pods. Pepr does not allow other values. */
 export const CONTROLLER = { namespace: "pepr-system", app: "pepr-porpoise-watcher" } as const;
 
-/** How the common name of a CA begins that the controller made for one cluster. */
+/** The common name prefix of a CA that the controller generated for a cluster. */
 export const AUTHORITY = "porpoise ";
 
 export const names = {
-  /** StatefulSet of one instance; the instance's own name. */
+  /** The name of an instance and of its StatefulSet. */
   instance: (c: string, ordinal: number): string => `${c}-${ordinal}`,
   /** An instance of a pool of read replicas. */
   poolInstance: (c: string, pool: string, ordinal: number): string => `${c}-${pool}-${ordinal}`,
   witness: (c: string): string => `${c}-witness`,
   pod: (instance: string): string => `${instance}-0`,
   dataVolume: (instance: string): string => `data-${instance}-0`,
-  /** Of `spec.storage.extra`. */
+  /** The claim for an entry of `spec.storage.extra`. */
   extraVolume: (instance: string, volume: string): string => `${volume}-${instance}-0`,
-  /** ExternalName of the proxy, else of the primary. */
+  /** An ExternalName Service that points to the proxy if there is one, and otherwise to the primary. */
   service: (c: string): string => c,
   primaryService: (c: string): string => `${c}-primary`,
   replicasService: (c: string): string => `${c}-replicas`,
   instancesService: (c: string): string => `${c}-instances`,
-  /** Reads from one pool of read replicas; its slice has the same name. */
+  /** The Service for a pool of read replicas. Its EndpointSlice has the same name. */
   poolService: (c: string, pool: string): string => `${c}-${pool}`,
   /** EndpointSlices of the data Services, written by the leader's agent. */
   primarySlice: (c: string): string => `${c}-primary`,
   replicasSlice: (c: string): string => `${c}-replicas`,
-  /** Of a Service with IPv4 and IPv6; a Service's own name has no dot. */
+  /**
+   * The second EndpointSlice of a dual-stack Service. Service names contain no dot, so this cannot collide.
+   */
   secondSlice: (service: string): string => `${service}.second`,
   rootSecret: (c: string): string => `${c}-root`,
   appSecret: (c: string): string => `${c}-app`,
@@ -45,11 +49,11 @@ export const names = {
   configMap: (c: string): string => `${c}-config`,
   /** Deployment of the pod that archives binary logs. */
   archive: (c: string): string => `${c}-archive`,
-  /** Deployment, Service and Secret of the pod between this cluster and the one that it follows. */
+  /** The Deployment, Service and Secret of the replication link to the source cluster. */
   link: (c: string): string => `${c}-link`,
-  /** Deployment of the pod that serves MySQL's metrics, and the MySQLUser that it asks as. */
+  /** The Deployment that serves MySQL metrics, and the MySQLUser that it connects as. */
   exporter: (c: string): string => `${c}-exporter`,
-  /** Deployment, Service, budget and NetworkPolicy of spec.proxy, and the Secret with what ProxySQL knows. */
+  /** The Deployment, Service, PodDisruptionBudget and NetworkPolicy of spec.proxy, and ProxySQL's Secret. */
   proxy: (c: string): string => `${c}-proxy`,
   /** MySQLUser of spec.monitoring.queriesFrom. */
   queries: (c: string): string => `${c}-queries`,
@@ -75,15 +79,16 @@ export const secretNames = (c: string): readonly string[] => [
 ];
 
 /**
- * DNS name of an instance's pod; publishNotReadyAddresses keeps it resolvable from the pod's first second.
+ * Returns the DNS name of an instance's pod. publishNotReadyAddresses makes it resolve before the pod is
+ * ready.
  */
 export function instanceHost(c: string, instance: string, namespace: string): string {
   return `${names.pod(instance)}.${names.instancesService(c)}.${namespace}.svc`;
 }
 
 /**
- * Instance name of a member id, `<instance>.<nonce>`: a volume that was emptied is another member of the same
- * name.
+ * Returns the instance name in a member ID, `<instance>.<nonce>`. An instance whose volume was wiped keeps
+ * its name but becomes a new member.
  */
 export function instanceOfMember(memberId: string): string {
   const dot = memberId.lastIndexOf(".");

@@ -1,4 +1,4 @@
-/** An object of one of our kinds, as every part of Porpoise holds it. */
+/** The shape that all Porpoise custom resources share. */
 import { API_VERSION } from "./names";
 import type { ObjectMeta } from "./mysqlcluster";
 
@@ -10,13 +10,13 @@ export interface ApiObject<Kind extends string = string, Spec = object, Status =
   readonly status?: Status;
 }
 
-/** What the specs of all kinds but MySQLCluster say of the cluster they are about. */
+/** The spec fields with which other kinds refer to a MySQLCluster. */
 export interface ClusterRef {
   readonly cluster: string;
   readonly clusterNamespace?: string;
 }
 
-/** Namespace of the cluster an object is about: its own where it names none. */
+/** Returns the namespace of the referenced cluster, which defaults to the object's own namespace. */
 export function clusterNamespaceOf({ metadata, spec }: ApiObject<string, ClusterRef>): string {
   return spec.clusterNamespace ?? metadata.namespace;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { passwordAgeMs } from "./passwordAge";
 
-test("a password that is made never gets older than the policy allows", () => {
+test("a generated password is rotated within the policy's lifetime", () => {
   const days = (own: string | undefined, rotate?: string, lifetime?: string): number | undefined => {
     const ms = passwordAgeMs(own, { ...(rotate && { rotate }), policy: { ...(lifetime && { lifetime }) } });
     return ms && ms / 86_400_000;

@@ -2,9 +2,9 @@ import { parseDurationMs } from "./duration";
 import type { MySQLClusterSpec } from "./mysqlcluster";
 
 /**
- * How old a password that Porpoise makes becomes, ms: it is replaced before it would expire. undefined = as
- * old as it likes.
- * @param own `spec.rotate` of its MySQLUser
+ * Returns the age at which a generated password is rotated, so that it never expires, or undefined if there
+ * is no limit.
+ * @param userInterval `spec.rotate` of the MySQLUser
  */
 export function passwordAgeMs(
   own: string | undefined,

@@ -1,6 +1,8 @@
-/** `spec.storage.emptyDir`: the data are in the pods, and go with them. Pure. */
+/** With `spec.storage.emptyDir`, data is stored in the pods and is lost with them. Pure. */
 import type { MySQLClusterSpec } from "./mysqlcluster";
 
-/** Whether no instance has a volume of its own: a pod that is made anew begins without data, and votes. */
+/**
+ * Returns true if instances have no persistent volumes. A recreated pod then starts empty but still votes.
+ */
 export const isInPods = ({ storage }: Pick<MySQLClusterSpec, "storage">): boolean =>
   storage?.emptyDir !== undefined;

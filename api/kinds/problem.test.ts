@@ -10,9 +10,9 @@ test.each([
   [["spec", "pod", "env", 0, "name"], "spec.pod.env[0].name"],
   [["spec", "pod", "labels", "porpoise.dev/role"], "spec.pod.labels[porpoise.dev/role]"],
   [["spec", "config", "loose-offline-mode"], "spec.config.loose-offline-mode"],
-])("%j is %s", (path, text) => expect(formatPath(path)).toBe(text));
+])("formats the path %j as %s", (path, text) => expect(formatPath(path)).toBe(text));
 
-test("every error is told at once, warnings are not among them", () => {
+test("a denial lists all errors and no warnings", () => {
   const remedy = "Remove it.";
   expect(
     formatDenial([
@@ -24,13 +24,13 @@ test("every error is told at once, warnings are not among them", () => {
   expect(formatDenial([advise([], "think")])).toBeUndefined();
 });
 
-test("at most 20 warnings, and what is left out is counted", () => {
+test("returns at most 20 warnings and counts the rest", () => {
   const lines = formatWarnings(Array.from({ length: 30 }, (_, i) => plan([], `restart ${i}`)));
   expect(lines).toHaveLength(20);
   expect(lines.at(-1)).toBe("plan: and 11 more");
 });
 
-test("a long one goes on in the next line: its last word may be what it is about", () => {
+test("wraps a long warning without losing its end", () => {
   const text = `exchange: ${"what was written to shop since its restore ".repeat(4)}is lost`;
   const lines = formatWarnings([plan([], text)]);
   expect(lines.map((line) => line.replace(/^… /, "")).join(" ")).toBe(`plan: ${text}`);
@@ -38,7 +38,7 @@ test("a long one goes on in the next line: its last word may be what it is about
   expect(lines.at(-1)).toMatch(/^… .*is lost$/);
 });
 
-test("whatever their length, Kubernetes takes them whole: 4,096 characters together", () => {
+test("warnings stay within the Kubernetes limit of 4,096 characters in total", () => {
   for (const text of ["word ".repeat(200), "x".repeat(2_000)]) {
     const lines = formatWarnings(Array.from({ length: 30 }, (_, i) => plan([], `${i} ${text}`)));
     expect(lines.join("").length).toBeLessThan(4_096);
@@ -47,7 +47,7 @@ test("whatever their length, Kubernetes takes them whole: 4,096 characters toget
   }
 });
 
-test("a long or broken value stays one line", () => {
+test("shortens a long or multi-line value to one line", () => {
   const { message } = refuse([], "no", { got: `a\nb${"x".repeat(100)}`, remedy: "Go." });
   expect(message).toMatch(/^no; got a bx{60}…\. Go\.$/);
 });

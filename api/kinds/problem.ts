@@ -1,8 +1,8 @@
 /**
- * A problem in a user's object, as data, and the one place that turns it into text.
- *   error refuses the request spec.storage.size: volumes cannot shrink; got 200Gi -> 100Gi. Put it back.
- *   advice  accepted, but think          advice: 4 voters survive one loss, as 3 do. Use 3 or 5.
- *   plan    what the change will do      plan: online: config.max_connections 500 -> 800 on 3 instances
+ * Represents and formats validation results. There are three severities:
+ * - `error` rejects the request, and names the field, the value and a remedy.
+ * - `advice` accepts the request with a warning.
+ * - `plan` describes an effect of an accepted change.
  */
 
 export type Path = readonly (string | number)[];
@@ -10,17 +10,14 @@ export type Path = readonly (string | number)[];
 export interface Problem {
   readonly severity: "error" | "advice" | "plan";
   /**
-   * Of the field, from the object's root: ["spec", "pod", "env", 0, "name"]. Empty: the object as a whole.
+   * The field's path from the root, such as ["spec", "pod", "env", 0, "name"]. Empty for the whole object.
    */
   readonly path: Path;
-  /** The sentence without the path: what; got X. Remedy. */
+  /** The text without the path, in the form "problem; got value. Remedy." */
   readonly message: string;
 }
 
-/**
- * An error at a field. `got` is what the user wrote (absent where it says nothing), `remedy` a whole
- * sentence.
- */
+/** Creates an error for a field. `got` is the user's value, if it helps. `remedy` is a complete sentence. */
 export function refuse(
   path: Path,
   what: string,
@@ -30,18 +27,19 @@ export function refuse(
   return { severity: "error", path, message: `${what}${received}. ${remedy}` };
 }
 
-/** Advice about a field; the text says what and the remedy. */
+/** Creates a warning about a field. The message states both the problem and the remedy. */
 export function advise(path: Path, message: string): Problem {
   return { severity: "advice", path, message };
 }
 
-/** What an accepted change will do. */
+/** Describes an effect of an accepted change. */
 export function plan(path: Path, message: string): Problem {
   return { severity: "plan", path, message };
 }
 
 /**
- * "spec.pod.env[0].name"; keys that are no plain words stand in brackets: spec.pod.labels[porpoise.dev/role].
+ * Returns "spec.pod.env[0].name". Keys with special characters go in brackets:
+ * spec.pod.labels[porpoise.dev/role].
  */
 export function formatPath(path: Path): string {
   return path
@@ -60,14 +58,13 @@ export function formatProblem({ severity, path, message }: Problem): string {
 
 const PROBLEMS_MAX = 20;
 const LINE_LENGTH_MAX = 120;
-/** Kubernetes cuts warnings that have more than 4,096 characters together. */
+/** Kubernetes truncates warnings that exceed 4,096 characters in total. */
 const LINES_MAX = 32;
-/** Of one problem. */
 const LINES_OF_ONE = 4;
 
 /**
- * Advice and plan as admission warnings, in lines of 120 characters, which kubectl shows whole. What is too
- * many is counted.
+ * Formats advice and plan entries as admission warnings of up to 120 characters, which kubectl shows in full.
+ * Entries beyond the limit are only counted.
  */
 export function formatWarnings(problems: readonly Problem[]): string[] {
   const all = problems
@@ -83,13 +80,13 @@ export function formatWarnings(problems: readonly Problem[]): string[] {
   return first(count);
 }
 
-/** All errors as one text, a line each, or undefined when there is none. */
+/** Returns all errors, one per line, or undefined if there are none. */
 export function formatDenial(problems: readonly Problem[]): string | undefined {
   const errors = problems.filter(({ severity }) => severity === "error").map(formatProblem);
   return errors.length === 0 ? undefined : errors.join("\n");
 }
 
-/** The end of a sentence may be its verb: it goes on in the next line. */
+/** Wraps a long message before resorting to truncation, because its end may be the most important part. */
 function linesOf(text: string): string[] {
   const lines: string[] = [];
   let rest = text;
@@ -102,7 +99,7 @@ function linesOf(text: string): string[] {
   return [...lines, rest.length <= LINE_LENGTH_MAX ? rest : `${rest.slice(0, LINE_LENGTH_MAX - 1)}…`];
 }
 
-/** A value within a sentence: one line, not too long; an empty text stays visible. */
+/** Formats a value as one short line. An empty string is shown as quotes. */
 function shown(value: unknown): string {
   const text = typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));
   if (text === "") return '""';

@@ -26,13 +26,14 @@ test.each<[string | number, number]>([
   ["1e3", 1000],
   ["1.5E9", 1.5e9],
   ["25e-1", 2],
-])("%s is %i bytes", (text, bytes) => expect(parseQuantity(text)).toBe(bytes));
+])("parses %s as %i bytes", (text, bytes) => expect(parseQuantity(text)).toBe(bytes));
 
-test.each([[""], ["10GB"], ["10K"], ["-1Gi"], ["ten"], ["e3"], ["."], ["1.5.2"]])("refuses %s", (text) =>
-  expect(() => parseQuantity(text)).toThrow(/not a quantity/),
+test.each([[""], ["10GB"], ["10K"], ["-1Gi"], ["ten"], ["e3"], ["."], ["1.5.2"]])(
+  "rejects the quantity '%s'",
+  (text) => expect(() => parseQuantity(text)).toThrow(/not a quantity/),
 );
 
-test("mysqld's G is 1024 to the third, and it takes small letters", () => {
+test("MySQL size suffixes are binary and case-insensitive", () => {
   expect(["20G", "512m", "1024", "70%", "1.5G"].map(parseMysqlSize)).toEqual([
     20 * GI,
     GI / 2,
@@ -44,7 +45,7 @@ test("mysqld's G is 1024 to the third, and it takes small letters", () => {
   expect([12 * GI, 12.9 * GI, 0.75 * GI].map(formatMysqlSize)).toEqual(["12G", "12G", "768M"]);
 });
 
-test("quantities are shown with at most one digit after the point", () => {
+test("formats quantities with at most one decimal place", () => {
   expect([8.29 * GI, 10 * GI, 512, 1536].map(formatQuantity)).toEqual(["8.2Gi", "10Gi", "512", "1.5Ki"]);
 });
 
@@ -58,18 +59,19 @@ test.each<[string | number, string]>([
   ["1000Ki", "1000Ki"],
   ["0.1Gi", "107374182400m"],
   ["0Mi", "0"],
-  // What people write stays: it names the pods' revision (capabilities/instances/pod.ts).
+  // Common spellings must not change, because they determine the pod revision
+  // (capabilities/instances/pod.ts).
   ["500m", "500m"],
   ["16Gi", "16Gi"],
   ["128M", "128M"],
-])("%s is %s", (text, canonical) => expect(canonicalQuantity(text)).toBe(canonical));
+])("the canonical form of %s is %s", (text, canonical) => expect(canonicalQuantity(text)).toBe(canonical));
 
 const UNITS = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 const quantity = fc
   .tuple(fc.nat({ max: 99999 }), fc.nat({ max: 999 }), fc.constantFrom(...UNITS))
   .map(([whole, part, unit]) => `${whole}${part === 0 ? "" : `.${part}`}${unit}`);
 
-test("the canonical text is the same quantity, its own canonical text, and not longer", () => {
+test("canonicalisation preserves the value and is idempotent", () => {
   fc.assert(
     fc.property(quantity, (text) => {
       const canonical = canonicalQuantity(text);
@@ -79,7 +81,7 @@ test("the canonical text is the same quantity, its own canonical text, and not l
   );
 });
 
-test("two texts have one canonical text just where they are one quantity", () => {
+test("two quantities have the same canonical form if and only if they are equal", () => {
   const other = fc
     .tuple(fc.nat({ max: 64 }), fc.constantFrom("", "k", "Ki", "Mi"))
     .map((parts) => parts.join(""));

@@ -7,18 +7,18 @@ const BINARY = ["Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 const DECIMAL = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
 const MYSQL = ["K", "M", "G", "T", "P", "E"];
 
-/** Unit → billionths of one, which is Kubernetes' least fraction too. */
+/** The value of each unit in billionths, the smallest fraction that Kubernetes supports. */
 const BILLIONTHS: ReadonlyMap<string, bigint> = new Map([
   ...DECIMAL.map((unit, at) => [unit, 1000n ** BigInt(at)] as const),
   ...BINARY.map((unit, at) => [unit, 10n ** 9n * 1024n ** BigInt(at + 1)] as const),
 ]);
 
-/** Number, then a unit or an exponent: "1E" is an exa, "1E3" a thousand. */
+/** A number followed by a unit or an exponent: "1E" is 10^18, and "1E3" is 1,000. */
 const QUANTITY = /^\+?(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,2})|([a-zA-Z]*))$/;
 
 /**
- * A Kubernetes quantity in billionths, rounded up as Kubernetes does; undefined when the text is none. A
- * minus, which the schema refuses, is none here.
+ * Returns a quantity in billionths, rounded up as Kubernetes does, or undefined if it is invalid. Negative
+ * values are invalid, as in the schema.
  */
 export function exactQuantity(text: string | number): bigint | undefined {
   const [, whole = "", part = "", exponent = "0", unit = ""] = QUANTITY.exec(String(text)) ?? [];
@@ -30,8 +30,8 @@ export function exactQuantity(text: string | number): bigint | undefined {
 }
 
 /**
- * One text for one quantity: a whole number, and the unit that makes it smallest. That is how people write
- * it, and what they wrote stays in most cases. What is no quantity stays as it is.
+ * Returns the quantity as the smallest possible integer with a unit. Users normally write it that way, so
+ * most values are unchanged. Invalid text is returned as it is.
  */
 export function canonicalQuantity(text: string | number): string {
   const exact = exactQuantity(text);
@@ -42,23 +42,21 @@ export function canonicalQuantity(text: string | number): string {
   return `${number}${unit}`;
 }
 
-/**
- * Bytes of a Kubernetes quantity of memory or storage; a number is bytes. @throws Error for any other text.
- */
+/** Returns a memory or storage quantity in bytes. @throws Error if the text is not a quantity. */
 export function parseQuantity(text: string | number): number {
   const exact = exactQuantity(text);
   if (exact === undefined) throw new Error(`not a quantity: "${text}"; write a number and Ki, Mi, Gi or Ti`);
   return Number(exact / 10n ** 9n);
 }
 
-/** Bytes of a size as mysqld reads it ("20G", "512m", "1048576"); undefined when it is none. */
+/** Returns the bytes of a mysqld size ("20G", "512m", "1048576"), or undefined if it is invalid. */
 export function parseMysqlSize(text: string): number | undefined {
   const match = /^(\d+)([kmgtpe])?$/i.exec(text.trim());
   if (match === null) return undefined;
   return Number(match[1]) * 1024 ** (MYSQL.indexOf((match[2] ?? "").toUpperCase()) + 1);
 }
 
-/** A size for mysqld, rounded down to whole gigabytes or, below four of them, megabytes. */
+/** Rounds down to whole gigabytes, or to whole megabytes below 4G. */
 export function formatMysqlSize(bytes: number): string {
   const gigabytes = Math.floor(bytes / 1024 ** 3);
   return gigabytes >= 4 ? `${gigabytes}G` : `${Math.floor(bytes / 1024 ** 2)}M`;

@@ -1,26 +1,26 @@
 /**
- * Rights in Kubernetes, declared by the code that uses them. What the controller watches follows from them,
- * the rules in package.json, by which an installation makes its roles, and the page docs/rbac.md. Pure.
+ * RBAC permissions, which are declared by the code that needs them. They determine the controller's watches,
+ * the rules in package.json from which the roles are installed, and docs/rbac.md. Pure.
  */
 
 export const VERBS = ["get", "list", "watch", "create", "update", "patch", "delete"] as const;
 export type Verb = (typeof VERBS)[number];
 
-/** What is done with the objects of some kinds. */
 export interface Right {
   readonly apiVersion: string;
   readonly kinds: readonly string[];
-  /** That part of the objects alone. */
+  /** Restricts the permission to a subresource. */
   readonly part?: "status" | "resize" | "finalizers" | "restricted";
-  /** These objects alone: the installation's own. */
+  /** Restricts the permission to these objects, which belong to the installation. */
   readonly names?: readonly string[];
   /**
-   * `watch`: the controller knows all such objects of its clusters, and each change of one wakes its cluster.
+   * With `watch`, the controller caches its clusters' objects of these kinds, and each change triggers a
+   * reconcile.
    */
   readonly verbs: readonly Verb[];
-  /** What it is needed for, after "The account": a line of docs/rbac.md. */
+  /** Why the permission is needed. It completes a sentence in docs/rbac.md that starts with "The account". */
   readonly why: string;
 }
 
-/** For what is applied, watched, and removed when it is not wanted any more. */
+/** The verbs for objects that the controller applies, watches, and deletes when they are no longer needed. */
 export const KEEP: readonly Verb[] = VERBS.filter((verb) => verb !== "update");

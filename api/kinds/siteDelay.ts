@@ -2,6 +2,6 @@
 import { parseDurationMs } from "./duration";
 import type { MySQLClusterSpec } from "./mysqlcluster";
 
-/** 0 = it executes what comes at once. */
+/** Returns 0 if the replica cluster applies transactions immediately. */
 export const siteDelayMs = ({ replicaOf }: Pick<MySQLClusterSpec, "replicaOf">): number =>
   parseDurationMs(replicaOf?.delay ?? "0s");

@@ -1,11 +1,11 @@
-/** As what a value is written, which counts as the same. `path`: its keys, "[]" for an item of a list. */
+/** Maps equivalent scalar values to one form. `path` holds the value's keys, with "[]" for a list item. */
 type Written = (value: unknown, path: readonly string[]) => unknown;
 
 const asItIs: Written = (value) => value;
 
 /**
- * The JSON of a value, whatever the order of its keys; undefined for undefined. Its bytes never change:
- * proofs of stored backups rest on them, and whether a pod is as it is wanted.
+ * Serialises a value with sorted keys, or returns undefined for undefined. The output must never change,
+ * because the MACs of stored backups and the detection of outdated pods depend on it.
  */
 export const sortedJson = (
   value: unknown,

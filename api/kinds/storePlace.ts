@@ -1,23 +1,20 @@
-/**
- * A place for backups as a spec writes it: in MySQLCluster's spec.backup.stores, or in a MySQLBackupStore.
- * Pure.
- */
+/** A backup location, as specified in a MySQLCluster's spec.backup.stores or in a MySQLBackupStore. Pure. */
 import type { MySQLClusterSpec } from "./mysqlcluster";
 import type { MySQLBackupStoreSpec } from "./mysqlbackupstore";
 
 export type StorePlace = Omit<MySQLBackupStoreSpec, "allowedNamespaces">;
 
-/** An entry of spec.backup.stores: a place, or the MySQLBackupStore that has it. */
+/** An entry of spec.backup.stores: an inline location or a reference to a MySQLBackupStore. */
 export type NamedStore = NonNullable<NonNullable<MySQLClusterSpec["backup"]>["stores"]>[number];
 
-/** With slashes between them, whatever each begins or ends with. */
+/** Joins the parts with slashes, ignoring their own leading and trailing slashes. */
 export const joinPath = (...parts: readonly (string | undefined)[]): string =>
   parts
     .map((part) => (part ?? "").replace(/^\/+|\/+$/g, ""))
     .filter((part) => part !== "")
     .join("/");
 
-/** Where it is, for people: s3://shop-mysql/prod. */
+/** Returns the location for display, such as s3://shop-mysql/prod. */
 export function locationOf({ s3, gcs, azure, pvc, nfs }: StorePlace, path = ""): string {
   if (s3) return `s3://${joinPath(s3.bucket, s3.prefix, path)}`;
   if (gcs) return `gs://${joinPath(gcs.bucket, gcs.prefix, path)}`;

@@ -1,8 +1,7 @@
-/** Annotation `porpoise.dev/allow: x, y`: a person waives a denial, by name. */
+/** With the annotation `porpoise.dev/allow: x, y`, a user waives the named admission checks. */
 import { ANNOTATION } from "./labels";
 import type { MySQLCluster } from "./mysqlcluster";
 
-/** Whether the object waives this denial. */
 export function isAllowed({ metadata }: Pick<MySQLCluster, "metadata">, waiver: string): boolean {
   const names = metadata.annotations?.[ANNOTATION.allow] ?? "";
   return names.split(",").some((name) => name.trim() === waiver);

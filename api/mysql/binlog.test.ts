@@ -1,6 +1,4 @@
-/**
- * What is cut off is told in words of ours; files of a real server are read in agent/binlog/binlog.test.ts.
- */
+/** Tests the error for truncated events. agent/binlog/binlog.test.ts reads files from a real server. */
 import { expect, test } from "vitest";
 import { EVENT, gtidOf, hasChecksum, previousGtids, transactionHead } from "./binlog";
 

@@ -1,17 +1,17 @@
 /**
- * Just enough of the binary-log format (version 4) to find where a transaction begins, how long it is, and
- * when it was committed. Pure.
+ * Parses enough of the binary log format (version 4) to find a transaction's start, length and commit time.
+ * Pure.
  *
- * Sources: MySQL internals, "Binary Log Event" (header of 19 bytes, little endian), and files written by
- * MySQL 9.7.4: untagged GTIDs have type 33, tagged ones type 42 in the self-describing serialisation
- * (`libs/mysql/serialization`); PREVIOUS_GTIDS (35) has two shapes, which byte 7 tells apart.
+ * Sources: MySQL internals, "Binary Log Event" (a 19-byte little-endian header), and files written by MySQL
+ * 9.7.4. Untagged GTIDs have type 33. Tagged GTIDs have type 42 and use the self-describing serialisation
+ * (`libs/mysql/serialization`). PREVIOUS_GTIDS (35) has two layouts, distinguished by byte 7.
  */
 import { formatGtidSet, parseGtidSet, uuidText, type GtidSet } from "./gtid";
 
 export const MAGIC = Buffer.from([0xfe, 0x62, 0x69, 0x6e]);
 export const ENCRYPTED_MAGIC = Buffer.from([0xfd, 0x62, 0x69, 0x6e]);
 export const HEADER_BYTES = 19;
-/** All that is read of a GTID event: uuid, number and tag lie within (a tag has at most 32 characters). */
+/** The part of a GTID event that is read. It covers the UUID, the number and a tag of up to 32 characters. */
 export const GTID_BYTES = 128;
 
 export const EVENT = {
@@ -23,7 +23,7 @@ export const EVENT = {
   taggedGtid: 42,
 } as const;
 
-/** The types of event with which a transaction that has a GTID begins. */
+/** The event types that start a transaction with a GTID. */
 export const HEADS: ReadonlySet<number> = new Set([EVENT.gtid, EVENT.taggedGtid]);
 
 export interface EventHeader {
@@ -32,7 +32,7 @@ export interface EventHeader {
   readonly length: number;
 }
 
-/** What Buffer says of a place behind its end is no sentence about a log. */
+/** Replaces Buffer's out-of-range error with one that describes the problem with the log. */
 const whole =
   <A extends unknown[], T>(read: (...from: A) => T) =>
   (...from: A): T => {
@@ -52,7 +52,7 @@ export function eventHeader(bytes: Buffer): EventHeader {
 }
 
 /**
- * `uuid:7` or `uuid:tag:7` of a GTID event; `body` begins behind the header. @throws Error when it is none
+ * Returns `uuid:7` or `uuid:tag:7`. `body` starts after the header. @throws Error if the event is malformed.
  */
 export const gtidOf = whole((type: number, body: Buffer): string => {
   if (type === EVENT.taggedGtid) return taggedGtid(body);
@@ -60,9 +60,7 @@ export const gtidOf = whole((type: number, body: Buffer): string => {
   return `${uuidText(body.subarray(1, 17))}:${wholeNumber(body, 17)}`;
 });
 
-/**
- * Fields in order, each with its number before it: 0 flags, 1 UUID (16 numbers), 2 transaction number, 3 tag.
- */
+/** Each field is preceded by its ID: 0 flags, 1 UUID (16 integers), 2 transaction number, 3 tag. */
 function taggedGtid(body: Buffer): string {
   const read = reader(body);
   read.number(); // version
@@ -84,7 +82,7 @@ function expectField(got: bigint, wanted: number): void {
   if (got !== BigInt(wanted)) throw new Error(`GTID event has field ${got} where ${wanted} should be`);
 }
 
-/** The set of a PREVIOUS_GTIDS event; `body` without checksum. @throws Error when it is none */
+/** `body` excludes the checksum. @throws Error if the event is malformed. */
 export const previousGtids = whole((body: Buffer): GtidSet => {
   const tagged = body.readUInt8(7) === 1;
   const sources = tagged ? body.readUIntLE(1, 6) : wholeNumber(body, 0);
@@ -106,26 +104,24 @@ export const previousGtids = whole((body: Buffer): GtidSet => {
 
 export interface TransactionHead {
   readonly gtid: string;
-  /** Of all its events, this one and their checksums included. */
+  /** The total size of the transaction's events, including the GTID event and all checksums. */
   readonly bytes: number;
   /** Microseconds since 1970, by the clock of the server that committed it first. */
   readonly committed: number;
 }
 
-/**
- * What a GTID event says of its transaction; `body` begins behind the header. @throws Error when it is none
- */
+/** Parses a GTID event. `body` starts after the header. @throws Error if the event is malformed. */
 export const transactionHead = whole((type: number, body: Buffer): TransactionHead => {
   const gtid = gtidOf(type, body);
   return { gtid, ...(type === EVENT.taggedGtid ? taggedTimes(body) : times(body)) };
 });
 
 /**
- * Behind flags, UUID, number, a byte, and two numbers of the group commit: times of 7 bytes, then the packed
- * length.
+ * The 7-byte timestamps follow the flags, UUID, number, a type byte and two group commit counters. The packed
+ * transaction length comes after them.
  */
 const TIMES_AT = 42;
-/** Set in the time of this server when that of the first one follows. */
+/** This bit is set in the immediate commit timestamp if the original commit timestamp follows. */
 const ORIGINAL_FOLLOWS = 0x80;
 
 function times(body: Buffer): Omit<TransactionHead, "gtid"> {
@@ -135,14 +131,14 @@ function times(body: Buffer): Omit<TransactionHead, "gtid"> {
   return { committed, bytes: packedNumber(body, at + 7) };
 }
 
-/** Up to 250 one byte; else the first byte says how many follow. */
+/** Values up to 250 take one byte. Otherwise, the first byte encodes how many bytes follow. */
 function packedNumber(body: Buffer, at: number): number {
   const first = body.readUInt8(at);
   if (first <= 250) return first;
   return first === 254 ? wholeNumber(body, at + 1) : body.readUIntLE(at + 1, first - 250);
 }
 
-/** Fields 6 and 7 are the times, 8 is the length; one that equals the one before it is left out. */
+/** Fields 6 and 7 are the timestamps, and field 8 is the length. Field 7 is omitted if it equals field 6. */
 function taggedTimes(body: Buffer): Omit<TransactionHead, "gtid"> {
   const read = reader(body);
   const found = new Map<number, number>();
@@ -157,7 +153,8 @@ function taggedTimes(body: Buffer): Omit<TransactionHead, "gtid"> {
 }
 
 /**
- * Whether events end in a checksum of 4 bytes: the last byte before the description's own checksum says so.
+ * Returns true if events end in a 4-byte checksum. The byte before the format description's own checksum
+ * indicates this.
  */
 export const hasChecksum = whole(
   (formatDescriptionBody: Buffer): boolean =>
@@ -178,7 +175,10 @@ function reader(buffer: Buffer, start = 0): Reader {
   };
   return {
     bytes,
-    /** As many bytes as the first one has trailing ones, plus one; the value lies above them. */
+    /**
+     * The number of trailing 1 bits in the first byte is the number of extra bytes. The higher bits hold the
+     * value.
+     */
     number() {
       const first = bytes(1)[0] ?? 0;
       let extra = 0;
@@ -197,7 +197,7 @@ function wholeNumber(bytes: Buffer, offset: number): number {
   return Number(value);
 }
 
-/** Canonical text of many single GTIDs. */
+/** Combines GTIDs into the canonical text of one set. */
 export function gtidText(gtids: readonly string[]): string {
   return formatGtidSet(parseGtidSet(gtids.join(",")));
 }

@@ -1,40 +1,41 @@
 /**
- * Images of MySQL that a cluster takes from elsewhere: from an image catalog, or the patches that releases of
- * Porpoise ship. Which one it has taken stands in an annotation of the MySQLCluster: a catalog that changes
- * changes nothing before the cluster's turn has come (capabilities/catalog/). Pure.
+ * A cluster can adopt its MySQL image from an image catalog, or from the patch versions that a Porpoise
+ * release ships. An annotation on the MySQLCluster records the adopted image, so a catalog change has no
+ * effect until the rollout reaches that cluster (capabilities/catalog/). Pure.
  */
 import { ANNOTATION } from "../kinds/labels";
 import type { ApiObject } from "../kinds/object";
 import { seriesOf } from "./versions";
 
-/** Keys of the ConfigMap are series or patches, its values whole images. */
+/** The data of a catalog ConfigMap, which maps series or patch versions to full image references. */
 export type Catalog = Readonly<Record<string, string>>;
 
-/** What a cluster's spec says of images. */
 interface ImageWords {
   readonly version: string | number;
   readonly image?: string;
   readonly imageCatalog?: string;
 }
 
-/** The image that a cluster has taken, and where it is from. */
 export interface Taken {
-  /** "catalog mysql 9.7", "release 9.7": when this differs, it is the spec that asks for another. */
+  /** For example "catalog mysql 9.7" or "release 9.7". A different source means that the spec has changed. */
   readonly source: string;
   readonly image: string;
   /** RFC 3339. */
   readonly at: string;
 }
 
-/** Where the spec has its image from, but for one that it names itself. */
+/** Returns where the image comes from when `spec.image` is not set. */
 export const sourceOf = ({ imageCatalog, version }: ImageWords): string =>
   imageCatalog === undefined ? `release ${seriesOf(version)}` : `catalog ${imageCatalog} ${version}`;
 
-/** The patch's own entry, else that of its series. */
+/** Returns the entry for the exact version, or else the entry for its series. */
 export const imageIn = (catalog: Catalog, version: string | number): string | undefined =>
   catalog[String(version)] ?? catalog[seriesOf(version)];
 
-/** What is wrong with an entry, as the end of a sentence: an image that may change under its name is none. */
+/**
+ * Returns the problem as a predicate that follows the image's name. A catalog image must be pinned to a
+ * version.
+ */
 export function faultOfImage(image: string): string | undefined {
   if (!/^[\w.-]+(:\d+)?(\/[\w.-]+)*(:[\w.-]+)?(@sha256:[0-9a-f]{64})?$/.test(image)) return "is not an image";
   if (image.includes("@")) return undefined;
@@ -45,7 +46,10 @@ export function faultOfImage(image: string): string | undefined {
 
 type Annotated = { readonly metadata: Pick<ApiObject["metadata"], "annotations"> };
 
-/** What it has taken, whatever its spec says now; undefined = nothing, or nobody can read it. */
+/**
+ * Returns the recorded image regardless of the current spec, or undefined if the annotation is missing or
+ * malformed.
+ */
 export function noteOf({ metadata }: Annotated): Taken | undefined {
   try {
     const note = JSON.parse(metadata.annotations?.[ANNOTATION.takenImage] ?? "") as Partial<Taken> | null;
@@ -58,7 +62,7 @@ export function noteOf({ metadata }: Annotated): Taken | undefined {
   }
 }
 
-/** The same where it is what the spec asks for. */
+/** Returns the recorded image if its source still matches the spec. */
 export function takenImage(cluster: Annotated & { readonly spec: ImageWords }): string | undefined {
   const note = noteOf(cluster);
   return note?.source === sourceOf(cluster.spec) ? note.image : undefined;

@@ -1,37 +1,43 @@
 /**
- * Options that people may write, and whose value stays Porpoise's all the same: with theirs a fence could
- * overlook who writes, a replica lose its source or a failover wait, and nobody gains anything by them. Only
- * such as go online: clusters that have them are mended without a restart. Pure.
+ * Options that users may set, but whose unsafe values Porpoise overrides. Those values have no benefit, and
+ * could make fencing miss a writer, break replication or delay a failover. All of these options are dynamic,
+ * so existing clusters are corrected without a restart. Pure.
  */
 import { bareOption } from "./options";
 import { parseMysqlSize } from "../kinds/quantity";
 
 interface Enforced {
   readonly value: string;
-  /** The most, or the least: what lies within may be written, and 0 where it says "none". */
+  /**
+   * Makes `value` a maximum or a minimum. Values within the bound are allowed, as is 0, which disables the
+   * setting.
+   */
   readonly bound?: "most" | "least";
   readonly why: string;
-  /** my.cnf has what was written: the agents hold the value while mysqld runs. */
+  /** my.cnf keeps the user's value, and the agents enforce this one at run time. */
   readonly byAgents?: true;
 }
 
 const LARGEST: Enforced = { value: "1073741824", why: "a replica ends at a larger row" };
 
 /**
- * A replica starts them one by one, after each failover: 1,024 took 10 to 40 s on a busy machine, four a
- * tenth (9.7.4).
+ * A replica starts its workers one at a time after each failover. On a busy machine with 9.7.4, 1,024 workers
+ * took 10 to 40 s, and four took 0.1 s.
  */
 const WORKERS: Enforced = { value: "64", bound: "most", why: "more hold up each failover" };
 
-/** Who was away, or took a copy, needs the logs since: without them he is copied again, and again. */
+/**
+ * A member that was down or was just cloned needs the logs written since. Without them it is cloned
+ * repeatedly.
+ */
 const KEPT: Enforced = { value: "600", bound: "least", why: "a member that was away needs the logs since" };
 
-/** A donor gives nothing with less (error 3957). */
+/** A donor rejects a clone if the value is smaller (error 3957). */
 const PACKET: Enforced = { value: "2097152", bound: "least", why: "members are copied with it" };
 
 /**
- * A mysqld that is started with ON ends its recovery at what was written with OFF: commits are lost, and
- * whole tables (measured, 9.7.4). So one that was started with OFF before must be started so again
+ * When mysqld starts with ON, crash recovery stops at redo that was written with OFF, which loses commits and
+ * whole tables (measured on 9.7.4). A server that last started with OFF must therefore start with OFF again
  * (agent/mysqld/redoChecksums.ts).
  */
 const CHECKED: Enforced = { value: "ON", why: "a crash could lose commits", byAgents: true };
@@ -40,7 +46,7 @@ const ENFORCED: Readonly<Record<string, Enforced>> = {
   binlog_expire_logs_seconds: KEPT,
   innodb_log_checksums: CHECKED,
   max_allowed_packet: PACKET,
-  // It leaves out whom the performance schema has no room for.
+  // With ON, the process list omits sessions for which the performance schema has no capacity.
   performance_schema_show_processlist: { value: "OFF", why: "the agents look there for who writes" },
   replica_max_allowed_packet: LARGEST,
   replica_parallel_workers: WORKERS,
@@ -48,13 +54,13 @@ const ENFORCED: Readonly<Record<string, Enforced>> = {
   slave_parallel_workers: WORKERS,
 };
 
-/** What my.cnf has in place of this value; undefined = this value. */
+/** Returns the value that replaces `value` in my.cnf, or undefined if it is not replaced. */
 export function enforcedInFile(option: string, value: string): string | undefined {
   const held = enforcedValue(option, value);
   return held?.byAgents === true ? undefined : held?.value;
 }
 
-/** What mysqld gets in place of this value, and why; undefined = this value. `value`: as my.cnf has it. */
+/** Returns the override and its reason, or undefined if `value` (in my.cnf syntax) is allowed. */
 export function enforcedValue(option: string, value: string): Enforced | undefined {
   const held = ENFORCED[bareOption(option)];
   if (held === undefined || plain(held.value) === plain(value)) return undefined;
@@ -64,7 +70,7 @@ export function enforcedValue(option: string, value: string): Enforced | undefin
   return held;
 }
 
-/** ON is 1, and 1G so many bytes. */
+/** Converts booleans to 1 or 0, and sizes to bytes. */
 function plain(value: string): string {
   if (/^(on|true)$/i.test(value)) return "1";
   if (/^(off|false)$/i.test(value)) return "0";

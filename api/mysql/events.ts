@@ -1,4 +1,7 @@
-/** What the events inside a transaction are about, and which of that concerns one cluster alone. Pure. */
+/**
+ * Parses the events inside a transaction, and identifies those that apply only to the cluster that wrote
+ * them. Pure.
+ */
 import { LINK_USERNAME } from "../kinds/reservedNames";
 import { HEADER_BYTES } from "./binlog";
 
@@ -13,7 +16,10 @@ export const TYPE = {
   delete: 32,
 } as const;
 
-/** Tables of the agents that are about one cluster. `event` and `site` are about the data. */
+/**
+ * Agent tables that are specific to one cluster. The `event` and `site` tables describe the data, so they are
+ * not listed.
+ */
 export const OF_ONE_CLUSTER: ReadonlySet<string> = new Set([
   "porpoise.term",
   "porpoise.nudge",
@@ -21,10 +27,10 @@ export const OF_ONE_CLUSTER: ReadonlySet<string> = new Set([
   "porpoise.ask",
 ]);
 
-/** Accounts by which a cluster's members know each other. */
+/** The accounts with which a cluster's members authenticate to each other. */
 export type OwnAccounts = readonly string[];
 
-/** Behind number (6) and flags (2): lengths and names, each with a 0 at its end. */
+/** The length-prefixed, null-terminated names follow the table ID (6 bytes) and the flags (2 bytes). */
 export function tableOf(event: Buffer): string {
   const at = HEADER_BYTES + 8;
   const database = event.readUInt8(at);
@@ -36,14 +42,14 @@ export function tableOf(event: Buffer): string {
 const POST_HEADER_BYTES = 13;
 export const CHECKSUM_BYTES = 4;
 
-/** Where the text of a statement begins, behind its settings and its database. */
+/** The statement text follows the status variables and the database name. */
 export function textAt(event: Buffer): number {
   const database = event.readUInt8(HEADER_BYTES + 8);
   const settings = event.readUInt16LE(HEADER_BYTES + 11);
   return HEADER_BYTES + POST_HEADER_BYTES + settings + database + 1;
 }
 
-/** The default one of a statement; "" = it had none. */
+/** Returns the statement's default database, or "" if it had none. */
 export function databaseOf(event: Buffer): string {
   const end = textAt(event) - 1;
   return event.toString("utf8", end - event.readUInt8(HEADER_BYTES + 8), end);
@@ -52,7 +58,10 @@ export function databaseOf(event: Buffer): string {
 export const textOf = (event: Buffer): string =>
   event.toString("utf8", textAt(event), event.length - CHECKSUM_BYTES);
 
-/** mysqld writes them so, whatever was typed; the agents name no other account beside their own. */
+/**
+ * mysqld logs account statements in this normalised form. The agents never mix internal and other accounts in
+ * one statement.
+ */
 export function isAboutOwnAccounts(text: string, accounts: OwnAccounts): boolean {
   if (!/^\s*((CREATE|ALTER|DROP|RENAME)\s+USER|GRANT|REVOKE|SET\s+PASSWORD)\b/i.test(text)) return false;
   const named = text.match(/(['`])((?:(?!\1).)*)\1@(['`])/g)?.map((who) => who.slice(1, -3)) ?? [];

@@ -1,8 +1,9 @@
 /**
- * Applications that may write in all databases. MySQL's own is one of them: who writes there makes accounts
- * that pass the fence, or unloads the plugin that waits for replicas. So they have their privileges by a
- * pattern that fits every name, and few in the databases of accounts, where MySQL prefers the exact name.
- * What they see of it is SHOW GRANTS. Pure.
+ * Rewrites the grants of applications that may write to all databases. A global grant would include the
+ * `mysql` database, where a write can create accounts that bypass fencing or unload the semi-synchronous
+ * plugin. The privileges are therefore granted on a pattern that matches every database, with a smaller grant
+ * on the databases that store accounts, where MySQL prefers the exact name. The difference is visible in SHOW
+ * GRANTS. Pure.
  */
 import { addedUp, type Privileges } from "./overlaps";
 import { DATABASE_LEVEL, list } from "./privilegeNames";
@@ -10,9 +11,9 @@ import { covers, databaseScope, exactScope, OF_ACCOUNTS, SERVER } from "./scopes
 
 const EVERY_NAME = databaseScope("%");
 
-/** These stay on the server: tools look for them there. */
+/** These privileges stay global, because tools check for them at that level. */
 const OF_SERVER = list("SELECT, SHOW VIEW, PROCESS, SHOW DATABASES, REPLICATION CLIENT");
-/** These change nothing in a table. */
+/** These privileges cannot modify a table. */
 const HARMLESS = list("SELECT, SHOW VIEW, LOCK TABLES, EXECUTE, CREATE TEMPORARY TABLES");
 
 interface Written {
@@ -21,9 +22,9 @@ interface Written {
 }
 
 /**
- * Where MySQL is to have them. `databases`: as `addedUp` takes them. `withRoles`: of an account's own
- * privileges and those of its roles MySQL takes the exact name, too, and would forget what one of them has by
- * the pattern.
+ * Returns the privileges at the scopes where they are granted in MySQL. `databases` is passed to
+ * `mergeOverlappingGrants`. Global grants are not rewritten if `withRoles` is set: MySQL also prefers an
+ * exact name across an account and its roles, and would ignore what one of them holds through the pattern.
  */
 export function settled(
   written: Written,
@@ -37,7 +38,8 @@ export function settled(
 }
 
 /**
- * An administrator's stay as they are (docs/security.md): those of whoever has more than data on the server.
+ * The grants of an administrator, who has global privileges beyond data access, are unchanged
+ * (docs/security.md).
  */
 export function everywhere({ privileges, dynamic }: Written): Privileges {
   const server = [...(privileges.get(SERVER) ?? [])];
@@ -52,7 +54,7 @@ export function everywhere({ privileges, dynamic }: Written): Privileges {
   ]);
 }
 
-/** Never nothing: without a place of its own the database would be one of all. */
+/** The result is never empty, because without a grant of its own the database would match the pattern. */
 function inAccounts(name: string, { privileges }: Written): ReadonlySet<string> {
   const names = [...privileges].flatMap(([place, own]) =>
     covers(place, name) ? [...own].filter((one) => place !== SERVER || HARMLESS.includes(one)) : [],

@@ -1,6 +1,6 @@
-/** Bytes of a text file, by whatever program it was saved. Pure. */
+/** Decodes a text file in any of the encodings that common editors use. Pure. */
 
-/** By the mark at its beginning, else by what can be read: a Windows editor's files have neither. */
+/** Uses the byte order mark if present. Otherwise it detects the encoding, falling back to Windows-1252. */
 export function textOf(bytes: Uint8Array): string {
   const text = decoded(bytes, encodingOf(bytes));
   return text.startsWith("\uFEFF") ? text.slice(1) : text;
@@ -10,7 +10,7 @@ function encodingOf(bytes: Uint8Array): string {
   const [a = 0, b = 0] = bytes;
   if (a === 0xff && b === 0xfe) return "utf-16le";
   if (a === 0xfe && b === 0xff) return "utf-16be";
-  // Options are ASCII: in two bytes each, one is 0.
+  // Option files start with ASCII, so in UTF-16 one of the first two bytes is 0.
   if (bytes.length > 1 && a !== 0 && b === 0) return "utf-16le";
   return bytes.length > 1 && a === 0 && b !== 0 ? "utf-16be" : "utf-8";
 }

@@ -7,7 +7,7 @@
  * Source of the grammar: MySQL 9.x Reference Manual, "GTID Sets" (tags since 8.3).
  */
 
-/** A GTID set in canonical text, as it travels in messages and lies in `state.json`. */
+/** A GTID set in canonical text form, as used in messages and in `state.json`. */
 export type GtidText = string;
 
 type Interval = readonly [first: number, last: number];
@@ -17,11 +17,10 @@ const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
 const TAG = /^[a-z_][a-z0-9_]{0,31}$/;
 const INTERVAL = /^(\d+)(?:-(\d+))?$/;
 
-/** A source as events and packets have it: 16 bytes. */
+/** Formats the 16-byte UUID of an event or packet. */
 export const uuidText = (bytes: Buffer): string =>
   bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 
-/** The set without members. */
 export const EMPTY: GtidSet = new Map();
 
 /**
@@ -37,7 +36,7 @@ export function parseGtidSet(text: GtidText): GtidSet {
   return set;
 }
 
-/** Is a value from a file or a message a GTID set? */
+/** Validates a value from a file or a message. */
 export function isGtids(value: unknown): boolean {
   try {
     return typeof value === "string" && parseGtidSet(value) !== undefined;
@@ -46,7 +45,7 @@ export function isGtids(value: unknown): boolean {
   }
 }
 
-/** The same few sets are compared again and again; a set is never changed. */
+/** Parsed sets are cached, because the same few are compared repeatedly and they are immutable. */
 const PARSED_MAX = 64;
 const parsed = new Map<GtidText, GtidSet>();
 
@@ -108,14 +107,13 @@ export function formatGtidSet(set: GtidSet): GtidText {
     .join(",");
 }
 
-/** Everything that is in either. */
 export function unionGtid(a: GtidSet, b: GtidSet): GtidSet {
   const sets = new Map<string, readonly Interval[]>(a);
   for (const [source, list] of b) sets.set(source, [...(sets.get(source) ?? []), ...list]);
   return normalise(sets);
 }
 
-/** What `a` has and `b` lacks. */
+/** Returns the transactions that are in `a` but not in `b`. */
 export function subtractGtid(a: GtidSet, b: GtidSet): GtidSet {
   const out = new Map<string, readonly Interval[]>();
   for (const [source, list] of a) {
@@ -138,14 +136,14 @@ function subtractIntervals([first, last]: Interval, minus: readonly Interval[]):
   return out;
 }
 
-/** Whether `a` has all that `b` has. */
+/** Returns true if `b` is a subset of `a`. */
 export function containsGtid(a: GtidSet, b: GtidSet): boolean {
   return subtractGtid(b, a).size === 0;
 }
 
 /**
- * Whether `a` has the one transaction `gtid`, written as this file writes them: for hundreds of thousands in
- * a row.
+ * Tests for a single GTID in canonical form. It skips parsing, because scans call it hundreds of thousands of
+ * times.
  */
 export function hasGtid(a: GtidSet, gtid: GtidText): boolean {
   const colon = gtid.lastIndexOf(":");
@@ -158,12 +156,11 @@ export function filterGtid(set: GtidSet, keep: (uuid: string) => boolean): GtidS
   return new Map([...set].filter(([source]) => keep(source.slice(0, 36))));
 }
 
-/** How many transactions the set names. */
 export function countGtid(set: GtidSet): number {
   return [...set.values()].flat().reduce((sum, [a, b]) => sum + b - a + 1, 0);
 }
 
-/** So many of its transactions, each by its own name. */
+/** Returns up to `limit` individual GTIDs from the start of the set. */
 export function firstGtids(set: GtidSet, most: number): GtidText[] {
   const names: GtidText[] = [];
   for (const [source, list] of set)
@@ -173,7 +170,7 @@ export function firstGtids(set: GtidSet, most: number): GtidText[] {
   return names;
 }
 
-/** The highest number the source has in the set; 0 when it has none. */
+/** Returns the source's highest transaction number, or 0 if the set has none. */
 export function lastOf(set: GtidSet, source: string): number {
   return set.get(source.toLowerCase())?.at(-1)?.[1] ?? 0;
 }
