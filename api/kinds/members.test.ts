@@ -8,7 +8,7 @@ const shop = (spec: MySQLClusterSpec) => ({ metadata: { name: "shop", namespace:
 
 test.each<[string, MySQLClusterSpec, string[]]>([
   ["an empty spec", {}, ["shop-0 voter", "shop-1 voter", "shop-2 voter"]],
-  ["a node that is about to go", { skipOrdinals: [1, 5] }, ["shop-0 voter", "shop-2 voter", "shop-3 voter"]],
+  ["skipped ordinals", { skipOrdinals: [1, 5] }, ["shop-0 voter", "shop-2 voter", "shop-3 voter"]],
   ["a witness", { instances: 2, witness: {} }, ["shop-0 voter", "shop-1 voter", "shop-witness witness"]],
   [
     "pools",

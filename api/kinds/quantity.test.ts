@@ -30,7 +30,7 @@ test.each<[string | number, number]>([
 
 test.each([[""], ["10GB"], ["10K"], ["-1Gi"], ["ten"], ["e3"], ["."], ["1.5.2"]])(
   "rejects the quantity '%s'",
-  (text) => expect(() => parseQuantity(text)).toThrow(/not a quantity/),
+  (text) => expect(() => parseQuantity(text)).toThrow(/invalid quantity/),
 );
 
 test("MySQL size suffixes are binary and case-insensitive", () => {

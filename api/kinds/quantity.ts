@@ -45,7 +45,8 @@ export function canonicalQuantity(text: string | number): string {
 /** Returns a memory or storage quantity in bytes. @throws Error if the text is not a quantity. */
 export function parseQuantity(text: string | number): number {
   const exact = exactQuantity(text);
-  if (exact === undefined) throw new Error(`not a quantity: "${text}"; write a number and Ki, Mi, Gi or Ti`);
+  if (exact === undefined)
+    throw new Error(`invalid quantity "${text}": use a number followed by Ki, Mi, Gi or Ti`);
   return Number(exact / 10n ** 9n);
 }
 

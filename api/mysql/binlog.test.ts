@@ -3,9 +3,9 @@ import { expect, test } from "vitest";
 import { EVENT, gtidOf, hasChecksum, previousGtids, transactionHead } from "./binlog";
 
 test.each([
-  ["a GTID", () => gtidOf(EVENT.gtid, Buffer.alloc(5))],
-  ["a tagged one", () => gtidOf(EVENT.taggedGtid, Buffer.alloc(2))],
-  ["the times of a transaction", () => transactionHead(EVENT.gtid, Buffer.alloc(45))],
-  ["the sets of other logs", () => previousGtids(Buffer.alloc(3))],
-  ["a description", () => hasChecksum(Buffer.alloc(2))],
-])("%s that ends too early", (_, read) => expect(read).toThrow(/^event ends too early$/));
+  ["GTID event", () => gtidOf(EVENT.gtid, Buffer.alloc(5))],
+  ["tagged GTID event", () => gtidOf(EVENT.taggedGtid, Buffer.alloc(2))],
+  ["commit timestamp", () => transactionHead(EVENT.gtid, Buffer.alloc(45))],
+  ["PREVIOUS_GTIDS event", () => previousGtids(Buffer.alloc(3))],
+  ["format description event", () => hasChecksum(Buffer.alloc(2))],
+])("reports a truncated %s", (_, read) => expect(read).toThrow(/^the binary log event is truncated$/));

@@ -39,7 +39,7 @@ const whole =
     try {
       return read(...from);
     } catch (cause) {
-      throw cause instanceof RangeError ? new Error("event ends too early", { cause }) : cause;
+      throw cause instanceof RangeError ? new Error("the binary log event is truncated", { cause }) : cause;
     }
   };
 
@@ -47,7 +47,8 @@ const whole =
 export function eventHeader(bytes: Buffer): EventHeader {
   const type = bytes.readUInt8(4);
   const length = bytes.readUInt32LE(9);
-  if (type === 0 || length < HEADER_BYTES) throw new Error(`not an event: type ${type}, length ${length}`);
+  if (type === 0 || length < HEADER_BYTES)
+    throw new Error(`invalid event header: type ${type}, length ${length}`);
   return { type, length };
 }
 
@@ -79,7 +80,8 @@ function taggedGtid(body: Buffer): string {
 }
 
 function expectField(got: bigint, wanted: number): void {
-  if (got !== BigInt(wanted)) throw new Error(`GTID event has field ${got} where ${wanted} should be`);
+  if (got !== BigInt(wanted))
+    throw new Error(`invalid GTID event: expected field ${wanted}, got field ${got}`);
 }
 
 /** `body` excludes the checksum. @throws Error if the event is malformed. */
@@ -169,7 +171,7 @@ interface Reader {
 function reader(buffer: Buffer, start = 0): Reader {
   let at = start;
   const bytes = (count: number): Buffer => {
-    if (count < 0 || at + count > buffer.length) throw new Error("event ends too early");
+    if (count < 0 || at + count > buffer.length) throw new Error("the binary log event is truncated");
     at += count;
     return buffer.subarray(at - count, at);
   };

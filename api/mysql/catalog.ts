@@ -37,11 +37,12 @@ export const imageIn = (catalog: Catalog, version: string | number): string | un
  * version.
  */
 export function faultOfImage(image: string): string | undefined {
-  if (!/^[\w.-]+(:\d+)?(\/[\w.-]+)*(:[\w.-]+)?(@sha256:[0-9a-f]{64})?$/.test(image)) return "is not an image";
+  if (!/^[\w.-]+(:\d+)?(\/[\w.-]+)*(:[\w.-]+)?(@sha256:[0-9a-f]{64})?$/.test(image))
+    return "is not a valid image reference";
   if (image.includes("@")) return undefined;
   const tag = /:([\w.-]+)$/.exec(image.split("/").at(-1) ?? "")?.[1];
   if (tag === undefined) return "has neither a tag nor a digest";
-  return tag === "latest" ? "is another image from day to day" : undefined;
+  return tag === "latest" ? "uses the mutable tag latest" : undefined;
 }
 
 type Annotated = { readonly metadata: Pick<ApiObject["metadata"], "annotations"> };

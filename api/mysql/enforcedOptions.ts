@@ -18,22 +18,30 @@ interface Enforced {
   readonly byAgents?: true;
 }
 
-const LARGEST: Enforced = { value: "1073741824", why: "a replica ends at a larger row" };
+const LARGEST: Enforced = { value: "1073741824", why: "a replica stops at any row that exceeds this limit" };
 
 /**
  * A replica starts its workers one at a time after each failover. On a busy machine with 9.7.4, 1,024 workers
  * took 10 to 40 s, and four took 0.1 s.
  */
-const WORKERS: Enforced = { value: "64", bound: "most", why: "more hold up each failover" };
+const WORKERS: Enforced = { value: "64", bound: "most", why: "more workers delay every failover" };
 
 /**
  * A member that was down or was just cloned needs the logs written since. Without them it is cloned
  * repeatedly.
  */
-const KEPT: Enforced = { value: "600", bound: "least", why: "a member that was away needs the logs since" };
+const KEPT: Enforced = {
+  value: "600",
+  bound: "least",
+  why: "a member that was offline needs the binary logs to catch up",
+};
 
 /** A donor rejects a clone if the value is smaller (error 3957). */
-const PACKET: Enforced = { value: "2097152", bound: "least", why: "members are copied with it" };
+const PACKET: Enforced = {
+  value: "2097152",
+  bound: "least",
+  why: "cloning a member fails with a smaller value",
+};
 
 /**
  * When mysqld starts with ON, crash recovery stops at redo that was written with OFF, which loses commits and
@@ -47,7 +55,10 @@ const ENFORCED: Readonly<Record<string, Enforced>> = {
   innodb_log_checksums: CHECKED,
   max_allowed_packet: PACKET,
   // With ON, the process list omits sessions for which the performance schema has no capacity.
-  performance_schema_show_processlist: { value: "OFF", why: "the agents look there for who writes" },
+  performance_schema_show_processlist: {
+    value: "OFF",
+    why: "the agents need a complete process list to find writing sessions",
+  },
   replica_max_allowed_packet: LARGEST,
   replica_parallel_workers: WORKERS,
   slave_max_allowed_packet: LARGEST,

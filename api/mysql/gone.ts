@@ -79,10 +79,10 @@ export function hashFunctionsInTables(version: string): Incompatibility {
 export const listIncompatibilities = (version: string): readonly Incompatibility[] => [
   {
     series: "8.4",
-    what: "programs with SHOW MASTER STATUS, START SLAVE and the like",
+    what: "stored programs that use removed statements such as SHOW MASTER STATUS or START SLAVE",
     sql: PROGRAMS,
     isAffected: (code) => REMOVED_STATEMENT.test(code),
-    remedy: "write SHOW BINARY LOG STATUS, START REPLICA",
+    remedy: "use the replacements, such as SHOW BINARY LOG STATUS and START REPLICA",
   },
   {
     series: "8.4",
@@ -100,7 +100,7 @@ export const listIncompatibilities = (version: string): readonly Incompatibility
   },
   {
     series: "9.7",
-    what: "accounts with mysql_native_password, which could not log in any more",
+    what: "accounts with mysql_native_password, which would no longer be able to log in",
     sql: NATIVE_ACCOUNTS,
     remedy: CHANGE_PLUGIN,
   },

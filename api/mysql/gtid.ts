@@ -2,8 +2,8 @@
  * GTID sets as MySQL writes them: `uuid:1-5:7,uuid:tag:1-3`.
  *
  * A set is parsed once into sorted, disjoint, inclusive intervals per source (`uuid` or `uuid:tag`) and is
- * immutable afterwards. Numbers stay below 2^53, far above what a server can write in its life; a larger one
- * is refused rather than rounded.
+ * immutable afterwards. Numbers stay below 2^53, far above what a server can write in its lifetime; a larger one
+ * is rejected rather than rounded.
  * Source of the grammar: MySQL 9.x Reference Manual, "GTID Sets" (tags since 8.3).
  */
 
