@@ -1,12 +1,12 @@
-/** Options that are written into `spec.config` by an act, and put back. Pure. */
+/** Helpers for the reconfigure operation, which writes options into `spec.config` and can revert them. */
 import type { OptionValue } from "../kinds/mysqlcluster";
 import { bareOption } from "../mysql/options";
 
 export type Config = Readonly<Record<string, OptionValue>>;
 
 /**
- * `changes` with each option as `config` spells it already: max-connections and max_connections are one, and
- * the spec may have it once.
+ * Returns `changes` with each option spelled as it already is in `config`. For example, max-connections and
+ * max_connections are the same option, which the spec may contain only once.
  */
 export function spelledIn(config: Config, changes: Config): Config {
   const known = new Map(Object.keys(config).map((key) => [bareOption(key), key]));
@@ -15,8 +15,8 @@ export function spelledIn(config: Config, changes: Config): Config {
   );
 }
 
-/** For the record, which has texts alone; an option that is not there is "null". */
+/** Serialises a value for the operation's status, which stores only strings. An unset option is "null". */
 export const formatValue = (value: OptionValue | undefined): string => JSON.stringify(value ?? null);
 
-/** The longest value that the record can hold. */
+/** Length of the longest previous value that the operation's status can store. */
 export const FORMER_VALUE_MAX = 4_000;

@@ -4,7 +4,6 @@ import { changedFields, hasChanged } from "./diff";
 import { withDefaults, type MySQLClusterSpec } from "../kinds/mysqlcluster";
 import { templateText } from "./rollout";
 
-/** Two ways to write each of them. */
 const WORDS: readonly (readonly [MySQLClusterSpec, MySQLClusterSpec])[] = [
   [{ resources: { requests: { cpu: "500m" } } }, { resources: { requests: { cpu: "0.5" } } }],
   [{ resources: { limits: { cpu: 4 } } }, { resources: { limits: { cpu: "4000m" } } }],
@@ -19,7 +18,7 @@ const WORDS: readonly (readonly [MySQLClusterSpec, MySQLClusterSpec])[] = [
   ],
 ];
 
-describe("a quantity in other words is no change", () => {
+describe("treats an equivalent quantity as unchanged", () => {
   test.each(WORDS.map(([a, b]) => ({ title: JSON.stringify(b), a: withDefaults(a), b: withDefaults(b) })))(
     "$title",
     ({ a, b }) => {
@@ -30,7 +29,7 @@ describe("a quantity in other words is no change", () => {
   );
 });
 
-test("another quantity is one, as it is written; so are the same words where no quantity is", () => {
+test("reports a changed quantity as written, and compares other fields literally", () => {
   const [a, b] = [{ resources: { requests: { cpu: "0.5" } } }, { resources: { requests: { cpu: "501m" } } }];
   expect(changedFields(a, b)).toMatchObject([
     { field: "resources.requests.cpu", before: "0.5", after: "501m" },
@@ -40,12 +39,12 @@ test("another quantity is one, as it is written; so are the same words where no 
   expect(hasChanged(labelled("1Gi"), labelled("1024Mi"))).toBe(true);
 });
 
-test("what is no quantity stays as it is: the schema refuses it", () => {
+test("compares invalid quantities literally", () => {
   const size = (text: string) => ({ storage: { size: text } });
   expect(changedFields(size("1GB"), size("1 GB"))).toHaveLength(1);
 });
 
-test("an object beside itself in another order of its keys has no change", () => {
+test("ignores the order of keys", () => {
   fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (value) => {
       const turned = Object.fromEntries(Object.entries(value).reverse());

@@ -1,20 +1,20 @@
-/** Which fields of two specs differ. A quantity in other words (1024Mi for 1Gi) is the same. Pure. */
+/** Compares two specs field by field. Equivalent quantities, such as 1024Mi and 1Gi, are equal. */
 import { canonicalQuantity } from "../kinds/quantity";
 import { sortedJson } from "../kinds/sortedJson";
 import { isMap } from "../kinds/isMap";
 
 export interface FieldChange {
-  /** Below spec, joined with dots: "config.max_connections". */
+  /** Dotted path relative to the spec, for example "config.max_connections". */
   readonly field: string;
   readonly path: readonly string[];
-  /** Undefined: absent. */
+  /** Undefined if the field was not set. */
   readonly before: unknown;
   readonly after: unknown;
 }
 
 /**
- * Every leaf that differs, in the order of the schema. A list is a leaf: its items have no names. An empty
- * map has no leaf and is no change here; whether anything changed tells `hasChanged`.
+ * Returns every leaf that differs, in schema order. A list counts as one leaf because its items have no
+ * names. An empty map has no leaves, so only `hasSpecValueChanged` detects that one was added or removed.
  */
 export function changedFields(before: object, after: object, path: readonly string[] = []): FieldChange[] {
   const [a, b] = [before as Record<string, unknown>, after as Record<string, unknown>];
@@ -27,11 +27,11 @@ export function changedFields(before: object, after: object, path: readonly stri
   });
 }
 
-/** Whether anything differs at all: an empty map beside none too, which `changedFields` has no leaf for. */
+/** Detects any difference, including an added or removed empty map, which `listChangedFields` misses. */
 export const hasChanged = (before: unknown, after: unknown): boolean =>
   canonicalText(before) !== canonicalText(after);
 
-/** Ends of the paths of quantities; "*" stands for any name. */
+/** Path suffixes of the fields that hold quantities. "*" matches any name. */
 const QUANTITIES: readonly (readonly string[])[] = [
   ["resources", "requests", "*"],
   ["resources", "limits", "*"],
@@ -47,8 +47,8 @@ const isQuantity = (path: readonly string[]): boolean =>
   );
 
 /**
- * One text for equal values, whatever the order of their keys and the words of their quantities; undefined
- * for undefined. `path`: where the value is, below spec.
+ * Serialises a value so that key order and the notation of quantities make no difference. Returns undefined
+ * for undefined. `path` is the value's location in the spec.
  */
 export const canonicalText = (value: unknown, path: readonly string[] = []): string | undefined =>
   sortedJson(value, inOneWord, path);

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { effective, onlineOptions } from "./effectiveOptions";
 import { enforcedValue } from "../mysql/enforcedOptions";
 
-test("a size with a unit goes online as the number it is, to the last digit", () => {
+test("converts a size with a unit to an exact number for SET GLOBAL", () => {
   const config = { sort_buffer_size: "2M", tmp_table_size: "9p", max_heap_table_size: "2E", sql_mode: "2X" };
   expect(onlineOptions(effective(config, 2 ** 30))).toMatchObject({
     sort_buffer_size: "2097152",
@@ -12,10 +12,10 @@ test("a size with a unit goes online as the number it is, to the last digit", ()
   });
 });
 
-test("a collation brings its character set: mysqld does not start with it alone", () => {
+test("adds the character set of a collation, without which mysqld would not start", () => {
   const options = effective({ collation_server: "latin1_swedish_ci" }, 2 ** 30);
   expect(options).toMatchObject({ character_set_server: "latin1" });
-  // In this order: the character set would take the collation back.
+  // The order matters, because setting the character set resets the collation.
   expect(Object.keys(onlineOptions(options)).filter((name) => /^c.*_server$/.test(name))).toEqual([
     "character_set_server",
     "collation_server",
@@ -23,7 +23,7 @@ test("a collation brings its character set: mysqld does not start with it alone"
   expect(effective({}, 2 ** 30)).not.toHaveProperty("character_set_server");
 });
 
-test("what agents and replicas need stays, whatever is written", () => {
+test("enforces the option values that agents and replicas depend on", () => {
   const config = { "performance-schema-show-processlist": true, replica_max_allowed_packet: "64M" };
   expect(effective(config, 2 ** 30)).toMatchObject({
     performance_schema_show_processlist: "OFF",
@@ -32,7 +32,8 @@ test("what agents and replicas need stays, whatever is written", () => {
   expect(effective({ replica_max_allowed_packet: "1G" }, 2 ** 30)).toMatchObject({
     replica_max_allowed_packet: "1G",
   });
-  // With ON it would not read what a mysqld has written without: the agents switch them on.
+  // With ON in my.cnf, mysqld could not read a log written without checksums, so the agents enable them
+  // online.
   const checksums = (innodb_log_checksums: boolean | string) =>
     effective({ innodb_log_checksums }, 2 ** 30)["innodb_log_checksums"];
   expect([checksums(false), checksums("OFF"), checksums(true)]).toEqual(["OFF", "OFF", "ON"]);

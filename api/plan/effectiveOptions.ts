@@ -1,6 +1,6 @@
 /**
- * The `[mysqld]` options that a mysqld gets, and what a change of them needs: nothing, SET GLOBAL, or a
- * restart. Pure. Admission announces by these functions, the controller acts by them (plan.ts).
+ * Computes the effective `[mysqld]` options and whether a change needs SET GLOBAL or a restart. Admission and
+ * the controller share these functions (plan.ts).
  */
 import { ADMIN_PORT } from "../wire/agent";
 import { enforcedInFile } from "../mysql/enforcedOptions";
@@ -10,20 +10,20 @@ import { parseMysqlSize } from "../kinds/quantity";
 import { logOptions } from "./logs";
 import { isLeftOut } from "../mysql/reserved";
 
-/** Canonical name → value as my.cnf has it. */
+/** Maps canonical option names to values in my.cnf notation. */
 export type Options = Readonly<Record<string, string>>;
 
 const GIB = 1024 ** 3;
 const MIB = 1024 ** 2;
 
 const clamp = (value: number, least: number, most: number) => Math.min(most, Math.max(least, value));
-/** The buffer pool grows in chunks; whole MiB read better in my.cnf. */
+/** The buffer pool grows in chunks, and whole MiB are easier to read in my.cnf. */
 const wholeMib = (bytes: number) => Math.floor(bytes / MIB) * MIB;
 
 /**
- * Defaults for a container of so much memory. Half for the buffer pool leaves room for connections, the
- * performance schema and the agent. `temptable_max_ram` is 1 GiB in MySQL 9.7: more than a small container
- * has.
+ * Returns the default options for a container with this much memory. The buffer pool gets half, which leaves
+ * enough for connections, the performance schema and the agent. MySQL 9.7's default `temptable_max_ram` of 1
+ * GiB would exceed a small container.
  */
 export function defaults(memoryBytes: number): Options {
   const pool = wholeMib(clamp(memoryBytes / 2, 32 * MIB, Infinity));
@@ -36,21 +36,21 @@ export function defaults(memoryBytes: number): Options {
   };
 }
 
-/** Whether clients are shown a certificate of others: then members have an entrance of their own. */
+/** When clients are served an externally issued certificate, members replicate over a separate port. */
 export const isCertified = ({ tls }: Pick<MySQLClusterSpec, "tls">): boolean =>
   tls?.issuer !== undefined || tls?.secretName !== undefined;
 
-/** A group has it from its first day: its members cannot change the address by which they know each other. */
+/** Group Replication uses the port from the start, because its members cannot change their addresses. */
 export const hasEntrance = (spec: Pick<MySQLClusterSpec, "tls" | "topology">): boolean =>
   isCertified(spec) || spec.topology === "group";
 
-/** What asks for options. */
+/** The inputs that set MySQL options. */
 export interface Asked extends Pick<MySQLClusterSpec, "config" | "tls" | "logs" | "topology"> {
-  /** Of `spec.configFrom`, as the controller has read them. */
+  /** Options that the controller has read from `spec.configFrom`. */
   readonly fileOptions?: Readonly<Record<string, unknown>>;
 }
 
-/** The options that a spec asks for: those of its own words for TLS and logs, of its files, and `config`. */
+/** Merges the options implied by the TLS and log settings with the option files and `spec.config`. */
 export function configOf({
   config,
   tls,
@@ -69,8 +69,8 @@ export function configOf({
 }
 
 /**
- * Options as mysqld gets them: defaults, the user's over them, percentages of the container's memory
- * resolved.
+ * Returns the options that mysqld gets: the defaults overridden by the user's options, with percentages of
+ * the container's memory converted to bytes.
  */
 export function effective(config: Readonly<Record<string, unknown>> = {}, memoryBytes: number): Options {
   const user = Object.entries(config).map(([name, value]) => {
@@ -83,18 +83,17 @@ export function effective(config: Readonly<Record<string, unknown>> = {}, memory
 }
 
 /**
- * SET GLOBAL takes a collation with its character set; a mysqld that starts ends where it is told the
- * collation alone.
+ * SET GLOBAL derives the character set from a collation, but mysqld fails to start with the collation alone.
  */
 function characterSet({ collation_server: collation }: Options): Options {
   return collation === undefined ? {} : { character_set_server: characterSetOf(collation) };
 }
 
-/** utf8mb4_bin is one of utf8mb4. */
+/** For example, returns utf8mb4 for utf8mb4_bin. */
 export const characterSetOf = (collation: string): string =>
   (collation.toLowerCase().split("_")[0] ?? "").replace(/^utf8$/, "utf8mb3");
 
-/** An option's value as my.cnf has it: a switch as ON or OFF, a share as so much of the memory, in bytes. */
+/** Formats a value for my.cnf: a boolean as ON or OFF, and a percentage of memory in bytes. */
 export function rendered(name: string, value: unknown, memoryBytes: number): string {
   if (typeof value === "boolean") return value ? "ON" : "OFF";
   const text = String(value).trim();
@@ -102,7 +101,7 @@ export function rendered(name: string, value: unknown, memoryBytes: number): str
   return optionInfo(name)?.type === "int" ? wholeSize(text) : text;
 }
 
-/** mysqld knows 512M and nothing else; people write 512Mi, as everywhere in Kubernetes, and 1.5G. */
+/** Converts sizes such as 512Mi (the Kubernetes notation) and 1.5G, because mysqld accepts only 512M. */
 function wholeSize(text: string): string {
   const [, whole = "", part, unit = ""] = /^(\d+)(\.\d+)? ?([KMGTPE])i?B?$/i.exec(text) ?? [];
   if (whole === "") return text;
@@ -110,39 +109,39 @@ function wholeSize(text: string): string {
   return part === undefined ? `${whole}${unit}` : String(Math.floor(Number(whole + part) * bytes));
 }
 
-/** "70%": of the container's memory. */
+/** Matches a percentage of the container's memory, such as "70%". */
 export const isShare = (value: unknown): boolean =>
   typeof value === "string" && /^\s*\d+(\.\d+)?%\s*$/.test(value);
 
-/** As SET GLOBAL takes it: "512M" is an option file's spelling only. */
+/** Expands a size suffix, because "512M" is valid in an option file but not in SET GLOBAL. */
 export function sqlValue(value: string): string {
   const bytes = /\d[a-z]$/i.test(value) ? parseMysqlSize(value) : undefined;
-  // A number itself prints zeros behind its 17th digit.
+  // A JavaScript number would print zeros after its 17th digit.
   return bytes === undefined ? value : BigInt(bytes).toString();
 }
 
-/** SET GLOBAL takes their default alone, or nothing but what they are (measured, 9.7.4). */
+/** For these options, SET GLOBAL accepts only the default or the current value (measured on 9.7.4). */
 const ONLY_AT_START: readonly string[] = ["innodb_commit_concurrency"];
 
 /**
- * True when SET GLOBAL changes the option. One we do not know waits for a restart: never wrong, only slower.
+ * Returns true if SET GLOBAL can change the option. An unknown option needs a restart, which is slower but
+ * always safe.
  */
 export function isDynamic(name: string): boolean {
-  // SET GLOBAL knows no "loose_".
+  // SET GLOBAL does not support the "loose_" prefix.
   if (name.startsWith("loose_") || ONLY_AT_START.includes(name)) return false;
   return optionInfo(name)?.online === true;
 }
 
-/** Options the agents set online, as SET GLOBAL takes them. */
+/** Returns the options that the agents set online, formatted for SET GLOBAL. */
 export function onlineOptions(options: Options): Record<string, string> {
   const online = Object.entries(options).filter(([name]) => isDynamic(name));
   return Object.fromEntries(online.map(([name, value]) => [name, sqlValue(value)]));
 }
 
 /**
- * Options that a mysqld started with `started` takes only at its next start: static ones that differ, also
- * those that were removed. The agents bring the others back to their defaults while mysqld runs
- * (agent/mysqld/takenBack.ts).
+ * Returns the static options that were changed or removed since mysqld started. The agents reset removed
+ * dynamic options to their defaults online (agent/mysqld/takenBack.ts).
  */
 export function restartNeeded(started: Options, wanted: Options): string[] {
   const names = new Set([...Object.keys(started), ...Object.keys(wanted)]);

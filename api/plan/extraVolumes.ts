@@ -1,14 +1,14 @@
-/** Volumes of their own that each instance has beside the data: for logs, or for temporary files. Pure. */
+/** Additional volumes of each instance, for example for logs or temporary files. */
 import type { DefaultedMySQLClusterSpec, MySQLClusterSpec } from "../kinds/mysqlcluster";
 
 type Storage = Partial<DefaultedMySQLClusterSpec["storage"]>;
 export type ExtraVolume = NonNullable<NonNullable<MySQLClusterSpec["storage"]>["extra"]>[number];
 
-/** In one order, whatever the spec's is: their pods must not be made anew for it. */
+/** Sorts by name, so that reordering the list in the spec does not restart pods. */
 export const extraVolumes = ({ extra = [] }: Storage = {}): readonly ExtraVolume[] =>
   [...extra].sort((a, b) => (a.name < b.name ? -1 : 1));
 
-/** What of them a pod is made of; absent where there are none, as in pods of before. */
+/** Returns the fields that affect the pod template. Omits an empty list, so that older pods still match. */
 export function mountedParts(storage: Storage | undefined): { readonly storage?: object } {
   const extra = extraVolumes(storage).map(({ name, mountPath }) => ({ name, mountPath }));
   return extra.length === 0 ? {} : { storage: { extra } };

@@ -8,7 +8,7 @@ const backup = (name: string, endTime: string, { cluster = "shop", id = "5e0c" }
 });
 const COPY = backup("copy", "2026-01-01T02:35:00Z");
 const NEXT = backup("next", "2026-01-02T02:35:00Z");
-/** Of the cluster that had the new one's name. */
+/** A backup of an earlier cluster with the same name as the new one. */
 const OWN = backup("own", "2026-06-01T02:35:00Z", { cluster: "again", id: "77aa" });
 const LATER = backup("later", "2026-12-01T02:35:00Z");
 const of = ({ metadata, status }: KnownBackup): string => `${metadata.name} of ${status?.endTime ?? ""}`;
@@ -74,7 +74,7 @@ test.each([
     "one that is being deleted",
     { ...OWN, metadata: { ...OWN.metadata, deletionTimestamp: "2026-12-01T00:00:00Z" } },
   ],
-])("%s is no newer one", (_, other) => {
+])("does not suggest %s as a newer alternative", (_, other) => {
   expect(
     firstData({ name: "again", restore: { backup: "copy" }, backups: [COPY, other] }).newer,
   ).toBeUndefined();

@@ -1,7 +1,6 @@
 /**
- * What a new cluster begins with (spec.bootstrap.restore), in words, and which newer backup it passes over. A
- * manifest that is applied again a year later makes the cluster with the backup of then: whoever applies it
- * must read so. Pure.
+ * Describes the data that a new cluster is restored from (spec.bootstrap.restore), and finds any newer
+ * backup. A manifest that is reapplied a year later restores a year-old backup, which the user needs to know.
  */
 import { isOfAll, type MySQLBackup } from "../kinds/mysqlbackup";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
@@ -10,17 +9,17 @@ export type RestoreSource = NonNullable<NonNullable<MySQLClusterSpec["bootstrap"
 export type KnownBackup = Pick<MySQLBackup, "metadata" | "spec" | "status">;
 
 export interface FirstData {
-  /** "backup nightly of 2026-11-21T02:35:00Z" */
+  /** The data to restore, for example "backup nightly from 2026-11-21T02:35:00Z". */
   readonly what: string;
-  /** "nightly-12 of 2026-12-21T02:35:00Z" */
+  /** A newer backup that is not used, for example "nightly-12 from 2026-12-21T02:35:00Z". */
   readonly newer?: string;
 }
 
 interface Beginning {
-  /** Of the new cluster. */
+  /** Name of the new cluster. */
   readonly name: string;
   readonly restore: RestoreSource;
-  /** All that are known of clusters of its name, and of that which it comes from. */
+  /** All known backups of the source cluster and of earlier clusters with the new cluster's name. */
   readonly backups: readonly KnownBackup[];
 }
 
@@ -37,7 +36,7 @@ export function firstData({ name, restore, backups }: Beginning): FirstData {
 const isNamed = ({ metadata, status }: KnownBackup, { backup, path }: RestoreSource): boolean =>
   backup === undefined ? path !== undefined && status?.path === path : metadata.name === backup;
 
-/** A backup's folder has the time in its name (backupPath); that of a cluster has none. */
+/** The name of a backup's folder contains its time. The name of a cluster's folder does not. */
 function timeIn(path = ""): string | undefined {
   const [, ...parts] = /(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-[^/]*$/.exec(path) ?? [];
   const [year, month, day, hour, minute, second] = parts;
@@ -63,8 +62,8 @@ interface Choice extends Pick<Beginning, "name" | "restore"> {
 }
 
 /**
- * One of the cluster that had this name, or of that which the data come from, unless somebody asked for a
- * moment of it.
+ * Returns true for a newer backup of an earlier cluster with this name. A newer backup of the source cluster
+ * also counts, unless the user requested point-in-time recovery of that cluster.
  */
 function passesOver(one: KnownBackup, { name, restore: { to }, chosen, time = "" }: Choice): boolean {
   const { endTime = "", path } = one.status ?? {};

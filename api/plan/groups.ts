@@ -1,20 +1,22 @@
-/** What of the spec holds for a group of members: pools and the witness override some of it. Pure. */
+/** Resolves the spec for a group of members. Read pools and the witness override parts of it. */
 import { VOTERS, WITNESS, type GroupName, type ReadReplicas, type SpecMember } from "../kinds/members";
 import type { DefaultedMySQLClusterSpec, MySQLClusterSpec } from "../kinds/mysqlcluster";
 import { parseQuantity } from "../kinds/quantity";
 import { podParts } from "./rollout";
 
-/** Agent and supervisor, no mysqld: 105 and 51 MiB at rest, of which Node.js itself is the larger part. */
+/**
+ * A witness runs only the agent and the supervisor. They use 105 and 51 MiB when idle, mostly for Node.js.
+ */
 const WITNESS_RESOURCES = {
   requests: { cpu: "50m", memory: "192Mi" },
   limits: { memory: "384Mi" },
 } as const;
-/** For `agent/`: a few kilobytes; the least that every StorageClass takes. */
+/** The `agent/` folder needs a few kilobytes. This is the smallest size that every StorageClass accepts. */
 const WITNESS_VOLUME = "1Gi";
 
 /**
- * The spec as it holds for the members of `group`; a pool that is not in it is as the instances are.
- * `ordinal`: as it holds for this one of them.
+ * Returns the spec that applies to the members of `group`, or to one instance if `ordinal` is given. An
+ * unknown pool gets the settings of the instances.
  */
 export function groupSpec(
   spec: DefaultedMySQLClusterSpec,
@@ -26,17 +28,16 @@ export function groupSpec(
 
 type Override = NonNullable<MySQLClusterSpec["overrides"]>[number];
 
-/** What `spec.overrides` says of an instance; admission refuses two for one. */
+/** Finds an instance's entry in `spec.overrides`. Admission allows at most one. */
 const overrideOf = (
   { overrides = [] }: Pick<MySQLClusterSpec, "overrides">,
   ordinal: number | undefined,
 ): Override | undefined =>
   ordinal === undefined ? undefined : overrides.find(({ ordinals }) => ordinals.includes(ordinal));
 
-/** What an instance has that nobody gave one. */
 const WEIGHT = 50;
 
-/** Which instance is preferred as primary: the heaviest. */
+/** The instance with the highest weight is the preferred primary. */
 export const weightOf = (spec: Pick<MySQLClusterSpec, "overrides">, ordinal: number): number =>
   overrideOf(spec, ordinal)?.weight ?? WEIGHT;
 
@@ -52,8 +53,9 @@ function overridden(spec: DefaultedMySQLClusterSpec, ordinal?: number): Defaulte
 }
 
 /**
- * Name of the options that a member starts with: they are sized by its memory. "" = those of the instances, a
- * pool's name, or the ordinal of an instance with other resources; no pool's name is a number.
+ * Names the set of options that a member starts with, which depends on its memory. The name is "" for the
+ * instances, the name of a pool, or the ordinal of an instance with its own resources. Pool names are never
+ * numbers, so the names cannot collide.
  */
 export function sizeOf(
   spec: Pick<MySQLClusterSpec, "overrides">,
@@ -63,7 +65,7 @@ export function sizeOf(
   return overrideOf(spec, ordinal)?.resources === undefined ? "" : String(ordinal);
 }
 
-/** The pods' own labels and annotations over those that everything of the cluster has. */
+/** Adds the cluster-wide labels and annotations to the pods' own, which take precedence. */
 function withInherited(spec: DefaultedMySQLClusterSpec): DefaultedMySQLClusterSpec {
   const { pod, inheritedMetadata } = spec;
   if (inheritedMetadata === undefined) return spec;
@@ -86,12 +88,11 @@ function ownSpec(spec: DefaultedMySQLClusterSpec, group: GroupName): DefaultedMy
   };
 }
 
-/** The pool of that name. */
 export function poolOf(spec: DefaultedMySQLClusterSpec, name: GroupName): ReadReplicas | undefined {
   return spec.readReplicas?.find((pool) => pool.name === name);
 }
 
-/** The parts of the spec that a change of restarts the group's members. */
+/** Returns the fields of the spec that restart the group's members when they change. */
 export function restartParts(
   spec: DefaultedMySQLClusterSpec,
   group: GroupName,
@@ -100,18 +101,15 @@ export function restartParts(
   return podParts(groupSpec(spec, group, ordinal));
 }
 
-/**
- * Memory of the MySQL container of the group's members in bytes (limit, else request), as my.cnf's defaults
- * see it.
- */
+/** Returns the memory that my.cnf is sized for: the MySQL container's limit, or else its request. */
 export function groupMemory(spec: DefaultedMySQLClusterSpec, group: GroupName, ordinal?: number): number {
   const { limits, requests } = groupSpec(spec, group, ordinal).resources;
   return parseQuantity(String(limits?.memory ?? requests.memory));
 }
 
 /**
- * A pool's requests are over those of the instances; its limits stand alone: a limit may be below their
- * request.
+ * A pool's requests are merged over those of the instances. Limits are not inherited, because an inherited
+ * limit could be below the pool's request.
  */
 function resourcesOf(
   spec: DefaultedMySQLClusterSpec,

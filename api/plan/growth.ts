@@ -1,16 +1,16 @@
-/** Volumes that become larger: which ones, from and to which size. Pure. */
+/** Determines which volumes must be expanded or replaced. */
 import { membersOf, type GroupName } from "../kinds/members";
 import type { MySQLCluster } from "../kinds/mysqlcluster";
 import { names } from "../kinds/names";
 import { parseQuantity } from "../kinds/quantity";
 import type { ClusterState, MemberState } from "./state";
 
-/** Those of one group that have the same size now. */
+/** Expands the volumes of one group that currently have the same size. */
 export interface GrowStep {
   readonly do: "grow";
   readonly members: readonly string[];
   readonly group: GroupName;
-  /** Of `spec.storage.extra`; absent = the volumes of the data. */
+  /** Name in `spec.storage.extra`. Absent for data volumes. */
   readonly volume?: string;
   readonly fromBytes: number;
   readonly toBytes: number;
@@ -21,27 +21,25 @@ interface Staying {
   readonly is: MemberState;
 }
 
-/** Whose volume is to be exchanged for one of another StorageClass. */
 export const isMoved = ({ was, is }: Staying): boolean =>
   is.storageClass !== undefined && ![was.storageClass, was.presentClass].includes(is.storageClass);
 
-/** So much of a smaller volume the data may take at first: from 80 % on it would count as filling. */
+/** Fraction of a smaller replacement volume that the data may use. At 80% it would count as filling up. */
 export const SHRUNK_FILL = 0.75;
 
-/** Whose volume is to be exchanged for a smaller one: the spec asks for less than before, and not only now. */
+/** The new size must be below both the previously requested size and the volume's actual size. */
 export const isShrunk = ({ was, is }: Staying): boolean =>
   is.mayShrink === true && isLess(is.askedBytes, was.askedBytes) && isLess(is.askedBytes, was.volumeBytes);
 
 const isLess = (a: number | undefined, b: number | undefined): boolean =>
   a !== undefined && b !== undefined && a < b;
 
-/** The state, in which volumes may become smaller. */
 export const shrinkable = (state: ClusterState): ClusterState => ({
   ...state,
   ...(state.members && { members: state.members.map((one) => ({ ...one, mayShrink: true as const })) }),
 });
 
-/** Of members that stay. One that is larger than the spec asks stays so. */
+/** Plans expansion for the members that remain. A volume that is larger than requested is left alone. */
 export function growSteps(staying: readonly Staying[]): GrowStep[] {
   const steps = new Map<string, GrowStep>();
   for (const { name, volume, group, fromBytes, toBytes } of staying.flatMap(sizesOf)) {
@@ -66,7 +64,7 @@ function sizesOf(one: Staying): readonly Sizes[] {
   const extra = Object.entries(is.extraBytes ?? {}).map(([volume, toBytes]) => {
     return { ...whose, volume, fromBytes: was.extraBytes?.[volume], toBytes };
   });
-  // Another volume of the data has the right size from its start.
+  // A replacement data volume is created with the right size.
   const data = isMoved(one) ? [] : [{ ...whose, fromBytes: was.volumeBytes, toBytes: is.volumeBytes }];
   return [...data, ...extra];
 }
@@ -74,20 +72,19 @@ function sizesOf(one: Staying): readonly Sizes[] {
 type Status = MySQLCluster["status"];
 type ShownVolume = NonNullable<NonNullable<Status>["volumes"]>[number];
 
-/** Those of status.volumes that hold the data. */
 export const dataVolumesIn = (status: Status): readonly ShownVolume[] =>
   (status?.volumes ?? []).filter(({ name, instance }) => name === names.dataVolume(instance));
 
 type Known = Pick<MySQLCluster, "metadata" | "spec" | "status">;
 
-/** What the volumes of a group's members have, as the status tells it; empty = it tells nothing of them. */
+/** Returns the actual sizes in bytes of a group's data volumes, or nothing if the status lists none. */
 export function volumesOf(cluster: Known, group: GroupName): readonly number[] {
   const own = new Set(membersOf(cluster).flatMap((one) => (one.group === group ? [one.name] : [])));
   const known = dataVolumesIn(cluster.status).filter(({ instance }) => own.has(instance));
   return known.map(({ has }) => parseQuantity(has));
 }
 
-/** The state with what the volumes are, and not what a spec once asked for. */
+/** Adds the actual size and StorageClass of each volume, which may differ from the previous spec. */
 export function withVolumes(state: ClusterState, status: MySQLCluster["status"]): ClusterState {
   const volumes = new Map(dataVolumesIn(status).map((volume) => [volume.instance, volume]));
   const members = state.members?.map((member): MemberState => {

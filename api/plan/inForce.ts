@@ -1,5 +1,5 @@
 /**
- * Which certificate and CA are in force, in a word: agents say it, the controller compares it with the
+ * Identifies the certificate and CA in use. Agents report the digest, and the controller compares it with the
  * Secrets.
  */
 import { createHash } from "node:crypto";

@@ -1,11 +1,11 @@
-/** `spec.logs`: the options that MySQL gets for it, and what the agents print. Pure. */
+/** Translates `spec.logs` into MySQL options and into the agents' log output settings. */
 import { parseDurationMs } from "../kinds/duration";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
 import type { PrintedLogs } from "../wire/intent";
 
 type Logs = MySQLClusterSpec["logs"];
 
-/** As `spec.config` would have them. */
+/** Returns the options in the notation of `spec.config`. */
 export function logOptions(logs: Logs): Readonly<Record<string, unknown>> {
   return {
     ...(isSlowOn(logs) && {
@@ -19,7 +19,7 @@ export function logOptions(logs: Logs): Readonly<Record<string, unknown>> {
 const isSlowOn = (logs: Logs): boolean => logs?.slow !== undefined && logs.slow.enabled !== false;
 const isGeneralOn = (logs: Logs): boolean => logs?.general === true || logs?.audit === true;
 
-/** undefined = what a member prints without being told. */
+/** Returns undefined if the defaults apply. */
 export function printedLogs({ logs }: Pick<MySQLClusterSpec, "logs">): PrintedLogs | undefined {
   const slow = isSlowOn(logs);
   const all = {

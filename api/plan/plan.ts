@@ -1,8 +1,7 @@
 /**
- * What is to be done to make a cluster what it should be, as steps in their order: one function for both who
- * announce and who act. The controller's concerns ask it in each run with what they find, and take the step
- * that is due; admission asks it with a cluster that is as the former spec had it, and prints the answer.
- * test/plan drives the controller and compares. Pure.
+ * Computes the ordered steps that take a cluster from its observed state to its desired state. On every
+ * reconcile, the controller plans from what it observes and executes the next step. Admission plans from the
+ * previous spec and prints the result. test/plan checks that the two agree.
  */
 import { changedFields, type FieldChange } from "./diff";
 import { hasEntrance } from "./effectiveOptions";
@@ -17,13 +16,12 @@ import type { ClusterState, MemberState } from "./state";
 type Spec = DefaultedMySQLClusterSpec;
 
 /**
- * How long clients cannot write when leadership is handed over, ms: p50 and p99 of row "switchover" in
- * docs/figures/failover.json, rounded; a test holds them together. On a machine with more work than cores it
- * is seconds.
+ * Write downtime during a switchover: the rounded p50 (`usual`) and p99 (`seldomOver`) of the "switchover"
+ * row in docs/figures/failover.json. A test keeps them in step. An overloaded machine can take seconds.
  */
 export const SWITCHOVER_GAP_MS = { usual: 100, seldomOver: 300 } as const;
 
-/** One whose pod is to be made anew, and for what. */
+/** A member whose pod must be recreated, and the reason. */
 export interface Outdated {
   readonly name: string;
   readonly group: GroupName;
@@ -32,69 +30,68 @@ export interface Outdated {
 
 interface Rolling<Do extends string> {
   readonly steps: readonly { readonly do: Do | "switchover"; readonly name: string }[];
-  /** Nobody knows who leads by then: the last of those with data is who does, after a switchover. */
+  /** The future primary is not known. Whichever instance it is goes last, after a switchover. */
   readonly leaderUnknown: boolean;
 }
 
-/** What is other about the volumes that instances get in place of theirs. */
+/** The ways in which a replacement volume differs from the current one. */
 export interface NextVolume {
   readonly storageClass?: string;
-  /** Smaller ones. */
+  /** Set only when the volume shrinks. */
   readonly toBytes?: number;
 }
 
 export type Step =
-  /** The controller's hands are off, or there are no pods: what follows waits until that is over. */
+  /** The following steps wait until the cluster is resumed or started. */
   | { readonly do: "wait"; readonly field: "paused" | "stopped" }
   | { readonly do: "pause" | "resume" }
-  /** Pods go, each wave when the one before is down; their volumes stay. */
+  /** Deletes pods, one wave at a time. Their volumes are kept. */
   | { readonly do: "stop"; readonly waves: readonly (readonly string[])[] }
   | { readonly do: "start"; readonly members: readonly string[] }
   | {
       readonly do: "add";
-      /** Of one group. */
+      /** All members belong to the same group. */
       readonly members: readonly MemberState[];
     }
   | {
       readonly do: "remove";
-      /** Of one group. */
+      /** All members belong to the same group. */
       readonly members: readonly MemberState[];
-      /** "none": the data are in the pods. */
+      /** "none" means that the data is in emptyDir volumes. */
       readonly volumes: "retain" | "delete" | "none";
-      /** The primary is among them: the leader hands over before it goes. */
+      /** The primary is being removed, so a switchover comes first. */
       readonly switchover: boolean;
     }
-  /** The cluster has no pods: those that are made next have all this from their start. */
+  /** The cluster has no pods, so these steps take effect when it starts. */
   | { readonly do: "atStart"; readonly steps: readonly Step[] }
-  /** A Service comes or goes. */
+  /** Creates or deletes a Service. */
   | { readonly do: "serve" | "unserve"; readonly service: string }
   | {
       readonly do: "online";
-      /** Canonical. */
+      /** Canonical option name. */
       readonly option: string;
-      /** Instances whose mysqld is told. */
+      /** Instances on which the option is set. */
       readonly members: readonly string[];
     }
   /** Volumes are enlarged while MySQL runs. */
   | GrowStep
-  /** Each gets another volume, and copies the others' data to it. */
+  /** Gives each member a new volume and clones the data onto it. */
   | ({ readonly do: "exchange" } & NextVolume & Rolling<"exchange">)
-  /** Any other field: taken up without a restart, by the agents or by the controller. */
+  /** Any other field, which the agents or the controller apply without a restart. */
   | ({ readonly do: "set" } & FieldChange)
-  /** Their pods get other CPU and memory in place; MySQL runs on. */
+  /** Changes the pods' CPU and memory in place while MySQL keeps running. */
   | { readonly do: "resize"; readonly members: readonly Pick<MemberState, "name" | "group">[] }
   | ({
       readonly do: "restart";
       readonly outdated: readonly Outdated[];
-      /** A person deletes the pods. */
+      /** The user deletes the pods (update strategy onDelete). */
       readonly byHand: boolean;
     } & Rolling<"restart">)
-  /** Agents of an older release replaced in pods that stay; MySQL runs on. */
+  /** Replaces agents of an older release in place while MySQL keeps running. */
   | ({ readonly do: "renew" } & Rolling<"renew">);
 
 export type StepOf<Do extends Step["do"]> = Extract<Step, { readonly do: Do }>;
 
-/** The step of that kind, where the plan has one. */
 export function stepOf<Do extends Step["do"]>(steps: readonly Step[], what: Do): StepOf<Do> | undefined {
   return steps.find((step): step is StepOf<Do> => step.do === what);
 }
@@ -102,11 +99,11 @@ export function stepOf<Do extends Step["do"]>(steps: readonly Step[], what: Do):
 export interface PlanInput {
   readonly found: ClusterState;
   readonly wanted: ClusterState;
-  /** Who leads now; undefined = nobody, or it is not known. */
+  /** The current primary. Undefined if there is none or it is unknown. */
   readonly primary?: string | undefined;
 }
 
-/** The steps from what is found to what is wanted. Empty: nothing is to be done. */
+/** Returns the steps from the observed state (`found`) to the desired state (`wanted`). */
 export function planOf(input: PlanInput): readonly Step[] {
   const { found, wanted } = input;
   const hasPods = found.stopped !== true && wanted.stopped !== true;
@@ -115,9 +112,9 @@ export function planOf(input: PlanInput): readonly Step[] {
   const members = memberSteps(input);
   const steps = [
     ...powerSteps(input),
-    // A stopped cluster keeps its Services: clients' configuration stays good.
+    // A stopped cluster keeps its Services, so that client configuration remains valid.
     ...serviceSteps(input),
-    // A claim can be enlarged without a pod, too.
+    // A PVC can be expanded without a pod.
     ...growSteps(staying(input)),
     ...(hasPods ? settings : withoutPods([...settings, ...pods])),
     ...(wanted.stopped ? waiting("stopped", members) : members),
@@ -155,7 +152,7 @@ function serviceSteps({ found, wanted }: PlanInput): Step[] {
   ];
 }
 
-/** Those of `of` that are not in `list`. */
+/** Returns the `candidates` that are not in `list`. */
 function missingFrom(list: readonly MemberState[], of: readonly MemberState[]): readonly MemberState[] {
   const known = new Set(list.map(({ name }) => name));
   return of.filter(({ name }) => !known.has(name));
@@ -187,7 +184,7 @@ interface Staying {
   readonly is: MemberState;
 }
 
-/** Members that are and will be there. */
+/** Pairs the observed and desired state of each member that is neither added nor removed. */
 function staying({ found, wanted }: PlanInput): readonly Staying[] {
   const present = new Map(found.members?.map((member) => [member.name, member]));
   return (wanted.members ?? []).flatMap((is) => {
@@ -196,10 +193,10 @@ function staying({ found, wanted }: PlanInput): readonly Staying[] {
   });
 }
 
-/** Fields that the agents are told of. */
+/** Fields that are sent to the agents. */
 const OF_AGENTS = /^topology$|^(failover|group|services\.replicas|readReplicas\[.*)\./;
 
-/** What concerns pods or agents is in force when there are some again. */
+/** Changes to pods or agents take effect when the cluster has pods again. */
 function withoutPods(steps: readonly Step[]): readonly Step[] {
   const isNow = (step: Step): boolean => step.do === "set" && !OF_AGENTS.test(step.field);
   const later = steps.filter((step) => !isNow(step));
@@ -212,20 +209,19 @@ function onlineSteps(input: PlanInput): Step[] {
     const [before, after] = [was.online, is.online];
     if (!before || !after) continue;
     const options = new Set([...Object.keys(before), ...Object.keys(after)]);
-    // One that is gone goes back to its default.
+    // A removed option returns to its default.
     const changed = [...options].filter((option) => before[option] !== after[option]).sort();
     for (const option of changed) told.set(option, [...(told.get(option) ?? []), is.name]);
   }
   return [...told].map(([option, members]) => ({ do: "online", option, members }));
 }
 
-/** Told by steps of their own: who is there, options, pods, volumes, and what stops the rest. */
+/** Fields with their own steps: membership, options, pods, volumes, pausing and stopping. */
 const OF_OTHERS = new RegExp(
   `^(instances|skipOrdinals|overrides|witness|readReplicas|config|paused|stopped|failover\\.durability|storage\\.(size|storageClass|extra)|${RESTART_FIELDS.join("|")})(\\.|\\[|$)`,
 );
-/** The restart tells of them, where members get, or lose, an entrance of their own by them. */
+/** The restart step covers these fields when they add or remove the replication port. */
 const OF_ENTRANCE = /^tls\.(issuer|secretName)(\.|$)/;
-/** Of a pool: its members, and what their pods are made of. */
 const OF_POOLS_OTHERS = /^(instances|resources|pod|storage\.size|storage\.storageClass)(\.|$)/;
 
 function fieldSteps({ found, wanted }: PlanInput): Step[] {
@@ -247,7 +243,7 @@ function fieldSteps({ found, wanted }: PlanInput): Step[] {
   return [...own, ...pools, ...weightChanges(before, after)].map((change) => ({ do: "set", ...change }));
 }
 
-/** All else that `overrides` says is part of pods. */
+/** The weight is the only field of `overrides` that no other step covers. */
 const weightChanges = (before: Spec, after: Spec): FieldChange[] =>
   instanceOrdinals(after).flatMap((ordinal) => {
     const [was, is] = [weightOf(before, ordinal), weightOf(after, ordinal)];
@@ -255,10 +251,10 @@ const weightChanges = (before: Spec, after: Spec): FieldChange[] =>
     return was === is ? [] : [{ field, path: ["overrides"], before: was, after: is }];
   });
 
-/** The schema's; the API server has filled it in, files and tests have not been there. */
+/** The schema's defaults. The API server fills them in, but specs from files and tests may omit them. */
 const POOL_DEFAULTS = { delay: "0s" };
 
-/** Of pools that were and will be. */
+/** Returns the changed fields of each pool that exists in both specs. */
 export function poolChanges(
   before: Spec,
   after: Spec,
@@ -271,15 +267,15 @@ export function poolChanges(
   });
 }
 
-/** Who leads when the others have come and gone; undefined = nobody can know. */
+/** Returns the primary after the membership changes, or undefined if it cannot be predicted. */
 function leaderThen({ wanted, primary }: PlanInput): string | undefined {
   const voters = (wanted.members ?? []).filter(({ kind }) => kind === "voter");
   const isThere = voters.some(({ name }) => name === primary);
-  // Where one is left, leadership goes to it before the other leaves.
+  // If only one instance remains, it becomes the primary before the others leave.
   return isThere ? primary : voters.length === 1 ? voters[0]?.name : undefined;
 }
 
-/** `old` one after the other, the leader of then last. */
+/** Orders the members so that the predicted primary is last. */
 function rolling<Do extends string>(input: PlanInput, old: readonly MemberState[], what: Do): Rolling<Do> {
   const leader = leaderThen(input);
   const steps = restartSteps(old, { all: input.wanted.members ?? [], primary: leader });
@@ -289,7 +285,7 @@ function rolling<Do extends string>(input: PlanInput, old: readonly MemberState[
   };
 }
 
-/** What the member's pod is made anew for; undefined = it stays. */
+/** Returns why the member's pod must be recreated, or undefined if it is up to date. */
 function needOf({ was, is }: Staying): RestartNeed | undefined {
   if (!was.made || !is.made) return undefined;
   const need = restartNeed(was.made, is.made);
@@ -316,7 +312,7 @@ function restartStep(input: PlanInput): Step[] {
   return [{ do: "restart", outdated, byHand, ...rolling(input, old, "restart") }];
 }
 
-/** After all else that restarts pods. */
+/** Volumes are replaced after every other step that restarts pods. */
 function exchangeSteps(input: PlanInput): Step[] {
   const byVolume = new Map<string, { readonly next: NextVolume; readonly members: readonly MemberState[] }>();
   for (const one of staying(input)) {
@@ -335,7 +331,7 @@ function exchangeSteps(input: PlanInput): Step[] {
   }));
 }
 
-/** A pod that is made anew has the present agent already. */
+/** Skips pods that will be recreated, because they get the current agent anyway. */
 function renewStep(input: PlanInput): Step[] {
   const old = staying(input).filter(
     (one) => one.was.agent === "former" && one.is.agent === "present" && needOf(one) === undefined,

@@ -1,4 +1,4 @@
-/** What grants amount to; that MySQL sees it so: test/process/long/grants.test.ts. */
+/** Tests how grants combine. test/process/long/grants.test.ts checks the result against MySQL. */
 import { expect, test } from "vitest";
 import type { WantedGrant } from "../wire/users";
 import { areCrossing, grantedBy } from "./privileges";
@@ -78,7 +78,7 @@ test.each(CASES)("$what", ({ grants, databases, places }) => {
   expect(areCrossing(grants)).toBe(databases !== undefined);
 });
 
-test("with partial_revokes each name is one, and nothing adds up", () => {
+test("treats names literally and merges nothing with partial_revokes", () => {
   const { privileges } = grantedBy([grant("a%.*", "SELECT"), grant("ab.*", "INSERT")], { literal: true });
   expect([...privileges].map(([place, names]) => [place, [...names]])).toEqual([
     ["`a%`.*", ["SELECT"]],
@@ -86,7 +86,7 @@ test("with partial_revokes each name is one, and nothing adds up", () => {
   ]);
 });
 
-test("a role, and who has one, keeps them on the server: MySQL forgets a pattern beside the name of another's grant", () => {
+test("keeps privileges global when roles are involved, because another grant can hide a pattern", () => {
   const { privileges } = grantedBy([grant("*.*", "INSERT")], { withRoles: true });
   expect([...privileges.keys()]).toEqual(["*.*"]);
 });

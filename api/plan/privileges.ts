@@ -1,4 +1,4 @@
-/** Privileges as MySQL keeps them: which each preset has, and what several grants amount to. Pure. */
+/** Expands presets and combines grants into privileges as MySQL stores them. */
 import type { Preset, WantedGrant } from "../wire/users";
 import { everywhere, settled } from "../mysql/everywhere";
 import { needsNames, type Privileges } from "../mysql/overlaps";
@@ -8,17 +8,17 @@ import { contains, scopeOf, SERVER, type Scope } from "../mysql/scopes";
 
 export interface Granted {
   readonly privileges: Privileges;
-  /** Dynamic ones, all of the whole server; true = it may grant them to others. */
+  /** Dynamic privileges, which are always global. The value is true for WITH GRANT OPTION. */
   readonly dynamic: ReadonlyMap<string, boolean>;
 }
 
-/** Of the server and the account, what decides where the privileges are written. */
+/** Properties of the server and the account that determine the scope at which privileges are granted. */
 export interface Setting {
-  /** MySQL takes no patterns in names (partial_revokes). */
+  /** MySQL treats wildcards in database names literally (partial_revokes). */
   readonly literal?: boolean;
-  /** Those that exist, where `areCrossing` says so. */
+  /** The existing databases. Needed only if `haveOverlappingGrantPatterns` is true. */
   readonly databases?: readonly string[];
-  /** It is a role, or has some. */
+  /** The account is a role or has roles. */
   readonly withRoles?: boolean;
 }
 
@@ -31,17 +31,17 @@ export function grantedBy(
   return { ...written, privileges: settled(written, { databases, withRoles }) };
 }
 
-/** Whether it depends on the databases that exist which places these grants need. */
+/** Returns true if the scopes that these grants need depend on which databases exist. */
 export const areCrossing = (grants: readonly WantedGrant[]): boolean =>
   grants.length > 1 && needsNames(everywhere(asWritten(grants, false)));
 
 export interface Lost {
-  /** As people write it. */
+  /** The scope as users write it, for example shop.*. */
   readonly place: string;
   readonly names: readonly string[];
 }
 
-/** What an account may no longer do when other grants take the place of these. */
+/** Returns the privileges that an account loses when its grants are replaced. */
 export function lostBy(before: readonly WantedGrant[], after: readonly WantedGrant[]): Lost[] {
   const [had, has] = [asWritten(before, false), asWritten(after, false)];
   const lost = [...had.privileges].map(([place, names]) => {
@@ -81,7 +81,7 @@ function expanded({ scope, privileges = [], preset, grantOption = false }: Wante
   return PRESETS[preset](isTable).map(([where, names]) => ({ scope: where ?? scope, names, grantOption }));
 }
 
-/** For a table or for more. Of each part: where it holds, if not where the grant says. */
+/** Each preset yields pairs of scope and privileges. An undefined scope means the grant's own. */
 const PRESETS: Readonly<
   Record<Preset, (isTable: boolean) => readonly (readonly [string | undefined, readonly string[]])[]>
 > = {
@@ -96,13 +96,13 @@ const PRESETS: Readonly<
     ],
   ],
   owner: (isTable) => [[undefined, isTable ? TABLE_LEVEL : DATABASE_LEVEL]],
-  // Exporters read the server's state; the rows of applications are none of their business.
+  // Exporters read server state and need no access to application data.
   monitor: () => [
     [SERVER, list("PROCESS, REPLICATION CLIENT, SHOW DATABASES")],
     ["performance_schema.*", ["SELECT"]],
     ["sys.*", list("SELECT, EXECUTE")],
   ],
-  // FLUSH_TABLES in place of RELOAD, which can also remove the binary logs.
+  // This grants FLUSH_TABLES instead of RELOAD, which would also allow deleting the binary logs.
   cdc: () => [
     [
       SERVER,
@@ -112,7 +112,7 @@ const PRESETS: Readonly<
   admin: () => [[SERVER, [...list(ROOT_PRIVILEGES), ...list(ROOT_DYNAMIC)]]],
 };
 
-/** As MySQL lists it. People write CREATE_VIEW and backup_admin, too. */
+/** Converts spellings such as CREATE_VIEW and backup_admin to the names that MySQL lists. */
 function canonical(name: string, { level }: Scope): readonly string[] {
   const words = name
     .trim()

@@ -33,6 +33,6 @@ test.each<[what: string, was: Resources, wanted: Resources, inPlace: boolean, mi
     { requests: { ...requests, "ephemeral-storage": "2Gi" } },
     false,
   ],
-])("in place: %s", (...[, was, wanted, inPlace, minor]) => {
+])("decides whether a resize is possible in place: %s", (...[, was, wanted, inPlace, minor]) => {
   expect(isInPlace(was, wanted, minor)).toBe(inPlace);
 });

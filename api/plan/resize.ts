@@ -1,6 +1,6 @@
 /**
- * CPU and memory of a running pod: whether Kubernetes gives it others in place, by the pod's `resize`
- * subresource, or only with a restart. Pure. Admission announces by this, the controller acts by it.
+ * Decides whether Kubernetes can change a running pod's CPU and memory through the `resize` subresource, or
+ * whether the pod must restart. Admission and the controller share these functions.
  */
 import { exactQuantity } from "../kinds/quantity";
 
@@ -12,19 +12,17 @@ interface Amounts {
   readonly "ephemeral-storage"?: Amount;
 }
 
-/** As a spec or a container has them. */
 export interface Resources {
   readonly requests?: Amounts;
   readonly limits?: Amounts;
 }
 
-/** Minor version of Kubernetes from which a container's resources change while it runs, */
+/** First minor version of Kubernetes that resizes running containers. */
 const IN_PLACE = 33;
-/** and from which the same holds for less memory than its limit was. */
+/** First minor version of Kubernetes that can also lower a memory limit in place. */
 const LESS_MEMORY = 34;
 
 const PARTS = ["requests", "limits"] as const;
-/** What a running container can get others of. */
 const NAMES = ["cpu", "memory"] as const;
 
 const amountOf = (amounts: Amounts | undefined, name: keyof Amounts): bigint | undefined => {
@@ -34,11 +32,11 @@ const amountOf = (amounts: Amounts | undefined, name: keyof Amounts): bigint | u
 
 const DISK = "ephemeral-storage";
 
-/** Equal amounts, in whatever words. */
+/** Compares by value, regardless of notation. */
 export const isSameSize = (a: Resources, b: Resources): boolean =>
   PARTS.every((part) => NAMES.every((name) => amountOf(a[part], name) === amountOf(b[part], name)));
 
-/** Kubernetes' class Guaranteed: every limit is there and is the request. */
+/** A pod has the Guaranteed QoS class if every limit is set and equals its request. */
 function isGuaranteed({ requests, limits }: Resources): boolean {
   return NAMES.every((name) => {
     const limit = amountOf(limits, name);
@@ -47,8 +45,8 @@ function isGuaranteed({ requests, limits }: Resources): boolean {
 }
 
 /**
- * Whether a running container takes these. Kubernetes changes no pod's class, and takes no request or limit
- * away. `minor`: 34 of Kubernetes 1.34; undefined = not known, then it is tried.
+ * Kubernetes never changes a pod's QoS class or removes a request or limit in place. `minor` is 34 for
+ * Kubernetes 1.34. If the version is unknown, the resize is attempted.
  */
 export function isInPlace(was: Resources, wanted: Resources, minor = LESS_MEMORY): boolean {
   const isOther = PARTS.some((part) => amountOf(was[part], DISK) !== amountOf(wanted[part], DISK));
@@ -66,7 +64,7 @@ function isLessMemory(was: Resources, wanted: Resources): boolean {
   return before !== undefined && after !== undefined && after < before;
 }
 
-/** What its mysqld is sized by: the limit, else the request; undefined = neither. In bytes. */
+/** Returns the memory that mysqld is sized for: the limit, or else the request, if either is set. */
 export function memoryIn({ requests, limits }: Resources): number | undefined {
   const exact = amountOf(limits, "memory") ?? amountOf(requests, "memory");
   return exact === undefined ? undefined : Number(exact / 10n ** 9n);

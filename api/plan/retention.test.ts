@@ -21,7 +21,7 @@ describe("retention", () => {
       ["d2"],
     ],
     ["nothing there", [], { last: 1 }, []],
-    // 21 December 2026 is a Monday: what is a day old is of the week before.
+    // 21 December 2026 is a Monday, so a day-old backup belongs to the previous week.
     ["the newest of each day", aged(0.1, 0.2, 1.1, 1.3), { daily: 2 }, ["d1.3", "d0.2"]],
     ["days without a backup do not count", aged(1, 9, 30), { daily: 2 }, ["d30"]],
     ["the newest of each week", aged(1, 7, 8, 14, 15), { weekly: 2 }, ["d15", "d14", "d7"]],
@@ -29,7 +29,7 @@ describe("retention", () => {
     ["together", aged(1, 2, 3, 21, 60), { last: 2, monthly: 3 }, ["d3"]],
   ] as const)("%s", (_, backups, rule, gone) => expect(expired(backups, rule, now).backups).toEqual(gone));
 
-  test("for any backups and rules: the newest stays, so do `last` of them, and nothing young or pinned goes", () => {
+  test("always keeps the newest, the last N, recent and pinned backups", () => {
     for (let seed = 1; seed <= 2_000; seed += 1) {
       const next = random(seed);
       const count = Math.floor(next() * 12);
@@ -50,7 +50,7 @@ describe("retention", () => {
       expect({ seed, wrong }).toEqual({ seed, wrong: [] });
       expect(left.length, `seed ${seed}`).toBeGreaterThanOrEqual(Math.min(count, last ?? 1));
       if (count > 0) expect(Math.max(...left.map(({ begunAt }) => begunAt.getTime()))).toBe(newest);
-      // Decided again over what is left, nothing more goes.
+      // A second pass deletes nothing more.
       expect(expired(left, { last, forMs }, now).backups).toEqual([]);
     }
   });

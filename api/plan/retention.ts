@@ -1,7 +1,4 @@
-/**
- * Which backups go, and which of them and of the archive's pieces a moment needs: decisions over all that
- * there are. Pure.
- */
+/** Decides which backups have expired, and which backups point-in-time recovery still needs. */
 import type { ArchiveGap } from "../wire/archiveState";
 import type { ArchiveReached } from "../wire/archive";
 import type { Retention } from "../wire/backups";
@@ -12,7 +9,7 @@ import { containsGtid, parseGtidSet, type GtidText } from "../mysql/gtid";
 export interface KeptBackup {
   readonly path: string;
   readonly begunAt: Date;
-  /** Somebody wants this one, whatever its age. */
+  /** A pinned backup is kept regardless of its age. */
   readonly pinned?: boolean;
 }
 
@@ -23,14 +20,14 @@ export interface Expired {
 
 const DAY_MS = 86_400_000;
 
-/** Of a moment, by UTC; 1 January 1970 was a Thursday. */
+/** Maps a time to its period in UTC. The weekly offset is needed because 1 January 1970 was a Thursday. */
 const PERIODS = {
   daily: (at: Date) => String(Math.floor(at.getTime() / DAY_MS)),
   weekly: (at: Date) => String(Math.floor((at.getTime() / DAY_MS + 3) / 7)),
   monthly: (at: Date) => at.toISOString().slice(0, 7),
 } as const;
 
-/** The newest one of each of the last `count` periods that have any. */
+/** Returns the newest backup in each of the last `count` periods that contain a backup. */
 function newestOfEach(
   newestFirst: readonly KeptBackup[],
   periodOf: (at: Date) => string,
@@ -45,9 +42,9 @@ function newestOfEach(
 }
 
 /**
- * What may be removed. A backup stays when any rule names it: it is pinned, one of the newest `last`, younger
- * than `forMs`, or the newest of a day, week or month that counts. The newest one always stays: it may be the
- * only good one for a long time.
+ * Returns the backups that may be deleted. A backup is kept if it is pinned, among the newest `last`, younger
+ * than `forMs`, or the newest of a retained day, week or month. The newest backup is always kept, because it
+ * may be the only good one for a long time.
  */
 export function expired(backups: readonly KeptBackup[], rules: Retention, now: Date): Expired {
   if (Object.values(rules).every((rule) => rule === undefined)) return { backups: [] };
@@ -71,7 +68,7 @@ export function expired(backups: readonly KeptBackup[], rules: Retention, now: D
   };
 }
 
-/** A complete backup in the store of the archive. */
+/** A full backup in the same store as the binary log archive. */
 export interface Base {
   readonly path: string;
   readonly gtids: GtidText;
@@ -81,11 +78,10 @@ export interface Base {
   readonly lastTransaction?: CommitStamp;
 }
 
-/** What is archived, in short. */
 export interface Outline {
-  /** All that was committed before the first piece that is there, or before the first one that will be. */
+  /** The transactions committed before the first existing segment, or before the first future one. */
   readonly begins: GtidText;
-  /** When the timeline of the first piece started. Absent for timeline 1. */
+  /** Start time of the first segment's timeline. Absent for timeline 1. */
   readonly startedAt?: string;
   /** Oldest first. */
   readonly gaps: readonly ArchiveGap[];
@@ -93,12 +89,12 @@ export interface Outline {
 }
 
 export interface Window {
-  /** Earliest and latest moment without a gap between them; absent = no moment can be restored. */
+  /** Start and end of the latest gap-free range. Absent if point-in-time recovery is not possible. */
   readonly from?: string;
   readonly to?: string;
-  /** The last gap that no backup leads across. */
+  /** The latest gap that no backup covers. */
   readonly gap?: ArchiveGap;
-  /** Paths of the backups that the moments since `since` need, oldest first. */
+  /** Paths of the backups needed to recover to any time after `since`, oldest first. */
   readonly needs: readonly string[];
 }
 
@@ -112,9 +108,10 @@ export const beganAfter = ({ begunAt, endedAt }: Base, startedAt: string | undef
   startedAt === undefined || time(begunAt ?? endedAt) >= time(startedAt);
 
 /**
- * Which moments can be restored, and by which backups. A moment needs a backup that ended before it, and all
- * pieces from there on: the newest backup that ended by `since` leads to every later moment, up to the next
- * gap. Behind a gap the oldest backup that holds what is lost leads on.
+ * Computes the recoverable time range and the backups that it depends on. Recovery needs a backup that
+ * finished before the target, and every segment since. The newest backup that finished by `since` covers all
+ * later times up to the next gap. After a gap, coverage resumes with the oldest backup that contains the
+ * missing transactions.
  */
 export function windowOf(bases: readonly Base[], outline: Outline, since: Date): Window {
   const { begins, gaps, reached } = outline;

@@ -1,7 +1,6 @@
 /**
- * Rolling restarts (architecture.md, Rolling changes): what of a pod is out of date, in which order pods are
- * restarted, and where leadership is handed over. Admission announces by these functions (plan.ts), the
- * controller acts by them. Pure.
+ * Rolling restarts (architecture.md, Rolling changes): decides whether a pod is outdated, in which order pods
+ * restart, and when the switchover happens. Admission and the controller share these functions (plan.ts).
  */
 import { canonicalText } from "./diff";
 import { restartNeeded, type Options } from "./effectiveOptions";
@@ -10,7 +9,7 @@ import { isInPlace, type Resources } from "./resize";
 import type { DefaultedMySQLClusterSpec } from "../kinds/mysqlcluster";
 import { seriesOf } from "../mysql/versions";
 
-/** Fields of the spec that are part of the pod template by the user's word. */
+/** Fields of the spec that are part of the pod template. */
 export const RESTART_FIELDS = [
   "version",
   "image",
@@ -20,53 +19,50 @@ export const RESTART_FIELDS = [
   "pod",
 ] as const satisfies readonly (keyof DefaultedMySQLClusterSpec)[];
 
-/** What of the spec is in the pods, by the user's word. */
 export type PodParts = Pick<DefaultedMySQLClusterSpec, (typeof RESTART_FIELDS)[number]> &
   Partial<Pick<DefaultedMySQLClusterSpec, "storage" | "failover">>;
 
-/** Those parts alone. Of the version the series: which patch runs is the image's matter (images.ts). */
+/** Reduces the version to its series, because the image determines the patch release (images.ts). */
 export function podParts(spec: PodParts): Readonly<Record<string, unknown>> {
   const own = Object.fromEntries(RESTART_FIELDS.map((field) => [field, spec[field]]));
   return { ...own, version: seriesOf(spec.version), ...mountedParts(spec.storage), ...flushedParts(spec) };
 }
 
-/** As above; the default is no part, so that pods from before are as they should be. */
+/** Omits the default durability, so that pods created before the field existed still match. */
 const flushedParts = ({ failover }: PodParts): { readonly failover?: object } =>
   failover?.durability === "disk" ? { failover: { durability: "disk" } } : {};
 
-/**
- * One text for what the user decides of a pod; `image`: the engine's, as the version and spec.image name it.
- */
+/** Serialises the user-controlled parts of a pod. `image` is the resolved MySQL image. */
 export function templateText(parts: PodParts, image: string): string {
   return canonicalText({ ...podParts(parts), image }) ?? "";
 }
 
-/** What a pod was, or is to be, made of. */
+/** The configuration that a pod was created with, or should have. */
 export interface Made {
   /**
-   * templateText, or a name for it; absent on a pod of a release that had none: such a one is taken as it is.
+   * The result of `serializePodTemplateFields`, or its hash. Absent on pods from releases that did not record
+   * it, which count as up to date.
    */
   readonly template?: string;
-  /** Of its first mysqld; absent on a witness. */
+  /** The options that mysqld first started with. Absent on a witness. */
   readonly options?: Options;
-  /** Absent where Kubernetes gives a running pod no other CPU and memory, or nobody knows that it does. */
+  /** Absent unless Kubernetes is known to support in-place resizing. */
   readonly size?: Size;
 }
 
-/** CPU and memory of a pod, apart from all else that it is made of. */
+/** A pod's CPU and memory, separated from the rest of its configuration. */
 export interface Size {
   readonly resources: Resources;
-  /** templateText without them, or a name for it. */
+  /** The result of `serializeTemplateWithoutResources`, or its hash. */
   readonly rest: string;
-  /** Minor version of Kubernetes; absent = not known. */
+  /** Minor version of Kubernetes, if known. */
   readonly minor?: number;
 }
 
-/** The text of a template but for its CPU and memory. */
 export const restText = (parts: PodParts, image: string): string =>
   templateText({ ...parts, resources: { requests: {} } } as PodParts, image);
 
-/** Whether a pod that is made as `was` becomes the wanted one by other CPU and memory alone, in place. */
+/** Returns true if only CPU and memory differ, and Kubernetes can change them in place. */
 export function isResized(was: Made, wanted: Made): boolean {
   if (was.template === wanted.template || !was.size || !wanted.size) return false;
   const { rest, resources, minor } = wanted.size;
@@ -75,28 +71,27 @@ export function isResized(was: Made, wanted: Made): boolean {
 
 export interface RestartNeed {
   readonly template: boolean;
-  /** Names of options that take effect only at a start. */
+  /** Names of changed options that take effect only at startup. */
   readonly options: readonly string[];
 }
 
-/** What of `wanted` a running pod that is made as `was` cannot take up online; undefined = nothing. */
+/** Returns the changes that a running pod cannot apply online, or undefined if there are none. */
 export function restartNeed(was: Made, wanted: Made): RestartNeed | undefined {
   const options = was.options && wanted.options ? restartNeeded(was.options, wanted.options) : [];
   const isOther = was.template !== undefined && was.template !== wanted.template;
-  // One that is restarted anyway gets them then.
+  // A pod that restarts anyway gets its new resources with the restart.
   const template = isOther && (options.length > 0 || !isResized(was, wanted));
   return template || options.length > 0 ? { template, options } : undefined;
 }
 
-/** What a restart's order needs of a member. */
 export interface Restartable {
   readonly name: string;
   readonly kind: "voter" | "witness" | "learner";
 }
 
 /**
- * Those to restart, in order: learners (nobody counts on them), the witness, the replicas with the highest
- * ordinal first, and the primary last, after leadership was handed over. `members` is in the spec's order.
+ * The order is: learners, which do not affect the quorum, the witness, replicas by descending ordinal, and
+ * the primary. `members` must be in the order of the spec.
  */
 export function restartOrder<T extends Restartable>(members: readonly T[], primary?: string): readonly T[] {
   const rank = ({ name, kind }: Restartable): number =>
@@ -109,13 +104,13 @@ export function restartOrder<T extends Restartable>(members: readonly T[], prima
 
 export interface RestartStep<T extends Restartable> {
   readonly do: "restart" | "switchover";
-  /** Who is restarted, or hands over. */
+  /** The member to restart, or to switch over from. */
   readonly member: T;
 }
 
 /**
- * All steps of a rolling restart of `old`; the controller takes the first that is due and asks anew. `all`:
- * of the cluster.
+ * Returns every step of a rolling restart. The controller executes the first step that is due and then plans
+ * again. `all` lists every member of the cluster.
  */
 export function restartSteps<T extends Restartable>(
   old: readonly T[],
@@ -129,9 +124,8 @@ export function restartSteps<T extends Restartable>(
 }
 
 /**
- * Who goes down together, in order, when a cluster is stopped: learners (nobody counts on them), then all
- * others but the one that leads, then that one: so the one with the last transactions is the last to close
- * its volume.
+ * Groups members into the waves in which they stop: learners, then the other voters, then the primary. The
+ * member with the latest transactions is therefore the last to close its volume.
  */
 export function stopWaves<T extends Restartable>(
   members: readonly T[],

@@ -1,4 +1,4 @@
-/** No backup leaves a disk behind, where there is a class that makes the same ones and deletes them. */
+/** A backup must leave no disk behind if an equivalent class deletes its volumes. */
 import { expect, test } from "vitest";
 import { scratchClass, type Asked, type ScratchClass, type StorageClass } from "./scratchClass";
 

@@ -1,9 +1,9 @@
 /**
- * Of which StorageClass the volume of a copy is. It goes with its pod; where the class retains volumes a disk
- * with all the data would stay of each backup. Pure.
+ * Selects the StorageClass of a backup's scratch volume. The volume is deleted with its pod, but with reclaim
+ * policy Retain every backup would leave behind a disk with all the data.
  */
 
-/** Kubernetes' own, as far as it is read. */
+/** The fields of a Kubernetes StorageClass that the selection reads. */
 export interface StorageClass {
   readonly metadata: { readonly name: string; readonly annotations?: Readonly<Record<string, string>> };
   readonly provisioner?: string;
@@ -14,16 +14,16 @@ export interface StorageClass {
 }
 
 export interface Asked {
-  /** By spec.backup.scratch.storageClass: that is taken, whatever it does. */
+  /** The value of spec.backup.scratch.storageClass, which is used regardless of its reclaim policy. */
   readonly named?: string;
-  /** That of the data volumes; absent = Kubernetes' default. */
+  /** The class of the data volumes. Absent for the default StorageClass. */
   readonly data?: string;
 }
 
 export interface ScratchClass {
-  /** Absent = Kubernetes' default. */
+  /** Absent for the default StorageClass. */
   readonly name?: string;
-  /** The class whose volumes stay: there is none like it that deletes them. */
+  /** The name of the selected class, if it retains volumes. */
   readonly retains?: string;
 }
 
@@ -41,7 +41,7 @@ export function scratchClass({ named, data }: Asked, classes: readonly StorageCl
   return { ...as, retains: found.metadata.name };
 }
 
-/** Two classes that differ in nothing else make the same disks. */
+/** Classes with the same key provision identical disks. */
 function disksOf({
   provisioner,
   parameters = {},
