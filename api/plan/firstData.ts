@@ -44,7 +44,7 @@ function timeIn(path = ""): string | undefined {
 }
 
 function sourceText({ backup, path = "" }: RestoreSource, time: string | undefined): string {
-  const of = time === undefined ? "" : ` of ${time}`;
+  const of = time === undefined ? "" : ` from ${time}`;
   if (backup !== undefined) return `backup ${backup}${of}`;
   if (time !== undefined) return `a backup${of}`;
   return path.includes("/") ? `the backup at ${path}` : `the best backup of cluster ${path}`;
@@ -81,4 +81,5 @@ const clusterIn = (path = ""): string => path.split("/")[0] ?? "";
 const newest = (all: readonly KnownBackup[]): KnownBackup | undefined =>
   [...all].sort((a, b) => Date.parse(b.status?.endTime ?? "") - Date.parse(a.status?.endTime ?? ""))[0];
 
-const textOf = ({ metadata, status }: KnownBackup): string => `${metadata.name} of ${status?.endTime ?? ""}`;
+const textOf = ({ metadata, status }: KnownBackup): string =>
+  `${metadata.name} from ${status?.endTime ?? ""}`;

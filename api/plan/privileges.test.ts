@@ -8,7 +8,7 @@ const grant = (scope: string, ...privileges: string[]): WantedGrant => ({ scope,
 const CASES: { what: string; grants: WantedGrant[]; databases?: string[]; places: Record<string, string> }[] =
   [
     {
-      what: "a name within a pattern has both",
+      what: "gives a named database the privileges of a matching pattern as well",
       grants: [
         { scope: "tenant_%.*", preset: "readOnly" },
         grant("tenant_a.*", "INSERT"),
@@ -21,24 +21,24 @@ const CASES: { what: string; grants: WantedGrant[]; databases?: string[]; places
       },
     },
     {
-      what: "a pattern within a pattern has both, in whichever order",
+      what: "gives a narrower pattern the privileges of a wider one, in any order",
       grants: [grant("ab%.*", "INSERT"), grant("a%.*", "SELECT")],
       places: { "`ab%`.*": "INSERT,SELECT", "`a%`.*": "SELECT" },
     },
     {
-      what: "patterns that cross are settled for each database that fits both",
+      what: "resolves overlapping patterns for each database that matches both",
       grants: [grant("a%.*", "SELECT"), grant("%z.*", "INSERT")],
       databases: ["a", "z", "a_z", "other"],
       places: { "`a%`.*": "SELECT", "`%z`.*": "INSERT", "`a\\_z`.*": "SELECT,INSERT" },
     },
     {
-      what: "of two with the same beginning MySQL may take either",
+      what: "resolves patterns with the same prefix, between which MySQL chooses arbitrarily",
       grants: [grant("a%.*", "SELECT"), grant("a%z.*", "INSERT")],
       databases: ["a1", "a1z"],
       places: { "`a%`.*": "SELECT", "`a%z`.*": "SELECT,INSERT", "`a1z`.*": "SELECT,INSERT" },
     },
     {
-      what: "an application that writes everywhere does not in the tables of accounts",
+      what: "excludes the grant tables from global write privileges",
       grants: [{ scope: "*.*", preset: "readWrite" }, grant("shop.*", "CREATE")],
       places: {
         "*.*": "SELECT,SHOW VIEW",
@@ -49,22 +49,22 @@ const CASES: { what: string; grants: WantedGrant[]; databases?: string[]; places
       },
     },
     {
-      what: "the tables of accounts have a place of their own, whatever is written",
+      what: "always gives the mysql and porpoise databases their own entries",
       grants: [grant("*.*", "INSERT", "PROCESS")],
       places: { "*.*": "PROCESS", "`%`.*": "INSERT", "`mysql`.*": "SHOW VIEW", "`porpoise`.*": "SHOW VIEW" },
     },
     {
-      what: "an administrator's are on the server, where tools look for them",
+      what: "keeps an administrator's privileges global, where tools look for them",
       grants: [grant("*.*", "INSERT", "REPLICATION SLAVE")],
       places: { "*.*": "INSERT,REPLICATION SLAVE" },
     },
     {
-      what: "who may grant them to others has them on the server",
+      what: "keeps privileges with the grant option global",
       grants: [{ scope: "*.*", privileges: ["INSERT"], grantOption: true }],
       places: { "*.*": "INSERT,GRANT OPTION" },
     },
     {
-      what: "tables and the server add up of themselves",
+      what: "does not merge table and global privileges, which MySQL combines itself",
       grants: [grant("*.*", "PROCESS"), grant("a%.*", "SELECT"), grant("ab.t", "INSERT")],
       places: { "*.*": "PROCESS", "`a%`.*": "SELECT", "`ab`.`t`": "INSERT" },
     },

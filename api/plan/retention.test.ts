@@ -9,24 +9,24 @@ describe("retention", () => {
     days.map((each) => ({ path: `d${each}`, begunAt: new Date(now.getTime() - each * DAY_MS) }));
 
   test.each([
-    ["no rule keeps all", aged(1, 400), {}, []],
-    ["by count", aged(3, 1, 2), { last: 2 }, ["d3"]],
-    ["by age", aged(1, 8, 7, 6), { forMs: 7 * DAY_MS }, ["d8", "d7"]],
-    ["what either rule names stays", aged(1, 2, 3, 9), { last: 3, forMs: 2 * DAY_MS }, ["d9"]],
-    ["the last good one stays, however old", aged(90, 80), { forMs: DAY_MS }, ["d90"]],
+    ["keeps everything without rules", aged(1, 400), {}, []],
+    ["expires by count", aged(3, 1, 2), { last: 2 }, ["d3"]],
+    ["expires by age", aged(1, 8, 7, 6), { forMs: 7 * DAY_MS }, ["d8", "d7"]],
+    ["keeps a backup that any rule selects", aged(1, 2, 3, 9), { last: 3, forMs: 2 * DAY_MS }, ["d9"]],
+    ["keeps the newest backup regardless of age", aged(90, 80), { forMs: DAY_MS }, ["d90"]],
     [
-      "a pinned one stays",
+      "keeps a pinned backup",
       [...aged(1, 2), ...aged(9).map((one) => ({ ...one, pinned: true }))],
       { last: 1 },
       ["d2"],
     ],
-    ["nothing there", [], { last: 1 }, []],
+    ["accepts an empty list", [], { last: 1 }, []],
     // 21 December 2026 is a Monday, so a day-old backup belongs to the previous week.
-    ["the newest of each day", aged(0.1, 0.2, 1.1, 1.3), { daily: 2 }, ["d1.3", "d0.2"]],
+    ["keeps the newest backup of each day", aged(0.1, 0.2, 1.1, 1.3), { daily: 2 }, ["d1.3", "d0.2"]],
     ["days without a backup do not count", aged(1, 9, 30), { daily: 2 }, ["d30"]],
-    ["the newest of each week", aged(1, 7, 8, 14, 15), { weekly: 2 }, ["d15", "d14", "d7"]],
-    ["the newest of each month", aged(1, 20, 21, 40, 60), { monthly: 2 }, ["d60", "d40", "d20"]],
-    ["together", aged(1, 2, 3, 21, 60), { last: 2, monthly: 3 }, ["d3"]],
+    ["keeps the newest backup of each week", aged(1, 7, 8, 14, 15), { weekly: 2 }, ["d15", "d14", "d7"]],
+    ["keeps the newest backup of each month", aged(1, 20, 21, 40, 60), { monthly: 2 }, ["d60", "d40", "d20"]],
+    ["combines count and monthly rules", aged(1, 2, 3, 21, 60), { last: 2, monthly: 3 }, ["d3"]],
   ] as const)("%s", (_, backups, rule, gone) => expect(expired(backups, rule, now).backups).toEqual(gone));
 
   test("always keeps the newest, the last N, recent and pinned backups", () => {

@@ -10,25 +10,35 @@ const RETAINS = { reclaimPolicy: "Retain" };
 const isDefault = { "storageclass.kubernetes.io/is-default-class": "true" };
 
 test.each<[string, Asked, readonly StorageClass[], ScratchClass]>([
-  ["that of the data", { data: "gp3" }, [of("gp3")], { name: "gp3" }],
-  ["the one that is named", { named: "io2", data: "gp3" }, [of("gp3"), of("io2")], { name: "io2" }],
-  ["Kubernetes' default", {}, [of("gp3")], {}],
-  ["nobody knows the classes", { data: "gp3" }, [], { name: "gp3" }],
-  ["its like that deletes", { data: "keep" }, [of("keep", RETAINS), of("gp3")], { name: "gp3" }],
+  ["uses the class of the data volumes", { data: "gp3" }, [of("gp3")], { name: "gp3" }],
   [
-    "the like of the default",
+    "prefers the configured scratch class",
+    { named: "io2", data: "gp3" },
+    [of("gp3"), of("io2")],
+    { name: "io2" },
+  ],
+  ["falls back to the default StorageClass", {}, [of("gp3")], {}],
+  ["uses the class of the data volumes when the classes are unknown", { data: "gp3" }, [], { name: "gp3" }],
+  [
+    "replaces a retaining class with an equivalent that deletes volumes",
+    { data: "keep" },
+    [of("keep", RETAINS), of("gp3")],
+    { name: "gp3" },
+  ],
+  [
+    "replaces a retaining default class with an equivalent",
     {},
     [of("keep", { ...RETAINS, metadata: { name: "keep", annotations: isDefault } }), of("gp3")],
     { name: "gp3" },
   ],
   [
-    "no other disks",
+    "keeps a retaining class that has no equivalent",
     { data: "keep" },
     [of("keep", RETAINS), of("hdd", { parameters: { type: "st1" } }), of("nfs", { provisioner: "nfs" })],
     { name: "keep", retains: "keep" },
   ],
   [
-    "a named one that retains is meant",
+    "keeps a retaining class that is configured explicitly",
     { named: "keep" },
     [of("keep", RETAINS), of("gp3")],
     { name: "keep", retains: "keep" },
