@@ -1,6 +1,6 @@
 /**
- * docs/admission.md is whole and true: each of its lines is asked of a real API server, and no rule is
- * missing.
+ * Checks that docs/admission.md is complete, and that every message in it is tested against a real API
+ * server.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -17,16 +17,16 @@ import { WARNED } from "./samples/admission/warned";
 const ROOT = join(__dirname, "..");
 const PAGE = join(ROOT, "docs/admission.md");
 
-/** What test/process/admission.test.ts asks. */
+/** The cases that test/process/admission.test.ts runs. */
 const REFUSED = [...BY_SCHEMA, ...BESIDE, ...BY_WEBHOOK];
 const texts = (cases: readonly Case[]): readonly string[] => cases.map(({ says }) => says);
 
-describe("each line is asked of an API server, word for word", () => {
+describe("every documented message has an API server test", () => {
   test.each(REFUSALS)("$says", ({ says }) => expect(texts(REFUSED)).toContain(says));
   test.each(ADVICE)("$says", ({ says }) => expect(texts(WARNED)).toContain(says));
 });
 
-test("and what the webhooks say is also tested by the rule alone", () => {
+test("every documented webhook message has a unit test", () => {
   const units = readdirSync(join(ROOT, "webhooks"), { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".test.ts"))
     .map((name) => readFileSync(join(ROOT, "webhooks", name), "utf8"))
@@ -38,22 +38,22 @@ test("and what the webhooks say is also tested by the rule alone", () => {
   expect(untested.map(({ says }) => says)).toEqual([]);
 });
 
-/** The words of the rule: "spec.version: not known; got 9.8. Known: 9.7." → "not known". */
+/** Extracts the rule from a message: "spec.x: is reserved; got y. Remove it." gives "is reserved". */
 function ruleOf(says: string): string {
   const [, words = ""] = /^(?:(?:advice|(?:metadata|spec)[^ ]*): )?(.*?)(?:; got|\. |\.$)/.exec(says) ?? [];
   return words;
 }
 
-/** Tests may fill in numbers and names: the longest part of the text without any. */
+/** Returns the longest part without numbers or names, which tests may interpolate. */
 function withoutValues(text: string): string {
   const [longest = ""] = text.split(/\s*\S*[\d-]\S*\s*/).sort((one, other) => other.length - one.length);
   return longest;
 }
 
-/** Refused as a whole: what else is wrong with these fields and operations changes nothing. */
+/** Messages that the page does not have to list. */
 const NOT_YET = /spec\.type: .* got promote\./;
 
-test("no rule about what works is missing", () => {
+test("every tested rejection rule is documented", () => {
   const here = REFUSALS.map(({ says }) => ruleOf(says));
   const missing = [...BY_SCHEMA, ...BY_WEBHOOK].filter(
     ({ says }) => !NOT_YET.test(says) && !here.some((rule) => says.includes(rule)),
@@ -61,7 +61,7 @@ test("no rule about what works is missing", () => {
   expect(texts(missing)).toEqual([]);
 });
 
-test("docs/admission.md is made of these rows; UPDATE_GOLDEN=1 rewrites it", async () => {
+test("docs/admission.md is up to date (regenerate it with UPDATE_GOLDEN=1)", async () => {
   const text = await format(admissionPage(), { parser: "markdown", proseWrap: "always", printWidth: 110 });
   if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(PAGE, text);
   expect(readFileSync(PAGE, "utf8")).toBe(text);

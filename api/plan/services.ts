@@ -1,6 +1,6 @@
 /**
- * The Services of a cluster: one table of which there are, by what name, and for whom. What the controller
- * makes, the names in mysqld's certificate and the collisions that admission refuses follow from it. Pure.
+ * The table of a cluster's Services. It determines which Services the controller creates, the names in
+ * mysqld's certificate, and the name collisions that admission rejects.
  */
 import { MYSQL_PORT } from "../wire/agent";
 import { membersOf, type SpecMember } from "../kinds/members";
@@ -12,23 +12,22 @@ const SINGLE = "SingleStack";
 
 type Services = NonNullable<MySQLClusterSpec["services"]>;
 
-/** What a Service may be besides its name and who serves. */
+/** The configurable fields of a Service, other than its name and endpoints. */
 export type ServiceFields = Omit<NonNullable<Services["replicas"]>, "maxLag" | "usePrimary">;
 
-/** A Service of one cluster. */
 export interface NamedService {
   readonly name: string;
-  /** What in the spec asks for it, and so brings and takes it; absent = every cluster has it. */
+  /** The field that requests this Service, and its value. Absent if every cluster has the Service. */
   readonly askedAt?: { readonly path: Path; readonly got: string };
 }
 
-/** A line of the table: one Service, or one for each of something. */
+/** An entry of the table, which defines one Service or a set of similar Services. */
 export interface ServiceLine {
-  /** Those that cluster `c` of this spec has. */
+  /** Lists the Services that this entry defines for a cluster. */
   of(c: string, spec: MySQLClusterSpec): readonly NamedService[];
   /**
-   * By which names mysqld's certificate is good there: the Service's own, or those of the pods below it.
-   * Absent = nobody asks mysqld for its certificate there.
+   * Whether mysqld's certificate covers the Service's name or the names of its pods. Absent if no client
+   * verifies the certificate through this Service.
    */
   readonly certifies?: "itself" | "its pods";
 }
@@ -38,10 +37,9 @@ const always = (nameOf: (c: string) => string, certifies: ServiceLine["certifies
   certifies,
 });
 
-/** Clients come through a proxy. */
 export const hasProxy = ({ proxy }: MySQLClusterSpec): boolean => (proxy?.type ?? "none") !== "none";
 
-/** The feature that makes them refers to its lines (`serves` in its concern.ts). */
+/** The reconciler that creates a Service refers to its entry here. */
 export const SERVICES = {
   /** The name applications are given. */
   front: always(names.service, "itself"),
@@ -57,7 +55,7 @@ export const SERVICES = {
       })),
     certifies: "itself",
   },
-  /** Where there is one, `front` leads there. */
+  /** If the cluster has a proxy, `front` routes to it. */
   proxy: {
     of: (c, spec) =>
       hasProxy(spec)
@@ -70,7 +68,7 @@ export const SERVICES = {
         : [],
     certifies: "itself",
   },
-  /** One for each instance, named as it is. */
+  /** One Service per instance, with the instance's name. */
   members: {
     of: (c, spec) =>
       servedByName(c, spec).map(({ name }) => ({
@@ -79,7 +77,7 @@ export const SERVICES = {
       })),
     certifies: "itself",
   },
-  /** Members alone reach the other site by it. */
+  /** Only members use this Service, to reach the source cluster. */
   link: {
     of: (c, { replicaOf }) =>
       replicaOf === undefined
@@ -90,26 +88,24 @@ export const SERVICES = {
 
 const LINES: readonly ServiceLine[] = Object.values(SERVICES);
 
-/** Every Service of a cluster. */
 export const servicesOf = (c: string, spec: MySQLClusterSpec): readonly NamedService[] =>
   LINES.flatMap((line) => line.of(c, spec));
 
-/** Names of the Services that come and go with the spec. */
+/** Returns the names of the Services that exist only if the spec requests them. */
 export const furtherServices = (c: string, spec: MySQLClusterSpec): readonly string[] =>
   servicesOf(c, spec).flatMap(({ name, askedAt }) => (askedAt === undefined ? [] : [name]));
 
-/** By what names clients reach mysqld within the namespace, `*` being any pod. */
+/** Returns the host names by which clients reach mysqld within the namespace. `*` matches any pod. */
 export const certifiedNames = (c: string, spec: MySQLClusterSpec): readonly string[] =>
   LINES.flatMap(({ certifies, of }) => {
     if (certifies === undefined) return [];
     return of(c, spec).map(({ name }) => (certifies === "its pods" ? `*.${name}` : name));
   });
 
-/** Where clients find MySQL on this Service. */
 export const portOf = (service: { readonly port?: number } | undefined): number =>
   service?.port ?? MYSQL_PORT;
 
-/** Members with data, where `spec.services.instances` wants a Service for each, named as they are. */
+/** Returns the members that hold data, if `spec.services.instances` requests a Service for each. */
 export function servedByName(name: string, spec: MySQLClusterSpec): readonly SpecMember[] {
   const { instances } = spec.services ?? {};
   if (instances === undefined || instances.enabled === false) return [];
@@ -117,8 +113,8 @@ export function servedByName(name: string, spec: MySQLClusterSpec): readonly Spe
 }
 
 /**
- * Whether a Service that the agents publish for needs other addresses of the pods than their own
- * (status.podIP).
+ * Returns true if a Service whose endpoints the agents publish may need pod addresses other than
+ * status.podIP.
  */
 export function wantsBothFamilies({ services, readReplicas = [] }: MySQLClusterSpec): boolean {
   const all = [services?.primary, services?.replicas, ...readReplicas.map(({ service }) => service)];

@@ -1,7 +1,6 @@
 /**
- * What a cluster consists of. `planOf` (plan.ts) says what is to be done from one state to another: the
- * controller asks it with what it finds, admission with what a former and a next spec make (`changeOf`).
- * Pure.
+ * The cluster state that `computeChangePlan` (plan.ts) compares. The controller builds it from observations,
+ * and admission builds it from the old and new specs (`buildUpdatePlanInput`).
  */
 import { configOf, effective, onlineOptions, type Asked, type Options } from "./effectiveOptions";
 import { groupMemory, groupSpec } from "./groups";
@@ -15,51 +14,50 @@ type Spec = DefaultedMySQLClusterSpec;
 
 export interface MemberState extends Restartable {
   readonly group: GroupName;
-  /** Of a learner; absent = none. */
+  /** A learner's replication delay, if any. */
   readonly delay?: string;
-  /** What its pod is, or is to be, made of; absent = it has none. */
+  /** The configuration of the member's pod. Absent if it has no pod. */
   readonly made?: Made;
-  /** Somebody wants its pod restarted though it is made as it should be. */
+  /** A restart was requested even though the pod is up to date. */
   readonly restart?: boolean;
-  /** Options that its mysqld has taken, or is to take, online. */
+  /** The options that are set online. */
   readonly online?: Options;
-  /** StorageClass of its volume; absent = the default one, or it does not matter. */
+  /** The requested StorageClass. Absent for the default class, or if the class does not matter. */
   readonly storageClass?: string;
-  /** The one that it has, where the status tells it. */
+  /** The actual StorageClass, if the status reports it. */
   readonly presentClass?: string;
-  /** Size of its volume. */
+  /** The actual size of the data volume. */
   readonly volumeBytes?: number;
-  /** What the spec asks for, whatever it has. */
+  /** The size that the spec requests. */
   readonly askedBytes?: number;
-  /** Another volume may take its place that is smaller (`porpoise.dev/allow: shrink`). */
+  /** The volume may be replaced by a smaller one (`porpoise.dev/allow: shrink`). */
   readonly mayShrink?: true;
-  /** Of its further volumes, by their names in `spec.storage.extra`. */
+  /** Sizes of the extra volumes, by their names in `spec.storage.extra`. */
   readonly extraBytes?: Readonly<Record<string, number>>;
-  /** Which release its agent is of, or is to be of; absent = no matter which. */
+  /** Whether the agent is from an older release or the current one. Absent if it does not matter. */
   readonly agent?: "former" | "present";
 }
 
-/** A part that is left out is not looked at: nothing is planned about it. */
+/** The planner ignores any part that is omitted. */
 export interface ClusterState {
   readonly members?: readonly MemberState[];
   /** Names of Services. */
   readonly services?: readonly string[];
-  /** It has no pods. */
+  /** The cluster has no pods. */
   readonly stopped?: boolean;
-  /** The controller leaves it as it is. */
+  /** Reconciliation is paused. */
   readonly paused?: boolean;
-  /** Whose other fields are in force. Of what is wanted also what becomes of volumes (default: they stay). */
+  /** The spec, for all other fields. The desired spec also decides whether volumes are kept (the default). */
   readonly settings?: Spec;
 }
 
-/** Everyone a spec asks for. */
 export function specMembers(name: string, spec: MySQLClusterSpec): readonly SpecMember[] {
   return membersOf({ metadata: { name, namespace: "" }, spec });
 }
 
 /**
- * Options that a member with so much memory takes online. The memory is that of its present pod, not of its
- * next one: a buffer pool for 16 GiB in a container of 4 is killed by the kernel.
+ * Returns the options to set online on a member. Pass the memory of its current pod, not its next one: the
+ * kernel would kill a mysqld that is sized for 16 GiB in a container of 4 GiB.
  */
 export function onlineConfig(spec: Asked, memoryBytes: number): Options {
   return onlineOptions(effective(configOf(spec), memoryBytes));
@@ -71,8 +69,8 @@ export interface SpecChange {
 }
 
 /**
- * Cluster `name` at rest of the former spec, and what the next one makes of it. `engine`: the engine's image
- * that a spec names. `minor`: 34 of Kubernetes 1.34; undefined = not known.
+ * Returns the state of a cluster that has converged on the old spec, and the state that the new spec
+ * requests. `engine` resolves a spec's MySQL image. `minor` is 34 for Kubernetes 1.34, if known.
  */
 export function changeOf(
   name: string,
@@ -84,7 +82,7 @@ export function changeOf(
   return { found, wanted: stateWanted({ name, spec: after, engine, minor }, before) };
 }
 
-/** The same of a cluster that is not there yet. */
+/** Returns the same pair of states for a cluster that does not exist yet. */
 export function creationOf(
   name: string,
   spec: Spec,
@@ -100,14 +98,13 @@ interface Described {
   readonly minor?: number | undefined;
 }
 
-/** What is there of a cluster that is as its spec asks. */
 function stateAtRest(input: Described): ClusterState {
   const { spec } = input;
-  // Whose agent is of an older release no spec tells; those that are not renewed at once may be.
+  // The spec does not show the agents' release. Unless they are updated immediately, they may be older.
   return stateOf(input, spec, spec.update.agent === "now" ? "present" : "former");
 }
 
-/** What a spec asks for of a cluster whose pods are of the spec `running`. */
+/** `running` is the spec that the current pods were created from. */
 function stateWanted(input: Described, running: Spec): ClusterState {
   return stateOf(input, running, input.spec.update.agent === "now" ? "present" : undefined);
 }
@@ -145,7 +142,7 @@ function podOf(member: SpecMember, input: Described, running: Spec): Pick<Member
   const memory = groupMemory(input.spec, group, ordinal);
   const present = groupMemory(running, group, ordinal);
   const was = madeOf(member, { ...input, spec: running });
-  // In place the buffer pool shrinks before its container does, and grows after it.
+  // In an in-place resize, the buffer pool shrinks before the container and grows after it.
   const isInPlace = isResized(was, made) && restartNeed(was, made) === undefined;
   return { made, online: onlineConfig(input.spec, isInPlace ? Math.min(memory, present) : present) };
 }

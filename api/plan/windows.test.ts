@@ -21,11 +21,11 @@ test.each<[what: string, windows: Windows | undefined, now: string, open: boolea
   ["one of two", [...sundays, ...overNight], "2026-11-23T01:00:00Z", true],
   ["hourly for two hours, just before the next", hourly, "2026-11-22T02:59:59.500Z", true],
   ["a zone that nobody knows", lost, "2026-11-22T03:30:00Z", false],
-])("open: %s", (_, windows, now, open) => {
+])("decides whether a window is open: %s", (_, windows, now, open) => {
   expect(isOpen(windows, new Date(now))).toBe(open);
 });
 
-test("the next one is the first that opens; the open one is the one that stays longest", () => {
+test("finds the earliest next window, and the open window that closes last", () => {
   const now = new Date("2026-11-22T03:00:00Z");
   const long: Windows = [{ schedule: "0 1 * * 0", duration: "9h" }];
   expect(openWindow([...sundays, ...long], now)?.until).toEqual(new Date("2026-11-22T10:00:00Z"));

@@ -1,36 +1,36 @@
-/** Times of `spec.maintenance`, windows and hours: whether one is open, and when the next one opens. Pure. */
+/** Evaluates the maintenance windows and operating hours in `spec.maintenance`. */
 import { clockOf, faultOfTimes, type Clock } from "../kinds/clock";
 import { parseDurationMs } from "../kinds/duration";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
 
 export type Windows = NonNullable<NonNullable<MySQLClusterSpec["maintenance"]>["windows"]>;
 
-/** One time at which a window is open: from the first moment up to, and without, the second. */
+/** One occurrence of a window. `from` is inclusive and `until` is exclusive. */
 export interface Opening {
   readonly from: Date;
   readonly until: Date;
 }
 
-/** Whether interruptions are acceptable now. Without windows they never are. */
+/** Returns false if there are no windows. */
 export const isOpen = (windows: Windows | undefined, now: Date): boolean =>
   openWindow(windows, now) !== undefined;
 
-/** The one that is open now; of several the one that stays open longest. */
+/** If several windows are open, returns the one that closes last. */
 export function openWindow(windows: Windows = [], now: Date): Opening | undefined {
   const open = windows
-    // Two: within a second before a run its clock gives that one, too.
+    // Two runs are needed, because the latest may be up to a second in the future.
     .flatMap((window) => (clockFor(window)?.last(2, now) ?? []).flatMap((from) => openingAt(window, from)))
     .filter(({ from, until }) => from <= now && now < until);
   return open.sort((a, b) => b.until.getTime() - a.until.getTime())[0];
 }
 
-/** The first that opens after now; undefined = none ever does, as on the 30th of February. */
+/** Returns undefined if no window ever opens, for example on 30 February. */
 export function nextWindow(windows: Windows = [], now: Date): Opening | undefined {
   const coming = windows.flatMap((window) => openingAt(window, clockFor(window)?.next(now)));
   return coming.sort((a, b) => a.from.getTime() - b.from.getTime())[0];
 }
 
-/** When the last one that is over has closed; undefined = none has. */
+/** Returns undefined if no window has closed yet. */
 export function lastClosing(windows: Windows = [], now: Date): Date | undefined {
   const over = windows
     .flatMap((window) => (clockFor(window)?.last(3, now) ?? []).flatMap((from) => openingAt(window, from)))
@@ -42,6 +42,6 @@ function openingAt({ duration }: Windows[number], from: Date | undefined): Openi
   return from === undefined ? [] : [{ from, until: new Date(from.getTime() + parseDurationMs(duration)) }];
 }
 
-/** What nobody can read is refused by admission; where that was down, it never opens. */
+/** Admission rejects an invalid schedule. One that was stored while admission was down never opens. */
 const clockFor = (window: Windows[number]): Clock | undefined =>
   faultOfTimes(window) === undefined ? clockOf(window) : undefined;

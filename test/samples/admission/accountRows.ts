@@ -1,4 +1,4 @@
-/** Of docs/admission.md: what is refused of a MySQLUser and a MySQLDatabase. */
+/** Rows of docs/admission.md for MySQLUser and MySQLDatabase. */
 export const OF_ACCOUNTS = [
   {
     what: "an account of MySQL or of Porpoise",

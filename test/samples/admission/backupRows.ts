@@ -1,4 +1,4 @@
-/** Of docs/admission.md: what is refused of backups, their schedules and restores. */
+/** Rows of docs/admission.md for backups, backup schedules and restores. */
 export const OF_BACKUPS = [
   {
     what: "two places in one store of `spec.backup.stores`",

@@ -1,4 +1,4 @@
-/** The other rules of the schemas, which docs/admission.md need not list one by one. */
+/** Cases for the schema rules that docs/admission.md does not list individually. */
 import { FIXED, MISPLACED } from "./fixed";
 import { cluster, of, type Case, type Thing } from "./things";
 
@@ -102,7 +102,7 @@ const CLUSTERS: readonly Case[] = [
     { kind: "MySQLReadPool", name: "trial", spec: { cluster: "shop", pool: "eu", instances: 0 } },
     "spec.instances: must be 1 to 5; got 0. To have none, remove the pool from spec.readReplicas.",
   ),
-  // Of what several fields share, the rule names the last part; the API server tells the path.
+  // A rule that several fields share names only the last path segment. The API server adds the full path.
   refused(
     pool({ resources: { limits: { "ephemeral-storage": "2 Gi" } } }),
     'Invalid value: "": ephemeral-storage: must be a size; got 2 Gi. Write it as 2Gi.',
@@ -182,7 +182,7 @@ const backups = (spec: object) => cluster({ backup: spec });
 const stored = (place: object) => backups({ stores: [{ name: "main", ...place }] });
 const store = (spec: object, name = "trial"): Thing => ({ kind: "MySQLBackupStore", name, spec });
 
-/** What is wrong with a place, wherever it is written. */
+/** Invalid backup locations, which are tested both in a cluster and in a MySQLBackupStore. */
 const PLACES: readonly (readonly [place: object, field: string, wrong: string])[] = [
   [
     { s3: { bucket: "mysql", endpoint: "minio:9000" } },
@@ -257,7 +257,7 @@ const STORES: readonly Case[] = [
   ),
 ];
 
-/** Of the other kinds, mostly texts that are not of their field's form. */
+/** Cases for the other kinds, mostly malformed values. */
 const OTHERS: readonly Case[] = [
   refused(
     backup({ deadline: "6 hours" }),

@@ -1,4 +1,4 @@
-/** Denied by the schema. What is asked, and a line of the answer. */
+/** Requests that the CRD schemas reject, each with a line of the expected response. */
 import { cluster, of, type Case } from "./things";
 
 const either = (resources: object) => cluster({ resources });
@@ -6,7 +6,7 @@ const extra = (volume: object) =>
   cluster({ storage: { extra: [{ name: "logs", size: "20Gi", mountPath: "/logs", ...volume }] } });
 const pooled = (pool: object) => cluster({ readReplicas: [{ name: "eu", ...pool }] });
 
-/** Of each field that is read and has a form of its own, a text that is not of that form. */
+/** One malformed value for each field that has its own format. */
 const MISTYPED: readonly Case[] = [
   {
     create: cluster({ storage: { size: "200GB" } }),
@@ -119,7 +119,7 @@ const MISTYPED: readonly Case[] = [
     create: pooled({ storage: { size: "1TB" } }),
     says: "spec.readReplicas.storage.size: must be a size; got 1TB. Write it as 200Gi.",
   },
-  // Of what several fields share, the rule names the last part; the API server tells the path.
+  // A rule that several fields share names only the last path segment. The API server adds the full path.
   {
     create: pooled({ resources: { limits: { memory: "2 Gi" } } }),
     says: 'Invalid value: "": memory: must be a size; got 2 Gi. Write it as 16Gi.',
@@ -127,7 +127,7 @@ const MISTYPED: readonly Case[] = [
   ...elsewhere(),
 ];
 
-/** A name that would lead to another namespace's object, in each kind that has fields with names. */
+/** Tests a name that would resolve to another namespace, in every kind that refers to objects by name. */
 function elsewhere(): readonly Case[] {
   const name = "../../web/secrets/tls";
   const says = `must be a name in Kubernetes; got ${name}. Use small letters, digits, dashes and dots.`;
@@ -143,7 +143,7 @@ function elsewhere(): readonly Case[] {
   ];
 }
 
-/** Held by the schema, whatever else runs. */
+/** The schemas enforce these rules even when the webhooks are down. */
 export const BY_SCHEMA: readonly Case[] = [
   {
     create: cluster({}, { name: "a".repeat(41) }),
@@ -209,9 +209,9 @@ export const BY_SCHEMA: readonly Case[] = [
     create: cluster({ failover: { electionTimeout: "300ms" } }),
     says: "spec.failover.electionTimeout: must be 4 x heartbeat or more; got 300ms. Set 600ms.",
   },
-  // What is mistyped is told in words, not by a regular expression.
+  // A malformed value gets an explanation instead of a regular expression.
   ...MISTYPED,
-  // The other kinds: what one object decides.
+  // Rules for the other kinds that depend on a single object.
   {
     create: cluster({ passwords: { overlap: "1 day" } }),
     says: "spec.passwords.overlap: must be a whole number of h or d; got 1 day. Write it as 24h.",

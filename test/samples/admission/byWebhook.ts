@@ -1,4 +1,4 @@
-/** Denied by the webhooks. What is asked, and a line of the answer. */
+/** Requests that the webhooks reject, each with a line of the expected response. */
 import {
   ARCHIVED,
   MOST_DELETED,
@@ -22,7 +22,6 @@ export const NO_GROWTH: Thing = {
   rest: { provisioner: "none", allowVolumeExpansion: false },
 };
 
-/** Told by the webhook. */
 export const BY_WEBHOOK: readonly Case[] = [
   ...OF_VERSIONS,
   ...OUTSIDE,
@@ -305,7 +304,7 @@ export const BY_WEBHOOK: readonly Case[] = [
     patch: { spec: { config: { lower_case_table_names: 0 } } },
     says: "spec.config.lower_case_table_names: fixed at creation. Make a new cluster from a dump with replicaOf, promote it.",
   },
-  // What this version does not carry out.
+  // A field that this release does not implement.
   {
     create: cluster({ logs: { resources: { limits: { cpu: "1" } } } }),
     says: 'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',

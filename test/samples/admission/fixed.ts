@@ -1,16 +1,16 @@
-/** Fields that are fixed at creation, and the blocks of MySQLOperation, which belong to a type each. */
+/** Cases for immutable fields and for the type-specific blocks of MySQLOperation. */
 import { cluster, of, type Case } from "./things";
 
 type Fields = Readonly<Record<string, readonly [before: unknown, after: unknown]>>;
 
-/** Every kind beside MySQLCluster belongs to one for good. */
+/** The cluster that a resource refers to cannot be changed. */
 const OWNER: Fields = { cluster: ["shop", "other"], clusterNamespace: ["retail", "platform"] };
 
 const MONDAY = { time: "2026-11-09T02:30Z" };
 const TUESDAY = { time: "2026-11-10T02:30Z" };
 const [FIRST, SECOND] = [23, 24].map((number) => `3e11fa47-71ca-11e1-9e33-c80aa9429562:${number}`);
 
-/** What is in the spec beside the fields lets the object pass the other rules. */
+/** `rest` holds the fields that the object needs to pass the other rules. */
 const FIELDS: readonly (readonly [kind: string, rest: object, fields: Fields])[] = [
   ["MySQLDatabase", {}, OWNER],
   ["MySQLReadPool", { pool: "eu" }, { cluster: ["shop", "other"], pool: ["eu", "us"] }],
@@ -33,7 +33,7 @@ const FIELDS: readonly (readonly [kind: string, rest: object, fields: Fields])[]
   ["MySQLOperation", { type: "restart" }, { force: [false, true] }],
 ];
 
-/** MySQLOperation's blocks, each of the type of its name. */
+/** Each block of a MySQLOperation belongs to the type with the same name. */
 const BLOCKS: Fields = {
   switchover: [{ to: "shop-1" }, { to: "shop-2" }],
   failover: [{ to: "shop-1" }, { to: "shop-2" }],
@@ -82,7 +82,7 @@ export const FIXED: readonly Case[] = [
   },
 ];
 
-/** A block beside another type, and a type without the block it needs. */
+/** Covers a block with the wrong type, and a type without its required block. */
 export const MISPLACED: readonly Case[] = [
   ...Object.entries(BLOCKS).map(([block, [details]]) => ({
     create: of("MySQLOperation", { type: "stop", [block]: details }),

@@ -1,7 +1,7 @@
-/** What a group (`topology: group`) is refused. */
+/** Rejections that are specific to Group Replication (`topology: group`). */
 import { cluster, type Case } from "./things";
 
-/** Told by the webhook. */
+/** The webhook rejects these requests. */
 export const GROUPS: readonly Case[] = [
   {
     create: cluster({ topology: "group", version: "8.4" }),
@@ -21,7 +21,7 @@ export const GROUPS: readonly Case[] = [
   },
 ];
 
-/** Of docs/admission.md. */
+/** Rows of docs/admission.md. */
 export const OF_GROUPS = [
   {
     what: "a change to or from [a group](topologies.md#group-replication)",
