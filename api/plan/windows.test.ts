@@ -8,19 +8,19 @@ const hourly: Windows = [{ schedule: "0 * * * *", duration: "2h" }];
 const lost: Windows = [{ schedule: "0 3 * * 0", duration: "2h", timeZone: "Mars/Base" }];
 
 test.each<[what: string, windows: Windows | undefined, now: string, open: boolean]>([
-  ["none: never", undefined, "2026-11-22T03:30:00Z", false],
-  ["a second before", sundays, "2026-11-22T02:59:59Z", false],
-  ["at its first moment", sundays, "2026-11-22T03:00:00Z", true],
-  ["in its midst", sundays, "2026-11-22T04:59:59.999Z", true],
+  ["no windows", undefined, "2026-11-22T03:30:00Z", false],
+  ["a second before the start", sundays, "2026-11-22T02:59:59Z", false],
+  ["at the start", sundays, "2026-11-22T03:00:00Z", true],
+  ["just before the end", sundays, "2026-11-22T04:59:59.999Z", true],
   ["at its end", sundays, "2026-11-22T05:00:00Z", false],
   ["on another day", sundays, "2026-11-23T03:30:00Z", false],
   ["winter in Berlin", berlin, "2026-11-22T02:10:00Z", true],
   ["summer in Berlin", berlin, "2026-07-22T01:10:00Z", true],
-  ["summer in Berlin, by winter's time", berlin, "2026-07-22T02:10:00Z", false],
+  ["summer in Berlin, at the UTC time that applies in winter", berlin, "2026-07-22T02:10:00Z", false],
   ["over midnight", overNight, "2026-11-23T01:00:00Z", true],
-  ["one of two", [...sundays, ...overNight], "2026-11-23T01:00:00Z", true],
+  ["one of two windows", [...sundays, ...overNight], "2026-11-23T01:00:00Z", true],
   ["hourly for two hours, just before the next", hourly, "2026-11-22T02:59:59.500Z", true],
-  ["a zone that nobody knows", lost, "2026-11-22T03:30:00Z", false],
+  ["an unknown time zone", lost, "2026-11-22T03:30:00Z", false],
 ])("decides whether a window is open: %s", (_, windows, now, open) => {
   expect(isOpen(windows, new Date(now))).toBe(open);
 });

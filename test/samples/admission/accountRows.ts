@@ -1,7 +1,7 @@
 /** Rows of docs/admission.md for MySQLUser and MySQLDatabase. */
 export const OF_ACCOUNTS = [
   {
-    what: "an account of MySQL or of Porpoise",
+    what: "a MySQL or Porpoise system account",
     says: "spec.name: reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
@@ -13,7 +13,7 @@ export const OF_ACCOUNTS = [
     says: "spec.name: must have at most 32 characters; got 33 of metadata.name. Set spec.name.",
   },
   {
-    what: "an account that another MySQLUser has",
+    what: "an account that another MySQLUser manages",
     says: "spec.name: api@% on shop belongs to MySQLUser retail/api. Edit that.",
   },
   {
@@ -21,7 +21,7 @@ export const OF_ACCOUNTS = [
     says: "spec.hosts: must be a host name, an address, a network or %; got a b. Write it as 10.1.% or 10.1.0.0/255.255.0.0.",
   },
   {
-    what: "a privilege that defeats fencing",
+    what: "a privilege that can bypass fencing",
     says: "spec.grants[0].privileges: can defeat fencing; got SUPER. Use preset: admin.",
   },
   {
@@ -29,7 +29,7 @@ export const OF_ACCOUNTS = [
     says: "spec.grants: takes one of privileges, preset; got both on shop.*. Keep one.",
   },
   {
-    what: "an administrator of one database",
+    what: "the `admin` preset on a single database",
     says: 'spec.grants.scope: preset admin is for the whole server; got shop.*. Set scope: "*.*".',
   },
   {
@@ -45,7 +45,7 @@ export const OF_ACCOUNTS = [
     says: "spec.rotate: must be whole hours or days; got 5m. Write it as 12h or 90d.",
   },
   {
-    what: "rotation of your own password",
+    what: "rotation of a password that you supply",
     says: "spec.rotate: needs a generated password; got 90d with password.secretName. Remove one of them.",
   },
   {
@@ -57,11 +57,11 @@ export const OF_ACCOUNTS = [
     says: "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or take an encrypted cluster.",
   },
   {
-    what: "another name for a database",
+    what: "renaming a database",
     says: "spec.name: fixed at creation. Make a new MySQLDatabase; delete this one with deletionPolicy: retain to keep its tables.",
   },
   {
-    what: "the whole server, roles or `adopt`, from [another namespace](security.md#cross-namespace-access)",
+    what: "global privileges, roles or `adopt`, from [another namespace](security.md#cross-namespace-access)",
     says: "spec.grants[0].scope: not for other namespaces; got *.*. Name databases of applications, or add retail to trustedNamespaces of platform/open.",
   },
 ];

@@ -1,35 +1,35 @@
 /** Rows of docs/admission.md for backups, backup schedules and restores. */
 export const OF_BACKUPS = [
   {
-    what: "two places in one store of `spec.backup.stores`",
+    what: "two locations in one entry of `spec.backup.stores`",
     says: "spec.backup.stores[main]: takes one of s3, gcs, azure, pvc, nfs, ref; got s3, pvc. Keep one.",
   },
   {
-    what: "a MySQLBackupStore that does not admit the namespace",
+    what: "a MySQLBackupStore that does not allow the namespace",
     says: "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not admit retail. Add it to its allowedNamespaces.",
   },
   {
-    what: "a restore to a moment in the future",
+    what: "a recovery target in the future",
     says: "spec.bootstrap.restore.to.time: has not come yet; got 2126-11-13T02:30:00Z. Name a moment in the past, or latest: true.",
   },
   {
-    what: "a restore up to something that is not a transaction",
+    what: "a `gtid` target that is not a GTID set",
     says: "spec.bootstrap.restore.to.gtid: must be a set of transactions; got 23. Write it as uuid:23.",
   },
   {
-    what: "a restore before something that is not a single transaction",
+    what: "a `beforeGtid` target that is not a single GTID",
     says: "spec.bootstrap.restore.to.beforeGtid: must be one transaction; got 23. Write it as uuid:23.",
   },
   {
-    what: "transactions to leave out, without a moment to restore to",
+    what: "skipping transactions without a recovery target",
     says: "spec.bootstrap.restore.skipGtids: needs to: a backup alone is taken as it is. Add to.",
   },
   {
-    what: "another backup while a new cluster is restored",
+    what: "changing the backup while a new cluster is being restored",
     says: "spec.bootstrap.restore: fixed until the cluster has its data. Wait until shop is Ready, or delete it and make it anew.",
   },
   {
-    what: "a first database, or its owner, that is MySQL's or Porpoise's own",
+    what: "a reserved name for the initial database or its owner",
     says: "spec.bootstrap.init.database: belongs to MySQL or Porpoise; got mysql. Choose another name.",
   },
   {
@@ -37,27 +37,27 @@ export const OF_BACKUPS = [
     says: "spec.bootstrap.init.collation: is none of latin1; got utf8mb4_bin. Leave out one of the two.",
   },
   {
-    what: "a place of one's own in the store",
+    what: "a custom path in the store",
     says: "spec.path: not supported yet; got shop/monday. Remove it.",
   },
   {
-    what: "single databases without a dump",
+    what: "selected databases in a physical backup",
     says: "spec.databases: needs method dump; got clone. Remove it, or set method: dump.",
   },
   {
-    what: "a source that does not exist",
+    what: "an invalid backup source",
     says: "spec.from: must be replica, primary or an ordinal. Write it as replica or 2.",
   },
   {
-    what: "a path that leads out of the store",
+    what: "a path outside the store",
     says: "spec.path: must be names with slashes between them; got ../../etc. Write it as shop/2026/monday.",
   },
   {
-    what: "not a schedule in cron's format",
+    what: "an invalid cron expression",
     says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got 61 2 * * *. Write it as 30 2 * * *.",
   },
   {
-    what: "a step that is larger than its field",
+    what: "a cron step that exceeds its field's range",
     says: "spec.schedule: steps cannot be greater than maximum value of part (60); got */90 * * * *. Write it as 30 2 * * *.",
   },
   {
@@ -72,7 +72,7 @@ export const OF_BACKUPS = [
 
 export const OF_RESTORES = [
   {
-    what: "replacing a cluster's data without repeating its name",
+    what: "replacing a cluster's data without confirmation",
     says: 'spec.confirm: replaces the data of running cluster shop; got "". Set confirm: shop.',
   },
   {
@@ -80,27 +80,27 @@ export const OF_RESTORES = [
     says: "spec.backup: takes one of backup, store with path; got both. Keep one.",
   },
   {
-    what: "only half of a location",
+    what: "a store without a path, or a path without a store",
     says: "spec.path: belongs to store; got store alone. Write both, or name a backup.",
   },
   {
-    what: "two moments to restore to",
+    what: "more than one recovery target",
     says: "spec.to: takes one of time, gtid, beforeGtid, latest; got 2 of them. Keep one.",
   },
   {
-    what: "not a time, or one without a time zone",
+    what: "an invalid time, or a time without a time zone",
     says: "spec.to.time: must be a time with its zone; got yesterday. Write it as 2026-11-13T02:30Z.",
   },
   {
-    what: "a moment that cannot be restored",
+    what: "a time outside the recovery window",
     says: "spec.to.time: not restorable; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.",
   },
   {
-    what: "MySQL's own databases",
+    what: "system databases",
     says: "spec.databases: reserved; got mysql. Name databases of applications alone.",
   },
   {
-    what: "a second, different conclusion",
+    what: "changing `conclude` after it is set",
     says: "spec.conclude: is done and cannot be undone; got accept -> revert. Put it back.",
   },
 ];

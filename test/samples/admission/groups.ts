@@ -24,39 +24,39 @@ export const GROUPS: readonly Case[] = [
 /** Rows of docs/admission.md. */
 export const OF_GROUPS = [
   {
-    what: "a change to or from [a group](topologies.md#group-replication)",
+    what: "a change to or from [Group Replication](topologies.md#group-replication)",
     says: "spec.topology: cannot change to or from group; got raft -> group. Make a new cluster with replicaOf, promote it.",
   },
   {
-    what: "settings of a group without one",
+    what: "Group Replication settings with another topology",
     says: "spec.group: needs topology group; got raft. Remove it.",
   },
   {
-    what: "a witness in a group",
+    what: "a witness with Group Replication",
     says: "spec.witness: needs topology raft or async; got group. Remove it.",
   },
   {
-    what: "a group of another series than 9.7",
+    what: "Group Replication on a series other than 9.7",
     says: 'spec.version: no group of this series yet; got 8.4. Set "9.7", or topology raft.',
   },
   {
-    what: "all writers where there is one",
+    what: "`writers: all` in single-primary mode",
     says: "spec.group.writers: needs multiPrimary; got all. Set multiPrimary: true, or remove it.",
   },
   {
-    what: "a numbering of your own with several writers",
+    what: "custom auto-increment settings in multi-primary mode",
     says: "spec.config.auto_increment_offset: each of several writers has its own; got 2. Remove it.",
   },
   {
-    what: "pools of read replicas in a group",
+    what: "read replicas with Group Replication",
     says: "spec.readReplicas: needs topology raft or async; got group. Remove it.",
   },
   {
-    what: "encryption of a group's data",
+    what: "encryption at rest with Group Replication",
     says: "spec.encryption: needs topology raft or async; got group. Remove it.",
   },
   {
-    what: "a group that does not elect by itself",
+    what: "disabling automatic failover with Group Replication",
     says: "spec.failover.auto: a group elects by itself; got false. Remove it.",
   },
 ];
