@@ -1,25 +1,25 @@
-/** One client's connection, forwarded byte for byte; closed between two statements. */
+/** Forwards one client connection byte for byte, and closes it between two statements. */
 import { connect, type Socket } from "node:net";
 import { sleep } from "../sleep";
 
-/** A server that has been silent for so long has finished its answer. */
+/** A response is considered complete once the server has sent nothing for this long. */
 const QUIET_MS = 50;
-/** A statement that takes longer is cut, as by any end of a pod. */
+/** A statement that runs longer than this is interrupted, as it would be by any pod termination. */
 const ANSWER_LIMIT_MS = 3_000;
 const LOOK_MS = 10;
 
 export class ForwardedConnection {
   private server: Socket | undefined;
-  /** Which side spoke last, and when: if it was the client, a statement still waits for its answer. */
+  /** The side that sent data last, and when. If it was the client, a statement is awaiting its response. */
   private last: { readonly by: "client" | "server"; readonly at: number } = { by: "client", at: 0 };
 
-  /** `client` is paused: nothing of it was read. */
+  /** `client` must be paused, with nothing read from it yet. */
   constructor(private readonly client: Socket) {
     client.setNoDelay(true);
     this.watch(client, "client");
   }
 
-  /** Lets that server greet the client, whose answer is not read yet. */
+  /** Connects to the server and relays its handshake. The client's reply is not read until `open`. */
   greet(host: string, port: number): void {
     if (this.client.destroyed) return;
     const server = connect({ host, port, noDelay: true });
@@ -28,14 +28,14 @@ export class ForwardedConnection {
     server.pipe(this.client);
   }
 
-  /** Forwards what the client says to the server that has greeted it. */
+  /** Starts forwarding the client's data to the server. */
   open(): void {
     if (this.server && !this.client.destroyed) this.client.pipe(this.server);
   }
 
   /**
-   * Closes it when no statement is running: what the client sends from now on is not read, so it is never
-   * executed, and what was sent before gets its answer.
+   * Closes the connection when no statement is running. Data that the client sends from now on is not read,
+   * so it is never executed, and statements that were already sent get their responses.
    */
   async close(): Promise<void> {
     const { server } = this;
@@ -57,6 +57,6 @@ export class ForwardedConnection {
   private watch(socket: Socket, by: "client" | "server"): void {
     socket.on("error", () => this.destroy());
     socket.on("data", () => (this.last = { by, at: performance.now() }));
-    if (by === "client") socket.pause(); // A listener for data makes it flow.
+    if (by === "client") socket.pause(); // Adding a data listener resumes the socket.
   }
 }

@@ -1,4 +1,4 @@
-/** Real sockets: the previous and the next primary have one port on two addresses, as two pods have. */
+/** Uses real sockets. Like two pods, the old and the new primary share a port number on two addresses. */
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
@@ -10,14 +10,13 @@ const NEXT = "127.83.0.2";
 const PATIENT = { timeout: 10_000, interval: 5 };
 
 const ends: (() => void)[] = [];
-/** What any server was asked. */
 const asked: string[] = [];
 afterEach(() => {
   ends.splice(0).forEach((end) => end());
   asked.length = 0;
 });
 
-/** A server that greets like mysqld, and answers `slow` late. */
+/** Starts a server that sends a greeting, as mysqld does, and delays its response to `slow`. */
 async function serve(host: string, port: number, name: string): Promise<Server> {
   const server = createServer((socket) => {
     socket.on("error", () => undefined);
@@ -36,7 +35,7 @@ async function serve(host: string, port: number, name: string): Promise<Server> 
 
 interface Client {
   readonly socket: Socket;
-  /** All that it received. */
+  /** Returns everything that the client has received. */
   heard(): string;
   readonly closed: Promise<unknown>;
 }
@@ -49,7 +48,7 @@ function call(host: string, port: number, from?: string): Client {
   return { socket, heard: () => heard, closed: new Promise((resolve) => socket.once("close", resolve)) };
 }
 
-/** Tries until the port has a listener. */
+/** Retries until the port has a listener. */
 async function reach(port: number): Promise<Client> {
   return vi.waitFor(async () => {
     const client = call(FORMER, port);
@@ -82,7 +81,7 @@ async function scene(): Promise<Scene> {
   return { port, former, forward: (other) => forwardClients({ ...options, ...other }) };
 }
 
-test("as soon as mysqld has left its port, whoever comes is served by the next primary", async () => {
+test("forwards new clients to the new primary as soon as mysqld releases its port", async () => {
   const { port, former, forward } = await scene();
   const forwarded = forward();
   const early = call(FORMER, port);
@@ -96,7 +95,7 @@ test("as soon as mysqld has left its port, whoever comes is served by the next p
   expect(await forwarded).toBe(1);
 });
 
-test("who comes before there is a next primary, and before that is open, is kept for a moment", async () => {
+test("briefly holds clients that connect before the new primary is known and writable", async () => {
   const { port, former, forward } = await scene();
   former.close();
   let leadsTo = [FORMER];
@@ -129,7 +128,7 @@ test("who comes before there is a next primary, and before that is open, is kept
   await forwarded;
 });
 
-test("at the end every statement that was passed on has its answer", async () => {
+test("delivers the response to every forwarded statement before closing", async () => {
   const { port, former, forward } = await scene();
   former.close();
   const forwarded = forward({ lateMs: 1_000 });
@@ -145,7 +144,7 @@ test("at the end every statement that was passed on has its answer", async () =>
   expect(asked).toHaveLength(answers());
 });
 
-test("no member is passed on: a replica would follow another than it believes", async () => {
+test("never forwards a member, which would replicate from an unexpected source", async () => {
   const { port, former, forward } = await scene();
   former.close();
   const member = "127.83.0.3";
@@ -157,7 +156,7 @@ test("no member is passed on: a replica would follow another than it believes", 
   expect(await forwarded).toBe(1);
 });
 
-test("without a next primary, or while mysqld keeps its port, it gives up in time", async () => {
+test("stops forwarding in time if there is no new primary or mysqld keeps its port", async () => {
   const { port, former, forward } = await scene();
   const none = { leadsTo: () => Promise.resolve([FORMER]), successorMs: 100 };
   expect(await forward({ lateMs: 50 })).toBe(0);

@@ -1,11 +1,11 @@
 /**
- * Clients that still connect to a pod which has handed over and is ending. The nodes' proxies switch to the
- * new primary up to a second late when other endpoints changed just before, as they do in every drain
- * (kube-proxy's minSyncPeriod; docs/adr/0006). So the agent takes mysqld's port as soon as mysqld has left
- * it, and forwards each connection to where the Service leads now.
+ * Forwards clients that still connect to a terminating pod after a switchover. kube-proxy switches to the new
+ * primary up to a second late when other endpoints have just changed, as they do in every drain
+ * (minSyncPeriod; docs/adr/0006). The agent therefore takes over mysqld's port as soon as mysqld releases it,
+ * and forwards each connection to the Service's current endpoint.
  *
- * It decides nothing: terms decide who writes the Service's slice (publish/conditionalWrite.ts), and the
- * mysqld of a member that is not open refuses clients.
+ * Safety does not depend on this module: terms decide who may write the Service's EndpointSlice
+ * (publish/conditionalWrite.ts), and a mysqld that is not yet writable rejects clients.
  */
 import { createServer, type Server } from "node:net";
 import type { Log } from "../log";
@@ -13,36 +13,41 @@ import { sleep } from "../sleep";
 import { ForwardedConnection } from "./connection";
 
 export interface ForwardOptions {
-  /** Where mysqld listened. Undefined = all addresses. */
+  /** The address on which mysqld listened. Defaults to all addresses. */
   readonly host?: string;
   readonly port: number;
   /** This pod's own address. */
   readonly self: string;
-  /** Where the Service leads now. @throws when that cannot be read. */
+  /** Returns the current endpoint addresses of the primary Service. @throws if they cannot be read. */
   readonly leadsTo: () => Promise<readonly string[]>;
-  /** Whether the member at this address is open as primary. Never throws. */
+  /** Checks whether the member at this address is a writable primary. Never throws. */
   readonly isOpen: (address: string) => Promise<boolean>;
-  /** Never forwarded: a replica must know which member it follows. */
+  /**
+   * The members' addresses. Members are never forwarded, because a replica must know which source it uses.
+   */
   readonly members: readonly string[];
-  /** For how long, in ms, clients may still come here after the Service has changed. */
+  /** How long clients may still arrive here after the Service has changed. */
   readonly lateMs: number;
-  /** How long, in ms, to wait for a successor. */
+  /** How long to wait for the new primary. */
   readonly successorMs: number;
   readonly log: Log;
 }
 
 const LOOK_MS = 10;
-/** Counts from the Service's change; if the probe cannot be reached, mysqld decides. */
+/**
+ * Measured from the Service change. If the probe is unreachable, the new primary's mysqld accepts or rejects
+ * the client.
+ */
 const OPEN_MS = 1_000;
 /**
- * The longest wait for a successor that is not open: an application's limit for connecting may be half a
- * second, and must include the login. Then the client has to come again.
+ * How long a client is held while the new primary is not yet writable; after that it must reconnect. An
+ * application's connect timeout, which includes the login, may be as short as half a second.
  */
 const HOLD_MS = 200;
-/** mysqld leaves its port some milliseconds after SIGTERM. */
+/** mysqld releases its port a few milliseconds after SIGTERM. */
 const PORT_MS = 5;
 
-/** Forwards clients until none arrive here. Never throws. @returns how many were forwarded */
+/** Forwards clients until kube-proxy has caught up, and returns how many were forwarded. Never throws. */
 export async function forwardClients(options: ForwardOptions): Promise<number> {
   const { port, lateMs, log } = options;
   const connections: ForwardedConnection[] = [];
@@ -54,7 +59,8 @@ export async function forwardClients(options: ForwardOptions): Promise<number> {
     const connection = new ForwardedConnection(client);
     connections.push(connection);
     const timer = setTimeout(() => connection.destroy(), HOLD_MS);
-    // A greeting takes a new thread there and a round trip: this way it has arrived when the successor opens.
+    // The handshake costs a new server thread and a round trip, so start it before the new primary is
+    // writable.
     void successorFound.then((address) => void (address !== undefined && connection.greet(address, port)));
     void opened.then(() => {
       clearTimeout(timer);
@@ -77,17 +83,17 @@ export async function forwardClients(options: ForwardOptions): Promise<number> {
   return successor === undefined ? 0 : connections.length;
 }
 
-/** The first other address that the Service leads to; undefined when there is none in time. */
+/** Returns the Service's first endpoint other than this pod, or undefined on timeout. */
 function findSuccessor({ self, leadsTo, successorMs }: ForwardOptions): Promise<string | undefined> {
   return poll(async () => (await leadsTo().catch(() => [])).find((address) => address !== self), successorMs);
 }
 
-/** A client that logs in before the successor is open is refused, and has to come again. */
+/** A client that logs in before the new primary is writable is rejected and must reconnect. */
 async function awaitOpen({ isOpen }: ForwardOptions, successor: string | undefined): Promise<void> {
   if (successor !== undefined) await poll(async () => (await isOpen(successor)) || undefined, OPEN_MS);
 }
 
-/** Asks until there is an answer; undefined when there is none within `limitMs`. */
+/** Polls until there is a result. Returns undefined if there is none within `limitMs`. */
 async function poll<T>(ask: () => Promise<T | undefined>, limitMs: number): Promise<T | undefined> {
   const endsAt = performance.now() + limitMs;
   while (performance.now() < endsAt) {
@@ -98,7 +104,7 @@ async function poll<T>(ask: () => Promise<T | undefined>, limitMs: number): Prom
   return undefined;
 }
 
-/** Listens as soon as mysqld does not. */
+/** Starts listening as soon as mysqld releases the port. */
 function takePort(server: Server, { host, port }: ForwardOptions): { giveUp(): void } {
   let timer: NodeJS.Timeout | undefined;
   let wanted = true;

@@ -1,6 +1,8 @@
 import { get } from "node:http";
 
-/** Whether the member there is open as primary, by the check that proxies use. Never throws. */
+/**
+ * Checks whether the member at `host` is a writable primary, with the probe that proxies use. Never throws.
+ */
 export function isOpenAt(host: string, port: number, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const request = get({ host, port, path: "/primary", agent: false, timeout: timeoutMs }, (response) => {

@@ -1,4 +1,4 @@
-/** What the servers answer by what the topology says, whichever one it is. */
+/** Tests the handlers against a stub topology. */
 import { describe, expect, test } from "vitest";
 import type { Intent } from "../../api/wire/intent";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
@@ -11,9 +11,9 @@ import type { TransferVerdict } from "./transferCheck";
 const partsOf = (topology: Partial<Topology>, more: object = {}): AgentParts =>
   ({ topology, ...more }) as unknown as AgentParts;
 
-describe("a hand-over", () => {
+describe("switchover request", () => {
   const wanted = { to: "x-1", reason: "asked for" };
-  /** Asks for one; `successors`: what the topology says of x-1, one time after the other. */
+  /** `successors` lists the results of the topology's successive checks of x-1. */
   async function ask(successors: Successor[], verdict: TransferVerdict = {}) {
     const ordered: unknown[] = [];
     const topology: Partial<Topology> = {
@@ -26,7 +26,7 @@ describe("a hand-over", () => {
   }
   const fit = { to: "x-1" };
 
-  test("names the epoch that ends, and what is lost with it", async () => {
+  test("returns the ending term and the interrupted work", async () => {
     const { answer, ordered } = await ask([fit, fit], { loses: "a long transaction" });
     expect(answer).toEqual({ accepted: true, term: 7, loses: "a long transaction" });
     expect(ordered).toEqual([{ to: "x-1", reason: "asked for; lost: a long transaction" }]);
@@ -39,12 +39,12 @@ describe("a hand-over", () => {
       successors: [fit, { reason: "x-1 is gone" }],
       reason: "x-1 is gone",
     },
-  ])("$name is refused", async ({ successors, reason }) => {
+  ])("is rejected when $name", async ({ successors, reason }) => {
     expect(await ask(successors)).toEqual({ answer: { accepted: false, reason }, ordered: [] });
   });
 });
 
-describe("who serves reads", () => {
+describe("replica probe", () => {
   const follower = { role: "replica", servesReads: true, lagMs: 0 } as const;
   const cases: {
     name: string;

@@ -1,4 +1,4 @@
-/** Answers for the two servers, from the topology, the intent and mysqld's snapshot. */
+/** Implements the handlers of both HTTP servers, using the topology, the intent and the mysqld snapshot. */
 import { randomUUID } from "node:crypto";
 import type { Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -50,28 +50,28 @@ export interface AgentParts {
   readonly verification: Verification;
   readonly transferCheck: TransferCheck;
   readonly statements: StatementsPort;
-  /** SHA-256 of the bundle that runs. */
+  /** SHA-256 of the running bundle. */
   readonly sha256: string;
-  /** Why the last bundle that was sent is not in use. */
+  /** Returns the reason why the last uploaded bundle is not in use. */
   readonly refusedBundle: () => string | undefined;
-  /** Carries a changed intent to the topology and to mysqld. */
+  /** Passes a changed intent to the topology and to mysqld. */
   readonly onIntent: (intent: Intent) => void;
   /** Monotonic ms. */
   readonly now: () => number;
 }
 
 /**
- * A loop that works on one event for longer hangs, usually on a disk; only a restart of the pod helps then.
+ * An event loop that spends longer than this on one event is stuck, usually on a disk, and the pod must be
+ * restarted.
  */
 const STUCK_MS = 30_000;
 
-/** Names this process: the next one knows no passwords. */
+/** Identifies this process, so that the controller resends the passwords after an agent restart. */
 const SINCE = randomUUID();
 
 const certificatesOf = ({ cert, ca }: ReturnType<CertificateSource["current"]>): string =>
   inForceDigest(cert, ca);
 
-/** This member's status. */
 export function statusOf(
   parts: Omit<
     AgentParts,
@@ -110,7 +110,7 @@ export function statusOf(
 
 const unanswered = (error: unknown) => ({ status: 409, reason: errorText(error) });
 
-/** Port 9443. */
+/** Creates the handlers of port 9443. */
 export function agentApi(parts: AgentParts): AgentApi {
   const { topology, intents, publisher, onIntent } = parts;
   return {
@@ -124,7 +124,7 @@ export function agentApi(parts: AgentParts): AgentApi {
       if ("reason" in first) return { accepted: false, reason: first.reason };
       const verdict = await parts.transferCheck(wanted);
       if ("accepted" in verdict) return verdict;
-      const target = topology.successor(wanted.to); // A moment has passed.
+      const target = topology.successor(wanted.to); // The state may have changed during the check.
       if ("reason" in target) return { accepted: false, reason: target.reason };
       const { loses } = verdict;
       const reason = loses === undefined ? wanted.reason : `${wanted.reason}; lost: ${loses}`;
@@ -171,7 +171,9 @@ export function agentApi(parts: AgentParts): AgentApi {
   };
 }
 
-/** Whether clients may read here: it replicates, and is not too late. */
+/**
+ * Checks whether clients may read from this member. A replica must be replicating and within the lag limit.
+ */
 export function mayBeRead({
   topology,
   intents,
@@ -188,7 +190,7 @@ export function mayBeRead({
   return member.servesReads && lagMs <= (intent?.maxLagMs ?? Infinity);
 }
 
-/** Port 8080. */
+/** Creates the handlers of port 8080. */
 export function probesOf(parts: AgentParts, metrics: Metrics): Probes {
   const { topology, now } = parts;
   return {

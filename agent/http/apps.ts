@@ -1,6 +1,6 @@
 /**
- * The two Express applications (api/wire/agent.ts has the protocol). They know HTTP; the AgentApi does the
- * work.
+ * The agent's two Express applications, which handle HTTP and delegate the work to AgentApi. The protocol is
+ * in api/wire/agent.ts.
  */
 import type { IncomingMessage } from "node:http";
 import express, { type Express, type NextFunction, type Request, type Response } from "express";
@@ -30,26 +30,27 @@ import type { RestoreRefused } from "./restore";
 import type { ChecksumAnswer, VerifyReport } from "../../api/wire/verification";
 import type { VerifyRefused } from "../verify/job";
 
-/** An answer, or what is wrong with the request. */
+/** A response, or a validation error. */
 type Transferred = TransferAnswer | string;
 
-/** Why mysqld gave no answer. */
 interface Unanswered {
   readonly status: number;
   readonly reason: string;
 }
 
 export interface AgentApi {
-  /** At which the own mysqld lets members in; undefined = not known yet. */
+  /**
+   * Returns the port on which the local mysqld accepts other members, or undefined if it is not known yet.
+   */
   membersPort(): number | undefined;
   status(): MemberStatus;
   putIntent(body: unknown): Promise<PutResult>;
-  /** The generation held now. */
+  /** Returns the generation of the current intent. */
   generation(): number;
   transfer(body: unknown): Transferred | Promise<Transferred>;
-  /** Takes a message of a peer; undefined = taken. */
+  /** Handles a message from a peer. Returns undefined if it was accepted. */
   raft(body: unknown, caller: Caller): Refusal | undefined;
-  /** What changes the writer of two clusters. */
+  /** Runs one step of a switchover between a source cluster and its standby. */
   site(body: unknown): Promise<SiteAnswer | Unanswered>;
   publish(request: PublishRequest): Promise<PublishOutcome>;
   recover(body: unknown): Promise<RecoverPlan | Recovered | RecoveryRefused>;
@@ -57,11 +58,11 @@ export interface AgentApi {
   verify(body: unknown): VerifyReport | VerifyRefused;
   checksum(body: unknown): Promise<ChecksumAnswer | VerifyRefused>;
   renew(bundle: Buffer, sha256: string): Promise<RenewAnswer | RenewRefused>;
-  /** What a MySQL of that series no longer has of what is used here. */
+  /** Lists the features in use here that the given MySQL series has removed. */
   gone(series: string): Promise<GoneAnswer | Unanswered>;
-  /** What cost most lately. */
+  /** Returns the most expensive recent statements. */
   statements(): Promise<Statements | Unanswered>;
-  /** One as it was sent, and its plan. */
+  /** Returns a sample statement for the digest, with its execution plan. */
   example(digest: string): Promise<StatementExample | Unanswered>;
   accounts(): AccountsReport;
   putAccounts(body: unknown): AccountsReport | AccountsRefused;
@@ -69,15 +70,15 @@ export interface AgentApi {
 }
 
 export interface Probes {
-  /** The agent's loop turns. */
+  /** True while the agent's event loop is making progress. */
   live(): boolean;
   ready(): boolean;
   primary(): boolean;
-  /** Serves reads within the lag limit. */
+  /** True if the member serves reads and is within the lag limit. */
   replica(): boolean;
   /**
-   * Where clients are to go; answers when it is another than the answer with this tag, or after a while.
-   * `holder`: the name of a proxy that lets its clients wait (publish/holders.ts).
+   * Long-polls for the route: resolves when its tag differs from `after`, or after a timeout. `holder` is the
+   * name of a proxy that can pause its clients (publish/pauseProxies.ts).
    */
   route(after?: string, holder?: string): Promise<Route>;
   status(): MemberStatus;
@@ -85,20 +86,20 @@ export interface Probes {
   readonly metricsType: string;
 }
 
-/** Received GTID sets of old clusters have up to some 100 kB; a request of 1 MiB is not one of ours. */
+/** The GTID sets of old clusters reach a few hundred kB, so no valid request is as large as 1 MiB. */
 const BODY_MAX = "1mb";
 /**
- * A declared account has some 400 bytes: room for 10,000. A longer document would not fit into the agent's
- * memory (96 MB) with all else.
+ * A declared account takes about 400 bytes, so this allows 10,000. A larger document would not fit into the
+ * agent's memory (96 MB).
  */
 const ACCOUNTS_MAX = "4mb";
-/** The agent's bundle has 3 MB. */
+/** The agent bundle is about 3 MB. */
 const BUNDLE_MAX = "32mb";
 
-/** Whether the caller showed the certificate of this cluster's agents, as the controller does, too. */
+/** Checks whether the caller presented this cluster's agent certificate, which the controller also uses. */
 export type IsAgent = (request: IncomingMessage) => boolean;
 
-/** Port 9443. */
+/** Creates the application for port 9443. */
 export function secureApp(api: AgentApi, isAgent: IsAgent): Express {
   const app = newApp();
   const agentsOnly = (request: Request, response: Response, next: NextFunction): void => {
@@ -111,7 +112,7 @@ export function secureApp(api: AgentApi, isAgent: IsAgent): Express {
     next();
   });
   app.get("/v1/ping", (_request, response) => void response.status(204).end());
-  // Everything else changes or reveals something, and others may have certificates of the same CA.
+  // All other routes change or reveal state, and the same CA may have issued certificates to other clients.
   app.use(agentsOnly);
   app.post("/v1/raft", express.json({ limit: MESSAGE_BYTES_MAX }), (request, response) => {
     const caller = { address: request.socket.remoteAddress ?? "", membersPort: request.get(MEMBERS_PORT) };
@@ -170,13 +171,16 @@ export function secureApp(api: AgentApi, isAgent: IsAgent): Express {
   return finish(app);
 }
 
-/** An answer, or a refusal with its reason. */
+/** Sends a result, or an error status with its reason. */
 function send(response: Response, answer: object): void {
   if (!("reason" in answer && "status" in answer)) return void response.json(answer);
   response.status(Number(answer.status)).json({ reason: answer.reason });
 }
 
-/** Port 8080: plain, read-only, nothing in it that a network policy should hide. */
+/**
+ * Creates the application for port 8080: plain HTTP, read-only, and with nothing that a NetworkPolicy needs
+ * to hide.
+ */
 export function healthApp(probes: Probes): Express {
   const app = newApp();
   const probe = (path: string, ask: () => boolean): void => {
@@ -212,17 +216,17 @@ function newApp(): Express {
   return app;
 }
 
-/** As Express throws it. */
+/** An error as Express throws it. */
 type HttpError = Error & { readonly status?: number; readonly type?: string };
 
-/** Any other request gets one sentence; an error never shows its stack. */
+/** Responds to unknown routes and errors with a one-line reason, never with a stack trace. */
 function finish(app: Express): Express {
   app.use((request: Request, response: Response) => {
     response.status(404).json({ reason: `no ${request.method} ${request.path} here` });
   });
   app.use((error: HttpError, _request: Request, response: Response, next: NextFunction) => {
     if (response.headersSent) return next(error);
-    // JavaScript's own error would quote the text, which may have passwords.
+    // The JSON parser's own error would quote the body, which may contain passwords.
     const reason = error.type === "entity.parse.failed" ? "the request is not JSON" : error.message;
     response.status(error.status ?? 500).json({ reason });
   });

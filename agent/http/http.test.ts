@@ -87,7 +87,7 @@ function api(change: Partial<AgentApi> = {}): AgentApi {
 }
 const everyone = (): boolean => true;
 
-test("PUT /v1/intent answers with the generation held, also when it refuses an older one", async () => {
+test("PUT /v1/intent returns the current generation, even when it rejects an older intent", async () => {
   const taken = secureApp(api({ putIntent: async () => ({ taken: true, changed: true, intent }) }), everyone);
   expect(await ask(taken, "PUT", "/v1/intent", intent)).toEqual({ status: 200, body: { generation: 4 } });
   const older = secureApp(
@@ -100,18 +100,18 @@ test("PUT /v1/intent answers with the generation held, also when it refuses an o
   });
 });
 
-test("GET /v1/status tells how the member is", async () => {
+test("GET /v1/status returns the member's status", async () => {
   expect(await ask(secureApp(api(), everyone), "GET", "/v1/status")).toEqual({ status: 200, body: status });
 });
 
-test("a message of a peer may be longer than what anybody else says", async () => {
+test("POST /v1/raft accepts larger bodies than other endpoints", async () => {
   const app = secureApp(api({ raft: () => undefined }), everyone);
   const knownUuids = Array.from({ length: 50_000 }, () => intent.clusterId);
   expect((await ask(app, "POST", "/v1/raft", { knownUuids })).status).toBe(204);
   expect((await ask(app, "POST", "/v1/transfer", { knownUuids })).status).toBe(413);
 });
 
-test("POST /v1/transfer tells the reason of a refusal", async () => {
+test("POST /v1/transfer returns the reason for a rejection", async () => {
   const app = secureApp(
     api({ transfer: () => ({ accepted: false, reason: "shop-0 is not the leader" }) }),
     everyone,
@@ -122,7 +122,7 @@ test("POST /v1/transfer tells the reason of a refusal", async () => {
   });
 });
 
-test("POST /v1/publish passes the rule's outcome on", async () => {
+test("POST /v1/publish maps the outcome of the conditional write to an HTTP status", async () => {
   const request = {
     service: "primary",
     term: 4,
@@ -144,7 +144,7 @@ test("POST /v1/publish passes the rule's outcome on", async () => {
   expect(bad).toEqual({ status: 400, body: { reason: "endpoints[0].instance must be a name; got nothing" } });
 });
 
-test("a failure shows a sentence and no stack; an unknown path says so", async () => {
+test("errors and unknown paths return a reason without a stack trace", async () => {
   const app = secureApp(api(), everyone);
   expect(await ask(app, "POST", "/v1/transfer", {})).toEqual({
     status: 500,
@@ -156,12 +156,12 @@ test("a failure shows a sentence and no stack; an unknown path says so", async (
   });
 });
 
-test("a body that is not JSON is not repeated: it may have passwords", async () => {
+test("does not echo an invalid JSON body, which may contain passwords", async () => {
   const answer = await ask(secureApp(api(), everyone), "POST", "/v1/passwords", "hunter2");
   expect(answer).toEqual({ status: 400, body: { reason: "the request is not JSON" } });
 });
 
-test("probes answer 200 or 503, each for itself", async () => {
+test("each probe returns 200 or 503 independently", async () => {
   const probes: Probes = {
     live: () => true,
     ready: () => false,
@@ -180,7 +180,7 @@ test("probes answer 200 or 503, each for itself", async () => {
   expect((await ask(healthApp(probes), "GET", "/status")).body).toEqual(status);
 });
 
-test("an older intent is refused, an equal one changes nothing, initialised never goes back", () => {
+test("rejects an older intent, ignores an equal one and never resets initialised", () => {
   expect(decideIntent(intent, { ...intent, generation: 3 })).toMatchObject({ taken: false, status: 409 });
   expect(decideIntent(intent, { ...intent })).toMatchObject({ taken: true, changed: false });
   const initialised = { ...intent, initialised: true };
@@ -190,7 +190,7 @@ test("an older intent is refused, an equal one changes nothing, initialised neve
   });
 });
 
-test("a recovery's refusal and a bundle's answer come with their status; strangers may ask for neither", async () => {
+test("the recovery and bundle endpoints return the handler's status and reject untrusted clients", async () => {
   const reason = "a majority answers";
   const bundles: Buffer[] = [];
   const asked = api({
@@ -216,15 +216,15 @@ test("a recovery's refusal and a bundle's answer come with their status; strange
   expect((await ask(closed, "PUT", "/v1/agent", {})).status).toBe(403);
 });
 
-test("an epoch that cannot be yet, as a forger's, holds the controller's next intent back no longer than that", () => {
+test("an intent with an epoch far in the future does not block the controller's next intent", () => {
   const forged = { ...intent, epoch: Number.MAX_SAFE_INTEGER, stopped: true };
   const [nowMs, dayMs] = [intent.epoch, 86_400_000];
   expect(decideIntent(forged, intent, nowMs)).toMatchObject({ taken: true, changed: true });
-  // Clocks differ.
+  // A day of clock skew is tolerated.
   expect(decideIntent({ ...intent, epoch: nowMs + dayMs }, intent, nowMs)).toMatchObject({ taken: false });
 });
 
-test("generation 1 of a MySQLCluster made anew wins over the former one's; the refusal says both", () => {
+test("generation 1 of a recreated MySQLCluster supersedes every generation of the old one", () => {
   const anew = { ...intent, epoch: 2_000, generation: 1 };
   expect(decideIntent(intent, anew)).toMatchObject({ taken: true, changed: true });
   expect(decideIntent(anew, { ...intent, generation: 9 })).toEqual({
@@ -234,12 +234,12 @@ test("generation 1 of a MySQLCluster made anew wins over the former one's; the r
   });
 });
 
-test("what the first release stored is read whole", async () => {
+test("reads every field of an intent stored by 0.1.0", async () => {
   const text = await readFile(path.join(__dirname, "testdata/intent-format1.json"), "utf8");
   expect(JSON.parse(JSON.stringify(messageIn(INTENT, JSON.parse(text))))).toEqual(JSON.parse(text));
 });
 
-test("a volume takes no intent of another cluster, says whose it is, and takes its own again", async () => {
+test("rejects another cluster's intent, names the volume's cluster and still accepts its own intent", async () => {
   const directory = await mkdtemp(path.join(tmpdir(), "intent-"));
   try {
     const store = await openIntentStore(directory, () => intent.clusterId);
@@ -258,7 +258,7 @@ test("a volume takes no intent of another cluster, says whose it is, and takes i
   }
 });
 
-test("a volume takes the intent of the cluster that its own was recovered as", async () => {
+test("accepts an intent with the new cluster ID after a quorum recovery", async () => {
   const directory = await mkdtemp(path.join(tmpdir(), "intent-"));
   try {
     const store = await openIntentStore(directory, () => intent.clusterId);
@@ -309,11 +309,11 @@ test.each([
   [{ ...intent, usePrimary: "sometimes" }, 'usePrimary must be never, fallback or always; got "sometimes"'],
   [[], "the message is not a JSON object"],
   ["text", "the message is not a JSON object"],
-])("a malformed intent is refused: %#", (body, reason) => {
+])("rejects a malformed intent: %#", (body, reason) => {
   expect(messageIn(INTENT, body)).toBe(reason);
 });
 
-test("the intent survives a restart of the agent; a broken file counts as none", async () => {
+test("the intent survives an agent restart, and a corrupt intent file is ignored", async () => {
   const directory = await mkdtemp(path.join(tmpdir(), "intent-"));
   try {
     const store = await openIntentStore(directory);
@@ -328,7 +328,7 @@ test("the intent survives a restart of the agent; a broken file counts as none",
   }
 });
 
-test("metrics tell role, lag and how long verbs took", async () => {
+test("metrics report the role, the lag and the duration of mysqld actions", async () => {
   const metrics = createMetrics({
     status: () => status,
     history: () => ({ ...emptyHistory, electionsStarted: 2, electionsWon: 1, outageMs: 850 }),

@@ -1,4 +1,4 @@
-/** What the controller wants matters most when the disk is full: it may be the cure. */
+/** An intent must take effect even when the disk is full, because it may be the remedy. */
 import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import * as path from "node:path";
@@ -33,13 +33,13 @@ afterEach(() => rm(directory, { recursive: true }));
 
 const onDisk = async (): Promise<unknown> =>
   JSON.parse(await readFile(path.join(directory, "intent.json"), "utf8"));
-/** No write succeeds until it is taken away. */
+/** A directory at this path makes every write fail. */
 const obstacle = (): string => path.join(directory, "intent.json.tmp");
 
-test("an intent that the disk does not take is acted on, once, and written when it is told again", async () => {
+test("applies an intent once even if it cannot be written, and writes it when it is resent", async () => {
   await api.putIntent(intent);
   await mkdir(obstacle());
-  await expect(api.putIntent(newer)).rejects.toThrow(); // So that the controller sends it again.
+  await expect(api.putIntent(newer)).rejects.toThrow(); // The error makes the controller resend the intent.
   await expect(api.putIntent(newer)).rejects.toThrow();
   expect(acted).toEqual([intent, newer]);
   expect(await onDisk()).toEqual(intent);

@@ -1,6 +1,7 @@
 /**
- * The controller's intent: in memory, and on disk so that an agent that restarts while the controller is away
- * continues with it. Monotonic in (epoch, generation), and never of another cluster than the volume's.
+ * Stores the intent (the desired state sent by the controller) in memory and on disk, so that an agent can
+ * restart while the controller is unavailable. The intent is monotonic in (epoch, generation) and always
+ * belongs to the volume's cluster.
  */
 import { mkdir, readFile } from "node:fs/promises";
 import * as path from "node:path";
@@ -15,19 +16,19 @@ export type PutResult =
 
 export interface IntentStore {
   current(): Intent | undefined;
-  /** Why the last intent was not taken although it is new: it is of another cluster. */
+  /** Returns the rejection message if the latest intent was for another cluster. */
   foreign(): string | undefined;
   /**
-   * Keeps the intent when it is not older, and hands it to `act` at once if it has changed: one that cures a
-   * full disk cannot wait for room on it. Resolves when it is on disk. @throws when it is not; sending it
-   * again writes it.
+   * Accepts the intent unless it is older, and resolves when it is on disk. A changed intent is passed to
+   * `onChange` before it is written, because it may be the remedy for a full disk.
+   * @throws if the write fails. Sending the intent again retries the write.
    */
   put(body: unknown, act?: (intent: Intent) => void): Promise<PutResult>;
 }
 
 /**
- * Opens `<directory>/intent.json`; a file that is no intent counts as none (the controller sends it again).
- * @param volume id of the cluster that the volume belongs to; "" = to none yet
+ * Opens `<directory>/intent.json`. An invalid file is ignored, because the controller resends the intent.
+ * @param volumeClusterId returns the ID of the volume's cluster, or "" for a new volume
  */
 export async function openIntentStore(
   directory: string,
@@ -66,15 +67,15 @@ export async function openIntentStore(
 }
 
 /**
- * An epoch is the time at which an object was made. Nodes' clocks may differ by this much: certificates are
- * backdated by as much.
+ * An epoch is the creation time of the MySQLCluster, so comparisons must allow for clock skew between nodes.
+ * Certificates are backdated by the same amount.
  */
 const CLOCKS_DIFFER_MS = 86_400_000;
 
 /**
- * Whether `wanted` replaces the present intent. `initialised` never goes back: a cluster is not formed twice.
- * An intent with an epoch in the future belongs to no object, and is replaced.
- * @param nowMs since 1970
+ * Decides whether `incoming` replaces the current intent. `initialised` is never reset, so that a cluster is
+ * not bootstrapped twice. An intent whose epoch is in the future belongs to no object and is always replaced.
+ * @param nowMs Unix time in milliseconds
  */
 export function decideIntent(held: Intent | undefined, wanted: Intent, nowMs = Date.now()): PutResult {
   if (held && isOlder(wanted, held) && held.epoch <= nowMs + CLOCKS_DIFFER_MS)
@@ -89,25 +90,26 @@ export function decideIntent(held: Intent | undefined, wanted: Intent, nowMs = D
   return { taken: true, changed: JSON.stringify(intent) !== JSON.stringify(held), intent };
 }
 
-/** What a later intent of the same cluster does not take back. */
+/** Returns the fields that a later intent for the same cluster cannot revert. */
 function keptOf(held: Intent, { published: latest, site }: Intent): Pick<Intent, "published" | "site"> {
   const published = unionOf(held.published, latest);
   return {
     ...(published !== undefined && { published }),
-    // Until it has noted that in its data (agent/site), and the controller may think that it has.
+    // `begins` is needed until the agent has recorded it in the data (agent/site), which the controller may
+    // wrongly assume to have happened.
     ...(site && { site: { ...site, ...(held.site?.begins === true && { begins: true }) } }),
   };
 }
 
-/** What was seen once stays seen, though a status that is written in an outage says less. */
+/** Published GTIDs are never forgotten, although a status written during an outage lists fewer. */
 function unionOf(a: GtidText | undefined, b: GtidText | undefined): GtidText | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   return formatGtidSet(unionGtid(parseGtidSet(a), parseGtidSet(b)));
 }
 
 /**
- * Why an intent is not for this volume; undefined when it is, when the volume is new, or when the volume is
- * one of the cluster that the intent's was recovered from.
+ * Explains why an intent is not for this volume. Returns undefined if the volume is new, belongs to the
+ * intent's cluster, or belongs to a cluster from which that cluster was recovered.
  */
 export function otherClusterReason(
   volume: string,

@@ -1,5 +1,5 @@
 /**
- * What Prometheus reads at /metrics. Gauges are taken when asked; counters count what the topology does.
+ * The agent's Prometheus metrics. Gauges are read at scrape time, and counters track the topology's activity.
  */
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -18,16 +18,15 @@ export interface MetricsSource {
   status(): MemberStatus;
   history(): History;
   canCommit(): boolean;
-  /** Commits that wait for an acknowledgement. */
+  /** Returns the number of commits that are waiting for an acknowledgement. */
   waiting(): number | undefined;
   waits?(): AcknowledgementWaits | undefined;
-  /** ms since 1970. */
+  /** Returns the certificate's expiry as Unix time in milliseconds. */
   certificateEndsAt?(): number | undefined;
 }
 
 const ROLES = ["primary", "replica", "learner", "witness", "unknown"] as const;
 
-/** Metrics of one agent. */
 export function createMetrics(source: MetricsSource): Metrics {
   const registry = new Registry();
   addGauges(registry, source);
@@ -84,7 +83,7 @@ function addGauges(registry: Registry, source: MetricsSource): void {
   gauge("agent_resident_memory_bytes", "Memory of the agent", () => source.status().rssBytes?.agent);
   gauge("volume_free_bytes", "Free bytes of the data volume", () => source.status().disk?.freeBytes);
   gauge("volume_size_bytes", "Size of the data volume's file system", () => source.status().disk?.totalBytes);
-  // mysqld_exporter cannot read what MySQL says of it on the first nine days of a month.
+  // mysqld_exporter cannot parse MySQL's expiry date if it falls on the first nine days of a month.
   gauge("certificate_expiration_timestamp_seconds", "Unix time at which mysqld's certificate ends", () =>
     seconds(source.certificateEndsAt?.()),
   );
@@ -95,7 +94,9 @@ function addGauges(registry: Registry, source: MetricsSource): void {
   addExternalAcknowledgers(registry, source);
 }
 
-/** On the primary of a cluster that follows another one, or a server outside. */
+/**
+ * These gauges apply to the primary of a cluster that replicates from another cluster or an external server.
+ */
 function addSite(
   gauge: (name: string, help: string, read: () => number | undefined) => void,
   source: MetricsSource,
@@ -115,7 +116,7 @@ function addSite(
   );
 }
 
-/** mysqld counts; after its restart it begins anew, as Prometheus expects of a counter. */
+/** The values come from mysqld and reset when it restarts, as Prometheus expects of a counter. */
 function addWaits(registry: Registry, source: MetricsSource): void {
   const counter = (name: string, help: string, read: () => number | undefined): void => {
     new Counter({
@@ -142,7 +143,7 @@ function addWaits(registry: Registry, source: MetricsSource): void {
   );
 }
 
-/** The history keeps the counts; the counter takes what was added. */
+/** The history holds the totals, so the counter is increased by the difference since the last scrape. */
 function addCounters(registry: Registry, source: MetricsSource): void {
   let seen = { electionsStarted: 0, electionsWon: 0 };
   new Counter({
@@ -159,7 +160,10 @@ function addCounters(registry: Registry, source: MetricsSource): void {
   });
 }
 
-/** All outages that ended when this member opened: of a month's share of good minutes each second counts. */
+/**
+ * Sums the outages that ended when this member became writable. Every second matters to a monthly
+ * availability figure.
+ */
 function addOutages(registry: Registry, source: MetricsSource): void {
   let counted = 0;
   new Counter({
@@ -168,7 +172,7 @@ function addOutages(registry: Registry, source: MetricsSource): void {
     registers: [registry],
     collect() {
       const { electionsWon, outageMs } = source.history();
-      // Won, and not open yet: it is not over.
+      // The outage continues until the winner of the election is writable.
       if (electionsWon === counted || !source.canCommit()) return;
       counted = electionsWon;
       this.inc(seconds(outageMs) ?? 0);

@@ -6,7 +6,7 @@ import { messageOfCluster } from "./ofCluster";
 const HASH = passwordHash("secret");
 const told = { clusterId: "c1", passwords: { [HASH]: "secret" } };
 
-test("more passwords, by their hashes", () => {
+test("accepts passwords keyed by their hashes", () => {
   expect(messageOfCluster(TOLD_PASSWORDS, told, "c1")).toEqual(told);
 });
 
@@ -17,12 +17,12 @@ test.each([
   ["one that is no text", { clusterId: "c1", passwords: { [HASH]: ["secret"] } }, 400],
   ["nobody's", { passwords: { [HASH]: "secret" } }, 400],
   ["another cluster's", { ...told, clusterId: "c2" }, 409],
-])("refused, without a word of what came: %s", (_, body, status) => {
+])("rejects a password request with %s without echoing it", (_, body, status) => {
   const answer = messageOfCluster(TOLD_PASSWORDS, body, "c1");
   expect(answer).toMatchObject({ status });
   expect(JSON.stringify(answer)).not.toMatch(/secret|\$A\$/);
 });
 
-test("a member that does not know its cluster yet takes none", () => {
+test("rejects passwords while the member does not know its cluster ID", () => {
   expect(messageOfCluster(TOLD_PASSWORDS, told, undefined)).toMatchObject({ status: 409 });
 });

@@ -1,4 +1,4 @@
-/** What the controller says of the accounts of one cluster, and of no other. Pure. */
+/** Parses a request about accounts and checks that it is addressed to this cluster. */
 import { messageIn, type MessageOf } from "../../api/wire/schema";
 import type { TOLD_PASSWORDS } from "../../api/wire/passwords";
 import type { WANTED_ACCOUNTS } from "../../api/wire/users";
@@ -8,7 +8,7 @@ export interface AccountsRefused {
   readonly reason: string;
 }
 
-/** `clusterId`: of this member's cluster; undefined = it does not know it yet. */
+/** `clusterId` is the ID of this member's cluster, or undefined if the member does not know it yet. */
 export function messageOfCluster<Schema extends typeof TOLD_PASSWORDS | typeof WANTED_ACCOUNTS>(
   schema: Schema,
   body: unknown,

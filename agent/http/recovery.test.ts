@@ -1,4 +1,3 @@
-/** The recovery in two steps. */
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import * as path from "node:path";
@@ -11,7 +10,7 @@ import { silentLog } from "../log";
 import type { Event, State } from "../raft/types";
 import { createRecovery, type Recovery } from "./recovery";
 
-describe("recovery after the loss of the majority", () => {
+describe("recovery from quorum loss", () => {
   let directory: string;
   let state: State;
   let posted: Event[];
@@ -57,7 +56,7 @@ describe("recovery after the loss of the majority", () => {
   const execute = (token: string): ReturnType<Recovery["handle"]> =>
     recovery.handle({ step: "execute", token, acceptDataLoss: true });
 
-  test("the plan names what may be lost and changes nothing; the second step does it; both are recorded", async () => {
+  test("plans without changing anything, executes the plan once and logs both steps", async () => {
     const planned = await plan();
     expect(planned).toMatchObject({ term: 7, lastTerm: 7, received: `${K}:1-7`, reachable: [a] });
     expect(planned).toMatchObject({ missing: [b, c] });
@@ -67,10 +66,10 @@ describe("recovery after the loss of the majority", () => {
     expect(posted).toEqual([{ type: "recover", clusterId: planned.clusterId }]);
     const told = (await records()).map(({ step, token, mayBeLost }) => [step, token, mayBeLost]);
     expect(told).toEqual(["planned", "ordered", "done"].map((step) => [step, undefined, planned.mayBeLost]));
-    expect(await execute(planned.token)).toMatchObject({ status: 409 }); // Once.
+    expect(await execute(planned.token)).toMatchObject({ status: 409 }); // A token is single-use.
   });
 
-  test("a majority that answers is no loss; a wiped volume is no answer of the voter it was", async () => {
+  test("is rejected while a majority is reachable, not counting instances with wiped volumes", async () => {
     statuses["x-1"] = { memberId: b, clusterId: K, received: "" };
     expect(await recovery.handle({ step: "plan" })).toMatchObject({
       status: 409,
@@ -80,7 +79,7 @@ describe("recovery after the loss of the majority", () => {
     expect(await plan()).toMatchObject({ missing: [b, c] });
   });
 
-  test("who holds more is named: recover there", async () => {
+  test("is rejected in favour of a member that has more transactions", async () => {
     const five = ["x-3.d", "x-4.e"];
     const voters = [...config.voters, ...five];
     state = member({ durable: { config: { ...config, voters, k: 2 } } });
@@ -97,7 +96,7 @@ describe("recovery after the loss of the majority", () => {
     { name: "to be cloned", now: { durable: { cloning: true } }, reason: /no data of its own/ },
     { name: "diverged", now: { durable: { quarantined: `${K}:9` } }, reason: /has diverged/ },
     { name: "no voter", now: { durable: { config: { ...config, voters: [b, c] } } }, reason: /no voter/ },
-  ])("refused: $name", async ({ now, reason }) => {
+  ])("is rejected on an ineligible member: $name", async ({ now, reason }) => {
     state = member(now);
     expect(await recovery.handle({ step: "plan" })).toMatchObject({
       status: 409,
@@ -105,7 +104,7 @@ describe("recovery after the loss of the majority", () => {
     });
   });
 
-  test("an ex-primary that is reachable and has not said what it holds comes first", async () => {
+  test("defers to a reachable former primary that has not reported its transactions", async () => {
     state = member({
       durable: { config: { ...config, voters: [...config.voters, "x-3.d", "x-4.e"], k: 2 } },
     });
@@ -113,13 +112,13 @@ describe("recovery after the loss of the majority", () => {
     const x1 = { name: "x-1", memberId: b, clusterId: K };
     statuses["x-1"] = { ...x1, mysqld: "down", waitsForOthers: true };
     expect(await recovery.handle({ step: "plan" })).toEqual({ status: 409, reason });
-    statuses["x-1"] = { ...x1, mysqld: "starting" }; // It may never come to run.
+    statuses["x-1"] = { ...x1, mysqld: "starting" }; // Its mysqld may never finish starting.
     expect((await plan()).mayBeLost).toMatch(/^x-1 may hold more: wait until its mysqld runs\. Commits that/);
     statuses["x-1"] = { ...x1, mysqld: "cloning" };
     expect((await plan()).mayBeLost).toMatch(/^Commits that/);
   });
 
-  test("an ex-primary that waits for the others starts for the plan, unless they answer", async () => {
+  test("starts the mysqld of a waiting former primary, unless a majority is reachable", async () => {
     state = member({ state: { mysqld: "down" }, durable: { tail: true } });
     statuses["x-1"] = { memberId: b, clusterId: K };
     const reason = async (): Promise<unknown> => recovery.handle({ step: "plan" });
@@ -134,7 +133,7 @@ describe("recovery after the loss of the majority", () => {
     expect(posted).toEqual([{ type: "recoveryPlanned" }]);
   });
 
-  test("what has changed since the plan, a stale plan and a wrong token are refused; nothing is done", async () => {
+  test("does nothing if the state has changed, the plan has expired or the token is wrong", async () => {
     const { token } = await plan();
     state = { ...state, received: `${K}:1-8` };
     expect(await execute(token)).toMatchObject({
@@ -156,7 +155,7 @@ describe("recovery after the loss of the majority", () => {
       "acceptDataLoss must be true: the plan says what may be lost; got nothing",
     ],
     ["plan", "the message is not a JSON object"],
-  ])("malformed: %#", async (body, reason) => {
+  ])("rejects a malformed request: %#", async (body, reason) => {
     expect(await recovery.handle(body)).toEqual({ status: 400, reason });
   });
 });

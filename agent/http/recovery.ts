@@ -1,8 +1,8 @@
 /**
- * Recovery after the loss of the majority, by a person, in two steps (protocol.md, Quorum loss). The
- * first says what would be done and what may be lost, and changes nothing. The second makes this member a new
- * cluster of its own; it needs the token of the first, and what the first showed must still be true. Both are
- * recorded on the volume.
+ * Manual recovery from quorum loss, in two steps (protocol.md, Quorum loss). The plan step reports what would
+ * be done and what may be lost, and changes nothing. The execute step turns this member into a new
+ * single-member cluster. It needs the plan's token, and the plan must still be accurate. Both steps are
+ * logged on the volume.
  */
 import { randomBytes, randomUUID, timingSafeEqual } from "node:crypto";
 import { appendFile } from "node:fs/promises";
@@ -20,12 +20,12 @@ import type { Topology } from "../topology/topology";
 
 export interface RecoveryPorts {
   readonly topology: Pick<Topology, "member" | "recovery">;
-  /** The status of a member. @throws when it does not answer. */
+  /** @throws if the member does not respond. */
   readonly ask: (instance: string) => Promise<MemberStatus>;
-  /** The record: a file of JSON lines on the data volume. */
+  /** Path of the audit log, a JSON Lines file on the data volume. */
   readonly file: string;
   readonly log: Log;
-  /** ms since 1970. */
+  /** Returns Unix time in milliseconds. */
   readonly wall: () => number;
 }
 
@@ -38,7 +38,7 @@ export interface Recovery {
   handle(body: unknown): Promise<RecoverPlan | Recovered | RecoveryRefused>;
 }
 
-/** For the topology to take the step. */
+/** How long the topology may take to adopt the new cluster ID. */
 const STEP_LIMIT_MS = 5_000;
 
 export function createRecovery(ports: RecoveryPorts): Recovery {
@@ -90,7 +90,11 @@ class TwoSteps implements Recovery {
     return { clusterId };
   }
 
-  /** What a plan shows, or why there is none. */
+  /**
+   * Returns the contents of a plan, or the reason why recovery is not possible. Released plugins match the
+   * phrases "nothing is lost", "plan again when it runs" and "plan there first", so the messages must keep
+   * them.
+   */
   private async look(): Promise<Omit<RecoverPlan, "token" | "clusterId"> | RecoveryRefused> {
     const { topology } = this.ports;
     const { obstacle, waitsForOthers, isStuck = false } = topology.recovery.remains();
@@ -124,7 +128,10 @@ class TwoSteps implements Recovery {
     return { term: member.epoch, lastTerm, received, reachable, missing, mayBeLost };
   }
 
-  /** Voters that answer as the member they were; a wiped volume is another member. */
+  /**
+   * Returns the voters that respond with the same member ID. An instance with a wiped volume is a different
+   * member.
+   */
   private async askVoters(member: Member): Promise<Map<MemberId, MemberStatus>> {
     const others = (member.configuration?.voters ?? []).filter((id) => id !== member.id);
     const answers = new Map<MemberId, MemberStatus>();
@@ -136,7 +143,7 @@ class TwoSteps implements Recovery {
     return answers;
   }
 
-  /** Kept with the data. If it cannot be written, the recovery continues all the same. */
+  /** Appends to the audit log. A failed write does not stop the recovery. */
   private async record(step: "planned" | "ordered" | "done", plan: RecoverPlan): Promise<void> {
     const { file, log, wall } = this.ports;
     const { clusterId: from, id: by } = this.ports.topology.member();
@@ -152,11 +159,11 @@ class TwoSteps implements Recovery {
 const SHOWN = ["term", "lastTerm", "received", "reachable", "missing"] as const;
 const refused = (reason: string): RecoveryRefused => ({ status: 409, reason });
 
-/** It is about to say what it holds, unless it cannot start. */
+/** True if the member will soon report its GTID set, provided that mysqld starts. */
 const isUnread = ({ received, mysqld }: MemberStatus): boolean =>
   received === undefined && (mysqld === "starting" || mysqld === "rewinding");
 
-/** A reachable member that holds what this one lacks. */
+/** Returns a reachable member that has transactions which this member is missing. */
 function betterOf(received: string, answers: ReadonlyMap<MemberId, MemberStatus>): string | undefined {
   const own = parseGtidSet(received);
   for (const status of answers.values())
