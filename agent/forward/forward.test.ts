@@ -105,7 +105,9 @@ test("briefly holds clients that connect before the new primary is known and wri
     isOpen: () => Promise.resolve(isOpen),
     leadsTo: () => {
       looks += 1;
-      return looks === 1 ? Promise.reject(new Error("the API server is away")) : Promise.resolve(leadsTo);
+      return looks === 1
+        ? Promise.reject(new Error("the API server is unavailable"))
+        : Promise.resolve(leadsTo);
     },
   });
   const early = await reach(port);

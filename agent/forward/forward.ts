@@ -73,7 +73,7 @@ export async function forwardClients(options: ForwardOptions): Promise<number> {
   if (successor !== undefined) {
     log.info(
       { successor, waiting: connections.length },
-      "passes clients on until the nodes' proxies have followed",
+      "forwarding clients to the new primary until kube-proxy has updated its routes",
     );
     await sleep(lateMs);
   }

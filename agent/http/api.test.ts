@@ -29,13 +29,13 @@ describe("switchover request", () => {
   test("returns the ending term and the interrupted work", async () => {
     const { answer, ordered } = await ask([fit, fit], { loses: "a long transaction" });
     expect(answer).toEqual({ accepted: true, term: 7, loses: "a long transaction" });
-    expect(ordered).toEqual([{ to: "x-1", reason: "asked for; lost: a long transaction" }]);
+    expect(ordered).toEqual([{ to: "x-1", reason: "asked for; interrupted: a long transaction" }]);
   });
 
   test.each([
-    { name: "that nobody can take", successors: [{ reason: "x-1 lags" }], reason: "x-1 lags" },
+    { name: "no replica is eligible", successors: [{ reason: "x-1 lags" }], reason: "x-1 lags" },
     {
-      name: "whose successor fails while mysqld is asked",
+      name: "the target fails while mysqld is being checked",
       successors: [fit, { reason: "x-1 is gone" }],
       reason: "x-1 is gone",
     },
@@ -54,18 +54,23 @@ describe("replica probe", () => {
     snapshot?: MysqldSnapshot;
     serves: boolean;
   }[] = [
-    { name: "a replica", member: follower, serves: true },
-    { name: "not one that lags", member: { ...follower, lagMs: 2_000 }, serves: false },
-    { name: "mysqld knows better", member: follower, snapshot: { lagMs: 2_000 }, serves: false },
-    { name: "not one that is offline", member: { ...follower, servesReads: false }, serves: false },
-    { name: "no primary", member: { role: "primary" }, canCommit: true, serves: false },
+    { name: "passes on a replica", member: follower, serves: true },
+    { name: "fails on a lagging replica", member: { ...follower, lagMs: 2_000 }, serves: false },
     {
-      name: "a primary that always does",
+      name: "prefers the lag that mysqld reports",
+      member: follower,
+      snapshot: { lagMs: 2_000 },
+      serves: false,
+    },
+    { name: "fails on an offline replica", member: { ...follower, servesReads: false }, serves: false },
+    { name: "fails on the primary by default", member: { role: "primary" }, canCommit: true, serves: false },
+    {
+      name: "passes on the primary with usePrimary: always",
       member: { role: "primary" },
       ...{ canCommit: true, usePrimary: "always", serves: true },
     },
     {
-      name: "unless its commits no longer count",
+      name: "fails on a primary that cannot commit, even with usePrimary: always",
       member: { role: "primary" },
       ...{ canCommit: false, usePrimary: "always", serves: false },
     },

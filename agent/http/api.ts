@@ -127,7 +127,7 @@ export function agentApi(parts: AgentParts): AgentApi {
       const target = topology.successor(wanted.to); // The state may have changed during the check.
       if ("reason" in target) return { accepted: false, reason: target.reason };
       const { loses } = verdict;
-      const reason = loses === undefined ? wanted.reason : `${wanted.reason}; lost: ${loses}`;
+      const reason = loses === undefined ? wanted.reason : `${wanted.reason}; interrupted: ${loses}`;
       topology.transfer({ to: target.to, reason });
       return { accepted: true, term: topology.member().epoch, loses };
     },

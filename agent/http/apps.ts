@@ -104,7 +104,9 @@ export function secureApp(api: AgentApi, isAgent: IsAgent): Express {
   const app = newApp();
   const agentsOnly = (request: Request, response: Response, next: NextFunction): void => {
     if (isAgent(request)) return next();
-    response.status(403).json({ reason: "the certificate is not one of an agent of this cluster" });
+    response
+      .status(403)
+      .json({ reason: "the client certificate is not an agent certificate of this cluster" });
   };
   app.use((_request, response, next) => {
     const port = api.membersPort();
@@ -157,7 +159,7 @@ export function secureApp(api: AgentApi, isAgent: IsAgent): Express {
   app.put("/v1/agent", express.raw({ limit: BUNDLE_MAX, type: () => true }), async (request, response) => {
     const bundle: unknown = request.body;
     if (!Buffer.isBuffer(bundle) || bundle.length === 0)
-      return void response.status(400).json({ reason: "the body is not a bundle" });
+      return void response.status(400).json({ reason: "the request body must contain an agent bundle" });
     send(response, await api.renew(bundle, request.get("x-sha256") ?? ""));
   });
   app.post("/v1/publish", async (request, response) => {
@@ -222,12 +224,14 @@ type HttpError = Error & { readonly status?: number; readonly type?: string };
 /** Responds to unknown routes and errors with a one-line reason, never with a stack trace. */
 function finish(app: Express): Express {
   app.use((request: Request, response: Response) => {
-    response.status(404).json({ reason: `no ${request.method} ${request.path} here` });
+    // Released plugins recognise an unsupported endpoint by the prefix "no GET".
+    response.status(404).json({ reason: `no ${request.method} ${request.path} endpoint on this agent` });
   });
   app.use((error: HttpError, _request: Request, response: Response, next: NextFunction) => {
     if (response.headersSent) return next(error);
     // The JSON parser's own error would quote the body, which may contain passwords.
-    const reason = error.type === "entity.parse.failed" ? "the request is not JSON" : error.message;
+    const reason =
+      error.type === "entity.parse.failed" ? "the request body is not valid JSON" : error.message;
     response.status(error.status ?? 500).json({ reason });
   });
   return app;

@@ -152,13 +152,13 @@ test("errors and unknown paths return a reason without a stack trace", async () 
   });
   expect(await ask(app, "DELETE", "/v1/status")).toEqual({
     status: 404,
-    body: { reason: "no DELETE /v1/status here" },
+    body: { reason: "no DELETE /v1/status endpoint on this agent" },
   });
 });
 
 test("does not echo an invalid JSON body, which may contain passwords", async () => {
   const answer = await ask(secureApp(api(), everyone), "POST", "/v1/passwords", "hunter2");
-  expect(answer).toEqual({ status: 400, body: { reason: "the request is not JSON" } });
+  expect(answer).toEqual({ status: 400, body: { reason: "the request body is not valid JSON" } });
 });
 
 test("each probe returns 200 or 503 independently", async () => {
@@ -230,7 +230,8 @@ test("generation 1 of a recreated MySQLCluster supersedes every generation of th
   expect(decideIntent(anew, { ...intent, generation: 9 })).toEqual({
     taken: false,
     status: 409,
-    reason: "generation 9 of epoch 1000 is older than generation 1 of epoch 2000, which is held",
+    reason:
+      "the desired state (generation 9 of epoch 1000) is older than the one that the agent has (generation 1 of epoch 2000)",
   });
 });
 
@@ -246,8 +247,8 @@ test("rejects another cluster's intent, names the volume's cluster and still acc
     await store.put(intent);
     const other = { ...intent, epoch: 2_000, clusterId: "ffffffff-9f5e-4d5e-8a53-0c8a3b7d9f10" };
     const reason =
-      `volume belongs to cluster ${intent.clusterId}, not to ${other.clusterId}: ` +
-      "give the MySQLCluster that id (docs/deletion.md), or delete this volume";
+      `the volume belongs to cluster ${intent.clusterId}, not to ${other.clusterId}: ` +
+      "give the MySQLCluster the volume's cluster ID (docs/deletion.md), or delete the volume";
     expect(await store.put(other)).toEqual({ taken: false, status: 409, reason });
     expect([store.current(), store.foreign()]).toEqual([intent, reason]);
     expect((await openIntentStore(directory)).current()).toEqual(intent);

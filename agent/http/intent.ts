@@ -82,7 +82,7 @@ export function decideIntent(held: Intent | undefined, wanted: Intent, nowMs = D
     return {
       taken: false,
       status: 409,
-      reason: `${wordOf(wanted)} is older than ${wordOf(held)}, which is held`,
+      reason: `the desired state (${wordOf(wanted)}) is older than the one that the agent has (${wordOf(held)})`,
     };
   const sameCluster = held?.clusterId === wanted.clusterId;
   const initialised = wanted.initialised || (sameCluster && held.initialised);
@@ -116,8 +116,8 @@ export function otherClusterReason(
   { clusterId, formerClusterIds }: Pick<Intent, "clusterId" | "formerClusterIds">,
 ): string | undefined {
   if (volume === "" || volume === clusterId || formerClusterIds.includes(volume)) return undefined;
-  const remedy = "give the MySQLCluster that id (docs/deletion.md), or delete this volume";
-  return `volume belongs to cluster ${volume}, not to ${clusterId}: ${remedy}`;
+  const remedy = "give the MySQLCluster the volume's cluster ID (docs/deletion.md), or delete the volume";
+  return `the volume belongs to cluster ${volume}, not to ${clusterId}: ${remedy}`;
 }
 
 function isOlder(a: Intent, b: Intent): boolean {

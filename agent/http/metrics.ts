@@ -50,41 +50,51 @@ function addGauges(registry: Registry, source: MetricsSource): void {
       },
     });
   };
-  gauge("term", "Raft term on disk", () => source.status().term);
-  gauge("ready", "1 when the member serves", () => Number(source.status().ready));
-  gauge("primary", "1 while open for writes under the lease", () => Number(source.canCommit()));
-  gauge("mysqld_up", "1 when mysqld runs", () => Number(source.status().mysqld === "running"));
-  gauge("diverged", "1 when the member holds transactions no leader has", () =>
-    Number(source.status().errant !== ""),
+  gauge("term", "Raft term that the member has stored on disk", () => source.status().term);
+  gauge("ready", "1 if the member is ready to serve clients", () => Number(source.status().ready));
+  gauge("primary", "1 if the member is a writable primary with a valid lease", () =>
+    Number(source.canCommit()),
   );
-  gauge("replication_lag_seconds", "Delay of the applier", () => seconds(source.status().lagMs));
-  gauge("commits_waiting", "Commits that wait for an acknowledgement", () => source.waiting());
-  gauge("lossy", "1 on a primary whose commits wait for no replica", () =>
+  gauge("mysqld_up", "1 if mysqld is running", () => Number(source.status().mysqld === "running"));
+  gauge("diverged", "1 if the member has errant transactions", () => Number(source.status().errant !== ""));
+  gauge("replication_lag_seconds", "Replication lag of the member, in seconds", () =>
+    seconds(source.status().lagMs),
+  );
+  gauge("commits_waiting", "Number of commits waiting for a replica's acknowledgement", () =>
+    source.waiting(),
+  );
+  gauge("lossy", "1 if the primary commits without waiting for a replica", () =>
     source.status().role === "primary" ? Number(source.status().lossy === true) : undefined,
   );
-  gauge("writers", "On the primary: members that take writes", () =>
+  gauge("writers", "Number of members that accept writes, as reported by the primary", () =>
     source.canCommit() ? (source.status().group?.writers.length ?? 1) : undefined,
   );
   gauge(
     "commits_certifying",
-    "Commits that wait to be certified by a group",
+    "Number of commits waiting for Group Replication certification",
     () => source.status().group?.certifying,
   );
   addSite(gauge, source);
-  gauge("connections_used_up", "1 when clients are refused for want of connections", () =>
+  gauge("connections_used_up", "1 if clients are rejected because max_connections has been reached", () =>
     Number(source.status().crowd !== undefined),
   );
-  gauge("voters_alive", "Voters the leader hears from", () => source.status().quorum?.alive);
-  gauge("voters", "Voters of the configuration", () => source.status().quorum?.voters);
-  gauge("voters_needed", "Voters without which nobody can write", () => source.status().quorum?.needed);
-  gauge("last_outage_seconds", "From the last answer to the former leader until open", () =>
-    seconds(source.history().outageMs),
+  gauge("voters_alive", "Number of voters that the primary can reach", () => source.status().quorum?.alive);
+  gauge("voters", "Number of voters in the cluster", () => source.status().quorum?.voters);
+  gauge("voters_needed", "Number of voters required to accept writes", () => source.status().quorum?.needed);
+  gauge(
+    "last_outage_seconds",
+    "Time from the last contact with the old primary until this member accepted writes",
+    () => seconds(source.history().outageMs),
   );
-  gauge("agent_resident_memory_bytes", "Memory of the agent", () => source.status().rssBytes?.agent);
-  gauge("volume_free_bytes", "Free bytes of the data volume", () => source.status().disk?.freeBytes);
+  gauge(
+    "agent_resident_memory_bytes",
+    "Resident memory of the agent process",
+    () => source.status().rssBytes?.agent,
+  );
+  gauge("volume_free_bytes", "Free space on the data volume", () => source.status().disk?.freeBytes);
   gauge("volume_size_bytes", "Size of the data volume's file system", () => source.status().disk?.totalBytes);
   // mysqld_exporter cannot parse MySQL's expiry date if it falls on the first nine days of a month.
-  gauge("certificate_expiration_timestamp_seconds", "Unix time at which mysqld's certificate ends", () =>
+  gauge("certificate_expiration_timestamp_seconds", "Unix time at which mysqld's certificate expires", () =>
     seconds(source.certificateEndsAt?.()),
   );
   addCounters(registry, source);
@@ -105,13 +115,15 @@ function addSite(
     const { site } = source.status();
     return site?.phase === "follows" || site?.phase === "returns" ? site : undefined;
   };
-  gauge("site_stalled", "1 while it should follow the other site, and cannot", () =>
+  gauge("site_stalled", "1 if replication from the source cluster or external server has stalled", () =>
     Number(following()?.problem !== undefined),
   );
-  gauge("site_lag_seconds", "How far it is behind the other site", () => seconds(following()?.lagMs));
+  gauge("site_lag_seconds", "Replication lag behind the source cluster or external server", () =>
+    seconds(following()?.lagMs),
+  );
   gauge(
     "site_backlog",
-    "Transactions of the other site that have come, and wait",
+    "Number of transactions received from the source but not yet applied",
     () => following()?.backlog,
   );
 }
@@ -132,13 +144,17 @@ function addWaits(registry: Registry, source: MetricsSource): void {
   };
   counter(
     "acknowledgement_waits",
-    "Groups of commits that have waited for an acknowledgement",
+    "Number of commit groups that have waited for a replica's acknowledgement",
     () => source.waits?.()?.count,
   );
-  counter("acknowledgement_wait_seconds", "Time that they have waited", () => source.waits?.()?.seconds);
+  counter(
+    "acknowledgement_wait_seconds",
+    "Total time that commit groups have waited for acknowledgements",
+    () => source.waits?.()?.seconds,
+  );
   counter(
     "conflicts",
-    "Commits that a group refused for another one's sake",
+    "Number of transactions rolled back because of Group Replication certification conflicts",
     () => source.status().group?.conflicts,
   );
 }
@@ -148,7 +164,7 @@ function addCounters(registry: Registry, source: MetricsSource): void {
   let seen = { electionsStarted: 0, electionsWon: 0 };
   new Counter({
     name: "porpoise_elections_total",
-    help: "Elections this member stood in, by result",
+    help: "Number of elections in which this member was a candidate, by result",
     labelNames: ["result"],
     registers: [registry],
     collect() {
@@ -168,7 +184,7 @@ function addOutages(registry: Registry, source: MetricsSource): void {
   let counted = 0;
   new Counter({
     name: "porpoise_outage_seconds_total",
-    help: "Time without a primary before this member became it",
+    help: "Total time that the cluster had no primary before this member was promoted",
     registers: [registry],
     collect() {
       const { electionsWon, outageMs } = source.history();
@@ -183,7 +199,7 @@ function addOutages(registry: Registry, source: MetricsSource): void {
 function addRole(registry: Registry, source: MetricsSource): void {
   new Gauge({
     name: "porpoise_role",
-    help: "1 for the role the member has",
+    help: "1 for the member's current role, 0 for the other roles",
     labelNames: ["role"],
     registers: [registry],
     collect() {
@@ -216,7 +232,7 @@ function countTraffic(registry: Registry): Traffic {
   });
   const verbs = new Histogram({
     name: "porpoise_verb_seconds",
-    help: "How long verbs on mysqld took",
+    help: "Duration of the agent's actions on mysqld, by action and result",
     labelNames: ["verb", "result"],
     buckets: [0.005, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 60],
     registers: [registry],

@@ -11,12 +11,12 @@ test("accepts passwords keyed by their hashes", () => {
 });
 
 test.each([
-  ["nothing", undefined, 400],
+  ["no body", undefined, 400],
   ["no passwords", { clusterId: "c1" }, 400],
-  ["one without a hash", { clusterId: "c1", passwords: { secret: "secret" } }, 400],
-  ["one that is no text", { clusterId: "c1", passwords: { [HASH]: ["secret"] } }, 400],
-  ["nobody's", { passwords: { [HASH]: "secret" } }, 400],
-  ["another cluster's", { ...told, clusterId: "c2" }, 409],
+  ["a key that is not a hash", { clusterId: "c1", passwords: { secret: "secret" } }, 400],
+  ["a password that is not a string", { clusterId: "c1", passwords: { [HASH]: ["secret"] } }, 400],
+  ["no cluster ID", { passwords: { [HASH]: "secret" } }, 400],
+  ["another cluster's ID", { ...told, clusterId: "c2" }, 409],
 ])("rejects a password request with %s without echoing it", (_, body, status) => {
   const answer = messageOfCluster(TOLD_PASSWORDS, body, "c1");
   expect(answer).toMatchObject({ status });

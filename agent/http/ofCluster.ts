@@ -17,5 +17,8 @@ export function messageOfCluster<Schema extends typeof TOLD_PASSWORDS | typeof W
   const message = messageIn(schema, body);
   if (typeof message === "string") return { status: 400, reason: message };
   if (message.clusterId === clusterId) return message;
-  return { status: 409, reason: `this is for cluster ${message.clusterId}, which is not this member's` };
+  return {
+    status: 409,
+    reason: `the request is for cluster ${message.clusterId}, but this member does not belong to that cluster`,
+  };
 }

@@ -60,7 +60,7 @@ describe("recovery from quorum loss", () => {
     const planned = await plan();
     expect(planned).toMatchObject({ term: 7, lastTerm: 7, received: `${K}:1-7`, reachable: [a] });
     expect(planned).toMatchObject({ missing: [b, c] });
-    expect(planned.mayBeLost).toMatch(/only x-1, x-2 hold/);
+    expect(planned.mayBeLost).toMatch(/exist only on x-1, x-2,/);
     expect(posted).toEqual([]);
     expect(await execute(planned.token)).toEqual({ clusterId: planned.clusterId });
     expect(posted).toEqual([{ type: "recover", clusterId: planned.clusterId }]);
@@ -73,7 +73,7 @@ describe("recovery from quorum loss", () => {
     statuses["x-1"] = { memberId: b, clusterId: K, received: "" };
     expect(await recovery.handle({ step: "plan" })).toMatchObject({
       status: 409,
-      reason: expect.stringMatching(/^a majority answers \(x-0, x-1\)/),
+      reason: expect.stringMatching(/^a majority of voters is reachable \(x-0, x-1\)/),
     });
     statuses["x-1"] = { memberId: "x-1.new", received: "" };
     expect(await plan()).toMatchObject({ missing: [b, c] });
@@ -86,7 +86,7 @@ describe("recovery from quorum loss", () => {
     statuses["x-1"] = { name: "x-1", memberId: b, clusterId: K, received: `${K}:1-8` };
     expect(await recovery.handle({ step: "plan" })).toMatchObject({
       status: 409,
-      reason: "x-1 holds transactions that x-0 lacks: recover there",
+      reason: "x-1 has transactions that x-0 is missing: recover from x-1 instead",
     });
   });
 
@@ -108,12 +108,15 @@ describe("recovery from quorum loss", () => {
     state = member({
       durable: { config: { ...config, voters: [...config.voters, "x-3.d", "x-4.e"], k: 2 } },
     });
-    const reason = "x-1 may hold more and does not say so while its mysqld is down: plan there first";
+    const reason =
+      "x-1 may have more transactions but cannot report them while its mysqld is down: request a recovery plan there first";
     const x1 = { name: "x-1", memberId: b, clusterId: K };
     statuses["x-1"] = { ...x1, mysqld: "down", waitsForOthers: true };
     expect(await recovery.handle({ step: "plan" })).toEqual({ status: 409, reason });
     statuses["x-1"] = { ...x1, mysqld: "starting" }; // Its mysqld may never finish starting.
-    expect((await plan()).mayBeLost).toMatch(/^x-1 may hold more: wait until its mysqld runs\. Commits that/);
+    expect((await plan()).mayBeLost).toMatch(
+      /^x-1 may have more transactions: wait until mysqld is running there\. Commits that/,
+    );
     statuses["x-1"] = { ...x1, mysqld: "cloning" };
     expect((await plan()).mayBeLost).toMatch(/^Commits that/);
   });
@@ -122,13 +125,15 @@ describe("recovery from quorum loss", () => {
     state = member({ state: { mysqld: "down" }, durable: { tail: true } });
     statuses["x-1"] = { memberId: b, clusterId: K };
     const reason = async (): Promise<unknown> => recovery.handle({ step: "plan" });
-    expect(await reason()).toMatchObject({ reason: expect.stringMatching(/^a majority answers/) });
+    expect(await reason()).toMatchObject({
+      reason: expect.stringMatching(/^a majority of voters is reachable/),
+    });
     expect(posted).toEqual([]);
     statuses = {};
     expect(await reason()).toEqual({
       status: 409,
       reason:
-        "mysqld of x-0 does not run (down): it waited for the others, and starts now; plan again when it runs",
+        "mysqld of x-0 does not run (down): it was waiting for the other members and is now starting; request the recovery plan again when it runs",
     });
     expect(posted).toEqual([{ type: "recoveryPlanned" }]);
   });

@@ -68,14 +68,16 @@ class TwoSteps implements Recovery {
   private async execute(token: string): Promise<Recovered | RecoveryRefused> {
     const { planned } = this;
     if (planned === undefined || !sameText(planned.plan.token, token))
-      return refused("no plan of this agent has that token: plan again");
+      return refused("the token does not match this agent's recovery plan: request a new plan");
     if (this.ports.wall() - planned.at > RECOVER_PLAN_MS)
-      return refused("the plan is too old: plan again, and read what it says");
+      return refused("the recovery plan is too old: request a new plan and review it");
     const now = await this.look();
     if ("reason" in now) return now;
     const changed = SHOWN.filter((key) => JSON.stringify(now[key]) !== JSON.stringify(planned.plan[key]));
     if (changed.length > 0)
-      return refused(`what the plan showed has changed (${changed.join(", ")}): plan again`);
+      return refused(
+        `the state in the recovery plan has changed (${changed.join(", ")}): request a new plan`,
+      );
     this.planned = undefined;
     const { clusterId } = planned.plan;
     await this.record("ordered", planned.plan);
@@ -83,7 +85,10 @@ class TwoSteps implements Recovery {
     const until = performance.now() + STEP_LIMIT_MS;
     while (this.ports.topology.member().clusterId !== clusterId) {
       if (performance.now() > until)
-        return { status: 503, reason: "the agent did not take the step; its log says why" };
+        return {
+          status: 503,
+          reason: "the agent did not complete the recovery in time: see its log for the cause",
+        };
       await sleep(10);
     }
     await this.record("done", planned.plan);
@@ -106,24 +111,30 @@ class TwoSteps implements Recovery {
     const missing = voters.filter((id) => !reachable.includes(id));
     if (reachable.length >= electionQuorum(voters.length) && !(isStuck && missing.length > 0))
       return refused(
-        `a majority answers (${reachable.map(instanceOfMember).join(", ")}): the cluster elects by itself, nothing need be lost`,
+        `a majority of voters is reachable (${reachable.map(instanceOfMember).join(", ")}), so no recovery is needed: the cluster elects a primary automatically and nothing is lost`,
       );
     if (obstacle !== undefined) {
       topology.recovery.begin();
-      return refused(`${obstacle}: it waited for the others, and starts now; plan again when it runs`);
+      return refused(
+        `${obstacle}: it was waiting for the other members and is now starting; request the recovery plan again when it runs`,
+      );
     }
     const silent = [...answers.values()].find(({ waitsForOthers }) => waitsForOthers);
     if (silent !== undefined)
       return refused(
-        `${silent.name} may hold more and does not say so while its mysqld is down: plan there first`,
+        `${silent.name} may have more transactions but cannot report them while its mysqld is down: request a recovery plan there first`,
       );
     const { lastEpoch: lastTerm, received, receivedEpoch } = topology.recovery.remains();
     const better = betterOf(received, answers);
     if (better !== undefined)
-      return refused(`${better} holds transactions that ${instanceOfMember(member.id)} lacks: recover there`);
+      return refused(
+        `${better} has transactions that ${instanceOfMember(member.id)} is missing: recover from ${better} instead`,
+      );
     const unread = [...answers.values()].filter(isUnread).map(({ name }) => name);
     const warning =
-      unread.length === 0 ? "" : `${unread.join(", ")} may hold more: wait until its mysqld runs. `;
+      unread.length === 0
+        ? ""
+        : `${unread.join(", ")} may have more transactions: wait until mysqld is running there. `;
     const mayBeLost = warning + lossOf(member, receivedEpoch, missing);
     return { term: member.epoch, lastTerm, received, reachable, missing, mayBeLost };
   }
@@ -149,9 +160,9 @@ class TwoSteps implements Recovery {
     const { clusterId: from, id: by } = this.ports.topology.member();
     const at = new Date(wall()).toISOString();
     const entry = { at, step, by, from, ...plan, token: undefined };
-    log.warn(entry, `recovery from the loss of the majority: ${step}`);
+    log.warn(entry, `recovery from quorum loss: ${step}`);
     await appendFile(file, `${JSON.stringify(entry)}\n`, { mode: 0o600 }).catch((error: unknown) =>
-      log.error({ error: errorText(error) }, "the recovery was not recorded on the volume"),
+      log.error({ error: errorText(error) }, "failed to write the recovery log to the volume"),
     );
   }
 }
@@ -177,11 +188,11 @@ function lossOf({ id, configuration }: Member, receivedEpoch: Epoch, missing: re
   const who = missing.map(instanceOfMember).join(", ");
   const acknowledged =
     k >= missing.length
-      ? "acknowledged ones are held here unless this member was not among those that acknowledged them"
-      : "acknowledged ones among them";
+      ? "including acknowledged commits if this member was not among those that acknowledged them"
+      : "including acknowledged commits";
   return (
-    `Commits that only ${who} hold: ${acknowledged}. ${instanceOfMember(id)} received up to term ` +
-    `${receivedEpoch} and cannot know what came after; the others' data is discarded when they come back.`
+    `Commits that exist only on ${who}, ${acknowledged}. ${instanceOfMember(id)} received transactions up to term ` +
+    `${receivedEpoch} and cannot know about later ones. The other members' data is discarded when they return.`
   );
 }
 
