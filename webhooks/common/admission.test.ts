@@ -1,9 +1,8 @@
-/** What is the same for every kind about a cluster. */
+/** Tests the behaviour shared by all kinds that refer to a cluster. */
 import { describe, expect, test } from "vitest";
 import { ADMISSIONS } from "../index";
 import { deaf, platformCluster, said, sample, shopCluster, world } from "./sample";
 
-/** The least of each kind that is complete. */
 const LEAST = [
   { kind: "MySQLUser", spec: { cluster: "shop" } },
   { kind: "MySQLDatabase", spec: { cluster: "shop" } },
@@ -16,7 +15,6 @@ const main = { backup: { stores: [{ name: "main" }] } };
 const nightly = sample({ kind: "MySQLBackup", metadata: { name: "nightly" }, spec: { cluster: "shop" } });
 const whole = world(shopCluster(main), nightly);
 
-/** Without the plan of a kind that has one. */
 const told = async (...args: Parameters<typeof said>): Promise<string[]> =>
   (await said(...args)).filter((line) => !line.startsWith("plan: "));
 
@@ -25,11 +23,11 @@ describe.each(LEAST)("$kind", ({ kind, spec }) => {
   const next = sample({ kind, spec });
   const elsewhere = sample({ kind, spec: { ...spec, clusterNamespace: "platform" } });
 
-  test("a good one is told nothing", async () => {
+  test("accepts a valid resource without advice", async () => {
     expect(await told(admission, next, { reader: whole })).toEqual([]);
   });
 
-  test("spec.clusterNamespace: platform/shop does not admit retail. Add it to its allowedNamespaces.", async () => {
+  test("rejects a resource from a namespace that the cluster does not allow", async () => {
     const text =
       "spec.clusterNamespace: platform/shop does not admit retail. Add it to its allowedNamespaces.";
     const answer = (...admitted: string[]) =>
@@ -40,7 +38,7 @@ describe.each(LEAST)("$kind", ({ kind, spec }) => {
     expect(await answer("*")).not.toContain(text);
   });
 
-  test("advice: cluster shop does not exist; this waits for it.", async () => {
+  test("warns if the cluster does not exist", async () => {
     expect(await told(admission, next, { reader: world(nightly) })).toEqual([
       "advice: cluster shop does not exist; this waits for it.",
     ]);
@@ -49,12 +47,12 @@ describe.each(LEAST)("$kind", ({ kind, spec }) => {
     ]);
   });
 
-  test("a fact that cannot be read never refuses, and advises nothing", async () => {
+  test("neither rejects nor warns if the cluster cannot be read", async () => {
     expect(await told(admission, next, { reader: deaf })).toEqual([]);
     expect(await told(admission, elsewhere, { reader: deaf })).toEqual([]);
   });
 
-  test("an update that leaves the spec alone, and what is being deleted, pass", async () => {
+  test("accepts metadata-only updates and updates during deletion", async () => {
     const labelled = sample({ kind, spec: { ...spec }, metadata: { labels: { team: "shop" } } });
     expect(await admission.review(labelled, next, world())).toEqual([]);
     const leaving = sample({

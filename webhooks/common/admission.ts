@@ -1,4 +1,4 @@
-/** What is the same in the admission of every kind: when rules are asked, and what a new object is given. */
+/** Admission logic that all kinds share: when the rules run, and which metadata a new object gets. */
 import { ANNOTATION, FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { ApiObject, ClusterRef } from "../../api/kinds/object";
 import type { Problem } from "../../api/kinds/problem";
@@ -6,45 +6,45 @@ import { sortedJson } from "../../api/kinds/sortedJson";
 import { adviseManagers } from "./managers";
 import type { Reader, UserInfo } from "./reader";
 
-/** A request as the rules see it. `previous` is absent at creation and in the controller's re-check. */
+/** The input of a rule. `previous` is absent on creation and when the controller revalidates an object. */
 export interface Change<T, F> {
   readonly next: T;
   readonly previous?: T;
   readonly facts: F;
 }
 
-/** Pure. */
+/** Rules are pure functions. */
 export type Rule<T, F> = (change: Change<T, F>) => readonly Problem[];
 
-/** A kind's admission, as index.ts binds it. */
+/** The admission handlers of one kind. */
 export interface Admission {
-  /** Whether an update is given defaults too: what only admission may write is kept as it was. */
+  /** Whether updates are mutated too, to preserve metadata that only admission may write. */
   readonly guardsMetadata: boolean;
-  /** What admission writes into the object's metadata. */
+  /** Returns the metadata that admission writes into the object. */
   readonly defaults: (object: ApiObject<string, ClusterRef>, request: RequestInfo) => MetadataDefaults;
-  /** The annotations to store, for a kind where they depend on the author's rights. */
+  /** Returns the annotations to store, for a kind where they depend on the author's permissions. */
   readonly annotate?: (
     next: ApiObject,
     previous: ApiObject | undefined,
     user: UserInfo,
     reader: Reader,
   ) => Promise<Record<string, string>>;
-  /** Everything about a creation or an update. */
+  /** Returns the errors, advice and plan for a creation or an update. */
   readonly review: (
     next: ApiObject,
     previous: ApiObject | undefined,
     reader: Reader,
-    /** Nothing is written: somebody wants to know what would be. */
+    /** The request is a server-side dry run. */
     isDryRun?: boolean,
   ) => Promise<readonly Problem[]>;
-  /** Everything about a deletion. */
+  /** Returns the errors, advice and plan for a deletion. */
   readonly reviewDeletion: (object: ApiObject, reader: Reader) => Promise<readonly Problem[]>;
 }
 
 export interface RequestInfo {
-  /** Who asks, as the API server knows him. */
+  /** The user name that the API server authenticated. */
   readonly user: string;
-  /** The object before; absent at creation. */
+  /** The stored object. Absent on creation. */
   readonly previous?: ApiObject;
 }
 
@@ -54,20 +54,19 @@ export interface MetadataDefaults {
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-/** What a kind about a cluster says of itself. */
+/** Defines admission for a kind that refers to a cluster. */
 export interface KindRules<T extends ApiObject<string, ClusterRef>, F> {
-  /** Whether something outside Kubernetes is to be tidied up when an object goes. */
+  /** Whether deleting an object requires cleanup outside Kubernetes. */
   readonly hasFinalizer: boolean;
-  /** An act says who asked for it. */
+  /** Whether the kind is a one-off action, which records the user who requested it. */
   readonly isAct: boolean;
-  /** In the order in which a user reads them. */
+  /** The rules, in the order in which their messages are shown. */
   readonly rules: readonly Rule<T, F>[];
   readonly readFacts: (change: { readonly next: T; readonly previous?: T }, reader: Reader) => Promise<F>;
-  /** Default: nothing to say. */
+  /** Reviews a deletion. By default, a deletion produces no messages. */
   readonly deletion?: (object: T, reader: Reader) => Promise<readonly Problem[]>;
 }
 
-/** The admission of a kind about a cluster. */
 export function admissionOf<T extends ApiObject<string, ClusterRef>, F>(kind: KindRules<T, F>): Admission {
   return {
     guardsMetadata: kind.isAct,
@@ -83,15 +82,15 @@ export function admissionOf<T extends ApiObject<string, ClusterRef>, F>(kind: Ki
 }
 
 /**
- * What is being deleted, and an edit that leaves the spec alone (a label, the finalizer), is never refused: a
- * rule that came later must not lock an object that exists.
+ * An object that is being deleted is never rejected, and neither is an edit that leaves the spec unchanged (a
+ * label or the finalizer). Otherwise a rule from a later release could lock an existing object.
  */
 export function isJudged(next: ApiObject, previous: ApiObject | undefined): boolean {
   if (next.metadata.deletionTimestamp !== undefined) return false;
   return previous === undefined || sortedJson(previous.spec) !== sortedJson(next.spec);
 }
 
-/** Finalizer, label of the cluster and, on acts, who asked; nobody but admission writes the last. */
+/** Adds the finalizer, the cluster label and, for one-off actions, the requester, which users cannot set. */
 function metadataDefaults(
   { metadata, spec }: ApiObject<string, ClusterRef>,
   { user, previous }: RequestInfo,

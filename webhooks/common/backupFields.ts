@@ -1,15 +1,15 @@
-/** What is the same in a MySQLBackup and in a schedule's template: where copies are made. */
+/** Checks the scratch volume of a MySQLBackup or of a schedule's template. */
 import { advise, type Problem } from "../../api/kinds/problem";
 import { scratchClass, type StorageClass } from "../../api/plan/scratchClass";
 import { readCluster, type AboutCluster, type ClusterFacts, type ClusterView } from "./cluster";
 import type { Fact, Reader } from "./reader";
 
 export interface BackupFacts extends ClusterFacts {
-  /** A StorageClass by which a disk with all the data stays of each backup. */
+  /** The scratch StorageClass, if it would leave a disk with all the data behind after each backup. */
   readonly retains?: string;
 }
 
-/** The cluster of a backup or a schedule, and what becomes of its copies' disks. */
+/** Reads the cluster of a backup or schedule, and the reclaim policy of its scratch volumes. */
 export async function readBackupFacts(
   { next }: { readonly next: AboutCluster },
   reader: Reader,
@@ -18,7 +18,7 @@ export async function readBackupFacts(
   return { cluster, ...(await readScratchFacts(cluster, reader)) };
 }
 
-/** As the controller chooses the class (jobs/scratch.ts). */
+/** Selects the class in the same way as the controller (jobs/scratch.ts). */
 async function readScratchFacts(
   cluster: Fact<ClusterView>,
   reader: Reader,

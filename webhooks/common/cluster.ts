@@ -1,7 +1,4 @@
-/**
- * What every kind asks of the cluster it is about: whether it exists, and whether it admits the object's
- * namespace.
- */
+/** Checks that the cluster an object refers to exists and allows the object's namespace. */
 import { ALL } from "../../api/kinds/access";
 import { admits, admittedBy, notAdmitted } from "../../api/kinds/allowedNamespaces";
 import { clusterNamespaceOf, type ApiObject, type ClusterRef } from "../../api/kinds/object";
@@ -9,7 +6,7 @@ import { advise, type Path, type Problem } from "../../api/kinds/problem";
 import type { Change, KindRules } from "./admission";
 import type { Fact, ReadableKind, Reader } from "./reader";
 
-/** What the rules read of a MySQLCluster. */
+/** The fields of a MySQLCluster that the rules read. */
 export interface ClusterView {
   readonly metadata: { readonly name: string; readonly namespace: string };
   readonly spec?: {
@@ -40,12 +37,11 @@ export interface ClusterFacts {
 
 export type AboutCluster = ApiObject<string, ClusterRef>;
 
-/** The cluster the object is about. */
 export async function readCluster(object: AboutCluster, reader: Reader): Promise<Fact<ClusterView>> {
   return reader.get<ClusterView>("MySQLCluster", clusterNamespaceOf(object), object.spec.cluster);
 }
 
-/** "shop" for a cluster of the same namespace, else "platform/shop". */
+/** Returns "shop" for a cluster in the same namespace, and "platform/shop" otherwise. */
 export function clusterName(object: AboutCluster): string {
   const namespace = clusterNamespaceOf(object);
   const { cluster } = object.spec;
@@ -53,8 +49,8 @@ export function clusterName(object: AboutCluster): string {
 }
 
 /**
- * Another namespace's cluster must admit the object's. One that is not there, or not known, refuses nothing
- * yet.
+ * A cluster in another namespace must allow the object's namespace. A missing or unreadable cluster rejects
+ * nothing yet.
  */
 export function validateAdmitted<T extends AboutCluster>({
   next,
@@ -64,8 +60,8 @@ export function validateAdmitted<T extends AboutCluster>({
 }
 
 /**
- * The kind, with one answer for objects of a namespace that the cluster does not admit: that it does not.
- * Nothing more is read for them, and no other rule tells what there is.
+ * Wraps a definition so that an object from a disallowed namespace gets only the access error. Nothing else
+ * is read and no other rule runs, so the response reveals nothing about the cluster.
  */
 export function admittedOnly<T extends AboutCluster, F extends ClusterFacts>(
   kind: KindRules<T, F>,
@@ -88,19 +84,18 @@ export function admittedOnly<T extends AboutCluster, F extends ClusterFacts>(
   };
 }
 
-/** Objects may come in any order: what is not there is waited for, but a name may be wrong. */
+/** Objects may be created in any order, so a missing cluster is not an error, but its name may be a typo. */
 export function adviseCluster<T extends AboutCluster>({ next, facts }: Change<T, ClusterFacts>): Problem[] {
   return facts.cluster === null ? [waitsFor(["spec", "cluster"], `cluster ${clusterName(next)}`)] : [];
 }
 
-/** Advice about something that is named but not there. */
 export function waitsFor(path: Path, what: string): Problem {
   return advise(path, `${what} does not exist; this waits for it.`);
 }
 
 /**
- * A store of the cluster's spec.backup.stores that is named but not there; without a name, that there is
- * none.
+ * Warns if the named store is not in the cluster's spec.backup.stores or, without a name, if the list is
+ * empty.
  */
 export function adviseStore(
   object: AboutCluster,
@@ -121,7 +116,7 @@ export interface Siblings<T> {
   readonly isComplete: boolean;
 }
 
-/** Objects of the object's kind about the same cluster, the object itself not among them. */
+/** Lists the other objects of the same kind that refer to the same cluster. */
 export async function readSiblings<T extends AboutCluster>(
   object: T,
   cluster: Fact<ClusterView>,
@@ -135,7 +130,7 @@ export async function readSiblings<T extends AboutCluster>(
   return { found: others, isComplete: isComplete && Boolean(cluster) };
 }
 
-/** Objects of a kind about a cluster: those of its own namespace and of these, which may be all ("*"). */
+/** Lists the objects that refer to a cluster, in its own namespace and in `namespaces` ("*" for all). */
 export async function readAbout<T extends AboutCluster>(
   kind: ReadableKind,
   cluster: ObjectName,

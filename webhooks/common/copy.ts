@@ -1,4 +1,4 @@
-/** How much data members take that are made from the others' data, and about how long. Pure. */
+/** Estimates the size and duration of cloning data to members. */
 import { cloneMibPerS, type CloneDonor } from "../../api/mysql/clone";
 import type { MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
 import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
@@ -6,26 +6,26 @@ import { formatQuantity, parseQuantity } from "../../api/kinds/quantity";
 const MIB = 1024 ** 2;
 
 export interface CopyInput {
-  /** How many members with data are made. */
+  /** Number of members that clone the data. */
   readonly copies: number;
-  /** Of a volume: a quantity. */
+  /** The volume size, as a Kubernetes quantity. */
   readonly size: number | string;
   readonly status?: MySQLClusterStatus;
-  /** Whose data is cloned: a replica's while one serves. */
+  /** The clone donor, which is a replica if one is ready. */
   readonly donor: CloneDonor;
-  /** `spec.config`: it may set another speed. */
+  /** `spec.config`, which may set a different bandwidth limit. */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
 }
 
 /**
- * "up to 6Gi each, about 2 min each at 64 MiB/s"; undefined when there is none, or the primary's data is not
- * known.
+ * Returns text such as "up to 6Gi each, about 2 min each at 64 MiB/s", or undefined if nothing is cloned or
+ * the primary's disk usage is unknown.
  */
 export function copyText({ copies, size, status, donor, config }: CopyInput): string | undefined {
   const disk = status?.members?.find(({ name }) => name === status.primary)?.disk;
   if (copies === 0 || disk?.free === undefined || disk.total === undefined) return undefined;
   const used = parseQuantity(disk.total) - parseQuantity(disk.free);
-  // A local volume reports the whole file system it lies on.
+  // A local volume reports the usage of the whole underlying file system.
   const bytes = Math.max(MIB, Math.min(used, parseQuantity(size)));
   const each = copies === 1 ? "" : " each";
   const speed = cloneMibPerS(donor, config);

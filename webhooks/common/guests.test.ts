@@ -1,4 +1,4 @@
-/** What objects of other namespaces may do in a cluster that admits them, and what strangers are told. */
+/** Tests what objects from allowed and disallowed namespaces may request. */
 import { describe, expect, test } from "vitest";
 import type { ApiObject } from "../../api/kinds/object";
 import type { Admission } from "./admission";
@@ -40,14 +40,14 @@ describe.each(TOO_MUCH)("$says", ({ kind = "MySQLUser", spec, says }) => {
   const ask = (reader = admitted, object = next, previous?: ApiObject) =>
     said(admissionOf(kind), object, { reader, ...(previous && { previous }) });
 
-  test("is refused, but not where the cluster trusts the namespace, nor in its own", async () => {
+  test("is rejected except in a trusted namespace or the cluster's own", async () => {
     expect(await ask()).toEqual([says]);
     expect(await ask(trusted)).toEqual([]);
     const home = sample({ kind, spec: { cluster: "shop", ...spec }, metadata: { namespace: "platform" } });
     expect(await ask(admitted, home)).toEqual([]);
   });
 
-  test("what had it keeps it, also when something else is changed", async () => {
+  test("is kept by an object that already has it, even when other fields change", async () => {
     expect(await ask(admitted, guest(kind, { ...spec, deletionPolicy: "retain" }), next)).toEqual([]);
     const status = { phase: "Ready", hosts: ["%"] };
     const stored = guest(kind, spec, { metadata: { ...next.metadata, resourceVersion: "7" }, status });
@@ -55,7 +55,7 @@ describe.each(TOO_MUCH)("$says", ({ kind = "MySQLUser", spec, says }) => {
     expect(await ask(admitted, { ...stored, status: { phase: "Pending" } })).toEqual([says]);
   });
 
-  test("before the cluster is there only a new one may ask for it: the controller decides", async () => {
+  test("is accepted only on creation while the cluster is unknown, leaving the decision to the controller", async () => {
     for (const reader of [deaf, world()]) {
       const problems = await said(admissionOf(kind), next, { reader });
       expect(problems.filter((line) => !line.startsWith("advice: "))).toEqual([]);
@@ -64,12 +64,12 @@ describe.each(TOO_MUCH)("$says", ({ kind = "MySQLUser", spec, says }) => {
   });
 });
 
-test("who has little cannot make it more, nor who has much", async () => {
+test("rejects widening an existing global grant from another namespace", async () => {
   const ask = (next: object, before: object) =>
     said(user, guest("MySQLUser", next), { previous: guest("MySQLUser", before), reader: admitted });
   expect(await ask(preset("*.*", "admin"), preset("*.*", "monitor"))).toEqual([scope("*.*")]);
   expect(await ask(preset("*.*", "admin"), preset("*.*", "readOnly"))).toEqual([scope("*.*")]);
-  // A default that one of them has written out is no change.
+  // Writing out a default is not a change.
   const written = { grants: [{ scope: "*.*", preset: "cdc", grantOption: false }], locked: true };
   expect(await ask(preset("*.*", "cdc"), written)).toEqual([]);
 });
@@ -83,12 +83,12 @@ test.each<{ kind?: string; spec: object }>([
   { spec: preset("sys.*", "readOnly") },
   { spec: { ensure: "absent" } },
   { kind: "MySQLDatabase", spec: { deletionPolicy: "delete", readOnly: true } },
-])("an application elsewhere may have $spec", async ({ kind = "MySQLUser", spec }) => {
+])("accepts $spec from an allowed namespace", async ({ kind = "MySQLUser", spec }) => {
   expect(await said(admissionOf(kind), guest(kind, spec), { reader: admitted })).toEqual([]);
 });
 
 test.each(["MySQLUser", "MySQLDatabase"])(
-  "a %s of a namespace that is not admitted hears only that, and nothing more is read for it",
+  "returns only the access error for a %s from a disallowed namespace, and reads only the cluster",
   async (kind) => {
     const theirs = sample({ kind, spec: { cluster: "shop" }, metadata: { namespace: "platform" } });
     const there = world(cluster({ allowedNamespaces: ["sales"] }), theirs);

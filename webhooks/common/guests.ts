@@ -1,12 +1,12 @@
-/** Objects of other namespaces ask for no more than the cluster gives them (api/mysql/guests.ts). */
+/** Limits objects from other namespaces to the access that the cluster grants (api/mysql/guests.ts). */
 import { tooMuch, type Favour } from "../../api/mysql/guests";
 import type { ApiObject, ClusterRef } from "../../api/kinds/object";
 import type { Rule } from "./admission";
 import type { ClusterFacts } from "./cluster";
 
 /**
- * `stands`: of a stored object, whether it has been carried out. What it was given before there was this rule
- * it keeps: admission refuses to add to it, and the controller goes on with it.
+ * `isApplied` reports whether a stored object has already taken effect. Such an object keeps access that
+ * predates this rule: admission rejects additions, and the controller continues to reconcile it.
  */
 export function validateGuest<T extends ApiObject<string, ClusterRef>, F extends ClusterFacts>(
   favoursOf: (object: T) => readonly Favour[],

@@ -4,7 +4,7 @@ import { formatProblem } from "../../api/kinds/problem";
 import { adviseManagers } from "./managers";
 import { shopCluster } from "./sample";
 
-/** Manager → the fields of the spec it owns. */
+/** `owners` maps each field manager to the fields of the spec that it owns. */
 function managed(owners: Record<string, object>): ApiObject {
   const managedFields = Object.entries(owners).map(([manager, spec]) => ({
     manager,
@@ -18,7 +18,7 @@ const told = (next: ApiObject, previous?: ApiObject) => adviseManagers(next, pre
 const version = { "f:version": {}, "f:storage": { ".": {}, "f:size": {} } };
 const byTool = managed({ "argocd-controller": version });
 
-test("advice: argocd manages spec.version and will undo this. Change it there.", () => {
+test("warns when a user edits a field that Argo CD manages", () => {
   const edited = managed({
     "argocd-controller": { "f:storage": { "f:size": {} } },
     "kubectl-edit": { "f:version": {} },
@@ -28,12 +28,12 @@ test("advice: argocd manages spec.version and will undo this. Change it there.",
   ]);
 });
 
-test("the tool itself may change what it manages; a creation has no owner before", () => {
+test("does not warn on creation, or when the tool changes its own fields", () => {
   expect(told(byTool, byTool)).toEqual([]);
   expect(told(byTool)).toEqual([]);
 });
 
-test("other tools by their names, nested fields by their path", () => {
+test("names Flux and the full path of a nested field", () => {
   const byFlux = managed({ "kustomize-controller": version });
   const edited = managed({ "kustomize-controller": { "f:version": {} }, kubectl: version });
   expect(told(edited, byFlux)).toEqual([
@@ -41,6 +41,6 @@ test("other tools by their names, nested fields by their path", () => {
   ]);
 });
 
-test("what a person owned is a person's to change", () => {
+test("does not warn about fields that kubectl managed", () => {
   expect(told(managed({ "kubectl-edit": version }), managed({ "kubectl-apply": version }))).toEqual([]);
 });

@@ -1,9 +1,9 @@
-/** What admission says of fields that a tool keeps as they stand in a repository. Pure. */
+/** Warns about edits to fields that a GitOps tool manages. */
 import { toolsByField } from "../../api/kinds/managers";
 import type { ApiObject } from "../../api/kinds/object";
 import { advise, type Problem } from "../../api/kinds/problem";
 
-/** Advice for each field of the spec that a tool owned before this change and does not own after it. */
+/** Warns about each field of the spec that a tool owned before this change and no longer owns. */
 export function adviseManagers(next: ApiObject, previous: ApiObject | undefined): Problem[] {
   if (previous === undefined) return [];
   const [before, after] = [toolsByField(previous), toolsByField(next)];

@@ -1,21 +1,21 @@
-/** One thing in MySQL has one object here: two would undo each other's work for ever. */
+/** Ensures that one resource manages each account or database. Two would keep undoing each other's work. */
 import type { ApiObject } from "../../api/kinds/object";
 import { refuse, type Problem } from "../../api/kinds/problem";
 
-/** What an object claims in its cluster: accounts as api@%, or the name of a database. */
+/** Lists what a resource manages in its cluster: accounts such as api@%, or a database name. */
 type Claims<T> = (object: T) => readonly string[];
 
 interface Owned<T> {
   readonly next: T;
   readonly previous?: T;
-  /** Other objects about the same cluster. */
+  /** Other resources that refer to the same cluster. */
   readonly siblings: readonly T[];
   readonly claims: Claims<T>;
 }
 
 /**
- * A new claim on what a sibling has already. What the object had before stays: an edit of something else must
- * not be refused for it. In the controller's re-check (the object exists, nothing came before) the older
+ * Rejects a new claim that a sibling already holds. Existing claims are not checked, so that they cannot
+ * block an unrelated edit. When the controller revalidates (a stored object without `previous`), the older
  * object is the owner.
  */
 export function validateOwner<T extends ApiObject<string, { readonly cluster: string }>>({
@@ -37,9 +37,9 @@ export function validateOwner<T extends ApiObject<string, { readonly cluster: st
 }
 
 /**
- * Only between stored objects: a request for a new one, or for a new claim, comes too late whatever its time
- * says. Of the same second neither is older: whoever asks again gives only those that came before
- * (capabilities/users/judge.ts).
+ * Compares stored objects only: a request for a new object or claim always loses, whatever its timestamp. Of
+ * two objects created in the same second, neither is older, so the controller passes only the earlier
+ * siblings (capabilities/users/judge.ts).
  */
 function isOlder(one: ApiObject, other: ApiObject): boolean {
   const [made, otherMade] = [one, other].map(({ metadata }) => metadata.creationTimestamp);

@@ -4,7 +4,7 @@ import { limitedReader, type Source } from "./reader";
 const never = () => new Promise<never>(() => {});
 const source = (get: Source["get"], list: Source["list"] = async () => []): Source => ({ get, list });
 
-test("what is there, what is not, and all of a kind", async () => {
+test("returns an existing object, null for a missing one, and lists", async () => {
   const asked: unknown[] = [];
   const reader = limitedReader({
     get: async (...request) => (asked.push(request), request[2] === "shop" ? { found: true } : null),
@@ -20,14 +20,14 @@ test("what is there, what is not, and all of a kind", async () => {
   ]);
 });
 
-test("a read that fails is not known, which is not the same as nothing there", async () => {
+test("returns undefined, not null, when a read fails", async () => {
   const refused = () => Promise.reject(new Error("403"));
   const reader = limitedReader(source(refused, refused));
   expect(await reader.get("MySQLBackup", "retail", "one")).toBeUndefined();
   expect(await reader.list("MySQLBackup", "retail")).toBeUndefined();
 });
 
-test("a source that throws at once is not known either", async () => {
+test("returns undefined when the source throws synchronously", async () => {
   const reader = limitedReader(
     source(() => {
       throw new Error("no client");
@@ -36,7 +36,7 @@ test("a source that throws at once is not known either", async () => {
   expect(await reader.get("MySQLBackup", "retail", "one")).toBeUndefined();
 });
 
-test("all reads of one request together have one limit of time", async () => {
+test("applies one deadline to all reads of a request", async () => {
   const reader = limitedReader(source(never, never), 1_000);
   const startMs = performance.now();
   expect(await reader.get("MySQLBackup", "retail", "one")).toBeUndefined();

@@ -1,7 +1,7 @@
 /**
- * Facts of the Kubernetes cluster for the rules, read in the rim. A fact that cannot be read, or not in time,
- * is `undefined`, and an unknown fact never refuses (architecture.md, The API): the controller asks the rules
- * again.
+ * Reads the Kubernetes objects that the rules need, which are called facts. A fact that cannot be read in
+ * time is `undefined` and never causes a rejection (architecture.md, The API), because the controller runs
+ * the rules again.
  */
 import type { ApprovalKey } from "../../api/wire/signedApprovals";
 
@@ -20,7 +20,7 @@ interface Approver {
   readonly approvalKey?: ApprovalKey;
 }
 
-/** What rules may ask for. */
+/** The kinds that admission may read. */
 export type ReadableKind =
   | "MySQLCluster"
   | "MySQLUser"
@@ -32,39 +32,39 @@ export type ReadableKind =
   | "MySQLOperation"
   | "StorageClass";
 
-/** null: there is none. undefined: not known. */
+/** Null if the object does not exist, and undefined if it could not be read. */
 export type Fact<T> = T | null | undefined;
 
 export interface Reader extends Approver {
-  /** One object by its name; `namespace` undefined for a kind without. */
+  /** Reads one object. `namespace` is undefined for a cluster-scoped kind. */
   get<T>(kind: ReadableKind, namespace: string | undefined, name: string): Promise<Fact<T>>;
   /**
-   * All objects of the kind in the namespace, or of a kind without namespaces; with `cluster` only those that
-   * bear its label. Undefined: not known, or more than one reads.
+   * Lists the objects of a kind, optionally only those labelled with `cluster`. Returns undefined if the
+   * request fails or the list is too large.
    */
   list<T>(kind: ReadableKind, namespace?: string, cluster?: string): Promise<readonly T[] | undefined>;
-  /** Of Kubernetes, as it says it of itself. */
+  /** Returns the version that the API server reports. */
   version?(): Promise<KubernetesVersion | undefined>;
 }
 
-/** As /version has it: "34", on some clouds "34+". */
+/** The response of /version. `minor` is "34" or, on some clouds, "34+". */
 export interface KubernetesVersion {
   readonly major?: string;
   readonly minor?: string;
 }
 
-/** The API server as index.ts has it. May reject, may take for ever. */
+/** Raw access to the API server. Calls may reject or never finish. */
 export interface Source extends Approver {
-  /** Null when there is none. */
+  /** Returns null if the object does not exist. */
   get(kind: ReadableKind, namespace: string | undefined, name: string): Promise<unknown>;
   list(kind: ReadableKind, namespace: string | undefined, cluster?: string): Promise<readonly unknown[]>;
   version?(): Promise<unknown>;
 }
 
-/** All facts of one request together: Kubernetes waits 10 s for the answer (package.json, webhookTimeout). */
+/** Time limit for all reads of one request. Kubernetes waits 10 s (webhookTimeout in package.json). */
 export const PATIENCE_MS = 2_000;
 
-/** A reader for one request: `patienceMs` after it is made, whatever is not known yet stays so. */
+/** Creates a reader for one request. Reads that are unfinished `timeoutMs` later return undefined. */
 export function limitedReader(source: Source, patienceMs = PATIENCE_MS): Reader {
   const endMs = performance.now() + patienceMs;
   const inTime = async <T>(read: () => Promise<unknown>): Promise<T | undefined> => {

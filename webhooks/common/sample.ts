@@ -1,7 +1,4 @@
-/**
- * For tests: objects of every kind in namespace retail, a Kubernetes cluster that holds some, and what is
- * answered.
- */
+/** Test helpers that build resources in namespace retail, fake the API server, and run admission. */
 import { API_VERSION } from "../../api/kinds/names";
 import type { ApiObject } from "../../api/kinds/object";
 import { formatProblem } from "../../api/kinds/problem";
@@ -15,7 +12,7 @@ interface Sample {
   readonly status?: object;
 }
 
-/** An object in retail; what a case is about is given. */
+/** Builds an object in namespace retail. */
 export function sample({ kind, spec = {}, metadata, status }: Sample): ApiObject {
   return {
     apiVersion: API_VERSION,
@@ -26,11 +23,11 @@ export function sample({ kind, spec = {}, metadata, status }: Sample): ApiObject
   };
 }
 
-/** Cluster shop of retail. */
+/** Builds cluster shop in namespace retail. */
 export const shopCluster = (spec: object = {}, status?: object): ApiObject =>
   sample({ kind: "MySQLCluster", spec, metadata: { name: "shop" }, ...(status && { status }) });
 
-/** Cluster shop of namespace platform. */
+/** Builds cluster shop in namespace platform. */
 export const platformCluster = (allowedNamespaces: readonly string[]): ApiObject =>
   sample({
     kind: "MySQLCluster",
@@ -38,7 +35,7 @@ export const platformCluster = (allowedNamespaces: readonly string[]): ApiObject
     metadata: { name: "shop", namespace: "platform" },
   });
 
-/** A Kubernetes cluster with these objects and no others. */
+/** Returns a reader that finds exactly these objects. */
 export function world(...objects: readonly ApiObject[]): Reader {
   const here = (kind: string, namespace: string | undefined) =>
     objects.filter(
@@ -51,13 +48,10 @@ export function world(...objects: readonly ApiObject[]): Reader {
   };
 }
 
-/** One that tells nothing. */
+/** A reader whose reads all fail. */
 export const deaf: Reader = { get: async () => undefined, list: async () => undefined };
 
-/**
- * What admission says to a creation or update, line by line, without the line that this kind does nothing
- * yet.
- */
+/** Returns the messages for a creation or update, except any that rejects the whole kind as unsupported. */
 export async function said(
   { review }: Admission,
   next: ApiObject,
@@ -67,7 +61,6 @@ export async function said(
   return lines.filter((line) => !/^\w+: not supported yet; /.test(line));
 }
 
-/** What admission says to a deletion, line by line. */
 export async function saidToDeletion(
   { reviewDeletion }: Admission,
   object: ApiObject,

@@ -1,11 +1,8 @@
-/**
- * What admission asks of the API server has an end: one tenant's objects are not to keep the others from an
- * answer.
- */
+/** Admission's reads are bounded, so that one tenant's objects cannot block admission for others. */
 import { expect, test } from "vitest";
 import { sourceOf, type Client } from "./source";
 
-test("one object by its name, a list with its limits, and no client before somebody asks", async () => {
+test("creates the client lazily and limits the size of every read", async () => {
   const asked: unknown[][] = [];
   let made = 0;
   const client: Client = {

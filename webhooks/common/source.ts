@@ -1,6 +1,6 @@
 /**
- * The API server as the rules' facts are read from it. How much tenants have stored is not to decide whether
- * others are answered.
+ * Reads facts from the API server with size limits, so that one tenant's objects cannot block admission for
+ * others.
  */
 import { LABEL } from "../../api/kinds/labels";
 import { MYSQLBACKUP_KIND } from "../../api/kinds/mysqlbackup";
@@ -53,9 +53,9 @@ interface KindLocation {
   readonly namespace?: string;
 }
 
-/** What of a client is used: kube/client.ts, which pepr.ts hands in. */
+/** The part of kube/client.ts that admission uses. */
 export interface Client {
-  /** undefined = there is none. */
+  /** Returns undefined if the object does not exist. */
   get(ref: KindLocation & { readonly name: string }, mostBytes: number): Promise<unknown>;
   list(
     query: KindLocation & {
@@ -65,11 +65,11 @@ export interface Client {
     },
   ): Promise<readonly unknown[]>;
   create?(object: KindLocation & { readonly metadata: { readonly name: string } }): Promise<unknown>;
-  /** What is no object of a kind. */
+  /** Reads a non-resource path, such as /version. */
   read?(path: string): Promise<unknown>;
 }
 
-/** More is not known: whoever asks goes on without. Many requests are answered at once, in 512 MiB. */
+/** Larger results count as unknown. The limits let many concurrent requests fit into 512 MiB. */
 const MOST = 500;
 const MOST_BYTES = { list: 2 ** 20, object: 2 ** 18 } as const;
 
@@ -79,7 +79,7 @@ const placeOf = (kind: string, namespace: string | undefined): KindLocation => (
   ...(namespace !== undefined && { namespace }),
 });
 
-/** `client` is made when somebody asks first. */
+/** Creates the client on first use. */
 export function sourceOf(client: () => Client): Source {
   let made: Client | undefined;
   const own = (): Client => (made ??= client());

@@ -1,4 +1,4 @@
-/** What a watch knows of an object's neighbours answers as the API server would, at no request. */
+/** The watch cache must give the same results as the API server, without a request. */
 import { expect, test } from "vitest";
 import { admission as database } from "../mysqldatabase/admission";
 import { admission as user } from "../mysqluser/admission";
@@ -9,7 +9,7 @@ import { asNeighbour, knownFirst, WATCHED, type KnownObjects } from "./watched";
 const stored = (kind: string, name: string, spec: object) =>
   sample({ kind, spec: { cluster: "shop", ...spec }, metadata: { name, resourceVersion: "7" } });
 
-/** Asked for lists, it says which. */
+/** Returns a reader and a log of the list requests that reach the API server. */
 function server(known: KnownObjects) {
   const lists: string[] = [];
   const source: Source = {
@@ -22,7 +22,7 @@ function server(known: KnownObjects) {
 test.each([
   { admission: user, kind: "MySQLUser", what: "api@%" },
   { admission: database, kind: "MySQLDatabase", what: "api" },
-])("$kind: $what of another object is refused without a list", async ({ admission, kind, what }) => {
+])("rejects a second $kind for $what without a list request", async ({ admission, kind, what }) => {
   const first = asNeighbour(stored(kind, "first", { name: "api", grants: [{ scope: "a.*" }] }));
   const { lists, reader } = server((asked, namespace) =>
     asked === kind && namespace === "retail" ? [first] : undefined,
@@ -34,19 +34,19 @@ test.each([
   expect(lists).toEqual([]);
 });
 
-test("where no watch knows them the API server is asked", async () => {
+test("falls back to the API server when the cache is unavailable", async () => {
   const { lists, reader } = server(() => undefined);
   expect(await said(user, stored("MySQLUser", "api", {}), { reader })).toEqual([]);
   expect(lists).toEqual(["MySQLUser in retail"]);
 });
 
-test("a list by label is the API server's to make", async () => {
+test("sends lists with a label selector to the API server", async () => {
   const { lists, reader } = server(() => []);
   await reader.list("MySQLOperation", "retail", "shop");
   expect(lists).toEqual(["MySQLOperation in retail"]);
 });
 
-test("nothing is kept but what the rules read", () => {
+test("caches only the fields that the rules read", () => {
   const one = stored("MySQLUser", "api", { hosts: ["%"], grants: [{ scope: "a.*" }], password: {} });
   const long = { ...one, metadata: { ...one.metadata, annotations: { note: "x".repeat(1_000) } } };
   expect(asNeighbour({ ...long, status: { phase: "Ready", conditions: [] } })).toEqual({

@@ -1,7 +1,7 @@
 /**
- * Kinds that come by the hundred, and are asked for at each of them: who applies 500 accounts would wait for
- * 500 lists of up to 500. A watch has them in memory, so an admission costs the same however many there are.
- * Of two objects that come at the same moment neither may be known yet; the controller asks the rules again.
+ * Serves numerous kinds from a watch cache. Otherwise, applying 500 accounts would take 500 list requests of
+ * up to 500 objects each. Two objects that are created concurrently may not see each other in the cache, so
+ * the controller runs the rules again.
  */
 import type { ApiObject } from "../../api/kinds/object";
 import type { ReadableKind, Source } from "./reader";
@@ -12,13 +12,13 @@ export const WATCHED = [
   "MySQLBackup",
 ] as const satisfies readonly ReadableKind[];
 
-/** undefined = not known now. */
+/** Returns undefined if the cache cannot serve the list at present. */
 export type KnownObjects = (
   kind: ReadableKind,
   namespace: string | undefined,
 ) => readonly unknown[] | undefined;
 
-/** The API server is asked for what no watch knows. */
+/** Serves lists from the cache, and falls back to the API server. */
 export const knownFirst = (known: KnownObjects, source: Source): Source => ({
   ...source,
   list: async (kind, namespace, ...cluster) =>
@@ -29,7 +29,7 @@ const METADATA = ["name", "namespace", "resourceVersion", "creationTimestamp", "
 const SPEC = ["cluster", "clusterNamespace", "name", "hosts", "databases"];
 const STATUS = ["phase"];
 
-/** What the rules read of a neighbour. */
+/** Keeps only the fields that the rules read from sibling resources. */
 export function asNeighbour({ apiVersion, kind, metadata, spec, status }: ApiObject): ApiObject {
   return {
     ...{ apiVersion, kind },

@@ -1,4 +1,4 @@
-/** What a cluster that follows a server outside is refused. */
+/** Rejections for clusters that replicate from an external server or another cluster. */
 import { cluster, of, type Case } from "./things";
 
 const OLD = { endpoints: [{ host: "db" }], secretName: "db" };
@@ -84,8 +84,8 @@ const ALL: readonly (Case & { readonly what: string })[] = [
   },
 ];
 
-/** Told by the webhook. */
+/** The webhook rejects these requests. */
 export const OUTSIDE: readonly Case[] = ALL;
 
-/** For the page. */
+/** Rows of docs/admission.md. */
 export const OF_OUTSIDE = ALL.map(({ what, says }) => ({ what, says }));

@@ -1,4 +1,4 @@
-/** docs/admission.md, made of rows.ts. Pure. */
+/** Generates docs/admission.md from rows.ts. */
 import { ANNOTATION, FINALIZER, LABEL } from "../../../api/kinds/labels";
 import { OF_ACCOUNTS } from "./accountRows";
 import { OF_BACKUPS, OF_RESTORES } from "./backupRows";
@@ -41,7 +41,7 @@ cluster in another namespace.
 [api.md](api.md) has all other defaults.
 `;
 
-/** The whole page, not yet formatted. */
+/** Returns the page as unformatted Markdown. */
 export function admissionPage(): string {
   return [
     INTRODUCTION,

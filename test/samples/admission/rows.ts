@@ -1,6 +1,6 @@
 /**
- * What docs/admission.md lists: refusals and advice, word for word as a real API server is asked for them
- * (test/process/admission.test.ts). test/admissionTable.test.ts sees that none is missing.
+ * The rejections and advice listed in docs/admission.md. test/process/admission.test.ts checks the exact
+ * messages against a real API server, and test/admissionTable.test.ts checks that none is missing.
  */
 
 import { OF_ACCOUNTS } from "./accountRows";
@@ -10,10 +10,10 @@ import { OF_OUTSIDE } from "./outside";
 import { OF_STORAGE } from "./storageRows";
 
 export interface Row {
-  /** What somebody wants; a line of the answer has the rest. */
+  /** Describes the request. `says` is the resulting message. */
   readonly what: string;
   readonly says: string;
-  /** Annotation `porpoise.dev/allow: x` that allows it all the same. */
+  /** The value of the `porpoise.dev/allow` annotation that overrides the rule. */
   readonly waiver?: "quorum-loss" | "downgrade";
 }
 

@@ -1,4 +1,4 @@
-/** Every rule of the schemas (CEL), with a pattern of what it says. */
+/** Lists every CEL rule in the CRD schemas, with a pattern that matches its message. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -7,7 +7,7 @@ const CRDS = join(__dirname, "../../../crds");
 
 export interface SchemaRule {
   readonly kind: string;
-  /** Its message, or the expression that makes it. */
+  /** The rule's message, or the expression that builds it. */
   readonly text: string;
   readonly pattern: RegExp;
 }
@@ -24,7 +24,7 @@ interface Crd {
   };
 }
 
-/** Rules that say the same count once. */
+/** Rules with the same message are listed once. */
 export function schemaRules(): readonly SchemaRule[] {
   return readdirSync(CRDS).flatMap((file) => {
     const { spec } = parse(readFileSync(join(CRDS, file), "utf8")) as Crd;
@@ -44,8 +44,8 @@ function rulesIn(node: unknown): Written[] {
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 
 /**
- * Its sentence with anything where a value stands. What is in brackets is a value: a choice, or format()'s
- * list.
+ * Builds a pattern with a wildcard for each value. Anything in parentheses is a value: either a conditional
+ * or the arguments of format().
  */
 function patternOf({ message, messageExpression = "" }: Written): RegExp {
   const words: string[] = [];
@@ -57,6 +57,7 @@ function patternOf({ message, messageExpression = "" }: Written): RegExp {
   }
   const said =
     message === undefined ? words.map(escaped).join(".*").replace(/%[ds]/g, ".*") : escaped(message);
-  // Whole: "cpu: must be ..." is not what "spec.resources.requests.cpu: must be ..." says.
+  // The pattern is anchored, so that "cpu: must be ..." does not match "spec.resources.requests.cpu: must be
+  // ...".
   return new RegExp(`(?:^|: )${said}$`);
 }

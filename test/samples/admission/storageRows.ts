@@ -1,4 +1,4 @@
-/** Of docs/admission.md: what is refused of `spec.storage`. */
+/** Rows of docs/admission.md for `spec.storage`. */
 export const OF_STORAGE = [
   {
     what: "a smaller volume",

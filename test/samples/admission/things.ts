@@ -1,6 +1,6 @@
 /**
- * What a real API server is asked (test/process/admission.test.ts); `says` is a line of its answer, word for
- * word.
+ * Fixtures for the requests that test/process/admission.test.ts sends to a real API server. In each case,
+ * `says` is an exact line of the expected response.
  */
 import { API_VERSION } from "../../../api/kinds/names";
 
@@ -11,21 +11,21 @@ export interface Thing {
   readonly spec?: object;
   readonly status?: object;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Of kinds without a spec. */
+  /** Top-level fields, for kinds without a spec. */
   readonly rest?: object;
-  /** Who wrote it, where that matters. */
+  /** The field manager, if it matters. */
   readonly manager?: string;
 }
 
 export interface Case {
   readonly says: string;
-  /** What is there before; the first is what a patch or deletion is about. */
+  /** Objects that exist beforehand. A patch or deletion applies to the first. */
   readonly there?: readonly Thing[];
   readonly create?: Thing;
   /** Merged into the first of `there`. */
   readonly patch?: object;
   readonly remove?: true;
-  /** Default: one of its own. */
+  /** Defaults to a separate namespace for this case. */
   readonly namespace?: string;
 }
 
@@ -43,7 +43,7 @@ export const of = (kind: string, spec: object = {}, name = "trial"): Thing => ({
 export const alive = (name: string, role = "replica") => ({ name, role, ready: true });
 export const dead = (name: string) => ({ name, role: "unknown", ready: false });
 
-/** Three that are well, shop-1 the primary. */
+/** Three healthy instances, with shop-1 as the primary. */
 export const WELL = {
   phase: "Ready",
   primary: "shop-1",
@@ -55,7 +55,6 @@ export const ONE_DEAD = {
   quorum: { voters: 3, needed: 2, alive: 2 },
   members: [dead("shop-0"), alive("shop-1", "primary"), alive("shop-2")],
 };
-/** Somebody has deleted the volume of shop-0. */
 export const ONE_DELETED = {
   ...WELL,
   members: [{ ...alive("shop-0"), volumeDeleted: true }, alive("shop-1", "primary"), alive("shop-2")],
@@ -77,13 +76,12 @@ export const well = (spec: object = {}): Thing => cluster(spec, { status: WELL }
 
 const ROOTS: Readonly<Record<string, string>> = { StorageClass: "/apis/storage.k8s.io/v1/storageclasses" };
 
-/** Where objects of the thing's kind are; the thing itself with `name`. */
+/** Returns the API path of the fixture's collection, or of one object if `name` is given. */
 export function pathOf({ kind }: Thing, namespace: string, name?: string): string {
   const root = ROOTS[kind] ?? `/apis/${API_VERSION}/namespaces/${namespace}/${kind.toLowerCase()}s`;
   return name === undefined ? root : `${root}/${name}`;
 }
 
-/** The thing as a manifest. */
 export function manifestOf({ kind, name, spec, annotations, rest }: Thing): object {
   const apiVersion = kind === "StorageClass" ? "storage.k8s.io/v1" : API_VERSION;
   return {

@@ -1,4 +1,4 @@
-/** What the webhook says of versions of MySQL, and of options of one series. */
+/** Rejections of MySQL versions and of series-specific options. */
 import { GROUPS } from "./groups";
 import { cluster, type Case } from "./things";
 

@@ -1,10 +1,10 @@
-/** Warnings: advice and plan. What is asked, and a line of the answer. */
+/** Requests that return advice or a plan, each with a line of the expected response. */
 import { NO_GROWTH } from "./byWebhook";
 import { cluster, of, well, type Case } from "./things";
 
 const GONE = { phase: "Succeeded", location: "s3://shop-mysql/nightly" };
 
-/** Warnings, whether or not it is accepted. */
+/** The warning is expected whether or not the request is accepted. */
 export const WARNED: readonly Case[] = [
   {
     create: cluster({ instances: 2 }),
