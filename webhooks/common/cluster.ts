@@ -106,7 +106,7 @@ export function adviseStore(
   const stores = cluster.spec?.backup?.stores ?? [];
   const named = store.name === undefined ? stores[0] : stores.find(({ name }) => name === store.name);
   if (named !== undefined) return [];
-  const what = store.name === undefined ? "a store" : `store ${store.name}`;
+  const what = store.name === undefined ? "the default backup store" : `store ${store.name}`;
   return [waitsFor(store.path, `${what} of cluster ${clusterName(object)}`)];
 }
 

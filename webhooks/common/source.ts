@@ -19,31 +19,31 @@ export const ADMISSION_RIGHTS: readonly Right[] = [
     apiVersion: API_VERSION,
     kinds: [MYSQLCLUSTER_KIND, MYSQLBACKUP_KIND, MYSQLBACKUPSTORE_KIND],
     verbs: ["get"],
-    why: "reads what an object names: a cluster, a backup to restore, a store",
+    why: "reads the cluster, backup or store that a resource refers to",
   },
   {
     apiVersion: API_VERSION,
     kinds: [MYSQLOPERATION_KIND],
     verbs: ["list"],
-    why: "notices an operation that is already running",
+    why: "detects an operation that is already running",
   },
   {
     apiVersion: API_VERSION,
     kinds: WATCHED,
     verbs: ["list", "watch"],
-    why: "notices two objects for one account or database, whether a backup is the last one, and how many remain when a cluster is deleted",
+    why: "detects two resources for the same account or database, and counts the backups that remain after a deletion",
   },
   {
     apiVersion: "storage.k8s.io/v1",
     kinds: ["StorageClass"],
     verbs: ["get", "list"],
-    why: "finds out whether volumes of this class can grow",
+    why: "checks whether a StorageClass supports volume expansion",
   },
   {
     apiVersion: REVIEW.apiVersion,
     kinds: [REVIEW.kind],
     verbs: ["create"],
-    why: "asks whether the author of a replica cluster or a clone may edit its source in another namespace. Nothing is stored",
+    why: "checks whether the author of a replica cluster or a clone may edit its source in another namespace. Nothing is stored",
   },
 ];
 

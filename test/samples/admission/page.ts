@@ -6,39 +6,44 @@ import { BESIDE } from "./beside";
 import { BY_SCHEMA } from "./bySchema";
 import { ADVICE, OF_CLUSTERS, OF_OPERATIONS, OF_OPTIONS, OF_VALUES, type Row } from "./rows";
 
-const INTRODUCTION = `# What admission refuses
+const INTRODUCTION = `# Admission rules
 
-When \`kubectl apply\` is refused, the answer says what is wrong, what it got, and what to do, for all problems of
-the object at once. An accepted object is answered with warnings: \`advice\`, and the \`plan\` of what the change
-will do ([changes.md](changes.md)). With \`--dry-run=server\` that is all that happens.
+Porpoise validates resources with CRD schemas and admission webhooks. When \`kubectl apply\` is rejected, the response
+lists every problem with its field, its value and a remedy. An accepted request returns two kinds of warning:
+\`advice\`, and a \`plan\` of [what the change will do](changes.md). Use \`--dry-run=server\` to see the response without
+changing anything.
 
-**Waivers.** Where the table names one, the annotation \`${ANNOTATION.allow}: x\` allows the change anyway; several are
-separated by commas. Set it in the same \`kubectl apply\`, and remove it afterwards.
+**Overriding a rule.** If a table lists an override, set it in the \`${ANNOTATION.allow}\` annotation to allow the
+change anyway. Separate several values with commas. Set the annotation in the same \`kubectl apply\`, and remove it
+afterwards.
 
-**Not supported yet** are the fields that are marked so in [api.md](api.md). They are refused, never ignored.
+**Unsupported fields** are marked in the [API reference](api.md). They are rejected, never silently ignored.
 `;
 
-const AFTER = `## When the webhooks do not answer
+const CLOSING_SECTIONS = `## When the webhooks are unavailable
 
-- Rules that are in the schema apply even without webhooks, and to \`kubectl scale\`.
-- The controller checks the other rules again. If a change breaks one, the condition \`Stalled\` says so, and the
-  change is not carried out. You can take it back.
-- The controller does not check the number of living voters again (the primary itself removes none that is needed),
-  nor the names of other clusters (their objects are [left alone](deletion.md#object-ownership)).
+- Schema rules apply even without the webhooks, and also to \`kubectl scale\`.
+- The controller checks the other rules again. If a change breaks one, the controller does not apply it and reports
+  the problem in the \`Stalled\` condition. You can then revert the change.
+- The controller does not recheck the number of reachable voters, because the primary never removes a voter that the
+  quorum needs. Nor does it recheck name collisions, because it
+  [never modifies another cluster's objects](deletion.md#object-ownership).
 
-A new release never refuses what an existing cluster already has: an option that it reserves keeps its value there.
-Nothing is refused because of something that admission cannot read within two seconds, except an operation on a
-cluster in another namespace.
+A new release never rejects settings that an existing cluster already has. For example, an option that becomes reserved
+keeps its value.
 
-## What admission adds
+If admission cannot read a related object within two seconds, it skips the checks that need that object. The exception
+is an operation on a cluster in another namespace, which is rejected.
 
-| To | It adds |
+## Metadata added by admission
+
+| Resource | Added metadata |
 |---|---|
-| everything except a MySQLOperation, MySQLBackupSchedule, MySQLBackupStore and MySQLReadPool | the finalizer \`${FINALIZER}\` |
-| everything that is about a cluster | the label \`${LABEL.cluster}\` |
-| a MySQLOperation, MySQLBackup and MySQLRestore | the annotation \`${ANNOTATION.requestedBy}\` with the user who creates it, whatever the object says |
+| every kind except MySQLOperation, MySQLBackupSchedule, MySQLBackupStore and MySQLReadPool | the finalizer \`${FINALIZER}\` |
+| every resource that refers to a cluster | the label \`${LABEL.cluster}\` |
+| MySQLOperation, MySQLBackup and MySQLRestore | the annotation \`${ANNOTATION.requestedBy}\`, which names the user who created the resource and replaces any submitted value |
 
-[api.md](api.md) has all other defaults.
+The [API reference](api.md) lists all other defaults.
 `;
 
 /** Returns the page as unformatted Markdown. */
@@ -46,27 +51,27 @@ export function admissionPage(): string {
   return [
     INTRODUCTION,
     ...section("MySQLCluster", OF_CLUSTERS),
-    ...section("Mistyped values", OF_VALUES),
-    ...section("Options of `spec.config`", OF_OPTIONS),
+    ...section("Malformed values", OF_VALUES),
+    ...section("MySQL options in `spec.config`", OF_OPTIONS),
     ...section("MySQLOperation", OF_OPERATIONS),
     ...section("MySQLUser and MySQLDatabase", OF_ACCOUNTS),
     ...section("Backups", OF_BACKUPS),
     ...section("MySQLRestore", OF_RESTORES),
     "## Advice",
     "",
-    "An answer has at most 20 pieces of advice and plan. A long one continues on the next line, after `…`.",
+    "A response contains at most 20 advice and plan messages. A long message continues on the next line, after `…`.",
     "",
-    "| For | Answer |",
+    "| Situation | Message |",
     "|---|---|",
     ...ADVICE.map(({ what, says }) => `| ${what} | ${code(says)} |`),
     "",
-    AFTER,
+    CLOSING_SECTIONS,
   ].join("\n");
 }
 
 function section(title: string, rows: readonly Row[]): string[] {
   const hasWaiver = rows.some(({ waiver }) => waiver !== undefined);
-  const head = ["Refused", "Answer", "In the schema", ...(hasWaiver ? ["Waiver"] : [])];
+  const head = ["Rejected request", "Message", "Schema rule", ...(hasWaiver ? ["Override"] : [])];
   const lines = rows.map(({ what, says, waiver }) => {
     const cells = [what, code(says), isInSchema(says) ? "yes" : ""];
     return [...cells, ...(hasWaiver ? [waiver === undefined ? "" : code(waiver)] : [])];

@@ -23,11 +23,11 @@ export const OF_CLUSTERS: readonly Row[] = [
     says: "metadata.name: must be a DNS label of at most 32 characters; got 41. Shorten it.",
   },
   {
-    what: "a name whose Services another cluster has",
+    what: "a name that collides with another cluster's Service",
     says: "metadata.name: Service shop-primary belongs to cluster shop; got shop-primary. Choose another.",
   },
   {
-    what: "the same for a pool",
+    what: "a pool name that collides with another cluster's Service",
     says: "spec.readReplicas[0].name: Service shop-eu belongs to cluster shop-eu; got eu. Choose another.",
   },
   {
@@ -35,12 +35,12 @@ export const OF_CLUSTERS: readonly Row[] = [
     says: "spec.instances: must be 1 to 9; got 0. Set stopped: true to keep data without pods.",
   },
   {
-    what: "fewer voters, while all living ones are needed",
+    what: "removing voters while the quorum needs every reachable one",
     says: "spec.instances: 3 of 5 voters live, all needed; got 5 -> 3. Repair shop-0, shop-1 first.",
     waiver: "quorum-loss",
   },
   {
-    what: "a stop, or fewer instances, while a volume in use is [deleted](members.md#accidental-pvc-deletion)",
+    what: "stopping or scaling in while a volume in use is [deleted](members.md#accidental-pvc-deletion)",
     says: "spec.stopped: deleted volumes go with their pods: data-shop-0-0; got true. Wait until StorageHealthy is True.",
   },
   {
@@ -52,88 +52,88 @@ export const OF_CLUSTERS: readonly Row[] = [
     says: "spec.failover.electionTimeout: must be 4 x heartbeat or more; got 300ms. Set 600ms.",
   },
   {
-    what: "how long to wait for a dead primary, in another form",
+    what: "a malformed failover wait",
     says: "spec.failover.wait: must be a whole number of s, m or h; got 500ms. Write it as 30s.",
   },
   {
-    what: "commits that wait for another zone, where they wait for nobody",
+    what: "cross-zone acknowledgements with asynchronous replication",
     says: "spec.failover.zones: needs topology raft; got async. Remove it.",
   },
   ...OF_GROUPS,
   ...OF_OUTSIDE,
   ...OF_STORAGE,
   {
-    what: "a catalog of images whose name no ConfigMap can have",
+    what: "an invalid image catalog name",
     says: "spec.imageCatalog: must be the name of a ConfigMap; got Our Images. Use small letters, digits, dashes and dots.",
   },
   {
-    what: "a wait between restarts, in another form",
+    what: "a malformed delay between restarts",
     says: "spec.update.settle: must be a whole number of s, m or h; got 5 min. Write it as 5m.",
   },
   {
-    what: "the length of a maintenance window, in another form",
+    what: "a malformed maintenance window duration",
     says: "spec.maintenance.windows.duration: must be a whole number of m or h; got 2 hrs. Write it as 2h.",
   },
   {
-    what: "the length of working hours, in another form",
+    what: "a malformed duration of operating hours",
     says: "spec.maintenance.hours.duration: must be a whole number of m or h; got 12 hrs. Write it as 12h.",
   },
   {
-    what: "a time that is none, for slow statements",
+    what: "a malformed slow query threshold",
     says: "spec.logs.slow.over: must be a whole number of ms or s; got 1m. Write it as 500ms.",
   },
   {
-    what: "an option that `logs` sets, too",
+    what: "an option that `logs` also sets",
     says: "spec.config.long_query_time: spec.logs decides it; got 2. Remove one of the two.",
   },
   {
-    what: "a time that is none, for monitoring",
+    what: "a malformed scrape interval",
     says: "spec.monitoring.podMonitor.interval: must be a whole number of s, m or h; got 500ms. Write it as 30s.",
   },
   {
-    what: "a collector that mysqld_exporter does not know, without an image of yours",
+    what: "an unknown mysqld_exporter collector, unless you use a custom image",
     says: "spec.monitoring.exporter.collectors: unknown to mysqld_exporter; got info_schema.table. Use info_schema.tables.",
   },
   {
-    what: "an argument by which Porpoise starts the exporter",
+    what: "an exporter argument that Porpoise sets",
     says: "spec.monitoring.exporter.args: belongs to Porpoise; got --web.listen-address=:80. Remove it.",
   },
   {
-    what: "when to grow, in another form",
+    what: "an invalid threshold for automatic volume expansion",
     says: "spec.storage.autoGrow.at: must be 10% to 99%; got 100%. Write it as 80%.",
   },
   {
-    what: "by how much, in another form",
+    what: "an invalid increment for automatic volume expansion",
     says: "spec.storage.autoGrow.by: must be a share or a size; got much. Write it as 20% or 50Gi.",
   },
   {
-    what: "a name of a further volume that Kubernetes would not take",
+    what: "an invalid name for an extra volume",
     says: "spec.storage.extra.name: must be small letters, digits and dashes; got Logs. Write it as logs.",
   },
   {
-    what: "a further volume that is mounted nowhere",
+    what: "an invalid mount path for an extra volume",
     says: "spec.storage.extra.mountPath: must be a directory; got logs. Write it as /logs.",
   },
   {
-    what: "another StorageClass for a single instance: nobody has a copy for its new volume",
+    what: "changing the StorageClass of a single instance, which has no clone donor",
     says: "spec.storage.storageClass: no instance can be spared while it is rebuilt; got default -> fast. Set spec.instances: 3 first, or make a new cluster.",
   },
   {
-    what: "an older series of MySQL",
+    what: "a downgrade to an older MySQL series",
     says: "spec.version: cannot go back; got 9.7 -> 8.4. Restore an 8.4 backup.",
   },
   {
-    what: "an older patch",
+    what: "a downgrade to an older patch release",
     says: "spec.version: cannot go back; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
     waiver: "downgrade",
   },
   {
-    what: "a series that skips one",
+    what: "an upgrade that skips a series",
     says: "spec.version: skips 8.4; got 8.0 -> 9.7. Go to 8.4 first.",
   },
   { what: "an unknown series", says: "spec.version: not known; got 9.8. Known: 8.0, 8.4, 9.7." },
   {
-    what: "a patch without `spec.image`",
+    what: "an unknown patch release without `spec.image`",
     says: "spec.version: not known; got 9.7.99. Known: 9.7, 9.7.4.",
   },
   {
@@ -149,7 +149,7 @@ export const OF_CLUSTERS: readonly Row[] = [
     says: "spec.pod.env[0].name: reserved; got NODE_OPTIONS. Choose another.",
   },
   {
-    what: "a change to what is fixed at creation",
+    what: "a change to an immutable field",
     says: "spec.storage.accessModes: fixed at creation. Make a new cluster with replicaOf, promote it.",
   },
   {
@@ -157,27 +157,27 @@ export const OF_CLUSTERS: readonly Row[] = [
     says: "shop is protected: not deleted. Set spec.deletion.protect: false first.",
   },
   {
-    what: "a field that would do nothing",
+    what: "a field that would have no effect",
     says: 'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',
   },
 ];
 
 export const OF_VALUES: readonly Row[] = [
-  { what: "not a size", says: "spec.storage.size: must be a size; got 200GB. Write it as 200Gi." },
+  { what: "an invalid size", says: "spec.storage.size: must be a size; got 200GB. Write it as 200Gi." },
   {
-    what: "not a number of cores",
+    what: "an invalid CPU quantity",
     says: "spec.resources.requests.cpu: must be a number of cores; got 4 cores. Write it as 4 or 500m.",
   },
   {
-    what: "not a time in ms or s",
+    what: "a duration that is not in whole milliseconds or seconds",
     says: "spec.failover.heartbeat: must be whole ms or s, up to 99999; got 0.2s. Write it as 150ms.",
   },
   {
-    what: "not a duration in hours or days",
+    what: "a certificate lifetime that is not in hours or days",
     says: "spec.tls.duration: must be a whole number of h or d; got 3 months. Write it as 90d.",
   },
   {
-    what: "not a duration in hours or days",
+    what: "a renewal period that is not in hours or days",
     says: "spec.tls.renewBefore: must be a whole number of h or d; got 3 months. Write it as 30d.",
   },
   {
@@ -189,19 +189,19 @@ export const OF_VALUES: readonly Row[] = [
     says: "spec.passwords.policy.lifetime: must be a whole number of days below 10000; got 12h. Write it as 180d.",
   },
   {
-    what: "not a duration",
+    what: "an invalid replication lag limit",
     says: "spec.services.replicas.maxLag: must be a whole number of ms, s, m, h or d; got 10 sec. Write it as 10s.",
   },
   {
-    what: "not a duration of a second or more",
+    what: "an invalid replication delay",
     says: "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 1 hour. Write it as 1h.",
   },
   {
-    what: "a pool's name in capitals",
+    what: "an upper-case pool name",
     says: "spec.readReplicas.name: must be small letters, digits and dashes, a letter first; got EU. Choose another.",
   },
   {
-    what: "a name that leads to another namespace",
+    what: "a name that points into another namespace",
     says: "spec.tls.secretName: must be a name in Kubernetes; got ../../web/secrets/tls. Use small letters, digits, dashes and dots.",
   },
 ];
@@ -216,7 +216,7 @@ export const OF_OPTIONS: readonly Row[] = [
     says: "spec.config.innodb_log_file_size: unknown to MySQL 9.7.4. Use innodb_redo_log_capacity.",
   },
   {
-    what: "an option of 8.0 beside which the newer one counts",
+    what: "a MySQL 8.0 option that a newer option overrides",
     says: "spec.config.expire_logs_days: has no effect. Use binlog_expire_logs_seconds.",
   },
   {
@@ -228,11 +228,11 @@ export const OF_OPTIONS: readonly Row[] = [
     says: "spec.config.sql_mode: is not a size: no share of the memory; got 70%. Write the value itself.",
   },
   {
-    what: "more than the container's memory",
+    what: "a value that exceeds the container's memory",
     says: "spec.config.innodb_buffer_pool_size: exceeds memory 16Gi; got 20G. Set 12G or less.",
   },
   {
-    what: "more than fits on the volume",
+    what: "a value that exceeds the volume's size",
     says: "spec.config.innodb_redo_log_capacity: leaves no room on the volume of 10Gi; got 16G. Set 2560M or less.",
   },
   {
@@ -251,15 +251,15 @@ export const OF_OPTIONS: readonly Row[] = [
 
 export const OF_OPERATIONS: readonly Row[] = [
   {
-    what: "an operation on a cluster whose namespace does not admit this one",
+    what: "an operation from a namespace that the cluster does not allow",
     says: "spec.clusterNamespace: platform/shop does not admit retail. Add it to its allowedNamespaces.",
   },
   {
-    what: "an operation on a cluster that does not exist there",
+    what: "an operation on a missing cluster in another namespace",
     says: "spec.clusterNamespace: cluster platform/web does not exist. Make it first, with retail in its allowedNamespaces.",
   },
   {
-    what: "a switchover to a member that cannot lead",
+    what: "a switchover to a member that cannot become the primary",
     says: "spec.switchover.to: not a healthy voter; got shop-3. Choose shop-0 or shop-2.",
   },
   {
@@ -275,27 +275,27 @@ export const OF_OPERATIONS: readonly Row[] = [
     says: "spec.rebuild.instances: is the primary; got shop-1. Switch over first.",
   },
   {
-    what: "a rebuild of the last good copy",
+    what: "a rebuild of the last healthy instance",
     says: "spec.rebuild.instances: is the last good copy; got shop-2. Repair another first.",
   },
   {
-    what: "a rebuild of a voter that is needed",
+    what: "a rebuild of a voter that the quorum needs",
     says: "spec.rebuild.instances: 2 of 3 voters live, all needed; got shop-2. Repair shop-0 first.",
   },
   {
-    what: "rebuild of the only instance whose volume is not [deleted](members.md#accidental-pvc-deletion)",
+    what: "a rebuild of the only instance whose volume is not [deleted](members.md#accidental-pvc-deletion)",
     says: "spec.rebuild.instances: has the only volume that is not deleted; got shop-2. Wait until StorageHealthy is True.",
   },
   {
-    what: "a stop, while a volume in use is being deleted",
+    what: "stopping while a volume in use is being deleted",
     says: "spec.type: deleted volumes go with their pods: data-shop-0-0; got stop. Wait until StorageHealthy is True.",
   },
   {
-    what: "a start of a running cluster",
+    what: "starting a running cluster",
     says: "spec.type: shop is not stopped; got start. Use restart to restart it.",
   },
   {
-    what: "a stop of a stopped cluster",
+    what: "stopping a stopped cluster",
     says: "spec.type: shop is stopped already; got stop. Use start to start it.",
   },
   {
@@ -307,27 +307,27 @@ export const OF_OPERATIONS: readonly Row[] = [
     says: "spec.rebuild: type rebuild needs it. Write the block rebuild.",
   },
   {
-    what: "a change to what was asked for",
+    what: "changing an existing operation",
     says: "spec.type: fixed at creation. Make a new MySQLOperation.",
   },
   {
-    what: "taking back `cancel`",
+    what: "reverting `cancel`",
     says: "spec.cancel: cannot be taken back. Make a new MySQLOperation.",
   },
   {
-    what: "a failover while a primary leads",
+    what: "a failover while the cluster has a primary and a quorum",
     says: "spec.type: shop has a quorum; got failover. Use switchover.",
   },
   {
-    what: "switching off the primary's mysqld",
+    what: "fencing the primary",
     says: "spec.fence.instances: is the primary; got shop-1. Switch over first.",
   },
   {
-    what: "an option that is not yours",
+    what: "an option that Porpoise sets",
     says: "spec.reconfigure.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
   },
   {
-    what: "accepting a loss in a planned promotion",
+    what: "accepting data loss in a planned promotion",
     says: "spec.promote.acceptDataLoss: belongs to mode forced; got planned. Remove it.",
   },
 ];
@@ -338,11 +338,11 @@ export const ADVICE: readonly Row[] = [
     says: "advice: 2 instances, no witness: no automatic failover. Add witness: {}.",
   },
   {
-    what: "volumes that are to grow by themselves, and cannot",
+    what: "automatic expansion on a StorageClass that does not support it",
     says: "advice: StorageClass fast cannot expand: autoGrow can do nothing.",
   },
   {
-    what: "data in the pods",
+    what: "ephemeral storage",
     says: "advice: data are lost when 2 pods end at once.",
   },
   {
@@ -350,7 +350,7 @@ export const ADVICE: readonly Row[] = [
     says: "advice: 4 voters survive one loss, as 3 do. Use 3, 5, or a witness.",
   },
   {
-    what: "little time to stop",
+    what: "a short termination grace period",
     says: "advice: MySQL may be killed after 30 s, and has to recover then. Set terminationGracePeriodSeconds: 60 or more.",
   },
   {
@@ -362,11 +362,11 @@ export const ADVICE: readonly Row[] = [
     says: "advice: config.replica_parallel_workers stays 64: more hold up each failover.",
   },
   {
-    what: "an archive that is too slow for MySQL's deletion of binary logs",
+    what: "an archive interval that is too long for the binary log expiry",
     says: "advice: binary logs may be deleted before they are archived. Use an interval of 15m or less.",
   },
   {
-    what: "something that may be created later",
+    what: "a reference to an object that does not exist yet",
     says: "advice: StorageClass slow does not exist; this waits for it.",
   },
   {
@@ -378,7 +378,7 @@ export const ADVICE: readonly Row[] = [
     says: "advice: cluster shop does not exist; this waits for it.",
   },
   {
-    what: "a time limit of an operation that is too long",
+    what: "an operation timeout above the maximum",
     says: "advice: timeout 999999d counts as 7d, the longest there is.",
   },
 ];

@@ -9,19 +9,19 @@ export const OF_STORAGE = [
     says: "spec.storage.size: StorageClass fast cannot expand; got 300Gi. Name one that can.",
   },
   {
-    what: "volumes that are to grow by themselves, to less than their size",
+    what: "an automatic expansion limit below the volume size",
     says: "spec.storage.autoGrow.max: below the size 10Gi; got 5Gi. Set 10Gi or more.",
   },
   {
-    what: "what needs volumes, where the [data are in the pods](storage.md#ephemeral-storage-emptydir)",
+    what: "a setting that needs persistent volumes, with [ephemeral storage](storage.md#ephemeral-storage-emptydir)",
     says: "spec.storage.storageClass: needs volumes, and storage.emptyDir has none; got fast. Remove one of the two.",
   },
   {
-    what: "to stop such a cluster",
+    what: "stopping a cluster with ephemeral storage",
     says: "spec.stopped: all data are in the pods (storage.emptyDir) and would be lost; got true. Remove it, or delete the cluster.",
   },
   {
-    what: "a limit for such data on the nodes' disks",
+    what: "a size limit for ephemeral storage on the node's disk",
     says: "spec.storage.emptyDir.sizeLimit: Kubernetes would end all instances at about the same time, as each reaches it; got 10Gi. Remove it, or set emptyDir.medium: Memory.",
   },
 ];
