@@ -1,6 +1,6 @@
 /**
- * The only voter's agent is renewed with its mysqld open: the watchdog (I7) goes last, and only if the agent
- * goes.
+ * The agent of a sole voter is upgraded while mysqld stays writable. The watchdog (I7) is disarmed last, and
+ * only if the agent exits.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -22,7 +22,7 @@ let directory: string;
 beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "renewal-"))));
 afterEach(() => rm(directory, { recursive: true }));
 
-/** Renews the agent of `state`; answers the status of a refusal and what was done, in order. */
+/** Upgrades an agent in `state`. Returns the status of any rejection and the actions taken, in order. */
 async function renewed(state: State, ports: Partial<RenewalPorts> = {}) {
   const done: string[] = [];
   const does = (what: string) => async (): Promise<void> => void done.push(what);
@@ -47,20 +47,20 @@ async function renewed(state: State, ports: Partial<RenewalPorts> = {}) {
   return { done };
 }
 
-test("it is disarmed once the bundle is taken, just before the agent ends", async () => {
+test("disarms the watchdog after the bundle is accepted, just before the agent exits", async () => {
   expect(await renewed(withVoters([a]))).toEqual({ done: ["try", "disarm", "exit"] });
 });
 
-test("a bundle that the supervisor does not take leaves the watchdog in force", async () => {
+test("leaves the watchdog armed if the supervisor rejects the bundle", async () => {
   const tryBundle = () => Promise.reject(new Error("no"));
   expect(await renewed(withVoters([a]), { tryBundle })).toEqual({ refused: 503, done: [] });
 });
 
-test("an agent whose watchdog cannot be disarmed ends all the same: the next one is in place", async () => {
+test("exits even if the watchdog cannot be disarmed, because the new bundle is installed", async () => {
   const disarm = () => Promise.reject(new Error("no"));
   expect(await renewed(withVoters([a]), { disarm })).toEqual({ done: ["try", "exit"] });
 });
 
-test("beside another only voter it stays: that one may lead", async () => {
+test("leaves the watchdog armed if the sole voter is another member", async () => {
   expect(await renewed(withVoters([b]))).toEqual({ refused: 409, done: [] });
 });

@@ -1,7 +1,7 @@
 /**
- * A new agent in a running pod: the bundle is written next to the running one, checked, and started by the
- * supervisor on trial; mysqld keeps running. A leader hands over first (protocol.md, Fencing: an agent never
- * resumes leading).
+ * Upgrades the agent in a running pod. The new bundle is written next to the running one, checked, and
+ * started by the supervisor as a canary while mysqld keeps running. A primary switches over first
+ * (protocol.md, Fencing: an agent never resumes leading).
  */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -21,18 +21,18 @@ import type { TransferCheck } from "./transferCheck";
 
 export interface RenewalPorts {
   readonly topology: Pick<Topology, "member" | "successor" | "transfer">;
-  /** Path of the proven bundle; undefined = the agent does not run from one. */
+  /** Path of the last known good bundle, or undefined if the agent does not run from a bundle. */
   readonly bundle?: string;
-  /** SHA-256 of the bundle that runs, in hex. */
+  /** SHA-256 of the running bundle, in hex. */
   readonly sha256: string;
-  /** Has the supervisor start it next. @throws Error with its reason. */
+  /** Makes the supervisor start this bundle next. @throws with the supervisor's reason. */
   readonly tryBundle: (path: string) => Promise<void>;
-  /** Takes the watchdog off mysqld. */
+  /** Disarms the supervisor's mysqld watchdog. */
   readonly disarm: () => Promise<void>;
-  /** Ends this process; called once the answer is on its way. */
+  /** Exits this process. Called after the response has been sent. */
   readonly exit: () => void;
   readonly log: Log;
-  /** Whether a leader may hand over now. */
+  /** Checks whether a switchover may start now. */
   readonly transferCheck: TransferCheck;
   /** Monotonic ms. */
   readonly now: () => number;
@@ -44,21 +44,21 @@ export interface RenewRefused {
 }
 
 export interface Renewal {
-  /** @param sha256 what the caller says the bundle's SHA-256 is, in hex */
+  /** @param sha256 the expected SHA-256 of the bundle, in hex */
   renew(bundle: Buffer, sha256: string): Promise<RenewAnswer | RenewRefused>;
 }
 
-/** What a bundle prints, and nothing else, when it is started with CHECK_ARGUMENT. */
+/** A bundle that is started with this flag prints BUNDLE_CHECK_OUTPUT and nothing else. */
 export const CHECK_ARGUMENT = "--check";
 export const CHECK_ANSWER = "porpoise-agent";
 const CHECK_LIMIT_MS = 15_000;
 const HAND_OVER_LIMIT_MS = 15_000;
-/** For the answer to leave. */
+/** Allows time for the response to be sent. */
 const EXIT_AFTER_MS = 150;
 
 export const shaOf = (bundle: Buffer): string => createHash("sha256").update(bundle).digest("hex");
 
-/** SHA-256 of the file this process was started from; "" when it cannot be read. */
+/** Returns the SHA-256 of the file from which this process was started, or "" if it cannot be read. */
 export async function runningSha(file = process.argv[1] ?? ""): Promise<string> {
   return readFile(file).then(shaOf, () => "");
 }
@@ -107,8 +107,8 @@ async function renew(
 }
 
 /**
- * Where no other member can lead, mysqld stays open while no agent renews the lease. Until then the watchdog
- * is in force (I7), also for an agent that continues to lead because its renewal failed.
+ * If no other member can become primary, mysqld stays writable while no agent renews the lease. The watchdog
+ * stays armed until this point (I7), so it still covers an agent that remains leader after a failed upgrade.
  */
 async function leave({ topology, disarm, exit, log }: RenewalPorts): Promise<void> {
   if (isAlone(topology.member()))
@@ -121,7 +121,10 @@ async function giveUp(next: string, refused: RenewRefused): Promise<RenewRefused
   return refused;
 }
 
-/** Why a bundle cannot be an agent: it is started once, in an empty environment, to say what it is. */
+/**
+ * Runs the bundle once with an empty environment. Returns an error message unless it identifies itself as an
+ * agent.
+ */
 async function problemOf(file: string): Promise<string | undefined> {
   const options = { env: {}, timeout: CHECK_LIMIT_MS, killSignal: "SIGKILL" as const };
   try {
@@ -135,7 +138,8 @@ async function problemOf(file: string): Promise<string | undefined> {
 }
 
 /**
- * The instance that leads now; "" when this one did not lead, or is the only voter; or why it still leads.
+ * Returns the new primary, "" if this member was not the primary or is the only voter, or the reason why it
+ * is still the primary.
  */
 async function handOver({ topology, now, transferCheck }: RenewalPorts): Promise<string | RenewRefused> {
   const before = topology.member();

@@ -1,4 +1,4 @@
-/** A member exchanges its data only where nobody could take writes meanwhile, and only for whole ones. */
+/** A member swaps its data only while no member can accept writes, and only for a complete data directory. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -15,7 +15,7 @@ const MEMBERS = ["shop-0.a", "shop-1.b", "shop-2.c"];
 const config = { term: 4, version: 1, voters: MEMBERS, witnesses: [], k: 1 };
 const intent = { clusterId: "c", members: [], initialised: true, stopped: true };
 
-/** It led last, and is closed. */
+/** The last primary of a cluster that is closed to writes. */
 const closed: State = {
   ...initialState(
     { ...freshDurable("shop-0.a"), clusterId: "c", term: 4, ledTerm: 4, config },
@@ -28,7 +28,7 @@ const whole = { prepared: true, former: false };
 const refusalOf = (state: State, take: "prepared" | "former", lying: Lying): string | undefined =>
   swapRefusal("shop-0", closureOf(state), { take }, lying);
 
-describe("an exchange is refused", () => {
+describe("rejects a data swap", () => {
   const cases: { state?: Partial<State>; take?: "former"; lying?: object; says: string }[] = [
     { state: { dataless: true }, says: "shop-0 is a witness: it holds no data" },
     { state: { shuttingDown: true }, says: "shop-0 is being stopped" },
@@ -51,19 +51,19 @@ describe("an exchange is refused", () => {
   });
 });
 
-test("the last leader of a closed cluster takes what is prepared; whoever has them, the data of before", () => {
+test("the last primary may swap in restored data, and any member with pre-restore data may roll back", () => {
   expect(refusalOf(closed, "prepared", whole)).toBeUndefined();
   const follower = { ...closed, durable: { ...closed.durable, term: 5 } };
   expect(refusalOf(follower, "former", { prepared: false, former: true })).toBeUndefined();
 });
 
-test("the only member of a cluster that does not open needs no word to go back", () => {
+test("the sole member of a cluster that fails to start may roll back without an intent", () => {
   const alone = { ...closed.durable, config: { ...config, voters: ["shop-0.a"] } };
   const state = { ...closed, durable: alone, intent: undefined };
   expect(refusalOf(state, "former", { prepared: false, former: true })).toBeUndefined();
 });
 
-describe("a request", () => {
+describe("restore request", () => {
   let volume: string;
   let restoring: Restoring;
   let posted: Event[];
@@ -98,19 +98,19 @@ describe("a request", () => {
     [{ step: "swap", take: "all", clusterId: ID }, 'take must be prepared or former; got "all"'],
     [{ step: "swap", take: "prepared", clusterId: "../x" }, 'clusterId must be a UUID; got "../x"'],
     [{ step: "discard", what: "../replication" }, 'what must be prepared or former; got "../replication"'],
-  ])("%j is answered: %s", async (body, reason) => {
+  ])("rejects %j with: %s", async (body, reason) => {
     expect(await restoring.handle(body)).toEqual({ status: 400, reason });
     expect(posted).toEqual([]);
   });
 
-  test("that is taken ends the agent with its mysqld; sent twice, it is one", async () => {
+  test("shuts down the agent and mysqld only once when it is sent twice", async () => {
     const wanted = { step: "swap", take: "prepared", clusterId: ID };
     expect(await restoring.handle(wanted)).toEqual({ done: false, keepsAccounts: true });
     expect(await restoring.handle(wanted)).toEqual({ done: false, keepsAccounts: true });
     expect(posted).toEqual([{ type: "shutdown" }]);
   });
 
-  test("no exchange without the accounts, unless the data from before come back", async () => {
+  test("is rejected if the accounts cannot be read, unless it is a rollback", async () => {
     keep = () => Promise.reject(new Error("no answer"));
     const swap = (take: string) => restoring.handle({ step: "swap", take, clusterId: ID });
     expect(await swap("prepared")).toEqual({ status: 409, reason: "the accounts cannot be read: no answer" });

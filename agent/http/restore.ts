@@ -1,6 +1,6 @@
 /**
- * POST /v1/restore: a restore in place, as far as one member's volume is concerned. The controller has closed
- * the cluster before it asks for an exchange, and tells every member of the new cluster afterwards.
+ * POST /v1/restore: the part of an in-place restore that affects one member's volume. The controller closes
+ * the cluster to writes before it requests the swap, and sends the new cluster ID to every member afterwards.
  */
 import { existsSync } from "node:fs";
 import { RESTORE_REQUEST, type RestoreAnswer, type RestoreSwap } from "../../api/wire/restore";
@@ -16,7 +16,8 @@ export interface RestorePorts {
   readonly topology: Pick<Topology, "member" | "closure" | "close">;
   readonly paths: RestorePaths & MemberPaths;
   /**
-   * The data that are taken get the accounts that there are now; absent = those of the mysqld that runs here.
+   * Saves the current accounts so that they carry over to the restored data. Defaults to reading the local
+   * mysqld.
    */
   readonly keepAccounts?: typeof keepOwnAccounts;
   readonly log: Log;
@@ -37,13 +38,14 @@ export function createRestoring(ports: RestorePorts): Restoring {
   const swap = async (wanted: RestoreSwap): Promise<RestoreAnswer | RestoreRefused> => {
     const { log, paths, topology, keepAccounts = keepOwnAccounts } = ports;
     const { id, clusterId } = topology.member();
-    if (clusterId === wanted.clusterId) return { done: true, keepsAccounts }; // The answer was lost.
+    if (clusterId === wanted.clusterId) return { done: true, keepsAccounts }; // The earlier response was lost.
     if (isOrdered(paths, wanted.clusterId)) return { done: false, keepsAccounts };
     const reason = swapRefusal(instanceOfMember(id), topology.closure(), wanted, lying(paths));
     if (reason !== undefined) return { status: 409, reason };
     const keeping = wanted.follows === true ? forgetAccounts(paths) : keepAccounts(paths);
     const lost = await keeping.then(() => undefined, errorText);
-    // Data that do not serve are left at once: those from before have the same accounts.
+    // A rollback must not depend on unusable restored data. The pre-restore data already has the same
+    // accounts.
     if (lost !== undefined && wanted.take === "prepared")
       return { status: 409, reason: `the accounts cannot be read: ${lost}` };
     await orderSwap(paths, wanted);
@@ -62,7 +64,7 @@ export function createRestoring(ports: RestorePorts): Restoring {
   };
 }
 
-/** What lies beside the data in use. */
+/** The data directories that exist alongside the one in use. */
 export interface Lying {
   readonly prepared: boolean;
   readonly former: boolean;
@@ -73,7 +75,7 @@ const lying = ({ prepared, preparedNote, former }: RestorePaths): Lying => ({
   former: existsSync(former),
 });
 
-/** Why the data are not exchanged now, as a sentence; undefined = they can be. Pure. */
+/** Returns the reason why the data directory cannot be swapped now, or undefined if it can. */
 export function swapRefusal(
   name: string,
   { whyOpen, ledLast }: Closure,
@@ -84,6 +86,6 @@ export function swapRefusal(
   if (take === "former") return former ? undefined : `${name} has no data from before a restore`;
   if (!prepared) return `${name} has no prepared data`;
   if (former) return `${name} still has the data from before another restore`;
-  // What it sets aside must be all that was ever committed.
+  // The data that is kept for a rollback must contain every commit.
   return ledLast ? undefined : `${name} did not lead last: it may lack commits`;
 }

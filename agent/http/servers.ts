@@ -1,6 +1,6 @@
 /**
- * Listens on the two ports. The first one requires mutual TLS: without a certificate of the cluster's CA a
- * caller gets no HTTP at all.
+ * Listens on the agent's two ports. The API port requires mutual TLS, so a client without a certificate from
+ * the cluster's CA never reaches the HTTP layer.
  */
 import * as http from "node:http";
 import * as https from "node:https";
@@ -14,32 +14,33 @@ import { boundStrangers } from "./strangers";
 
 export interface Listening {
   readonly port: number;
-  /** Ends the listener and its connections. */
+  /** Closes the listener and its connections. */
   close(): Promise<void>;
 }
 
 export interface ListenOptions {
-  /** Undefined = all addresses. */
+  /** Defaults to all addresses. */
   readonly host?: string;
-  /** 0 = any free port. */
+  /** 0 selects any free port. */
   readonly port: number;
 }
 
-/** Who may have a wire (peers/wire.ts), and who answers on it. */
+/** Authenticates and accepts upgraded connections from peers (peers/wire.ts). */
 export interface Wires {
   readonly isAgent: IsAgent;
   readonly peers: Pick<Peers, "accept">;
 }
 
-/** For a request's head, and between two requests on one connection, on the port that is open to all. */
+/** The timeout for request headers and idle connections on the unauthenticated port. */
 const PLAIN_MS = 5_000;
-/** For a TLS handshake. */
 const HANDSHAKE_MS = 5_000;
 
-/** A follower's connections are idle between elections: they must outlive the peers' pings (each 5 s). */
+/**
+ * A follower's connections are idle between elections, so this must exceed the peers' ping interval of 5 s.
+ */
 const KEEP_ALIVE_MS = 60_000;
 
-/** Port 9443; renewed certificates apply to new connections. */
+/** Serves port 9443. Renewed certificates apply to new connections. */
 export async function listenSecure(
   app: Express,
   certificates: CertificateSource,
@@ -64,14 +65,14 @@ function acceptWires(server: https.Server, { isAgent, peers }: Wires): void {
   });
 }
 
-/** Port 8080. */
+/** Serves port 8080. */
 export function listenPlain(app: Express, options: ListenOptions): Promise<Listening> {
   const server = http.createServer({ connectionsCheckingInterval: 1_000, requestTimeout: 2 * PLAIN_MS }, app);
   boundStrangers(server, {});
   return listen(server, options, PLAIN_MS);
 }
 
-/** Checks the caller's certificate once for each connection: it has one of `hosts` as a SAN. */
+/** Checks, once per connection, that the client certificate has one of `hosts` as a SAN. */
 export function agentChecker(hosts: () => readonly string[]): IsAgent {
   const known = new WeakMap<TLSSocket, boolean>();
   return (request) => {

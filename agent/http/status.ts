@@ -1,4 +1,4 @@
-/** One member as people and the controller see it (MemberStatus). Pure. */
+/** Builds the MemberStatus that users and the controller see. */
 import { instanceOfMember } from "../../api/kinds/names";
 import type { Intent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -16,7 +16,7 @@ export interface StatusInput {
   readonly snapshot: MysqldSnapshot;
   readonly history: History;
   readonly intent?: Intent;
-  /** Why the controller's present intent is not for this volume. */
+  /** The reason why the controller's current intent is not for this volume. */
   readonly foreign?: string;
   readonly disk?: MemberStatus["disk"];
   readonly pid: number;
@@ -25,7 +25,7 @@ export interface StatusInput {
   readonly mysqldBytes?: number;
   readonly bundle?: MemberStatus["bundle"];
   readonly unpublished?: string;
-  /** In force between agents (api/plan/inForce.ts). */
+  /** Digest of the certificates in use between agents (api/plan/inForce.ts). */
   readonly certificates: string;
 }
 
@@ -95,7 +95,10 @@ export function memberStatus(input: StatusInput): MemberStatus {
   };
 }
 
-/** For whoever can reach the pod: by the short name of a key phrases could be tried out. */
+/**
+ * Removes the key fingerprint for the unauthenticated port, because it would allow guessing passphrases
+ * offline.
+ */
 export const toldToAll = ({ keyring, ...status }: MemberStatus): MemberStatus => ({
   ...status,
   ...(keyring && { keyring: { ...keyring, closedBy: undefined } }),

@@ -1,4 +1,4 @@
-/** Whoever reaches the agent's ports cannot fill them. */
+/** Unauthenticated clients cannot exhaust the agent's connections. */
 import express from "express";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
@@ -17,7 +17,7 @@ async function silent(port: number): Promise<Socket> {
   return socket;
 }
 
-test("of too many the oldest go, and those that are known stay", async () => {
+test("closes the oldest unauthenticated connection over the limit and keeps authenticated ones", async () => {
   const server = createServer((socket) => {
     socket.once("data", () => server.emit("greeted", socket));
     socket.on("error", () => undefined);
@@ -37,7 +37,7 @@ test("of too many the oldest go, and those that are known stay", async () => {
   expect([friend, ...others].map(({ destroyed }) => destroyed)).toEqual([false, false, false]);
 });
 
-test("one that says nothing is closed, and answers go on", async () => {
+test("closes an idle connection and keeps serving requests", async () => {
   const app = express().get("/livez", (_, response) => void response.send("ok"));
   const listening: Listening = await listenPlain(app, { host: "127.0.0.1", port: 0 });
   open.push(listening);

@@ -1,14 +1,14 @@
 /**
- * What strangers may keep open on the agent's ports. Every pod in Kubernetes may reach them, and the loop
- * that answers here holds the lease: connections that say nothing end soon, and of too many the oldest go.
- * New ones are always taken: the kubelet's probes are among them.
+ * Limits unauthenticated connections to the agent's ports. Any pod can reach them, and the event loop that
+ * serves them also renews the lease. Idle connections time out quickly, and the oldest are closed when there
+ * are too many. New connections are always accepted, because they include the kubelet's probes.
  */
 import type { Server, Socket } from "node:net";
 
-/** Probes, Prometheus and people together have a few. */
+/** Probes, Prometheus and users together need only a few. */
 export const OPEN_MAX = 200;
 
-/** `known`: an event after which a connection is no stranger's; absent = all are. */
+/** `authenticatedEvent` is the server event that exempts a connection. Without it, all connections count. */
 export function boundStrangers(
   server: Server,
   { most = OPEN_MAX, known }: { most?: number; known?: string },
@@ -26,7 +26,7 @@ export function boundStrangers(
     open.delete(oldest[0]);
     oldest[1].destroy();
   });
-  // The same connection, as another object.
+  // The event passes a different socket object for the same connection.
   if (known !== undefined) server.on(known, (socket: Socket) => void open.delete(keyOf(socket)));
 }
 

@@ -12,11 +12,11 @@ function asked(what: { lost: string | undefined; commits?: boolean }) {
   };
 }
 
-test("nothing is under way: at once", async () => {
+test("allows a switchover immediately if nothing is running", async () => {
   expect(await asked({ lost: undefined })(0)).toEqual({});
 });
 
-test("a long transaction is waited for, and named; when it has ended nobody waits", async () => {
+test("postpones a switchover until a long transaction ends, and names the transaction", async () => {
   const what: { lost: string | undefined } = { lost: "what connection 5 has done in 83 s" };
   const ask = asked(what);
   expect(await ask(0)).toEqual({
@@ -29,29 +29,29 @@ test("a long transaction is waited for, and named; when it has ended nobody wait
   expect(await ask(35)).toEqual({});
 });
 
-test("not for ever: then it says what it throws away", async () => {
+test("allows a switchover after the maximum delay and reports the interrupted work", async () => {
   const ask = asked({ lost: "the work of an hour" });
   for (const second of [0, 30]) expect(await ask(second)).toMatchObject({ accepted: false });
   expect(await ask(60)).toEqual({ loses: "the work of an hour" });
   expect(await ask(90), "the next hand-over has a limit of its own").toMatchObject({ accepted: false });
 });
 
-test("one that was given up is forgotten", async () => {
+test("restarts the delay after an abandoned switchover request", async () => {
   const ask = asked({ lost: "the work of an hour" });
   await ask(0);
   expect(await ask(4_000)).toMatchObject({ accepted: false });
 });
 
-test("who does not ask for it does not wait: a controller of a former release, a person at the agent's port", async () => {
+test("does not postpone a request without spare, such as one from an older controller", async () => {
   expect(await asked({ lost: "the work of an hour" })(0, false)).toEqual({ loses: "the work of an hour" });
 });
 
-test("a mysqld that does not answer is no reason to stay with it", async () => {
+test("allows a switchover if mysqld does not respond", async () => {
   const unfinished = () => Promise.reject(new Error("no answer"));
   expect(await createTransferCheck({ unfinished, now: () => 0 })({ spare: true })).toEqual({});
 });
 
-test("a large commit that is on its way to replicas is waited for, however long it takes", async () => {
+test("postpones a switchover indefinitely while a large commit is being sent to the replicas", async () => {
   const ask = asked({ lost: "the work of an hour", commits: true });
   const reason = "the work of an hour, is on its way to the replicas";
   for (const second of [0, 50, 100, 150])

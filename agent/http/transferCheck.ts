@@ -1,29 +1,31 @@
 /**
- * A planned hand-over waits for a good moment, because it ends uncommitted transactions and the locks of a
- * backup. But not forever: there may always be another long transaction.
+ * Postpones a switchover that would roll back long transactions or release a backup's locks. The delay is
+ * limited, because there may always be another long transaction.
  */
 import type { Transfer, TransferAnswer } from "../../api/wire/transfer";
 import type { Unfinished } from "../mysqld/unfinished";
 
 export interface TransferCheckPorts {
-  /** What would be lost now; undefined = nothing worth waiting for. */
+  /** Returns the work that a switchover would interrupt, or undefined if nothing is worth waiting for. */
   readonly unfinished: () => Promise<Unfinished | undefined>;
   /** Monotonic ms. */
   readonly now: () => number;
   readonly limitMs?: number;
 }
 
-/** Counted from the first time that it was asked for. */
+/** Measured from the first request. */
 export const POSTPONE_LIMIT_MS = 60_000;
 /**
- * After so long without another request the wait counts from the beginning again. The controller's sweep
- * comes each 30 s.
+ * The delay starts again after this long without a request. The controller repeats its request every 30 s.
  */
 const FORGET_MS = 100_000;
 
 export type TransferVerdict = Extract<TransferAnswer, { accepted: false }> | { readonly loses?: string };
 
-/** Whether it may happen now, and what it ends; or why it should wait. Never rejects. */
+/**
+ * Returns the work that a switchover will interrupt if it may start now, or else the reason to wait. Never
+ * rejects.
+ */
 export type TransferCheck = (wanted: Pick<Transfer, "spare">) => Promise<TransferVerdict>;
 
 export function createTransferCheck({
@@ -33,7 +35,8 @@ export function createTransferCheck({
 }: TransferCheckPorts): TransferCheck {
   let asked: { readonly first: number; readonly last: number } | undefined;
   return async ({ spare = false }) => {
-    // What cannot be seen is not waited for: a mysqld that does not answer should lose leadership.
+    // A failed check does not delay the switchover, because an unresponsive mysqld should not remain the
+    // primary.
     const { what: loses, commits = false } = (await unfinished().catch(() => undefined)) ?? {};
     if (spare && commits)
       return { accepted: false, reason: `${loses}, is on its way to the replicas`, waits: true };

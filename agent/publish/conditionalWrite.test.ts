@@ -1,4 +1,4 @@
-/** Which leader may write a slice: the newest one of the cluster that continues. */
+/** Only the latest leader of the surviving cluster may write a slice. */
 import { expect, test } from "vitest";
 import type { PublishRequest } from "../../api/wire/publish";
 import { decideWrite } from "./conditionalWrite";
@@ -10,7 +10,7 @@ const request = (term: number, ip = "10.0.0.1"): PublishRequest => ({
   endpoints: [{ instance: "shop-0", pod: "shop-0-0", ip }],
 });
 
-test("decisions", () => {
+test("writes a slice unless it has a higher term or is already up to date", () => {
   const stored = { term: 3, version: "1", ips: ["10.0.0.1"] };
   expect(decideWrite(undefined, request(3))).toBe("write");
   expect(decideWrite(stored, request(2))).toEqual({ result: "superseded", term: 3 });
@@ -19,7 +19,7 @@ test("decisions", () => {
   expect(decideWrite(stored, request(4))).toBe("write");
 });
 
-test("after a recovery the old majority cannot take the Service back, however high its term", () => {
+test("the old majority cannot reclaim the Service after a quorum recovery, whatever its term", () => {
   const recovered = { ...request(4), clusterId: "new", formerClusterIds: ["old"] };
   const returned = { ...request(9), clusterId: "old", formerClusterIds: [] };
   const stored = { term: 7, version: "1", ips: ["10.0.0.2"] };
@@ -27,5 +27,5 @@ test("after a recovery the old majority cannot take the Service back, however hi
   const refusal = { result: "superseded", term: 7, clusterId: "new" };
   expect(decideWrite({ ...stored, clusterId: "new" }, returned)).toEqual(refusal);
   expect(decideWrite({ ...stored, clusterId: "old" }, returned)).toBe("write");
-  expect(decideWrite(stored, returned)).toBe("write"); // Written by a release that did not sign.
+  expect(decideWrite(stored, returned)).toBe("write"); // Older releases wrote no cluster ID.
 });

@@ -1,50 +1,53 @@
 /**
- * The rule of protocol.md, Publishing: the slice carries the term of the leader that wrote it. A writer that
- * finds a higher term gives up, and the write is conditional on the version that was read. So a deposed
- * leader, or a peer that writes for one, can never take the Service back.
+ * Implements the rule of protocol.md, Publishing: an EndpointSlice carries the term of the leader that wrote
+ * it. A writer that finds a higher term gives up, and each write is conditional on the version that was read.
+ * A deposed leader, or a peer writing on its behalf, can therefore never reclaim the Service.
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { PublishRequest, PublishedEndpoint } from "../../api/wire/publish";
 
 export type Service = PublishRequest["service"];
 
-/** A slice as it is stored. */
 export interface StoredSlice {
-  /** 0 when it carries none. */
+  /** 0 if the slice has no term annotation. */
   readonly term: number;
-  /** Undefined when it carries none. */
+  /** Undefined if the slice has no cluster ID annotation. */
   readonly clusterId?: string;
-  /** resourceVersion. */
+  /** The slice's resourceVersion. */
   readonly version: string;
   readonly ips: readonly string[];
-  /** Why the slice belongs to someone else and what to do, for people; undefined = it is this cluster's. */
+  /** A message for the user if the slice does not belong to this cluster. */
   readonly foreign?: string;
 }
 
 export interface SlicePort {
-  /** Undefined when there is none. @throws when the store cannot be reached. */
+  /** Returns undefined if the slice does not exist. @throws if the store is unreachable. */
   read(service: Service): Promise<StoredSlice | undefined>;
   /**
-   * Writes when the stored version is still `version` (undefined = there must be none); "conflict" when not.
-   * @throws when the store cannot be reached or refuses.
+   * Writes the slice if its stored version is still `version`, and returns "conflict" otherwise. An undefined
+   * version requires that the slice does not exist.
+   * @throws if the store is unreachable or rejects the write.
    */
   write(request: PublishRequest, version: string | undefined): Promise<StoredSlice | "conflict">;
 }
 
 export type PublishOutcome =
   | { readonly result: "written" | "same" }
-  /** By a higher term, or by a cluster that is not an earlier one of this cluster (then with its id). */
+  /** The slice has a higher term, or the ID of a cluster that is not a predecessor of this one. */
   | { readonly result: "superseded"; readonly term: number; readonly clusterId?: string }
-  /** An object of someone else has the name: left alone. */
+  /** An object with another owner has the same name and was left unchanged. */
   | { readonly result: "foreign"; readonly reason: string }
   | { readonly result: "unreachable"; readonly reason: string };
 
 /**
- * Conflicts in a row after which the store counts as unreachable: other writers write at most once a second.
+ * The store is treated as unreachable after this many consecutive conflicts, since other writers write at
+ * most once per second.
  */
 const CONFLICTS_MAX = 5;
 
-/** Writes slices by the rule, remembering what it saw last so that a failover costs one request. */
+/**
+ * Writes slices conditionally. It caches their last known state, so that a failover needs only one request.
+ */
 export class ConditionalWriter {
   private readonly seen = new Map<Service, StoredSlice | undefined>();
 
@@ -55,12 +58,12 @@ export class ConditionalWriter {
     try {
       return await this.attempt(request);
     } catch (error) {
-      this.seen.delete(request.service); // What was stored is no longer known.
+      this.seen.delete(request.service); // The stored state is now unknown.
       return { result: "unreachable", reason: errorText(error) };
     }
   }
 
-  /** Reads the slice again; keeps the connection warm too. @throws when the store cannot be reached. */
+  /** Rereads the slice, which also keeps the connection alive. @throws if the store is unreachable. */
   async refresh(service: Service): Promise<StoredSlice | undefined> {
     const slice = await this.port.read(service);
     this.seen.set(service, slice);
@@ -68,8 +71,9 @@ export class ConditionalWriter {
   }
 
   /**
-   * Empties the slice when it leads to `ip` alone, and keeps its term: this says nothing about who leads.
-   * @returns whether it did. @throws when the store cannot be reached
+   * Empties the slice if `ip` is its only endpoint, and returns whether it did. The term is kept, because a
+   * withdrawal implies nothing about who the leader is.
+   * @throws if the store is unreachable.
    */
   async withdraw(service: Service, ip: string): Promise<boolean> {
     for (let tries = 0; tries < CONFLICTS_MAX; tries += 1) {
@@ -90,7 +94,7 @@ export class ConditionalWriter {
     let current = cached ? this.seen.get(service) : await this.refresh(service);
     for (let tries = 0; tries < CONFLICTS_MAX; tries += 1) {
       const decided = decideWrite(current, request);
-      // Memory alone must not end a publication: it may be old in both directions.
+      // Never skip a write on the evidence of the cache alone, which may be stale.
       if (decided !== "write" && !cached) return decided;
       const written = decided === "write" ? await this.port.write(request, current?.version) : "conflict";
       if (written !== "conflict") {
@@ -104,7 +108,7 @@ export class ConditionalWriter {
   }
 }
 
-/** What to do about the slice as it is stored. Pure. */
+/** Decides whether the request may and must overwrite the stored slice. */
 export function decideWrite(
   current: StoredSlice | undefined,
   wanted: PublishRequest,
@@ -121,7 +125,6 @@ export function decideWrite(
   return same ? { result: "same" } : "write";
 }
 
-/** Whether the slice lists exactly these endpoints. */
 export function sameIps(ips: readonly string[], endpoints: readonly PublishedEndpoint[]): boolean {
   return JSON.stringify([...ips].sort()) === JSON.stringify(endpoints.map(({ ip }) => ip).sort());
 }

@@ -1,4 +1,4 @@
-/** The API server's CA is rotated, or the token ends, while the agent runs: nothing restarts its pod. */
+/** The API server's CA may be rotated, and the token may expire, while the agent is running. */
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import * as https from "node:https";
 import type { AddressInfo } from "node:net";
@@ -14,7 +14,7 @@ let server: https.Server;
 let former: TestAuthority;
 let next: TestAuthority;
 let target: PublishTarget;
-/** The token that is let in. */
+/** The token that the server accepts. */
 let token: string;
 
 const save = (name: string, text: string) => writeFile(join(directory, name), text);
@@ -49,10 +49,10 @@ afterEach(async () => {
   await rm(directory, { recursive: true });
 });
 
-/** Undefined: the API server let us in, and there is no such slice. */
+/** Resolves to undefined if the request was authenticated, because the slice does not exist. */
 const read = () => target.slices.read("primary");
 
-test("a CA that was changed costs one attempt at most", async () => {
+test("a CA rotation fails at most one request", async () => {
   await save("ca.crt", next.certificate);
   server.setSecureContext(await leafOf(next));
   server.closeAllConnections();
@@ -60,23 +60,23 @@ test("a CA that was changed costs one attempt at most", async () => {
   expect(await read()).toBeUndefined();
 });
 
-test("one that was known for a minute costs none: it is read with the token", async () => {
+test("a CA that has been on disk for a minute is loaded without a failed request", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
   await save("ca.crt", next.certificate);
   server.setSecureContext(await leafOf(next));
-  vi.advanceTimersByTime(3_600_000); // By this clock, which starts at 0.
+  vi.advanceTimersByTime(3_600_000); // The fake clock starts at 0.
   expect(await read()).toBeUndefined();
   server.closeAllConnections();
   expect(await read()).toBeUndefined();
 });
 
-test("a server that the files do not vouch for is not spoken to", async () => {
+test("does not connect to an API server with an untrusted certificate", async () => {
   server.setSecureContext(await leafOf(next));
   server.closeAllConnections();
   for (let tries = 0; tries < 3; tries += 1) await expect(read()).rejects.toThrow(/certificate/);
 });
 
-test("a token that is not taken any more costs one attempt at most", async () => {
+test("an expired token fails at most one request", async () => {
   token = "token-2";
   await save("token", token);
   await read().catch(() => undefined);

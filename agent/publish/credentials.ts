@@ -1,13 +1,13 @@
 /**
- * The service account's files. The kubelet renews both in the running pod: the token within its hour, the CA
- * when that of the API server is rotated. Nothing restarts the pod for either.
+ * Reads the service account's token and CA. The kubelet updates both without restarting the pod: the token
+ * within its one-hour lifetime, and the CA when the API server's CA is rotated.
  */
 import { readFile } from "node:fs/promises";
 import * as path from "node:path";
 
 /**
- * The token's file is renewed long before its end; a new CA is distributed before a server shows a
- * certificate of it.
+ * This is frequent enough because the token is renewed long before it expires, and a new CA is distributed
+ * before any server uses it.
  */
 const FRESH_MS = 60_000;
 
@@ -31,12 +31,12 @@ export class Credentials {
     return new Credentials(directory, await read(directory));
   }
 
-  /** As read last. */
+  /** The most recently read CA. */
   get ca(): string {
     return this.files.ca;
   }
 
-  /** The token; calls `renewed` when there is another CA. @throws when a file cannot be read */
+  /** Returns the token, and calls `onCaChange` if the CA has changed. @throws if a file cannot be read. */
   async token(renewed: () => void): Promise<string> {
     if (this.isDoubtful || performance.now() - this.files.readAt >= FRESH_MS) {
       const files = await read(this.directory);
@@ -49,8 +49,8 @@ export class Credentials {
   }
 
   /**
-   * The API server rejected them, or showed a certificate that they do not vouch for: they are read again at
-   * once.
+   * Forces a reload on the next use. Call this when the API server rejects the token or presents an untrusted
+   * certificate.
    */
   doubt(): void {
     this.isDoubtful = true;

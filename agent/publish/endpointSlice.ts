@@ -1,4 +1,6 @@
-/** The EndpointSlice objects of `<c>-primary` and `<c>-replicas` (discovery.k8s.io/v1). Pure. */
+/**
+ * Builds and parses the EndpointSlices of `<cluster>-primary` and `<cluster>-replicas` (discovery.k8s.io/v1).
+ */
 import { isIPv6 } from "node:net";
 import { MYSQL_PORT } from "../../api/wire/agent";
 import type { PublishRequest, PublishedEndpoint } from "../../api/wire/publish";
@@ -9,7 +11,10 @@ import type { Service, StoredSlice } from "./conditionalWrite";
 import { sliceOf } from "./secondFamily";
 
 const MANAGED_BY = "endpointslice.kubernetes.io/managed-by";
-/** Not Kubernetes' own controller, which deletes slices with its name that it did not make. */
+/**
+ * Must differ from the name of Kubernetes' own controller, which deletes unexpected slices that carry its
+ * name.
+ */
 const MANAGER = "porpoise-agent";
 
 export interface Owner {
@@ -21,18 +26,18 @@ export interface Owner {
 export interface SlicePlace {
   readonly cluster: string;
   readonly namespace: string;
-  /** UID of the MySQLCluster, which owns the slice; undefined while it could not be read. */
+  /** UID of the MySQLCluster that owns the slice, or undefined if it has not been read yet. */
   readonly clusterUid?: string;
-  /** Owners of the slice that is replaced. */
+  /** Owners of the slice that is being replaced. */
   readonly owners?: readonly Owner[];
   /**
-   * Of the writing pod: the family of a slice cannot be changed later, and one without endpoints has no
-   * other.
+   * The address of the writing pod. It determines the IP family of a slice without endpoints, which cannot be
+   * changed later.
    */
   readonly podIp: string;
 }
 
-/** Name of the slice: that of its Service, or for a second family one derived from it. */
+/** A slice is named after its Service. The slice for the second IP family has a derived name. */
 export function sliceName(cluster: string, service: Service): string {
   const { of, isSecond } = sliceOf(service);
   return isSecond ? names.secondSlice(serviceName(cluster, of)) : serviceName(cluster, of);
@@ -43,7 +48,7 @@ function serviceName(cluster: string, service: Service): string {
   return service === "replicas" ? names.replicasSlice(cluster) : names.poolService(cluster, service);
 }
 
-/** The object to write; `version`: the resourceVersion it replaces, undefined for a new one. */
+/** `version` is the resourceVersion to replace, or undefined for a new slice. */
 export function endpointSlice(
   request: PublishRequest,
   place: SlicePlace,
@@ -84,12 +89,11 @@ interface Metadata {
   readonly ownerReferences?: readonly Owner[];
 }
 
-/** Whose an EndpointSlice is. */
 export function ownersOf(object: unknown): readonly Owner[] {
   return (object as { metadata?: Metadata }).metadata?.ownerReferences ?? [];
 }
 
-/** What the rule needs of an EndpointSlice that was read by an agent of this cluster. */
+/** Extracts the fields that the conditional write needs. */
 export function storedSlice(object: unknown, cluster: string): StoredSlice {
   const { metadata, endpoints } = object as {
     metadata?: Metadata;
@@ -106,9 +110,9 @@ export function storedSlice(object: unknown, cluster: string): StoredSlice {
 }
 
 /**
- * The controller's rule (docs/deletion.md, Object ownership): a slice is ours if it has the cluster's
- * label, as every slice does that an agent wrote. Without the label it is ours by any other mark that only we
- * write: a failover must not lose its Service because someone removed a label.
+ * Applies the controller's rule (docs/deletion.md, Object ownership): a slice belongs to the cluster if it
+ * has the cluster's label, as every slice written by an agent does. Without the label, any other marker that
+ * only Porpoise writes is enough, so that a removed label cannot block a failover.
  */
 function foreignText(metadata: Metadata, cluster: string): string | undefined {
   const { name = "", labels = {} } = metadata;
@@ -132,8 +136,8 @@ function endpointObject({ pod, ip, node }: PublishedEndpoint, namespace: string)
 }
 
 /**
- * Exactly as stored, where our cluster is among them: some API servers demand more rights for a change of
- * owners.
+ * Leaves the stored owners unchanged if they include this cluster, because some API servers require
+ * additional permissions to change owners.
  */
 function owned({ cluster: name, clusterUid: uid, owners = [] }: SlicePlace): readonly object[] | undefined {
   if (uid === undefined || owners.some((owner) => owner.uid === uid))

@@ -1,4 +1,4 @@
-/** Events of a member, for people. Nobody waits for them. */
+/** Records a member's Kubernetes events in the background. */
 import { randomBytes } from "node:crypto";
 import { errorText } from "../../api/kinds/errorText";
 import type { Log } from "../log";
@@ -7,10 +7,13 @@ import type { EventText } from "../topology/surroundings";
 import type { PublishTarget } from "./target";
 
 const TRIES_MAX = 8;
-/** Most come while writers wait, and on a small machine the API server would take the CPU that these need. */
+/**
+ * Most events occur while clients are waiting to write. On a small machine, the API server would compete with
+ * them for CPU.
+ */
 const SETTLE_MS = 400;
 
-/** Tries again while `isWanted`. Never rejects. */
+/** Retries while `shouldRetry` returns true. Never rejects. */
 export async function recordEvent(
   event: EventText,
   { target, log }: { readonly target: PublishTarget; readonly log: Log },

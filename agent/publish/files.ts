@@ -1,7 +1,7 @@
 /**
- * The publish target as a directory, for agents outside Kubernetes (process tests): `primary.json`,
- * `replicas.json`, `role-<instance>.json`, `events.jsonl`. Several agents share it; a lock file makes the
- * conditional write atomic.
+ * A publish target backed by a directory, for agents outside Kubernetes (process tests). It contains
+ * `primary.json`, `replicas.json`, `role-<instance>.json` and `events.jsonl`. Several agents share the
+ * directory, and a lock file makes the conditional write atomic.
  */
 import { appendFile, mkdir, open, readFile, rm, stat } from "node:fs/promises";
 import * as path from "node:path";
@@ -11,7 +11,6 @@ import { sleep } from "../sleep";
 import type { PublishTarget } from "./target";
 import type { Service, SlicePort, StoredSlice } from "./conditionalWrite";
 
-/** What a slice's file holds. */
 export interface SliceFile extends PublishRequest {
   readonly version: number;
 }
@@ -19,12 +18,12 @@ export interface SliceFile extends PublishRequest {
 /** A writer that is killed leaves its lock behind; no writer holds it for longer than this. */
 const LOCK_STALE_MS = 1_000;
 
-/** The publish target in `directory`, which is made when missing. */
+/** Creates `directory` if it is missing. */
 export async function createFileTarget(directory: string, instance: string): Promise<PublishTarget> {
   await mkdir(directory, { recursive: true });
   return {
     syncMs: 0,
-    lateMs: 1_500, // As on Kubernetes: its clients read the file when they like.
+    lateMs: 1_500, // As on Kubernetes, clients see a change late.
     slices: fileSlices(directory),
     secondAddress: () => Promise.resolve(undefined),
     drainGraceMs: () => Promise.resolve(0),
@@ -37,7 +36,7 @@ export async function createFileTarget(directory: string, instance: string): Pro
   };
 }
 
-/** The slice as it is in `directory`; undefined when there is none. */
+/** Returns undefined if the slice does not exist. */
 export async function readSliceFile(directory: string, service: Service): Promise<SliceFile | undefined> {
   const text = await readFile(path.join(directory, `${service}.json`), "utf8").catch(() => undefined);
   return text === undefined ? undefined : (JSON.parse(text) as SliceFile);

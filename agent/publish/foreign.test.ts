@@ -1,4 +1,4 @@
-/** An EndpointSlice of someone else under one of our names: never overwritten, reported once. */
+/** An EndpointSlice with the cluster's name but another owner is never overwritten, and is reported once. */
 import { afterEach, expect, test, vi } from "vitest";
 import type { Intent } from "../../api/wire/intent";
 import type { PublishRequest } from "../../api/wire/publish";
@@ -14,7 +14,7 @@ import { endpointSlice, storedSlice } from "./endpointSlice";
 const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" };
 const request: PublishRequest = { service: "primary", term: 3, leader: "shop-0.a", endpoints: [self] };
 const place = { cluster: "shop", namespace: "retail", podIp: self.ip };
-/** Tells broken from slow. */
+/** Long enough for a slow machine. */
 const PATIENT = { timeout: 10_000 };
 
 const foreignOf = (metadata: object): string | undefined =>
@@ -22,7 +22,7 @@ const foreignOf = (metadata: object): string | undefined =>
 const cluster = (name: string) => ({ "porpoise.dev/cluster": name });
 const owned = (name: string) => [{ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", name, uid: "u" }];
 
-test("what an agent of this cluster wrote is ours, under whatever cluster id", () => {
+test("a slice written by one of the cluster's agents belongs to the cluster, whatever its cluster ID", () => {
   for (const clusterId of [undefined, "before", "after"])
     expect(storedSlice(endpointSlice({ ...request, clusterId }, place, "1"), "shop").foreign).toBeUndefined();
 });
@@ -35,7 +35,7 @@ test.each([
     metadata: { labels: { "endpointslice.kubernetes.io/managed-by": "porpoise-agent" } },
   },
   { name: "label lost, the owner is there", metadata: { ownerReferences: owned("shop") } },
-])("in doubt it is ours, so that no failover is held up: $name", ({ metadata }) => {
+])("adopts a slice with any ownership marker: $name", ({ metadata }) => {
   expect(foreignOf(metadata)).toBeUndefined();
 });
 
@@ -51,13 +51,13 @@ test.each([
     says: /belongs to cluster sho: left alone.* One of the two needs another name/,
   },
   { name: "of another owner", metadata: { ownerReferences: owned("other") }, says: /is not ours/ },
-])("it is somebody else's: $name", ({ metadata, says }) => {
+])("reports an ownership conflict for a slice: $name", ({ metadata, says }) => {
   expect(foreignOf(metadata)).toMatch(says);
 });
 
 afterEach(() => void vi.useRealTimers());
 
-test("it is left alone and told once; the Service is the leader's as soon as the name is free", async () => {
+test("leaves a foreign slice unchanged, reports it once and publishes as soon as it is deleted", async () => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   let stored: StoredSlice | undefined = { term: 0, version: "1", ips: ["10.9.9.9"], foreign: "not ours" };
   const written: PublishRequest[] = [];

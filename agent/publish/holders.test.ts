@@ -4,7 +4,7 @@ import { Holders } from "./holders";
 
 const route = (tag: string, leads: boolean): Route => ({ tag, leads }) as Route;
 
-test("a planned change waits for a proxy that holds its clients until it has done so", async () => {
+test("a switchover waits until each proxy confirms that it has paused its clients", async () => {
   const holders = new Holders(() => 0);
   holders.asked("a", undefined);
   holders.answered("a", route("open", true));
@@ -18,7 +18,7 @@ test("a planned change waits for a proxy that holds its clients until it has don
   expect(await held).toBe(true);
 });
 
-test("not for one that is silent, nor where there is none", async () => {
+test("a switchover does not wait for unresponsive or absent proxies", async () => {
   let now = 0;
   const holders = new Holders(() => now);
   expect(await holders.hold(60_000)).toBe(false);

@@ -1,22 +1,22 @@
 /**
- * Proxies that let their clients wait while nobody takes writes. Before a planned change they hear of it, and
- * mysqld closes once they hold their clients: so a change costs those no error. One that asks again with the
- * tag of an answer has done what it says.
+ * Tracks the proxies that can pause their clients while there is no writable primary. They are notified
+ * before a switchover, and mysqld stops accepting writes only once they have paused, so their clients see no
+ * errors. A proxy confirms that it has applied a route by sending the route's tag with its next poll.
  */
 import type { Route } from "../../api/wire/route";
 import { ROUTE_HOLD_MS } from "../../api/wire/route";
 
-/** One that has not asked for so long is gone. */
+/** A proxy that has not polled for this long is forgotten. */
 const GONE_MS = 2 * ROUTE_HOLD_MS;
-/** Anybody may ask. */
+/** Bounds memory, because the endpoint is unauthenticated. */
 const HOLDERS_MAX = 100;
 
 interface Holder {
-  /** When it asked last, monotonic ms. */
+  /** Time of the last poll, in monotonic milliseconds. */
   readonly askedAt: number;
-  /** What it was answered last. */
+  /** The last route sent to the proxy. */
   readonly told?: Pick<Route, "tag" | "leads">;
-  /** It lets clients write here, as far as we know. */
+  /** True if the proxy may still be sending writes to this member. */
   readonly isOpen: boolean;
 }
 
@@ -24,7 +24,7 @@ export class Holders {
   private readonly known = new Map<string, Holder>();
   private readonly waiting = new Set<() => void>();
 
-  /** `now`: monotonic ms. */
+  /** `now` returns monotonic milliseconds. */
   constructor(private readonly now: () => number) {}
 
   asked(name: string, after: string | undefined): void {
@@ -48,7 +48,9 @@ export class Holders {
     for (const [name, { askedAt }] of this.known) if (askedAt < this.now() - GONE_MS) this.known.delete(name);
   }
 
-  /** Resolves when all hold their clients, at the latest after so long. @returns whether there is one */
+  /**
+   * Waits up to `limitMs` for all proxies to pause their clients. Returns false if there are no such proxies.
+   */
   async hold(limitMs: number): Promise<boolean> {
     this.forget();
     if (this.known.size === 0) return false;

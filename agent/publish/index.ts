@@ -1,4 +1,4 @@
-/** Slices, role label and events: table of contents. */
+/** Publishes EndpointSlices, the pod's role label and events. */
 export type { PublishTarget } from "./target";
 export type { PublishOutcome } from "./conditionalWrite";
 export { createFileTarget, readSliceFile, type SliceFile } from "./files";

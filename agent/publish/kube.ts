@@ -1,9 +1,9 @@
 /**
- * The publish target in Kubernetes: five calls to the API server with the pod's service account, over one
- * warm connection.
+ * The Kubernetes publish target: five kinds of API request, made with the pod's service account over a
+ * persistent connection.
  *
- * Plain HTTPS, although the controller uses a client library: @kubernetes/client-node 1.4.0 would add 27 MB
- * resident to every MySQL pod (78.8 instead of 51.3 MB, Node 24), for five requests.
+ * Unlike the controller, it uses plain HTTPS, because @kubernetes/client-node 1.4.0 would add 27 MB of
+ * resident memory to every MySQL pod (78.8 instead of 51.3 MB on Node 24).
  */
 import * as https from "node:https";
 import { isIPv6 } from "node:net";
@@ -31,28 +31,25 @@ export interface KubeOptions {
   /** Address and port of the API server (KUBERNETES_SERVICE_HOST, _PORT). */
   readonly host: string;
   readonly port: number;
-  /** token, ca.crt. */
+  /** The directory that contains `token` and `ca.crt`. */
   readonly serviceAccount: string;
-  /** For an answer of an API server that is as fast as most. */
+  /** The request timeout for an API server of normal speed. */
   readonly timeoutMs: number;
 }
 
-/**
- * A slow API server gets up to so many times the usual limit: if each request were cut off, none would ever
- * finish.
- */
+/** The timeout grows by up to this factor for a slow API server. Otherwise no request would ever finish. */
 const PATIENCE_MAX = 8;
 
 export const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /** kube-proxy's default. A change that follows another within this time is applied that much later. */
 const PROXY_SYNC_MS = 1_000;
-/** For the nodes' proxies to apply a change, after the time that they let it wait. */
+/** The time that kube-proxy needs to apply a change after its sync delay. */
 const PROXY_WORK_MS = 500;
-/** For a question of a pod that ends: one that is deleted by force has two seconds. */
+/** Kept short because a force-deleted pod has only two seconds to shut down. */
 const ENDING_MS = 500;
 
-/** The target in the pod's own namespace. @throws when the service account's files cannot be read. */
+/** Creates the target for the pod's own namespace. @throws if the service account's files cannot be read. */
 export async function createKubeTarget(options: KubeOptions): Promise<PublishTarget> {
   const credentials = await Credentials.open(options.serviceAccount);
   const newAgent = (): https.Agent =>
@@ -66,7 +63,7 @@ class KubeTarget implements PublishTarget {
   readonly lateMs = PROXY_SYNC_MS + PROXY_WORK_MS;
   readonly slices: SlicePort;
   private clusterUid: string | undefined;
-  /** Of each slice, as stored. */
+  /** The stored owner references of each slice. */
   private readonly owners = new Map<Service, readonly Owner[]>();
   private limitMs: number;
 
@@ -86,7 +83,7 @@ class KubeTarget implements PublishTarget {
   async secondAddress({ pod, ip }: PublishedEndpoint): Promise<string | undefined> {
     const { status } = await this.readPod(pod);
     const all = (status?.podIPs ?? []).map((one) => one.ip);
-    // The kubelet tells a new pod's addresses late.
+    // The kubelet reports a new pod's addresses with a delay.
     if (!all.includes(ip)) throw new Error(`pod ${pod} has no address ${ip} yet`);
     return all.find((other) => isIPv6(other) !== isIPv6(ip));
   }
@@ -96,7 +93,7 @@ class KubeTarget implements PublishTarget {
     return reading.then(drainGraceMs, () => undefined);
   }
 
-  /** One that is gone has no fields. */
+  /** Returns an empty object if the pod does not exist. */
   private async readPod(pod: string): Promise<StoredPod> {
     const reply = await this.call("GET", `/api/v1/namespaces/${this.options.namespace}/pods/${pod}`);
     return reply.status === 404 ? {} : (JSON.parse(expectOk(reply, `pod ${pod}`)) as StoredPod);
@@ -131,18 +128,18 @@ class KubeTarget implements PublishTarget {
       reportingInstance: instance,
     };
     const reply = await this.call("POST", `/api/v1/namespaces/${namespace}/events`, event);
-    if (reply.status === 409) return; // A try before this one was stored; its answer came too late.
+    if (reply.status === 409) return; // An earlier attempt succeeded after it had timed out.
     expectOk(reply, `event ${note.reason}`);
   }
 
   private async read(service: Service): ReturnType<SlicePort["read"]> {
-    if (this.clusterUid === undefined) await this.readClusterUid(); // Here, not when a failover writes.
+    if (this.clusterUid === undefined) await this.readClusterUid(); // Read it now to save time in a failover.
     const reply = await this.call("GET", this.slicePath(service));
     if (reply.status === 404) return undefined;
     return this.known(service, reply);
   }
 
-  /** Remembers the owners. @throws when the API server refused */
+  /** Also remembers the slice's owners. @throws if the API server rejected the request. */
   private known(service: Service, reply: Reply): ReturnType<typeof storedSlice> {
     const object: unknown = JSON.parse(expectOk(reply, `slice ${service}`));
     this.owners.set(service, ownersOf(object));
@@ -151,26 +148,27 @@ class KubeTarget implements PublishTarget {
 
   private async write(...[request, version]: Parameters<SlicePort["write"]>): ReturnType<SlicePort["write"]> {
     const { cluster, namespace, podIp } = this.options;
-    // A slice without an owner would never be garbage-collected, and adding one later takes the right to
-    // delete it.
+    // A slice without an owner would never be garbage-collected, and adding an owner later requires
+    // permission to delete the slice.
     if (version === undefined) await this.needClusterUid();
     const owners = version === undefined ? [] : this.owners.get(request.service);
     const place = { cluster, namespace, podIp, clusterUid: this.clusterUid, owners };
     const object = endpointSlice(request, place, version);
     const path = version === undefined ? this.slicesPath() : this.slicePath(request.service);
     const reply = await this.call(version === undefined ? "POST" : "PUT", path, object);
-    // 409: another version, or it exists by now; 404: it was deleted since. Read again in each case.
+    // 409 means that the slice has changed or been created, and 404 that it has been deleted. Both require a
+    // reread.
     if (reply.status === 409 || (reply.status === 404 && version !== undefined)) return "conflict";
     return this.known(request.service, reply);
   }
 
-  /** For the owner reference and for events; undefined when it may not be read. */
+  /** Returns the UID for owner references and events, or undefined if the API server denies the read. */
   private async readClusterUid(): Promise<string | undefined> {
     if (this.clusterUid === undefined) await this.readCluster();
     return this.clusterUid;
   }
 
-  /** @throws with the API server's own words when there is none to be had */
+  /** @throws with the API server's message if the UID cannot be read. */
   private async needClusterUid(): Promise<void> {
     if (this.clusterUid === undefined)
       expectOk(await this.readCluster(), `MySQLCluster ${this.options.cluster}`);
@@ -203,7 +201,7 @@ class KubeTarget implements PublishTarget {
       this.credentials.doubt();
       throw error;
     } finally {
-      // Twice as long as this request took, answered or not.
+      // The next timeout is twice the duration of this request, whether or not it succeeded.
       const { timeoutMs } = this.options;
       const took = performance.now() - since;
       this.limitMs = Math.min(Math.max(timeoutMs, 2 * took), PATIENCE_MAX * timeoutMs);
@@ -219,7 +217,7 @@ class KubeTarget implements PublishTarget {
   }
 }
 
-/** The body of a good reply. @throws with the API server's own message. */
+/** Returns the body of a successful response. @throws with the API server's message. */
 function expectOk({ status, body }: Reply, what: string): string {
   if (status >= 200 && status < 300) return body;
   throw new Error(`${what}: the API server answered ${status}: ${messageOf(body)}`);

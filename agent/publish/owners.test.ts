@@ -1,6 +1,6 @@
 /**
- * A slice is its cluster's from its first moment: to give it an owner later, or another, takes the right to
- * delete it.
+ * A slice must be created with its owner reference, because adding or changing one later requires permission
+ * to delete the slice.
  */
 import { rm } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -39,7 +39,7 @@ afterEach(async () => {
 
 const stored = () => api.slices.get("shop-primary")?.metadata["ownerReferences"];
 
-test("none is made without its owner; the reason is the API server's", async () => {
+test("creates no slice without an owner, and reports the API server's error", async () => {
   api.clusterFault = 403;
   const reason = "MySQLCluster shop: the API server answered 403: mysqlclusters is forbidden";
   expect(await writer.write(request(3))).toEqual({ result: "unreachable", reason });
@@ -49,7 +49,7 @@ test("none is made without its owner; the reason is the API server's", async () 
   expect(stored()).toMatchObject([{ kind: "MySQLCluster", name: "shop", uid: "uid-1" }]);
 });
 
-test("owners stay word for word as they are, also while the cluster cannot be read", async () => {
+test("preserves a slice's owner references, even while the MySQLCluster cannot be read", async () => {
   const owners = [
     { apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", name: "shop", uid: "uid-1", controller: true },
   ];
@@ -64,7 +64,7 @@ test("owners stay word for word as they are, also while the cluster cannot be re
   expect(stored()).toEqual(owners);
 });
 
-test("one that lost its owner gets it back", async () => {
+test("restores the missing owner reference of a slice", async () => {
   api.touch("shop-primary", 2, "10.0.0.9");
   expect(await writer.write(request(3))).toEqual({ result: "written" });
   expect(stored()).toMatchObject([{ name: "shop", uid: "uid-1" }]);
