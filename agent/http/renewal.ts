@@ -67,7 +67,7 @@ export function createRenewal(ports: RenewalPorts): Renewal {
   let busy = false;
   return {
     async renew(bundle, sha256) {
-      if (busy) return { status: 409, reason: "another bundle is being put in place" };
+      if (busy) return { status: 409, reason: "another agent upgrade is in progress" };
       busy = true;
       try {
         return await renew(ports, bundle, sha256);
@@ -85,12 +85,19 @@ async function renew(
 ): Promise<RenewAnswer | RenewRefused> {
   const sha256 = shaOf(bundle);
   if (sha256 !== wanted.toLowerCase())
-    return { status: 400, reason: `the body's SHA-256 is ${sha256}, the header x-sha256 says ${wanted}` };
+    return { status: 400, reason: `the bundle's SHA-256 is ${sha256}, but the x-sha256 header is ${wanted}` };
   if (sha256 === ports.sha256) return { sha256, restarts: false };
   if (ports.bundle === undefined)
-    return { status: 409, reason: "this agent does not run from a bundle of its own" };
+    return {
+      status: 409,
+      reason: "this agent cannot be upgraded in place because it does not run from a bundle",
+    };
   const next = nextBundle(ports.bundle);
-  if (existsSync(next)) return { status: 409, reason: "a bundle is on trial; ask again in some seconds" };
+  if (existsSync(next))
+    return {
+      status: 409,
+      reason: "the previous agent upgrade is still being verified; retry in a few seconds",
+    };
   try {
     await replaceFile(next, bundle, { synced: "content", mode: 0o644 });
     const problem = await problemOf(next);
@@ -98,7 +105,10 @@ async function renew(
     const handed = await handOver(ports);
     if (typeof handed !== "string") return await giveUp(next, handed);
     await ports.tryBundle(next);
-    ports.log.info({ sha256, transferredTo: handed }, "the agent ends for its successor; mysqld serves on");
+    ports.log.info(
+      { sha256, transferredTo: handed },
+      "restarting the agent to upgrade it; mysqld keeps running",
+    );
     setTimeout(() => void leave(ports), EXIT_AFTER_MS);
     return { sha256, restarts: true, transferredTo: handed === "" ? undefined : handed };
   } catch (error) {
@@ -112,7 +122,9 @@ async function renew(
  */
 async function leave({ topology, disarm, exit, log }: RenewalPorts): Promise<void> {
   if (isAlone(topology.member()))
-    await disarm().catch((error: unknown) => log.warn({ reason: errorText(error) }, "watchdog not disarmed"));
+    await disarm().catch((error: unknown) =>
+      log.warn({ reason: errorText(error) }, "failed to disarm the watchdog"),
+    );
   exit();
 }
 
@@ -130,7 +142,7 @@ async function problemOf(file: string): Promise<string | undefined> {
   try {
     const { stdout } = await promisify(execFile)(process.execPath, [file, CHECK_ARGUMENT], options);
     if (stdout.trim() === CHECK_ANSWER) return undefined;
-    return `the bundle does not start as an agent: it said "${stdout.slice(0, 200)}"`;
+    return `the bundle does not start as an agent: it printed "${stdout.slice(0, 200)}"`;
   } catch (error) {
     const said = errorText(error);
     return `the bundle does not start: ${/^\w*Error: .*$/m.exec(said)?.[0] ?? said.slice(-400)}`;
@@ -146,17 +158,17 @@ async function handOver({ topology, now, transferCheck }: RenewalPorts): Promise
   if (!before.mayWrite || isAlone(before)) return "";
   const target = topology.successor();
   if ("reason" in target)
-    return { status: 409, reason: `the primary's agent is renewed after a transfer: ${target.reason}` };
+    return { status: 409, reason: `upgrading the primary's agent requires a switchover: ${target.reason}` };
   const verdict = await transferCheck({ spare: true });
   if ("accepted" in verdict)
-    return { status: 409, reason: `the primary's agent is renewed after a transfer: ${verdict.reason}` };
-  topology.transfer({ to: target.to, reason: "the agent is renewed" });
+    return { status: 409, reason: `upgrading the primary's agent requires a switchover: ${verdict.reason}` };
+  topology.transfer({ to: target.to, reason: "agent upgrade" });
   const until = now() + HAND_OVER_LIMIT_MS;
   for (;;) {
     const { mayWrite, writers } = topology.member();
     if (!mayWrite && writers[0] !== undefined) return instanceOfMember(writers[0]);
     if (now() > until)
-      return { status: 503, reason: "leadership was not handed over in time; nothing was renewed" };
+      return { status: 503, reason: "the switchover timed out, so the agent was not upgraded" };
     await sleep(20);
   }
 }

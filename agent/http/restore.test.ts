@@ -38,12 +38,12 @@ describe("rejects a data swap", () => {
     },
     { state: { writable: true }, says: "shop-0 has not closed yet" },
     { state: { fencing: true }, says: "shop-0 has not closed yet" },
-    { lying: { prepared: false }, says: "shop-0 has no prepared data" },
-    { lying: { former: true }, says: "shop-0 still has the data from before another restore" },
-    { take: "former", says: "shop-0 has no data from before a restore" },
+    { lying: { prepared: false }, says: "shop-0 has no restored data to swap in" },
+    { lying: { former: true }, says: "shop-0 still has the pre-restore data of an earlier restore" },
+    { take: "former", says: "shop-0 has no pre-restore data to roll back to" },
     {
       state: { durable: { ...closed.durable, term: 5 } },
-      says: "shop-0 did not lead last: it may lack commits",
+      says: "shop-0 was not the last primary and may be missing commits",
     },
   ];
   test.each(cases)("$says", ({ state, take = "prepared", lying, says }) => {
@@ -113,7 +113,10 @@ describe("restore request", () => {
   test("is rejected if the accounts cannot be read, unless it is a rollback", async () => {
     keep = () => Promise.reject(new Error("no answer"));
     const swap = (take: string) => restoring.handle({ step: "swap", take, clusterId: ID });
-    expect(await swap("prepared")).toEqual({ status: 409, reason: "the accounts cannot be read: no answer" });
+    expect(await swap("prepared")).toEqual({
+      status: 409,
+      reason: "failed to read the current accounts: no answer",
+    });
     mkdirSync(join(volume, "restore/former"));
     expect(await swap("former")).toEqual({ done: false, keepsAccounts: true });
   });

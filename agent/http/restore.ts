@@ -47,9 +47,9 @@ export function createRestoring(ports: RestorePorts): Restoring {
     // A rollback must not depend on unusable restored data. The pre-restore data already has the same
     // accounts.
     if (lost !== undefined && wanted.take === "prepared")
-      return { status: 409, reason: `the accounts cannot be read: ${lost}` };
+      return { status: 409, reason: `failed to read the current accounts: ${lost}` };
     await orderSwap(paths, wanted);
-    log.warn(wanted, "restore in place: stops mysqld, and begins again on the other data");
+    log.warn(wanted, "in-place restore: stopping mysqld to swap the data directory");
     topology.close();
     return { done: false, keepsAccounts };
   };
@@ -83,9 +83,9 @@ export function swapRefusal(
   { prepared, former }: Lying,
 ): string | undefined {
   if (whyOpen !== undefined) return `${name} ${whyOpen}`;
-  if (take === "former") return former ? undefined : `${name} has no data from before a restore`;
-  if (!prepared) return `${name} has no prepared data`;
-  if (former) return `${name} still has the data from before another restore`;
+  if (take === "former") return former ? undefined : `${name} has no pre-restore data to roll back to`;
+  if (!prepared) return `${name} has no restored data to swap in`;
+  if (former) return `${name} still has the pre-restore data of an earlier restore`;
   // The data that is kept for a rollback must contain every commit.
-  return ledLast ? undefined : `${name} did not lead last: it may lack commits`;
+  return ledLast ? undefined : `${name} was not the last primary and may be missing commits`;
 }

@@ -49,7 +49,7 @@ export async function listenSecure(
   const tls = { ...certificates.current(), minVersion: "TLSv1.2" } as const;
   const strict = { requestCert: true, rejectUnauthorized: true, handshakeTimeout: HANDSHAKE_MS };
   const server = https.createServer({ ...tls, ...strict }, app);
-  boundStrangers(server, { known: "secureConnection" });
+  boundStrangers(server, { authenticatedEvent: "secureConnection" });
   certificates.onChange((next) => server.setSecureContext({ ...next, minVersion: "TLSv1.2" }));
   server.on("secureConnection", (socket) => socket.setNoDelay(true));
   if (wires) acceptWires(server, wires);

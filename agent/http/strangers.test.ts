@@ -22,7 +22,7 @@ test("closes the oldest unauthenticated connection over the limit and keeps auth
     socket.once("data", () => server.emit("greeted", socket));
     socket.on("error", () => undefined);
   });
-  boundStrangers(server, { most: 2, known: "greeted" });
+  boundStrangers(server, { limit: 2, authenticatedEvent: "greeted" });
   await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
   open.push(server);
   const { port } = server.address() as AddressInfo;

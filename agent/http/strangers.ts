@@ -11,7 +11,7 @@ export const OPEN_MAX = 200;
 /** `authenticatedEvent` is the server event that exempts a connection. Without it, all connections count. */
 export function boundStrangers(
   server: Server,
-  { most = OPEN_MAX, known }: { most?: number; known?: string },
+  { limit = OPEN_MAX, authenticatedEvent }: { limit?: number; authenticatedEvent?: string },
 ): void {
   const open = new Map<string, Socket>();
   server.on("connection", (socket: Socket) => {
@@ -20,14 +20,15 @@ export function boundStrangers(
     socket.once("close", () => {
       if (open.get(key) === socket) open.delete(key);
     });
-    if (open.size <= most) return;
+    if (open.size <= limit) return;
     const [oldest] = open;
     if (oldest === undefined) return;
     open.delete(oldest[0]);
     oldest[1].destroy();
   });
   // The event passes a different socket object for the same connection.
-  if (known !== undefined) server.on(known, (socket: Socket) => void open.delete(keyOf(socket)));
+  if (authenticatedEvent !== undefined)
+    server.on(authenticatedEvent, (socket: Socket) => void open.delete(keyOf(socket)));
 }
 
 const keyOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress ?? ""} ${remotePort ?? ""}`;

@@ -17,14 +17,15 @@ test("allows a switchover immediately if nothing is running", async () => {
 });
 
 test("postpones a switchover until a long transaction ends, and names the transaction", async () => {
-  const what: { lost: string | undefined } = { lost: "what connection 5 has done in 83 s" };
+  const what: { lost: string | undefined } = { lost: "the transaction of connection 5" };
   const ask = asked(what);
   expect(await ask(0)).toEqual({
     accepted: false,
     waits: true,
-    reason: "what connection 5 has done in 83 s, would be lost; it has 60 s more to end",
+    reason:
+      "the switchover is postponed for up to 60 s to let running work finish: the transaction of connection 5",
   });
-  expect(await ask(31)).toMatchObject({ reason: expect.stringMatching(/it has 29 s more/) });
+  expect(await ask(31)).toMatchObject({ reason: expect.stringMatching(/for up to 29 s/) });
   what.lost = undefined;
   expect(await ask(35)).toEqual({});
 });
@@ -33,7 +34,7 @@ test("allows a switchover after the maximum delay and reports the interrupted wo
   const ask = asked({ lost: "the work of an hour" });
   for (const second of [0, 30]) expect(await ask(second)).toMatchObject({ accepted: false });
   expect(await ask(60)).toEqual({ loses: "the work of an hour" });
-  expect(await ask(90), "the next hand-over has a limit of its own").toMatchObject({ accepted: false });
+  expect(await ask(90), "the next switchover has its own delay").toMatchObject({ accepted: false });
 });
 
 test("restarts the delay after an abandoned switchover request", async () => {
@@ -53,7 +54,7 @@ test("allows a switchover if mysqld does not respond", async () => {
 
 test("postpones a switchover indefinitely while a large commit is being sent to the replicas", async () => {
   const ask = asked({ lost: "the work of an hour", commits: true });
-  const reason = "the work of an hour, is on its way to the replicas";
+  const reason = "a large commit is still being sent to the replicas: the work of an hour";
   for (const second of [0, 50, 100, 150])
     expect(await ask(second)).toEqual({ accepted: false, reason, waits: true });
 });

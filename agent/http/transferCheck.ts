@@ -39,7 +39,11 @@ export function createTransferCheck({
     // primary.
     const { what: loses, commits = false } = (await unfinished().catch(() => undefined)) ?? {};
     if (spare && commits)
-      return { accepted: false, reason: `${loses}, is on its way to the replicas`, waits: true };
+      return {
+        accepted: false,
+        reason: `a large commit is still being sent to the replicas: ${loses}`,
+        waits: true,
+      };
     const at = now();
     const first = asked !== undefined && at - asked.last < FORGET_MS ? asked.first : at;
     const leftMs = first + limitMs - at;
@@ -48,7 +52,7 @@ export function createTransferCheck({
       return { loses };
     }
     asked = { first, last: at };
-    const reason = `${loses}, would be lost; it has ${Math.ceil(leftMs / 1_000)} s more to end`;
+    const reason = `the switchover is postponed for up to ${Math.ceil(leftMs / 1_000)} s to let running work finish: ${loses}`;
     return { accepted: false, reason, waits: true };
   };
 }

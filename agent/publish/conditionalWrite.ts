@@ -104,7 +104,9 @@ export class ConditionalWriter {
       current = await this.refresh(service);
       cached = false;
     }
-    throw new Error(`${CONFLICTS_MAX} conflicts in a row on the slice ${service}`);
+    throw new Error(
+      `failed to update the ${service} EndpointSlice after ${CONFLICTS_MAX} consecutive conflicts`,
+    );
   }
 }
 

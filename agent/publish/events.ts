@@ -25,8 +25,8 @@ export async function recordEvent(
     try {
       return await target.recordEvent(event, id);
     } catch (error) {
-      log.debug({ tries, reason: errorText(error) }, `event ${event.reason} not told`);
-      await sleep(250 * 2 ** tries);
+      log.debug({ tries, reason: errorText(error) }, `failed to record event ${event.reason}`);
+      await sleep(computeBackoffMs({ initialMs: 500, maxMs: 64_000 }, tries - 1));
     }
   }
 }

@@ -73,7 +73,7 @@ const replace = (file: string, content: object): Promise<void> =>
 async function locked<T>(file: string, work: () => Promise<T>): Promise<T> {
   const endsAt = performance.now() + 3 * LOCK_STALE_MS;
   while (!(await take(file))) {
-    if (performance.now() > endsAt) throw new Error(`${file} is held`);
+    if (performance.now() > endsAt) throw new Error(`timed out waiting for the lock file ${file}`);
     await sleep(5);
   }
   try {

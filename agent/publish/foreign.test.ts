@@ -28,29 +28,32 @@ test("a slice written by one of the cluster's agents belongs to the cluster, wha
 });
 
 test.each([
-  { name: "labelled by hand, to be taken over", metadata: { labels: cluster("shop") } },
-  { name: "label lost, the term is there", metadata: { annotations: { "porpoise.dev/term": "2" } } },
+  { name: "labelled manually for adoption", metadata: { labels: cluster("shop") } },
   {
-    name: "label lost, its writer is there",
+    name: "no cluster label, but a term annotation",
+    metadata: { annotations: { "porpoise.dev/term": "2" } },
+  },
+  {
+    name: "no cluster label, but the managed-by label",
     metadata: { labels: { "endpointslice.kubernetes.io/managed-by": "porpoise-agent" } },
   },
-  { name: "label lost, the owner is there", metadata: { ownerReferences: owned("shop") } },
+  { name: "no cluster label, but an owner reference", metadata: { ownerReferences: owned("shop") } },
 ])("adopts a slice with any ownership marker: $name", ({ metadata }) => {
   expect(foreignOf(metadata)).toBeUndefined();
 });
 
 test.each([
   {
-    name: "made by hand",
+    name: "created manually",
     metadata: { labels: { "kubernetes.io/service-name": "shop-primary" } },
     says: /^EndpointSlice shop-primary is not ours \(no label porpoise.dev\/cluster: shop\): left alone.* Delete it/,
   },
   {
-    name: "of a cluster that has a pool of this name",
+    name: "owned by a cluster that has a pool of this name",
     metadata: { labels: cluster("sho"), annotations: { "porpoise.dev/term": "2" } },
     says: /belongs to cluster sho: left alone.* One of the two needs another name/,
   },
-  { name: "of another owner", metadata: { ownerReferences: owned("other") }, says: /is not ours/ },
+  { name: "has another owner reference", metadata: { ownerReferences: owned("other") }, says: /is not ours/ },
 ])("reports an ownership conflict for a slice: $name", ({ metadata, says }) => {
   expect(foreignOf(metadata)).toMatch(says);
 });

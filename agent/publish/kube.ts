@@ -84,12 +84,16 @@ class KubeTarget implements PublishTarget {
     const { status } = await this.readPod(pod);
     const all = (status?.podIPs ?? []).map((one) => one.ip);
     // The kubelet reports a new pod's addresses with a delay.
-    if (!all.includes(ip)) throw new Error(`pod ${pod} has no address ${ip} yet`);
+    if (!all.includes(ip)) throw new Error(`the status of pod ${pod} does not list the address ${ip} yet`);
     return all.find((other) => isIPv6(other) !== isIPv6(ip));
   }
 
   drainGraceMs(): Promise<number | undefined> {
-    const reading = withTimeout(this.readPod(this.options.pod), ENDING_MS, () => new Error("no answer"));
+    const reading = withTimeout(
+      this.readPod(this.options.pod),
+      ENDING_MS,
+      () => new Error("the API server did not respond"),
+    );
     return reading.then(drainGraceMs, () => undefined);
   }
 
@@ -141,7 +145,7 @@ class KubeTarget implements PublishTarget {
 
   /** Also remembers the slice's owners. @throws if the API server rejected the request. */
   private known(service: Service, reply: Reply): ReturnType<typeof storedSlice> {
-    const object: unknown = JSON.parse(expectOk(reply, `slice ${service}`));
+    const object: unknown = JSON.parse(expectOk(reply, `${service} EndpointSlice`));
     this.owners.set(service, ownersOf(object));
     return storedSlice(object, this.options.cluster);
   }
@@ -220,7 +224,7 @@ class KubeTarget implements PublishTarget {
 /** Returns the body of a successful response. @throws with the API server's message. */
 function expectOk({ status, body }: Reply, what: string): string {
   if (status >= 200 && status < 300) return body;
-  throw new Error(`${what}: the API server answered ${status}: ${messageOf(body)}`);
+  throw new Error(`${what}: the API server returned HTTP ${status}: ${messageOf(body)}`);
 }
 
 function messageOf(body: string): string {

@@ -41,7 +41,7 @@ const stored = () => api.slices.get("shop-primary")?.metadata["ownerReferences"]
 
 test("creates no slice without an owner, and reports the API server's error", async () => {
   api.clusterFault = 403;
-  const reason = "MySQLCluster shop: the API server answered 403: mysqlclusters is forbidden";
+  const reason = "MySQLCluster shop: the API server returned HTTP 403: mysqlclusters is forbidden";
   expect(await writer.write(request(3))).toEqual({ result: "unreachable", reason });
   expect(api.slices.size).toBe(0);
   api.clusterFault = undefined;
