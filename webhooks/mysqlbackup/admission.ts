@@ -1,4 +1,4 @@
-/** Everything admission says about a MySQLBackup. */
+/** Admission rules for MySQLBackup. */
 import { admits } from "../../api/kinds/allowedNamespaces";
 import { isOfAll, type MySQLBackup } from "../../api/kinds/mysqlbackup";
 import { advise, plan, refuse, type Problem } from "../../api/kinds/problem";
@@ -16,7 +16,7 @@ import {
   type Siblings,
 } from "../common/cluster";
 
-/** In the order in which a user reads them. */
+/** Messages are shown in this order. */
 export const RULES: readonly Rule<MySQLBackup, BackupFacts>[] = [
   validateAdmitted,
   adviseCluster,
@@ -25,14 +25,14 @@ export const RULES: readonly Rule<MySQLBackup, BackupFacts>[] = [
   refusePath,
 ];
 
-/** What would do nothing is refused, never ignored. */
+/** An unimplemented field is rejected instead of being ignored. */
 function refusePath({ next }: Change<MySQLBackup, BackupFacts>): Problem[] {
   const { path } = next.spec;
   if (path === undefined) return [];
   return [refuse(["spec", "path"], "not supported yet", { got: path, remedy: "Remove it." })];
 }
 
-/** What is wrong with it, asked again when its turn has come. */
+/** The controller calls this to validate the backup again before it starts. */
 export function validateBackup(next: MySQLBackup, cluster: ClusterFacts["cluster"]): Problem[] {
   return RULES.flatMap((rule) => rule({ next, facts: { cluster } }));
 }
@@ -42,8 +42,8 @@ function adviseBackupStore({ next, facts }: Change<MySQLBackup, ClusterFacts>): 
 }
 
 /**
- * What deleting the object does in the store. `siblings`: the other backups of the cluster. Data that is
- * retained can still be restored by store and path, so only what is removed with its data can be the last.
+ * Describes the effect of a deletion on the store. `siblings` are the cluster's other backups. Retained data
+ * can still be restored by store and path, so the last-backup warning applies only if the data is deleted.
  */
 export function planDeletion(backup: MySQLBackup, siblings: Siblings<MySQLBackup>): Problem[] {
   const { metadata, spec, status } = backup;
@@ -54,7 +54,7 @@ export function planDeletion(backup: MySQLBackup, siblings: Siblings<MySQLBackup
   return [...(isLast ? [advise([], last)] : []), plan([], `delete: ${metadata.name} and its data${place}`)];
 }
 
-/** One can restore from it, now and after the deletions under way. */
+/** Returns true for a successful full backup that is not being deleted. */
 const isGood = (backup: MySQLBackup): boolean =>
   backup.status?.phase === "Succeeded" && backup.metadata.deletionTimestamp === undefined && isOfAll(backup);
 

@@ -12,7 +12,7 @@ const backup = (spec: Omit<Partial<MySQLBackupSpec>, "cluster"> = {}, name = "ni
   });
 const SUCCEEDED = { phase: "Succeeded", location: "s3://shop-mysql/nightly" };
 
-test("advice: store main of cluster shop does not exist; this waits for it.", async () => {
+test("warns if the named store does not exist", async () => {
   expect(await said(admission, backup({ store: "main" }))).toEqual([
     "advice: store main of cluster shop does not exist; this waits for it.",
   ]);
@@ -21,19 +21,19 @@ test("advice: store main of cluster shop does not exist; this waits for it.", as
   expect(await said(admission, backup(), { reader })).toEqual([]);
 });
 
-test("advice: a store of cluster shop does not exist; this waits for it.", async () => {
+test("warns if the cluster has no backup store", async () => {
   expect(await said(admission, backup())).toEqual([
     "advice: a store of cluster shop does not exist; this waits for it.",
   ]);
 });
 
-test("a path of one's own is refused", async () => {
+test("rejects a custom backup path", async () => {
   expect(await said(admission, backup({ path: "shop/monday" }))).toContain(
     "spec.path: not supported yet; got shop/monday. Remove it.",
   );
 });
 
-describe("the volume of the copy", () => {
+describe("scratch volume", () => {
   const storageClass = (name: string, reclaimPolicy: string, type = "gp3") =>
     ({
       ...{ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name }, spec: {} },
@@ -42,20 +42,20 @@ describe("the volume of the copy", () => {
   const stores = [{ name: "main" }];
   const keeps = shopCluster({ storage: { storageClass: "keep" }, backup: { stores } });
 
-  test("advice: each backup leaves a disk: StorageClass keep retains.", async () => {
+  test("warns if the StorageClass retains volumes", async () => {
     const reader = world(keeps, storageClass("keep", "Retain"), storageClass("cold", "Delete", "sc1"));
     expect(await said(admission, backup(), { reader })).toEqual([
       "advice: each backup leaves a disk: StorageClass keep retains. Set the cluster's spec.backup.scratch.storageClass.",
     ]);
   });
 
-  test("none where its like deletes them: that one is taken", async () => {
+  test("does not warn if an equivalent StorageClass deletes volumes", async () => {
     const reader = world(keeps, storageClass("keep", "Retain"), storageClass("gp3", "Delete"));
     expect(await said(admission, backup(), { reader })).toEqual([]);
   });
 });
 
-test("a namespace that the cluster does not admit hears only that", async () => {
+test("returns only the access error to a disallowed namespace", async () => {
   const own = { cluster: "shop", clusterNamespace: "platform", store: "main" };
   const stranger = sample({
     kind: "MySQLBackup",
@@ -78,7 +78,7 @@ test("a namespace that the cluster does not admit hears only that", async () => 
 describe("deletion", () => {
   const gone = backup({ deletionPolicy: "delete" }, "nightly", SUCCEEDED);
 
-  test("advice: nightly is the last backup of shop: nothing can be restored.", async () => {
+  test("warns when the last backup is deleted", async () => {
     const running = backup({}, "running", { phase: "Running" });
     expect(await saidToDeletion(admission, gone, world(shopCluster(), gone, running))).toEqual([
       "advice: nightly is the last backup of shop: nothing can be restored.",
@@ -86,21 +86,21 @@ describe("deletion", () => {
     ]);
   });
 
-  test("of one of several, only what goes", async () => {
+  test("shows only the plan when another backup remains", async () => {
     const other = backup({}, "weekly", SUCCEEDED);
     expect(await saidToDeletion(admission, gone, world(shopCluster(), gone, other))).toEqual([
       "plan: delete: nightly and its data at s3://shop-mysql/nightly",
     ]);
   });
 
-  test("of one whose data is retained, that it is", async () => {
+  test("reports that retained data is kept", async () => {
     const kept = backup({}, "nightly", SUCCEEDED);
     expect(await saidToDeletion(admission, kept, world(shopCluster(), kept))).toEqual([
       "plan: delete: nightly; its data stays at s3://shop-mysql/nightly",
     ]);
   });
 
-  test("when the others cannot be read nobody says it is the last", async () => {
+  test("omits the last-backup warning when other backups cannot be read", async () => {
     expect(await saidToDeletion(admission, gone, deaf)).toEqual([
       "plan: delete: nightly and its data at s3://shop-mysql/nightly",
     ]);

@@ -1,4 +1,4 @@
-/** Everything admission says about a MySQLBackupSchedule. */
+/** Admission rules for MySQLBackupSchedule. */
 import type { MySQLBackupSchedule } from "../../api/kinds/mysqlbackupschedule";
 import { plan, type Problem } from "../../api/kinds/problem";
 import { admissionOf, type Change, type Rule } from "../common/admission";
@@ -12,7 +12,7 @@ import {
 } from "../common/cluster";
 import { validateTimes } from "./times";
 
-/** In the order in which a user reads them. */
+/** Messages are shown in this order. */
 export const RULES: readonly Rule<MySQLBackupSchedule, BackupFacts>[] = [
   validateAdmitted,
   validateTimes,
@@ -26,7 +26,6 @@ function adviseScheduleStore({ next, facts }: Change<MySQLBackupSchedule, Cluste
   return adviseStore(next, store, facts.cluster);
 }
 
-/** What deleting the object does. */
 export function planDeletion({ metadata }: MySQLBackupSchedule): Problem[] {
   return [plan([], `delete: ${metadata.name}; the backups it made stay`)];
 }

@@ -11,14 +11,14 @@ const schedule = (spec: Partial<MySQLBackupScheduleSpec> = {}) =>
   });
 const reader = world(shopCluster({ backup: { stores: [{ name: "main" }] } }));
 
-test("spec.timeZone: not known; got Europe/Berlim. Write it as Europe/Berlin.", async () => {
+test("rejects an unknown time zone", async () => {
   expect(await said(admission, schedule({ timeZone: "Europe/Berlim" }), { reader })).toEqual([
     "spec.timeZone: not known; got Europe/Berlim. Write it as Europe/Berlin.",
   ]);
   expect(await said(admission, schedule({ timeZone: "Europe/Berlin" }), { reader })).toEqual([]);
 });
 
-describe("times", () => {
+describe("cron expression", () => {
   const about = (spec: Partial<MySQLBackupScheduleSpec>, previous?: Partial<MySQLBackupScheduleSpec>) =>
     said(admission, schedule(spec), { reader, ...(previous && { previous: schedule(previous) }) });
 
@@ -28,13 +28,13 @@ describe("times", () => {
     ["0 2 5-1 * *", "From value is larger than to value: '5-1'"],
     ["50-10 * * * *", "From value is larger than to value: '50-10'"],
     ["0 2 * * 6-0", "From value is larger than to value: '6-0'"],
-  ])("%s is refused by the library's own sentence", async (times, what) => {
+  ])("rejects %s with the cron library's message", async (times, what) => {
     expect(await about({ schedule: times })).toEqual([
       `spec.schedule: ${what}; got ${times}. Write it as 30 2 * * *.`,
     ]);
   });
 
-  test("one that is there already can be suspended", async () => {
+  test("allows suspending an existing schedule that is invalid", async () => {
     const old = { schedule: "*/90 * * * *" };
     expect(await about({ ...old, suspend: true }, old)).toEqual([
       "advice: no backup is made: spec.schedule is wrong: steps cannot be greater than maximum value of part (60). Write it as 30 2 * * *.",
@@ -52,21 +52,21 @@ describe("times", () => {
       "advice: * 2 * * * copies all data every minute. For each moment between there is the archive.",
     ],
     ["0 2 1-7 * 1", "advice: 0 2 1-7 * 1 runs on days 1-7 and also on each weekday 1. Set one of them to *."],
-  ])("%s gets advice", async (times, advice) => expect(await about({ schedule: times })).toEqual([advice]));
+  ])("warns about %s", async (times, advice) => expect(await about({ schedule: times })).toEqual([advice]));
 
   test.each(["30 2 * * *", "5/15 * * * *", "0 0 29 2 *", "0 2 */2 * 1", "0 2 * * 7"])(
-    "%s is as good as any",
+    "accepts %s without a warning",
     async (times) => expect(await about({ schedule: times })).toEqual([]),
   );
 });
 
-test("advice: store away of cluster shop does not exist; this waits for it.", async () => {
+test("warns if the template's store does not exist", async () => {
   expect(await said(admission, schedule({ template: { store: "away" } }), { reader })).toEqual([
     "advice: store away of cluster shop does not exist; this waits for it.",
   ]);
 });
 
-test("deletion says what stays", async () => {
+test("reports that deleting a schedule keeps its backups", async () => {
   expect(await saidToDeletion(admission, schedule())).toEqual([
     "plan: delete: nightly; the backups it made stay",
   ]);

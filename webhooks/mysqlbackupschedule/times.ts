@@ -1,6 +1,6 @@
 /**
- * When a schedule runs, as far as its schema cannot tell: what no library takes is refused, what nobody can
- * mean gets advice. Pure.
+ * Checks a backup schedule beyond its schema. Rejects expressions that the cron library cannot parse, and
+ * warns about those that are probably mistakes.
  */
 import { faultOfTimes, shortestPauseMs } from "../../api/kinds/clock";
 import type { MySQLBackupSchedule } from "../../api/kinds/mysqlbackupschedule";
@@ -9,7 +9,7 @@ import type { Change } from "../common/admission";
 
 const SCHEDULE = ["spec", "schedule"];
 const REMEDY = { schedule: "Write it as 30 2 * * *.", timeZone: "Write it as Europe/Berlin." } as const;
-/** No copy of all data is worth making as often. */
+/** Full backups are not worth taking more often than this. */
 const OFTEN_MS = 600_000;
 
 export function validateTimes({ next, previous }: Change<MySQLBackupSchedule, unknown>): Problem[] {
@@ -17,7 +17,7 @@ export function validateTimes({ next, previous }: Change<MySQLBackupSchedule, un
   if (!fault) return adviseTimes(next.spec);
   const { field, what } = fault;
   const got = next.spec[field];
-  // One that came before this rule makes no backups, and can be changed all the same.
+  // An invalid schedule that predates this rule takes no backups, but must remain editable.
   if (previous && got === previous.spec[field])
     return [advise(["spec", field], `no backup is made: spec.${field} is wrong: ${what}. ${REMEDY[field]}`)];
   return [refuse(["spec", field], what, { got, remedy: REMEDY[field] })];

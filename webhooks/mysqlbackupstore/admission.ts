@@ -1,17 +1,20 @@
-/** Everything admission says about a MySQLBackupStore; what one object decides alone is in its schema. */
+/** Admission rules for MySQLBackupStore. The schema checks everything that depends on the object alone. */
 import type { MySQLBackupStore } from "../../api/kinds/mysqlbackupstore";
 import { advise, plan, type Problem } from "../../api/kinds/problem";
 import { locationOf } from "../../api/kinds/storePlace";
 import { isJudged, type Admission } from "../common/admission";
 import { adviseManagers } from "../common/managers";
 
-/** What deleting the object does: it is only a name for the place. */
+/** The object only names a location, so deleting it deletes no data. */
 export function planDeletion({ metadata, spec }: MySQLBackupStore): Problem[] {
   const stays = `what is at ${locationOf(spec)} stays`;
   return [plan([], `delete: ${metadata.name}; ${stays}, and clusters that name it make no backups`)];
 }
 
-/** Pod Security takes no such volume at that level, and who may name the store is not known here. */
+/**
+ * The restricted Pod Security level forbids NFS volumes, and the namespaces that will use the store are
+ * unknown.
+ */
 function adviseNfs({ spec }: MySQLBackupStore): Problem[] {
   if (!spec.nfs) return [];
   return [

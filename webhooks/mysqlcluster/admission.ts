@@ -1,4 +1,4 @@
-/** A MySQLCluster's admission in the shape of every kind's. */
+/** Admission handlers for MySQLCluster. */
 import { admittedBy } from "../../api/kinds/allowedNamespaces";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { keptEngine, PART_IMAGES } from "../../api/mysql/images";

@@ -1,4 +1,3 @@
-/** What people read when a change concerns the archive of binary logs. */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatWarnings } from "../../api/kinds/problem";
@@ -45,7 +44,7 @@ test.each<[string, MySQLClusterSpec | undefined, MySQLClusterSpec, readonly stri
     { ...with_({ interval: "30m" }), config: { binlog_expire_logs_seconds: 3_600 } },
     ["advice: binary logs may be deleted before they are archived. Use an interval of 15m or less."],
   ],
-])("%s", (_, before, after, says) => {
+])("describes the effect on archiving of %s", (_, before, after, says) => {
   const previous = before && shop(before);
   expect(
     formatWarnings(adviseArchive({ next: shop(after), ...(previous && { previous }), facts: {} })),

@@ -1,4 +1,4 @@
-/** What a change does to the archive of binary logs. Pure. */
+/** Describes the effect of a change on binary log archiving. */
 import { archiveSettings } from "../../api/kinds/archiveSettings";
 import { hasChanged } from "../../api/plan/diff";
 import { formatDuration } from "../../api/kinds/duration";
@@ -57,7 +57,7 @@ function beginning(next: MySQLCluster, previous: MySQLCluster | undefined): Prob
   ];
 }
 
-/** mysqld deletes them by their age: a pause of the archive must leave time for it. */
+/** mysqld purges binary logs by age, so they must be archived well before they expire. */
 function interval(next: MySQLCluster): Problem[] {
   const is = archived(next);
   const options = effective(next.spec.config, memoryBytes(next));

@@ -1,4 +1,4 @@
-/** spec.imageCatalog and spec.maintenance: what cannot stand together, and windows that never open. Pure. */
+/** Validates spec.imageCatalog and spec.maintenance. */
 import { faultOfTimes } from "../../api/kinds/clock";
 import { refuse, type Problem } from "../../api/kinds/problem";
 import type { Windows } from "../../api/plan/windows";

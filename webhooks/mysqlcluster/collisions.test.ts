@@ -17,7 +17,7 @@ const asks = (next: MySQLCluster, there: MySQLCluster, previous?: MySQLCluster):
     .map(formatProblem);
 };
 
-test("a cluster that is called as a Service of another", () => {
+test("rejects a cluster named like another cluster's Service", () => {
   const says = (name: string) =>
     `metadata.name: Service ${name} belongs to cluster shop; got ${name}. Choose another.`;
   for (const name of ["shop-primary", "shop-replicas", "shop-instances"])
@@ -25,20 +25,20 @@ test("a cluster that is called as a Service of another", () => {
   expect(asks(named("shop-eu"), named("shop", "eu"))).toEqual([says("shop-eu")]);
 });
 
-test("another one is called as a Service of this", () => {
+test("rejects a cluster whose Service is named like another cluster", () => {
   expect(asks(named("shop"), named("shop-replicas"))).toEqual([
     "metadata.name: Service shop-replicas belongs to cluster shop-replicas; got shop. Choose another.",
   ]);
 });
 
-test("a pool that is called as another cluster", () => {
+test("rejects a pool whose Service is named like another cluster", () => {
   const says =
     "spec.readReplicas[0].name: Service shop-eu belongs to cluster shop-eu; got eu. Choose another.";
   expect(asks(named("shop", "eu"), named("shop-eu"))).toEqual([says]);
   expect(asks(named("shop", "eu"), named("shop-eu"), named("shop"))).toEqual([says]);
 });
 
-test("two pools whose names meet", () => {
+test("rejects pools of two clusters with the same Service name", () => {
   expect(asks(named("shop-eu", "west"), named("shop", "us", "eu-west"))).toEqual([
     "spec.readReplicas[0].name: Service shop-eu-west belongs to cluster shop; got west. Choose another.",
   ]);
@@ -53,11 +53,11 @@ test.each<[string, MySQLCluster, MySQLCluster, MySQLCluster | undefined]>([
   ["the same pool elsewhere", named("shop", "eu"), named("store", "eu"), undefined],
   ["what was there before the rule", named("shop", "eu"), named("shop-primary"), named("shop")],
   ["a pool that goes", named("shop"), named("shop-primary"), named("shop", "eu")],
-])("no collision: %s", (_, next, there, previous) => {
+])("reports no collision for %s", (_, next, there, previous) => {
   expect(asks(next, there, previous)).toEqual([]);
 });
 
-test("few are asked for, and none where no Service comes", () => {
+test("looks up only clusters that could collide with an added Service", () => {
   const common = ["shop-primary", "shop-replicas", "shop-instances"];
   expect(neighboursOf(named("shop"))).toEqual(common);
   expect(neighboursOf(named("shop-eu"))).toEqual([

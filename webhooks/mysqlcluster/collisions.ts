@@ -1,9 +1,9 @@
 /**
- * Two clusters of a namespace may ask for the same object: shop has a Service shop-primary, and so has
- * shop-primary; the pool eu of shop is called as the cluster shop-eu is. The controller takes nothing from
- * anybody (condition Stalled), so the second one would lack it for ever: better not to begin. Services tell
- * it all: whoever shares a StatefulSet shares the Service of its pool, and what else there is has the
- * cluster's whole name before one word. Pure.
+ * Rejects name collisions between clusters in a namespace. For example, clusters shop and shop-primary both
+ * need a Service shop-primary, and pool eu of shop collides with cluster shop-eu. The controller never takes
+ * over another cluster's objects, so the second cluster would stay Stalled. Checking Services is enough:
+ * clusters that collide on a StatefulSet also collide on its pool's Service, and every other name is the
+ * cluster's full name followed by one word.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { refuse, type Problem } from "../../api/kinds/problem";
@@ -12,10 +12,10 @@ import type { Change } from "./rule";
 
 type Asked = Pick<MySQLCluster, "metadata" | "spec">;
 
-/** As the schema has it: no cluster's name is longer. */
+/** The limit that the schema enforces. */
 const NAME_MAX = 32;
 
-/** A name that this change brings and that another cluster has already. */
+/** Rejects a new Service whose name another cluster already uses. */
 export function validateCollisions({ next, previous, facts }: Change): Problem[] {
   const fresh = freshServices(next, previous);
   return (facts.neighbours ?? []).flatMap((other) => {
@@ -29,8 +29,8 @@ export function validateCollisions({ next, previous, facts }: Change): Problem[]
 }
 
 /**
- * Clusters that could have one of the Services which this change brings: a Service is called as its cluster,
- * or so and something behind a dash. None where it brings none.
+ * Returns the names of clusters that could own a Service that this change adds. A Service's name is its
+ * cluster's name, optionally followed by a dash and a suffix.
  */
 export function neighboursOf(next: Asked, previous?: Asked): readonly string[] {
   const heads = freshServices(next, previous).flatMap(({ name }) => {

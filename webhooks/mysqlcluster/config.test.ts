@@ -12,7 +12,7 @@ const said = (spec: MySQLClusterSpec, before?: MySQLClusterSpec): string[] =>
   );
 const GI16 = { requests: { memory: "16Gi" }, limits: { memory: "16Gi" } };
 
-test("each series has its own options", () => {
+test("validates options against the cluster's MySQL series", () => {
   const config = { default_authentication_plugin: "mysql_native_password", innodb_undo_tablespaces: 2 };
   expect(said({ version: "8.0", config })).toEqual([]);
   expect(said({ version: "8.4", config })).toEqual([
@@ -31,7 +31,7 @@ test("each series has its own options", () => {
   ]);
 });
 
-test("what users set every day passes", () => {
+test("accepts common options", () => {
   const config = {
     max_connections: 800,
     "sort-buffer-size": "2M",
@@ -231,9 +231,9 @@ test.each<[string, MySQLClusterSpec, string]>([
     { config: { log_output: "FILE,SYSLOG" } },
     "spec.config.log_output: takes NONE, FILE, TABLE; got FILE,SYSLOG. Remove SYSLOG.",
   ],
-])("%s", (_, spec, text) => expect(said(spec)).toEqual([text]));
+])("rejects %s", (_, spec, text) => expect(said(spec)).toEqual([text]));
 
-test("bounds are numbers, words are words, for every option", () => {
+test("every numeric option has a valid range, and every enum and set has values", () => {
   for (const name of OPTION_NAMES) {
     const { type, range, words } = optionInfo(name)!;
     if (type === "int") expect(BigInt(range!.least) <= BigInt(range!.most)).toBe(true);
@@ -242,7 +242,7 @@ test("bounds are numbers, words are words, for every option", () => {
   }
 });
 
-test("lower_case_table_names is for ever", () => {
+test("lower_case_table_names is immutable", () => {
   const fixed =
     "spec.config.lower_case_table_names: fixed at creation. Make a new cluster from a dump with replicaOf, promote it.";
   expect(said({ config: { lower_case_table_names: 1 } })).toEqual([]);
@@ -254,7 +254,7 @@ test("lower_case_table_names is for ever", () => {
   expect(said({ config: { lower_case_table_names: 0 } }, {})).toEqual([]);
 });
 
-test("what was taken before it was reserved may stay as it is, and only so", () => {
+test("allows an option that was accepted before it became reserved, but only unchanged", () => {
   const generation = 3;
   const spec = { config: { innodb_undo_directory: "/data/undo" } };
   const edit = (value: string, observedGeneration = generation) => {
@@ -267,11 +267,11 @@ test("what was taken before it was reserved may stay as it is, and only so", () 
   ];
   expect(edit("/data/undo")).toEqual([]);
   expect(edit("/data/other")).toEqual(refused("/data/other"));
-  // Written while no webhook answered: nobody has taken it.
+  // This spec was stored while the webhook was down, so it was never accepted.
   expect(edit("/data/undo", generation - 1)).toEqual(refused("/data/undo"));
 });
 
-describe("reserved, in any spelling (I1, I5)", () => {
+describe("reserved options in any spelling (I1, I5)", () => {
   test.each([
     "server_id",
     "server-id",
@@ -336,7 +336,7 @@ describe("reserved, in any spelling (I1, I5)", () => {
     "skip_mysqlx",
     "mysqlx_port",
     "clone",
-  ])("%s", (key) => expect(isReserved(key)).toBe(true));
+  ])("%s is reserved", (key) => expect(isReserved(key)).toBe(true));
 
   test.each([
     "max_connections",
@@ -352,16 +352,16 @@ describe("reserved, in any spelling (I1, I5)", () => {
     "log_error_verbosity",
     "replica_parallel_workers",
     "clone_max_concurrency",
-  ])("%s is the user's", (key) => expect(isReserved(key)).toBe(false));
+  ])("%s is not reserved", (key) => expect(isReserved(key)).toBe(false));
 });
 
-test("the performance schema takes no memory where it is off", () => {
+test("ignores performance schema memory when the performance schema is off", () => {
   const performance_schema_max_digest_length = "1M";
   expect(said({ config: { performance_schema_max_digest_length } })).toHaveLength(1);
   expect(said({ config: { performance_schema_max_digest_length, performance_schema: false } })).toEqual([]);
 });
 
-test("what stays as it is, is said", () => {
+test("warns when Porpoise overrides a value", () => {
   expect(said({ config: { replica_parallel_workers: 8, replica_max_allowed_packet: "1G" } })).toEqual([]);
   expect(said({ config: { replica_parallel_workers: 200 } })).toEqual([
     "advice: config.replica_parallel_workers stays 64: more hold up each failover.",

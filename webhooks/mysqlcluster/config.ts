@@ -1,4 +1,4 @@
-/** `spec.config`: what MySQL would not start with, and what is not the user's to set. */
+/** Validates `spec.config`. Rejects reserved options and those that would prevent MySQL from starting. */
 import { isShare, rendered } from "../../api/plan/effectiveOptions";
 import { groupSpec } from "../../api/plan/groups";
 import { enforcedValue } from "../../api/mysql/enforcedOptions";
@@ -23,17 +23,17 @@ type Config = Readonly<Record<string, unknown>>;
 
 interface Written {
   readonly config: Config;
-  /** Of MySQL: each series has its own options. */
+  /** The MySQL version. Each series has its own options. */
   readonly version: string | number;
 }
 
-/** All rules about `spec.config`. One problem an option, the gravest. */
+/** Runs all rules for `spec.config`, and reports the most serious problem of each option. */
 export function validateConfig(change: Change): Problem[] {
   const { version, ...spec } = withDefaults(change.next.spec);
   const config: Config = spec.config ?? {};
   const memories = memoriesOf(change.next).map(parseQuantity);
   const kept = keptOptions(change);
-  // What the series before took, and this one does not, would keep mysqld from starting.
+  // A value that only the previous series accepted would prevent mysqld from starting.
   const ranOn = withDefaults((change.previous ?? change.next).spec).version;
   const problems = Object.entries(config).flatMap(([key, value]) => {
     const isKept = kept.get(bareOption(key)) === String(value);
@@ -50,7 +50,7 @@ export function validateConfig(change: Change): Problem[] {
   ];
 }
 
-/** What it says would be read from itself, for ever. */
+/** Reading options from the generated ConfigMap would be circular. */
 function ownFile({ next: { metadata, spec } }: Change): Problem[] {
   return (spec.configFrom ?? []).flatMap(({ configMap }, i) =>
     configMap !== names.configMap(metadata.name)
@@ -71,7 +71,8 @@ function adviseHeld(config: Config): Problem[] {
 }
 
 /**
- * Taken once, before they were refused: without one that says where its files are mysqld would not find them.
+ * Returns the options that the controller has already accepted. They may stay even if a later release rejects
+ * them, because without a path option, for example, mysqld would not find its files.
  */
 function keptOptions({ previous }: Change): ReadonlyMap<string, string> {
   const config = previous !== undefined && isAccepted(previous) ? (previous.spec.config ?? {}) : {};
@@ -90,10 +91,10 @@ function validateOption(key: string, written: Written, memories: readonly number
   ];
 }
 
-/** Older servers know them, and pass over them beside the newer option that every cluster has. */
+/** Older servers know these options, but ignore them in favour of a newer one that Porpoise always sets. */
 export const OVERRULED = ["expire_logs_days", "innodb_log_file_size", "innodb_log_files_in_group"];
 
-/** `loose_` asks mysqld to pass over what it does not know, so such a name is the user's own affair. */
+/** Any well-formed `loose_` name is accepted, because mysqld ignores those that it does not know. */
 function validateName(key: string, version: Written["version"]): Problem[] {
   const wellFormed = /^[a-z][a-z0-9_.]*$/.test(canonicalOption(key));
   const remedy = suggestion(bareOption(key));
@@ -103,7 +104,7 @@ function validateName(key: string, version: Written["version"]): Problem[] {
   return [refuse(at(key), `unknown to MySQL ${optionsVersion(version)}`, { remedy })];
 }
 
-/** A line break would be a second option in my.cnf, and could smuggle in a reserved one. */
+/** A line break would start a second option in my.cnf, which could be a reserved one. */
 function validateValue(key: string, { config, version }: Written, memories: readonly number[]): Problem[] {
   const value = config[key];
   if (!["string", "number", "boolean"].includes(typeof value)) {
@@ -130,7 +131,7 @@ function validateValue(key: string, { config, version }: Written, memories: read
   return validateRange(written, memories);
 }
 
-/** Of the instances, then of each pool, which may have less or more; the options are the same. */
+/** Lists the memory of the instances, each pool and each override. They all share the same options. */
 function memoriesOf({ metadata, spec, ...rest }: Change["next"]): string[] {
   const whole = withDefaults(spec);
   const groups = [VOTERS, ...(whole.readReplicas ?? []).map(({ name }) => name)];

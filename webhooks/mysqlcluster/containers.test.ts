@@ -1,4 +1,4 @@
-/** What people put into a pod beside MySQL: what is taken, and what is refused with the way out. */
+/** Tests the validation of user-supplied containers and volumes. */
 import { expect, test } from "vitest";
 import { podTemplate } from "../../capabilities/instances/pod";
 import { groupCluster } from "../../capabilities/cluster/cluster";
@@ -11,7 +11,7 @@ import { OUR_CONTAINERS, OUR_PORTS, OUR_VOLUMES } from "./ourParts";
 import { validatePod } from "./pod";
 import { shop } from "./sample";
 
-/** The schema names a few keys of Kubernetes' own objects; people write all of them. */
+/** The schema declares only some fields of Kubernetes objects, but users may write any of them. */
 const spec = (written: object): MySQLClusterSpec => written;
 const said = (next: object, previous?: object): string[] => {
   const change = { next: shop(spec(next)), ...(previous && { previous: shop(spec(previous)) }), facts: {} };
@@ -195,7 +195,7 @@ test.each<[name: string, written: object, says: string[]]>([
   ],
 ])("%s", (_, written, says) => expect(said(written)).toEqual(says));
 
-test("the user that the files on the volumes belong to stays", () => {
+test("rejects changing the user that owns the files on existing volumes", () => {
   const of = (runAsUser: number) => ({ pod: { securityContext: { runAsUser } } });
   expect(said(of(1000))).toEqual([]);
   expect(said(of(1000), of(1000))).toEqual([]);
@@ -208,7 +208,7 @@ test("the user that the files on the volumes belong to stays", () => {
   ]);
 });
 
-test("what is reserved is what the controller's pod has", () => {
+test("reserves every container, volume and port in the controller's pod template", () => {
   const whole = sample({ encryption: { keyring: { secretName: "key" } } });
   const [member] = membersOf(whole);
   const cluster = groupCluster(whole, "");

@@ -1,6 +1,6 @@
 /**
- * Containers, volumes and ports of the user's beside ours in one pod: a name or a port can be there once
- * only, and none of them may decide whether MySQL is served.
+ * Validates the containers, volumes and ports that users add to a pod. They must not collide with the
+ * operator's, or affect whether MySQL is ready.
  */
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { nearestOf } from "../../api/mysql/suggestion";
@@ -9,7 +9,7 @@ import { misnamed, OF_JOBS, OF_MEMBERS, OUR_PORTS, OUR_VOLUMES, reserved } from 
 import type { Change } from "./rule";
 import { writtenPods, type Container, type WrittenPod } from "./writtenPods";
 
-/** All rules about the containers, volumes and mounts of pods, and about further volumes. */
+/** Runs all rules for containers, volumes and mounts, including extra volumes. */
 export function validateContainers({ next }: Change): Problem[] {
   const extra = next.spec.storage?.extra ?? [];
   const at = ["spec", "storage", "extra"];
@@ -20,7 +20,7 @@ export function validateContainers({ next }: Change): Problem[] {
   ];
 }
 
-/** One for each container: the first that its user has to mend. */
+/** Reports the first problem of each container, and any reserved ports. */
 function containerProblems({ own, at, isJob }: WrittenPod): Problem[] {
   const { initContainers = [], sidecars = [] } = own;
   const { containers } = isJob ? OF_JOBS : OF_MEMBERS;
@@ -62,8 +62,8 @@ function withoutImage({ image }: Container, at: Path): Problem[] {
 }
 
 /**
- * A pod is ready when all its containers are: while this one is not, no node could be drained, and the
- * instance's own Service would lead nowhere.
+ * A pod is ready only when all its containers are. An unready sidecar would block node drains and leave the
+ * instance's Service without endpoints.
  */
 function decidesReadiness({ readinessProbe }: Container, at: Path): Problem[] {
   if (readinessProbe === undefined || readinessProbe === null) return [];
@@ -71,7 +71,7 @@ function decidesReadiness({ readinessProbe }: Container, at: Path): Problem[] {
   return [refuse([...at, "readinessProbe"], what, { remedy: "Use a livenessProbe." })];
 }
 
-/** Kubernetes 1.35. Later ones may know more: only what is nearly one of these is taken for a slip. */
+/** The fields in Kubernetes 1.35. Later versions may add more, so only near matches count as typos. */
 const FIELDS: readonly string[] = [
   ...["args", "command", "env", "envFrom", "image", "imagePullPolicy", "lifecycle", "livenessProbe", "name"],
   ...["ports", "readinessProbe", "resizePolicy", "resources", "restartPolicy", "restartPolicyRules"],
@@ -79,7 +79,7 @@ const FIELDS: readonly string[] = [
   ...["terminationMessagePolicy", "tty", "volumeDevices", "volumeMounts", "workingDir"],
 ];
 
-/** The API server would refuse the whole StatefulSet for it, long after the change was taken. */
+/** Otherwise the API server would reject the StatefulSet, long after the change was accepted. */
 function misspelt(container: Container, at: Path): Problem[] {
   return Object.keys(container).flatMap((field) => {
     const meant = FIELDS.includes(field) ? undefined : nearestOf(field, FIELDS);

@@ -1,4 +1,4 @@
-/** How much data new members take, and about how long. Pure. */
+/** Estimates how much data new members clone, and how long that takes. */
 import type { DefaultedMySQLClusterSpec, MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { isInPods } from "../../api/kinds/podData";
 import type { StepOf } from "../../api/plan/plan";
@@ -10,7 +10,7 @@ export interface CopyInput {
   readonly status?: MySQLCluster["status"];
 }
 
-/** One line for all; none when nobody with data comes, or the primary's data is not known. */
+/** Returns one line for all new members, or none if they hold no data or the data size is unknown. */
 export function copyLine(adds: readonly StepOf<"add">[], { after, status }: CopyInput): Problem[] {
   const copies = adds.flatMap(({ members }) => members).filter(({ kind }) => kind !== "witness").length;
   const hasReplica = status?.members?.some(({ role, ready }) => role === "replica" && ready) ?? false;

@@ -1,11 +1,11 @@
-/** A new cluster on a VolumeSnapshot (spec.storage.dataSource). Pure. */
+/** Rules for creating a cluster from a VolumeSnapshot (spec.storage.dataSource). */
 import { beginsWithSql } from "../../api/kinds/bootstrap";
 import { plan, refuse, type Path, type Problem } from "../../api/kinds/problem";
 import type { Change } from "./rule";
 
 const AT: Path = ["spec", "storage", "dataSource"];
 
-/** Two beginnings would be one too many, and one of them would do nothing. */
+/** A cluster can have only one source of initial data. A second would be ignored. */
 export function validateDataSource({ next, previous }: Change): Problem[] {
   const { storage, bootstrap } = next.spec;
   if (storage?.dataSource === undefined || previous !== undefined) return [];

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { metadataDefaults } from "./defaults";
 
-test("a new cluster gets our finalizer and label beside the user's", () => {
+test("adds the finalizer and cluster label to those of the user", () => {
   expect(metadataDefaults({ name: "shop", finalizers: ["x/y"], labels: { team: "a" } })).toEqual({
     finalizers: ["x/y", "porpoise.dev/cleanup"],
     labels: { team: "a", "porpoise.dev/cluster": "shop" },
   });
 });
 
-test("nothing twice, and no label while the API server has not made the name", () => {
+test("does not duplicate the finalizer, and omits the label until the name is generated", () => {
   expect(metadataDefaults({ finalizers: ["porpoise.dev/cleanup"] })).toEqual({
     finalizers: ["porpoise.dev/cleanup"],
     labels: {},

@@ -1,12 +1,12 @@
-/** What admission writes into a new MySQLCluster; everything else has its default in the schema. */
+/** The metadata that admission adds to a new MySQLCluster. All other defaults are in the schema. */
 import { FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { ObjectMeta } from "../../api/kinds/mysqlcluster";
 
 type NewMetadata = Pick<ObjectMeta, "finalizers" | "labels"> & { readonly name?: string };
 
 /**
- * Finalizer and label of a new cluster. The name may still be missing: with generateName the API server makes
- * it after the webhooks; the controller adds the label then.
+ * Adds the finalizer and the cluster label. With generateName, the API server assigns the name after the
+ * webhooks have run, so the controller adds the label instead.
  */
 export function metadataDefaults({
   name,

@@ -17,13 +17,13 @@ const backups = (count: number, spec: object = {}, namespace = "retail"): ApiObj
 const told = (cluster: ApiObject, ...there: ApiObject[]) =>
   saidToDeletion(admission, cluster, world(cluster, ...there));
 
-test("plan: delete: 3 instances; volumes and 12 backups stay", async () => {
+test("reports that volumes and backups are kept", async () => {
   expect(await told(shopCluster(), ...backups(12))).toEqual([
     "plan: delete: 3 instances; volumes and 12 backups stay",
   ]);
 });
 
-test("a volume that was deleted while in use does not stay, whatever the spec says", async () => {
+test("reports that a volume deleted while in use is lost, regardless of the spec", async () => {
   const members = [{ name: "shop-1", role: "replica" as const, ready: true, volumeDeleted: true }];
   expect(await told(shopCluster({}, { members }))).toEqual([
     "plan: delete: 3 instances; volumes stay",
@@ -31,14 +31,14 @@ test("a volume that was deleted while in use does not stay, whatever the spec sa
   ]);
 });
 
-test("volumes go where the spec says so, backups never", async () => {
+test("reports that volumes are deleted if requested, but backups are kept", async () => {
   const cluster = shopCluster({ instances: 1, deletion: { volumes: "delete" } });
   expect(await told(cluster, ...backups(1))).toEqual([
     "plan: delete: 1 instance and its volume; 1 backup stays",
   ]);
 });
 
-test("a last backup comes first, for which there must be a store", async () => {
+test("announces a final backup, and requires a store for it", async () => {
   const deletion = { finalBackup: true };
   const stores = [{ name: "disk", pvc: { claimName: "backups" } }];
   expect(await told(shopCluster({ deletion, backup: { stores } }))).toEqual([
@@ -49,7 +49,7 @@ test("a last backup comes first, for which there must be a store", async () => {
   ]);
 });
 
-test("backups in namespaces that the cluster admits are its own, those of another cluster of its name are not", async () => {
+test("counts backups in allowed namespaces, but not those of other clusters", async () => {
   const abroad = backups(2, { clusterNamespace: "platform" }, "retail");
   const stranger = backups(1, {}, "platform").map((one) => ({ ...one, spec: { cluster: "other" } }));
   expect(await told(platformCluster(["retail"]), ...abroad, ...stranger, ...backups(3, {}, "sales"))).toEqual(
@@ -57,7 +57,7 @@ test("backups in namespaces that the cluster admits are its own, those of anothe
   );
 });
 
-test("when nobody can be asked the volumes are told all the same", async () => {
+test("still describes the volumes when backups cannot be listed", async () => {
   expect(await saidToDeletion(admission, shopCluster(), deaf)).toEqual([
     "plan: delete: 3 instances; volumes stay",
   ]);

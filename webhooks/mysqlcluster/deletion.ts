@@ -1,4 +1,4 @@
-/** Deleting a cluster. Pure. */
+/** Rules and plan for deleting a cluster. */
 import { deletedVolumesOf } from "../../api/kinds/members";
 import { withDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { isInPods } from "../../api/kinds/podData";
@@ -6,8 +6,8 @@ import { plan, refuse, type Problem } from "../../api/kinds/problem";
 import type { Change } from "./rule";
 
 /**
- * A protected cluster stays; for any other one line says what goes and what stays. `backups`: how many
- * MySQLBackups there are of it; they are never deleted with it.
+ * Rejects deleting a protected cluster, and otherwise describes what is deleted and what is kept. `backups`
+ * is the number of the cluster's MySQLBackups, which are never deleted with it.
  */
 export function validateDeletion(cluster: MySQLCluster, backups = 0): Problem[] {
   const { metadata, spec } = cluster;
@@ -30,7 +30,7 @@ export function validateDeletion(cluster: MySQLCluster, backups = 0): Problem[] 
   return [plan([], `${verb}: ${count} and ${gone}${stays}`)];
 }
 
-/** A cluster that could never be deleted would help nobody. */
+/** Without a store for the final backup, the cluster could never be deleted. */
 export function validateFinalBackup({ next }: Change): Problem[] {
   const { deletion, backup } = next.spec;
   if (deletion?.finalBackup !== true || (backup?.stores ?? []).length > 0) return [];

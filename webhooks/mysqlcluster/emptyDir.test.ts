@@ -1,4 +1,4 @@
-/** Data in the pods (`spec.storage.emptyDir`): what cannot stand beside it, and what a restart costs. */
+/** Tests the restrictions of `spec.storage.emptyDir` and the plan of a restart. */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec, MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
 import { formatProblem } from "../../api/kinds/problem";
@@ -100,7 +100,7 @@ test.each<[string, MySQLClusterSpec, string[]]>([
       "spec.storage.emptyDir.sizeLimit: leaves no room beside the redo log; got 1Gi. Set 1.5Gi or more, or a smaller innodb_redo_log_capacity.",
     ],
   ],
-])("%s", (_, spec, says) => {
+])("emptyDir validation %s", (_, spec, says) => {
   expect(validateEmptyDir({ next: shop(spec), facts: {} }).map(formatProblem)).toEqual(says);
 });
 
@@ -109,7 +109,7 @@ test.each([
   ["8.4", "9.7", false],
   ["8.0.33", "8.0.36", false],
   ["8.0", "8.0", true],
-])("from version %s to %s: accepted is %s", (before, after, isAccepted) => {
+])("checks an upgrade from %s to %s with emptyDir (accepted: %s)", (before, after, isAccepted) => {
   const of = (version: string) => shop(inPods({ version }));
   const said = validateEmptyDir({ next: of(after), previous: of(before), facts: {} }).map(formatProblem);
   const what = "new pods could not copy the data (storage.emptyDir) from those of another version";
@@ -117,14 +117,14 @@ test.each([
   expect(said).toEqual(isAccepted ? [] : [refusal]);
 });
 
-test("who makes one is told when the data are lost", () => {
+test("warns on creation how many pod failures lose the data", () => {
   const told = (spec: MySQLClusterSpec) => adviseEmptyDir({ next: shop(spec), facts: {} }).map(formatProblem);
   expect(told(inPods())).toEqual(["advice: data are lost when 2 pods end at once."]);
   expect(told(inPods({ instances: 1 }))).toEqual(["advice: all data are lost with the only pod."]);
   expect(told({})).toEqual([]);
 });
 
-describe("what a restart costs", () => {
+describe("restart plan with emptyDir", () => {
   const status: MySQLClusterStatus = {
     primary: "shop-1",
     members: [
@@ -139,13 +139,13 @@ describe("what a restart costs", () => {
     );
   };
 
-  test("each instance copies the data again", () => {
+  test("includes a clone for each instance", () => {
     expect(planned(3)).toContain(
       "plan: copy: up to 6Gi each, about 2 min each at 64 MiB/s; each restarted instance begins without data",
     );
   });
 
-  test("the only copy waits for a person", () => {
+  test("warns that the restart of a single instance is postponed", () => {
     expect(planned(1)).toContain(
       "advice: this restart waits: the data are in the pods. Set instances: 3 until it is done.",
     );

@@ -1,6 +1,7 @@
 /**
- * Data in the pods (`spec.storage.emptyDir`): each pod that is made anew copies them from the others. What
- * would end all pods, or needs a volume, is refused; what a restart costs is part of the plan. Pure.
+ * Rules for ephemeral storage (`spec.storage.emptyDir`), where each new pod clones its data from another
+ * member. Rejects settings that need a persistent volume or would terminate all pods, and adds the cost of
+ * cloning to the plan of a restart.
  */
 import { beginsWithSql } from "../../api/kinds/bootstrap";
 import { VOTERS, votersOf } from "../../api/kinds/members";
@@ -39,7 +40,7 @@ export function validateEmptyDir(change: Change): Problem[] {
 const outsideOf = (spec: MySQLCluster["spec"]): unknown =>
   movesIn(spec) ? spec.replicaOf?.endpoints : undefined;
 
-/** What nobody would act on, or what begins on a volume. Defaults are no wish. */
+/** Rejects settings that would be ignored or that initialise a volume. Default values are allowed. */
 function needingVolumes({ spec }: MySQLCluster): Problem[] {
   const { size, storageClass, accessModes, autoGrow, extra = [] } = withDefaults(spec).storage;
   const fields: readonly (readonly [Path, unknown])[] = [
@@ -63,10 +64,9 @@ function needingVolumes({ spec }: MySQLCluster): Problem[] {
   );
 }
 
-/** The schema's. */
 const DEFAULT_SIZE = withDefaults({}).storage.size;
 
-/** Nobody would be left to copy from. */
+/** Stopping all pods would leave no member to clone from. */
 function endingAll({ spec }: MySQLCluster): Problem[] {
   const what = "all data are in the pods (storage.emptyDir) and would be lost";
   const remedy = "Remove it, or delete the cluster.";
@@ -79,8 +79,8 @@ function endingAll({ spec }: MySQLCluster): Problem[] {
 }
 
 /**
- * Kubernetes ends a pod that takes more of the node's disk than its limit. All instances have the same data,
- * and would reach it together. A file system in memory is full instead, as a volume is.
+ * Kubernetes evicts a pod that exceeds its limit on the node's disk. All instances hold the same data, so
+ * they would be evicted together. A memory-backed file system fills up instead, like a persistent volume.
  */
 function sizeProblems(spec: DefaultedMySQLClusterSpec): Problem[] {
   const { medium = "", sizeLimit } = spec.storage.emptyDir ?? {};
@@ -98,10 +98,10 @@ function sizeProblems(spec: DefaultedMySQLClusterSpec): Problem[] {
 
 const unlimited = refuse([...AT, "sizeLimit"], "medium Memory needs it", { remedy: "Write it as 2Gi." });
 
-/** For connections and the agent, beside the buffer pool; and for data, beside the redo log. */
+/** Headroom above the buffer pool for connections and the agent, and above the redo log for data. */
 const BESIDE = 512 * MI;
 
-/** What is in memory counts for the container: mysqld would be killed where both do not fit. */
+/** A memory-backed volume counts towards the container's memory, so mysqld is killed unless both fit. */
 function roomProblems(spec: DefaultedMySQLClusterSpec, sizeLimit: string): Problem[] {
   const groups = [VOTERS, ...(spec.readReplicas ?? []).map(({ name }) => name)];
   const found = groups.flatMap((group): Problem[] => {
@@ -122,7 +122,7 @@ function roomProblems(spec: DefaultedMySQLClusterSpec, sizeLimit: string): Probl
   return found.slice(0, 1);
 }
 
-/** MySQL copies data within a series; in 8.0, whose last patches alone know better, within a patch. */
+/** MySQL clones only within a series. All but the latest 8.0 releases also require the same patch release. */
 function otherSeries(next: MySQLCluster, previous: MySQLCluster): Problem[] {
   const [before, after] = [previous, next].map(({ spec }) => String(withDefaults(spec).version));
   const [was, is] = [before, after].map((version = "") => parseVersion(version));
@@ -133,7 +133,7 @@ function otherSeries(next: MySQLCluster, previous: MySQLCluster): Problem[] {
   return [refuse(["spec", "version"], what, { got: `${before} -> ${after}`, remedy })];
 }
 
-/** Once, when it is made. */
+/** Warns only on creation. */
 export function adviseEmptyDir({ next, previous }: Change): Problem[] {
   if (previous !== undefined || !isInPods(next.spec)) return [];
   const voters = votersOf(next).length;
@@ -144,7 +144,7 @@ export function adviseEmptyDir({ next, previous }: Change): Problem[] {
   return [advise(AT, text)];
 }
 
-/** Each restarted instance copies the data again, and the next one waits for it. */
+/** Each restarted instance clones the data again before the next one restarts. */
 export function recopyLines(steps: readonly Step[], { after, status }: CopyInput): Problem[] {
   const restart = steps.find((step): step is StepOf<"restart"> => step.do === "restart");
   if (!isInPods(after) || restart === undefined) return [];
