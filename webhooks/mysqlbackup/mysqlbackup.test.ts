@@ -64,7 +64,7 @@ test("returns only the access error to a disallowed namespace", async () => {
   });
   const reader = world(platformCluster([]));
   expect(await said(admission, stranger, { reader })).toEqual([
-    expect.stringMatching(/^spec\.clusterNamespace: .*admit/),
+    expect.stringMatching(/^spec\.clusterNamespace: .*allowedNamespaces/),
   ]);
   const good = sample({
     ...{ kind: "MySQLBackup", spec: { ...own, deletionPolicy: "delete" } },

@@ -7,8 +7,8 @@ import { adviseManagers } from "../common/managers";
 
 /** The object only names a location, so deleting it deletes no data. */
 export function planDeletion({ metadata, spec }: MySQLBackupStore): Problem[] {
-  const stays = `what is at ${locationOf(spec)} stays`;
-  return [plan([], `delete: ${metadata.name}; ${stays}, and clusters that name it make no backups`)];
+  const message = `delete: ${metadata.name}; the data at ${locationOf(spec)} is kept, but clusters can no longer back up to this store`;
+  return [plan([], message)];
 }
 
 /**

@@ -12,7 +12,7 @@ test("accepts any store that passes the schema, and adds no metadata", async () 
 
 test("reports that deleting a store keeps its data", async () => {
   expect(await saidToDeletion(admission, store({ s3: { bucket: "mysql", prefix: "/prod/" } }))).toEqual([
-    "plan: delete: main; what is at s3://mysql/prod stays, and clusters that name it make no backups",
+    "plan: delete: main; the data at s3://mysql/prod is kept, but clusters can no longer back up to this store",
   ]);
 });
 

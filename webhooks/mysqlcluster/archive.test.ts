@@ -16,30 +16,30 @@ const BEGINS = "plan: archives binary logs to main every 30s; any moment of the 
 
 test.each<[string, MySQLClusterSpec | undefined, MySQLClusterSpec, readonly string[]]>([
   ["a cluster without a store", undefined, {}, []],
-  ["one with a store", undefined, on, [BEGINS]],
-  ["the first store", {}, on, [BEGINS]],
-  ["nothing that concerns it", on, { ...on, instances: 5 }, []],
+  ["a new cluster with a store", undefined, on, [BEGINS]],
+  ["adding the first store", {}, on, [BEGINS]],
+  ["an unrelated change", on, { ...on, instances: 5 }, []],
   [
-    "off",
+    "disabling the archive",
     on,
     with_({ enabled: false }),
     ["plan: binary logs are no longer archived; what main has of them stays there until you delete it"],
   ],
   [
-    "another store",
+    "changing the store",
     on,
     with_({ store: "away" }),
     ["plan: the archive begins anew in away; earlier moments are restored from main"],
   ],
   [
-    "kept for less time",
+    "a shorter retention period",
     on,
     with_({ keep: "24h" }),
     ["plan: binary logs older than 1d are deleted from the archive, for good"],
   ],
-  ["kept for longer", on, with_({ keep: "30d" }), []],
+  ["a longer retention period", on, with_({ keep: "30d" }), []],
   [
-    "an interval as long as the logs live",
+    "an interval close to the binary log expiry",
     with_({ interval: "30m" }),
     { ...with_({ interval: "30m" }), config: { binlog_expire_logs_seconds: 3_600 } },
     ["advice: binary logs may be deleted before they are archived. Use an interval of 15m or less."],

@@ -48,11 +48,11 @@ test("rejects pools of two clusters with the same Service name", () => {
 });
 
 test.each<[string, MySQLCluster, MySQLCluster, MySQLCluster | undefined]>([
-  ["a longer name that is no Service's", named("shop-backup"), named("shop"), undefined],
+  ["a longer name that matches no Service", named("shop-backup"), named("shop"), undefined],
   ["an ordinal", named("shop-0"), named("shop"), undefined],
-  ["the same pool elsewhere", named("shop", "eu"), named("store", "eu"), undefined],
-  ["what was there before the rule", named("shop", "eu"), named("shop-primary"), named("shop")],
-  ["a pool that goes", named("shop"), named("shop-primary"), named("shop", "eu")],
+  ["the same pool name in another cluster", named("shop", "eu"), named("store", "eu"), undefined],
+  ["a collision that predates the rule", named("shop", "eu"), named("shop-primary"), named("shop")],
+  ["removing a pool", named("shop"), named("shop-primary"), named("shop", "eu")],
 ])("reports no collision for %s", (_, next, there, previous) => {
   expect(asks(next, there, previous)).toEqual([]);
 });

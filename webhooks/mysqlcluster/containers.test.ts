@@ -23,7 +23,7 @@ const logs = { name: "logs-of-mysql", emptyDir: {} };
 
 test.each<[name: string, written: object, says: string[]]>([
   [
-    "a side-car, a volume and its mount",
+    "accepts a sidecar, a volume and its mount",
     {
       pod: {
         sidecars: [
@@ -43,17 +43,17 @@ test.each<[name: string, written: object, says: string[]]>([
     [],
   ],
   [
-    "a side-car of our name",
+    "rejects a sidecar with a reserved name",
     { pod: { sidecars: [{ name: "mysql" }] } },
     ["spec.pod.sidecars[0].name: reserved; got mysql. Choose another."],
   ],
   [
-    "an initContainer of our name",
+    "rejects an init container with a reserved name",
     { pod: { initContainers: [tail, { name: "porpoise" }] } },
     ["spec.pod.initContainers[1].name: reserved; got porpoise. Choose another."],
   ],
   [
-    "names that Kubernetes does not take",
+    "rejects names that are invalid in Kubernetes",
     { pod: { sidecars: [{ ...tail, name: "Tail_1" }], volumes: [{ name: "a.b" }] } },
     [
       "spec.pod.sidecars[0].name: must be small letters, digits and dashes; got Tail_1. Choose another.",
@@ -61,12 +61,12 @@ test.each<[name: string, written: object, says: string[]]>([
     ],
   ],
   [
-    "one name for two",
+    "rejects two containers with the same name",
     { pod: { initContainers: [tail], sidecars: [tail] } },
     ["spec.pod.sidecars[0].name: taken by an initContainer; got tail. Choose another."],
   ],
   [
-    "ports of ours",
+    "rejects reserved ports",
     { pod: { sidecars: [{ ...tail, ports: [{ containerPort: 3306 }, { containerPort: 9443 }] }] } },
     [
       "spec.pod.sidecars[0].ports[0].containerPort: reserved; got 3306. Choose another.",
@@ -74,7 +74,7 @@ test.each<[name: string, written: object, says: string[]]>([
     ],
   ],
   [
-    "a slip, and no image",
+    "rejects a misspelt field and a missing image",
     { pod: { sidecars: [{ ...tail, volumeMount: [] }, { name: "b" }, { name: "c", image: "" }] } },
     [
       "spec.pod.sidecars[0].volumeMount: unknown to Kubernetes. Use volumeMounts.",
@@ -83,7 +83,7 @@ test.each<[name: string, written: object, says: string[]]>([
     ],
   ],
   [
-    "one that would decide whether MySQL is served; in a Job it serves nobody",
+    "rejects a readiness probe on a sidecar, except in a Job",
     {
       pod: {
         sidecars: [{ ...tail, readinessProbe: { httpGet: { port: 80 } } }],
@@ -97,17 +97,17 @@ test.each<[name: string, written: object, says: string[]]>([
     ],
   ],
   [
-    "a volume of our name, in a pool",
+    "rejects a reserved volume name in a pool",
     { readReplicas: [{ name: "r", pod: { volumes: [{ name: "data" }] } }] },
     ["spec.readReplicas[0].pod.volumes[0].name: reserved; got data. Choose another."],
   ],
   [
-    "a directory of the node",
+    "rejects a hostPath volume",
     { witness: { pod: { volumes: [{ name: "n", hostPath: { path: "/var" } }] } } },
     ["spec.witness.pod.volumes[0].hostPath: not allowed; got /var. Use a StorageClass of local volumes."],
   ],
   [
-    "over our directories, and the image's",
+    "rejects mounts over the directories of the operator and the image",
     {
       pod: {
         volumes: [logs],
@@ -122,7 +122,7 @@ test.each<[name: string, written: object, says: string[]]>([
     ),
   ],
   [
-    "volumes that are not there, or not theirs",
+    "rejects mounts of unknown or reserved volumes",
     {
       pod: {
         volumeMounts: [{ name: "no", mountPath: "/x" }],
@@ -144,7 +144,7 @@ test.each<[name: string, written: object, says: string[]]>([
     ],
   ],
   [
-    "a pool that has other volumes than what it takes over mounts",
+    "rejects a pool that drops the volume of an inherited mount",
     {
       pod: { volumes: [logs], volumeMounts: [{ name: logs.name, mountPath: "/x" }] },
       readReplicas: [{ name: "r", pod: { volumes: [] } }],
@@ -154,7 +154,7 @@ test.each<[name: string, written: object, says: string[]]>([
     ],
   ],
   [
-    "a further volume",
+    "rejects an extra volume with a reserved name and path",
     { storage: { extra: [{ name: "data", size: "1Gi", mountPath: "/data/x" }] } },
     [
       "spec.storage.extra[0].name: reserved; got data. Choose another.",
@@ -162,14 +162,14 @@ test.each<[name: string, written: object, says: string[]]>([
     ],
   ],
   [
-    "variables from nowhere",
+    "rejects an envFrom entry without a source",
     { pod: { envFrom: [{ name: "settings" }] } },
     [
       'spec.pod.envFrom[0]: names one ConfigMap or one Secret; got {"name":"settings"}. Write configMapRef: {name: x}, or secretRef.',
     ],
   ],
   [
-    "root, and a user of the container's own",
+    "rejects running as root, and a container-level user",
     {
       pod: { securityContext: { runAsUser: 0 }, containerSecurityContext: { runAsUser: 1000 } },
     },
@@ -179,7 +179,7 @@ test.each<[name: string, written: object, says: string[]]>([
     ],
   ],
   [
-    "hooks and a claim for all: taken, with what they mean",
+    "warns about lifecycle hooks and a shared PVC",
     {
       pod: {
         terminationGracePeriodSeconds: 90,

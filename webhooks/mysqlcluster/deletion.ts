@@ -16,16 +16,16 @@ export function validateDeletion(cluster: MySQLCluster, backups = 0): Problem[] 
     const what = `${metadata.name} is protected: not deleted`;
     return [refuse([], what, { remedy: "Set spec.deletion.protect: false first." })];
   }
-  const count = counted(instances, "instance");
+  const count = formatCount(instances, "instance");
   const verb = deletion.finalBackup ? "delete, after a last backup" : "delete";
-  const kept = backups === 0 ? "" : counted(backups, "backup");
+  const kept = backups === 0 ? "" : formatCount(backups, "backup");
   const lost = deletedVolumesOf(cluster).map((volume) =>
     plan([], `for good: ${volume} goes with its pod: it was deleted while in use`),
   );
-  const stays = kept && `; ${kept} ${backups === 1 ? "stays" : "stay"}`;
+  const stays = kept && `; ${kept} ${backups === 1 ? "is kept" : "are kept"}`;
   if (isInPods(spec)) return [plan([], `${verb}: ${count} with all data${stays}`)];
   if (deletion.volumes === "retain")
-    return [plan([], `${verb}: ${count}; volumes${kept && ` and ${kept}`} stay`), ...lost];
+    return [plan([], `${verb}: ${count}; volumes${kept && ` and ${kept}`} are kept`), ...lost];
   const gone = instances === 1 ? "its volume" : "their volumes";
   return [plan([], `${verb}: ${count} and ${gone}${stays}`)];
 }
@@ -37,5 +37,3 @@ export function validateFinalBackup({ next }: Change): Problem[] {
   const remedy = "Name one in spec.backup.stores.";
   return [refuse(["spec", "deletion", "finalBackup"], "there is no store for it", { got: true, remedy })];
 }
-
-const counted = (n: number, noun: string): string => `${n} ${noun}${n === 1 ? "" : "s"}`;

@@ -20,24 +20,36 @@ const together = "Kubernetes would end all instances at about the same time, as 
 const limits = (memory: string) => ({ requests: { memory }, limits: { memory } });
 
 test.each<[string, MySQLClusterSpec, string[]]>([
-  ["volumes: no rule", { storage: { size: "20Gi" }, stopped: true }, []],
-  ["nothing else", inPods(), []],
-  ["the schema's defaults", inPods({ storage: { size: "10Gi", accessModes: ["ReadWriteOnce"] } }), []],
-  ["a size", inPods({ storage: { size: "20Gi" } }), [volumes("storage.size", "20Gi")]],
-  ["a class", inPods({ storage: { storageClass: "fast" } }), [volumes("storage.storageClass", "fast")]],
+  ["does not restrict a cluster with persistent volumes", { storage: { size: "20Gi" }, stopped: true }, []],
+  ["accepts no other settings", inPods(), []],
   [
-    "a mode",
+    "accepts the schema's defaults",
+    inPods({ storage: { size: "10Gi", accessModes: ["ReadWriteOnce"] } }),
+    [],
+  ],
+  ["rejects a volume size", inPods({ storage: { size: "20Gi" } }), [volumes("storage.size", "20Gi")]],
+  [
+    "rejects a StorageClass",
+    inPods({ storage: { storageClass: "fast" } }),
+    [volumes("storage.storageClass", "fast")],
+  ],
+  [
+    "rejects an access mode",
     inPods({ storage: { accessModes: ["ReadWriteOncePod"] } }),
     [volumes("storage.accessModes", "ReadWriteOncePod")],
   ],
-  ["growth", inPods({ storage: { autoGrow: { max: "2Ti" } } }), [volumes("storage.autoGrow", "2Ti")]],
   [
-    "more volumes",
+    "rejects automatic expansion",
+    inPods({ storage: { autoGrow: { max: "2Ti" } } }),
+    [volumes("storage.autoGrow", "2Ti")],
+  ],
+  [
+    "rejects extra volumes",
     inPods({ storage: { extra: [{ name: "logs", size: "1Gi", mountPath: "/logs" }] } }),
     [volumes("storage.extra", "logs")],
   ],
   [
-    "a volume of a pool's own, and of an instance's",
+    "rejects storage settings of pools and overrides",
     inPods({
       readReplicas: [{ name: "eu", storage: { size: "20Gi" } }],
       overrides: [{ ordinals: [1], storage: { storageClass: "fast" } }],
@@ -48,53 +60,57 @@ test.each<[string, MySQLClusterSpec, string[]]>([
     ],
   ],
   [
-    "a backup to begin with",
+    "rejects bootstrapping from a backup",
     inPods({ bootstrap: { restore: { backup: "nightly" } } }),
     [volumes("bootstrap.restore", '{"backup":"nightly"}')],
   ],
   [
-    "SQL to begin with",
+    "rejects bootstrapping with SQL",
     inPods({ bootstrap: { init: { charset: "latin1" } } }),
     [volumes("bootstrap.init", '{"charset":"latin1"}')],
   ],
-  ["a first database needs no volume", inPods({ bootstrap: { init: { database: "shop" } } }), []],
+  ["accepts an initial database", inPods({ bootstrap: { init: { database: "shop" } } }), []],
   [
-    "a stop",
+    "rejects stopping the cluster",
     inPods({ stopped: true }),
     [`spec.stopped: ${all}; got true. Remove it, or delete the cluster.`],
   ],
   [
-    "hours",
+    "rejects operating hours",
     inPods({ maintenance: { hours: [{ schedule: "0 7 * * 1-5", duration: "12h" }] } }),
     [`spec.maintenance.hours: ${all}. Remove it, or delete the cluster.`],
   ],
   [
-    "a limit on the node's disk",
+    "rejects a size limit on the node's disk",
     inPods({ storage: { emptyDir: { sizeLimit: "10Gi" } } }),
     [`spec.storage.emptyDir.sizeLimit: ${together}; got 10Gi. Remove it, or set emptyDir.medium: Memory.`],
   ],
   [
-    "the same by another name",
+    "rejects an ephemeral-storage limit",
     inPods({ resources: { limits: { "ephemeral-storage": "10Gi" } } }),
     [
       `spec.resources.limits.ephemeral-storage: ${together}; got 10Gi. Remove it, or set emptyDir.medium: Memory.`,
     ],
   ],
   [
-    "memory without a limit",
+    "requires a size limit for medium Memory",
     { storage: inMemory() },
     ["spec.storage.emptyDir.sizeLimit: medium Memory needs it. Write it as 2Gi."],
   ],
-  ["memory that is enough", { resources: limits("4Gi"), storage: inMemory("1536Mi") }, []],
   [
-    "memory that mysqld needs itself",
+    "accepts a size limit that fits into memory",
+    { resources: limits("4Gi"), storage: inMemory("1536Mi") },
+    [],
+  ],
+  [
+    "rejects a size limit that leaves mysqld too little memory",
     { resources: limits("4Gi"), storage: inMemory("2Gi") },
     [
       "spec.storage.emptyDir.sizeLimit: does not fit into memory 4Gi beside the buffer pool of 2Gi; got 2Gi. Set more memory, or a smaller innodb_buffer_pool_size.",
     ],
   ],
   [
-    "less than the redo log takes",
+    "rejects a size limit that is too small for the redo log",
     { resources: limits("4Gi"), storage: inMemory("1Gi") },
     [
       "spec.storage.emptyDir.sizeLimit: leaves no room beside the redo log; got 1Gi. Set 1.5Gi or more, or a smaller innodb_redo_log_capacity.",
