@@ -9,7 +9,7 @@ const encryption: MySQLClusterSpec["encryption"] = { keyring: { secretName: "vau
 const said = (rule: Rule, spec: MySQLClusterSpec, previous?: MySQLClusterSpec): string[] =>
   rule({ next: shop(spec), ...(previous && { previous: shop(previous) }), facts: {} }).map(formatProblem);
 
-test("what a lost key means is said once, before there are data", () => {
+test("warns about losing the encryption key only on creation", () => {
   expect(said(adviseEncryption, { encryption })).toEqual([
     "advice: Whoever loses key of Secret vault loses the data and their backups. Keep a copy elsewhere.",
   ]);
@@ -17,7 +17,7 @@ test("what a lost key means is said once, before there are data", () => {
   expect(said(adviseEncryption, {})).toEqual([]);
 });
 
-test("stores get dumps and binary logs in clear, unless they have a key of their own", () => {
+test("warns that dumps and binary logs are unencrypted without backup.encryption", () => {
   const stores = [{ name: "main", s3: { bucket: "shop" } }];
   expect(said(adviseClearBackups, { encryption, backup: { stores } })).toEqual([
     "advice: Dumps and archived binary logs lie readable in the stores. Set backup.encryption.",
@@ -28,7 +28,7 @@ test("stores get dumps and binary logs in clear, unless they have a key of their
   expect(said(adviseClearBackups, { backup: { stores } })).toEqual([]);
 });
 
-test("no option undoes it", () => {
+test("rejects options that would disable encryption", () => {
   expect(said(validateEncryption, { encryption, config: { "default-table-encryption": false } })).toEqual([
     "spec.config.default-table-encryption: is ON where spec.encryption is set; got OFF. Remove it.",
   ]);

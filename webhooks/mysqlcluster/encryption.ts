@@ -1,11 +1,11 @@
-/** What a person has to know of `spec.encryption` before there are data, and what would undo it. Pure. */
+/** Warnings about `spec.encryption`, and rejection of options that would disable it. */
 import { bareOption } from "../../api/mysql/options";
 import { advise, refuse, type Problem } from "../../api/kinds/problem";
 import type { Change } from "./rule";
 
 const PATH = ["spec", "encryption"] as const;
 
-/** Said once, at creation: later it is too late. */
+/** Warns only on creation, because the choice cannot be changed later. */
 export function adviseEncryption({ next: { spec }, previous }: Change): Problem[] {
   if (spec.encryption === undefined || previous !== undefined) return [];
   const { secretName, key = "key" } = spec.encryption.keyring;
@@ -13,7 +13,7 @@ export function adviseEncryption({ next: { spec }, previous }: Change): Problem[
   return [advise(PATH, lost)];
 }
 
-/** Dumps and the archive hold statements and rows, not files of MySQL. */
+/** Dumps and archived binary logs contain statements and rows, not MySQL's encrypted files. */
 export function adviseClearBackups({ next: { spec } }: Change): Problem[] {
   if (spec.encryption === undefined || (spec.backup?.stores ?? []).length === 0) return [];
   if (spec.backup?.encryption !== undefined) return [];
@@ -25,8 +25,8 @@ const DECIDED =
   /^(default_table_encryption|table_encryption_privilege_check|innodb_(redo|undo)_log_encrypt|innodb_file_per_table)$/;
 
 /**
- * Set while mysqld runs, they would let it write in clear, or make no table: what tables share is not
- * encrypted.
+ * Turning these options off online would let mysqld write plaintext, or would make CREATE TABLE fail because
+ * the shared tablespace is not encrypted.
  */
 export function validateEncryption({ next: { spec } }: Change): Problem[] {
   if (spec.encryption === undefined) return [];

@@ -16,7 +16,7 @@ const OBJECTS: Readonly<Record<string, unknown>> = {
   "MySQLCluster platform/main": { spec: { allowedNamespaces: ["sales"] } },
 };
 
-/** A Kubernetes cluster with these; `asked` is what somebody wanted to know. */
+/** Returns a reader of these objects. `asked` logs its requests. */
 function world(): { readonly reader: Reader; readonly asked: string[] } {
   const asked: string[] = [];
   const reader: Reader = {
@@ -46,7 +46,7 @@ test.each([
   ],
   ["the default class", { storage: { size: "20Gi" } }, { name: "local", expandable: false }],
   ["a class that is not there", { storage: { size: "20Gi", storageClass: "gone" } }, undefined],
-])("growth on %s", async (_, spec, storageClass) =>
+])("looks up %s when volumes grow", async (_, spec, storageClass) =>
   expect((await readFacts(shop(spec), small, world().reader)).storageClass).toEqual(storageClass),
 );
 
@@ -56,18 +56,18 @@ test.each<[string, MySQLClusterSpec, string[]]>([
   ["a class", { storage: { storageClass: "slow" } }, ["StorageClass slow"]],
   ["a cluster", { replicaOf: { cluster: "dc1" } }, ["MySQLCluster dc1"]],
   ["an issuer: not ours to read", { tls: { issuer: { name: "corp" } } }, []],
-])("what is missing: %s", async (_, spec, names) => {
+])("checks a reference to %s", async (_, spec, names) => {
   const { missing = [] } = await readFacts(shop(spec), undefined, world().reader);
   expect(missing.map(({ kind, name }) => `${kind} ${name}`)).toEqual(names);
 });
 
-test("whom another namespace's cluster admits", async () => {
+test("reads the allowed namespaces of a cluster in another namespace", async () => {
   const spec = { replicaOf: { cluster: "main", namespace: "platform" } };
   const { targets } = await readFacts(shop(spec), undefined, world().reader);
   expect(targets).toEqual({ "MySQLCluster platform/main": { spec: { allowedNamespaces: ["sales"] } } });
 });
 
-test("nobody is asked for what no rule would use, and for nothing twice", async () => {
+test("reads only the objects that a rule needs, each once", async () => {
   const { reader, asked } = world();
   const clone = { cluster: "dc1" };
   const named = shop({ replicaOf: clone, bootstrap: { clone } });
@@ -81,7 +81,7 @@ test("nobody is asked for what no rule would use, and for nothing twice", async 
   expect(asked).toEqual(["MySQLCluster retail/dc1", ...neighbours]);
 });
 
-test("clusters whose Services may have a name of this one's", async () => {
+test("reads the clusters whose Service names could collide", async () => {
   const spec = { readReplicas: [{ name: "eu" }] };
   expect((await readFacts(shop(spec), undefined, world().reader)).neighbours).toEqual([OTHER]);
   const { reader, asked } = world();
@@ -89,13 +89,13 @@ test("clusters whose Services may have a name of this one's", async () => {
   expect(asked).toEqual(["MySQLCluster retail/shop-eu"]);
 });
 
-test("an empty map that comes is a change of the spec", async () => {
+test("treats adding an empty map as a spec change", async () => {
   const named = { replicaOf: { cluster: "other" } };
   const { missing = [] } = await readFacts(shop({ ...named, witness: {} }), shop(named), world().reader);
   expect(missing.map(({ name }) => name)).toEqual(["other"]);
 });
 
-test("a fact that cannot be read is absent", async () => {
+test("omits facts that cannot be read", async () => {
   const grown = shop({ storage: { size: "20Gi", storageClass: "fast" }, replicaOf: { cluster: "a" } });
   expect(await readFacts(grown, small, blind)).toEqual({});
 });

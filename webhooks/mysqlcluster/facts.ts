@@ -1,4 +1,4 @@
-/** Facts the rules need of the Kubernetes cluster, read only when a rule would use them. */
+/** Reads the Kubernetes objects that the MySQLCluster rules need for a given change. */
 import type { Target } from "../../api/kinds/access";
 import { readSignedApprovals } from "../../api/wire/signedApprovals";
 import { hasChanged } from "../../api/plan/diff";
@@ -9,20 +9,20 @@ import { readFirstData } from "./firstData";
 import { referencesOf, isSame, type Reference } from "./references";
 import type { Facts } from "./rule";
 
-/** What we read of a StorageClass. */
+/** The fields of a StorageClass that the rules read. */
 export interface StorageClass {
   readonly metadata?: { readonly name?: string; readonly annotations?: Readonly<Record<string, string>> };
   readonly allowVolumeExpansion?: boolean;
 }
 
 const DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";
-/** Objects one request looks for; each is a question to the API server. */
+/** Limits the API server requests that one admission request can cause. */
 const LOOKUPS_MAX = 32;
 
 /**
- * Facts about this change. A StorageClass is asked for only when a volume grows, or is to by itself, what the
- * spec names only when the spec changed, clusters of a like name only when a Service comes. What cannot be
- * read, or not in the reader's time, is absent: it must not hold up an admission (architecture.md, The API).
+ * Reads the StorageClass only if volumes may grow, referenced objects only if the spec changed, and similarly
+ * named clusters only if a Service is added. Anything that cannot be read in time is omitted, so that it does
+ * not block admission (architecture.md, The API).
  */
 export async function readFacts(
   next: MySQLCluster,
@@ -57,13 +57,12 @@ export async function readFacts(
 
 type Spec = ReturnType<typeof withDefaults>;
 
-/** Whether volumes do, now or by themselves. */
+/** Returns true if the volume size changes or automatic expansion is enabled. */
 function grows(before: Spec | undefined, { storage: { size, autoGrow } }: Spec): boolean {
   const growsItself = autoGrow !== undefined && autoGrow.enabled !== false;
   return growsItself || (before !== undefined && before.storage.size !== size);
 }
 
-/** Whether any instance gets other CPU or memory. */
 const isResized = (before: Spec, after: Spec): boolean =>
   hasChanged(before.resources, after.resources) ||
   hasChanged(...([before, after].map(poolSizes) as [unknown, unknown]));
@@ -71,7 +70,7 @@ const isResized = (before: Spec, after: Spec): boolean =>
 const poolSizes = ({ readReplicas = [] }: Spec) =>
   readReplicas.map(({ name, resources }) => ({ name, resources }));
 
-/** It decides whether running pods take them. */
+/** The version determines whether pods can be resized in place. */
 async function readMinor(reader: Reader): Promise<number | undefined> {
   const { major, minor = "" } = (await reader.version?.()) ?? {};
   return major === "1" && /^\d+/.test(minor) ? parseInt(minor, 10) : undefined;
@@ -97,7 +96,7 @@ async function readStorageClass(name: string | undefined, reader: Reader): Promi
   return { name: found.metadata.name, expandable: found.allowVolumeExpansion === true };
 }
 
-/** The class by its name, or the default class where the cluster names none. */
+/** Matches the class with this name, or the default class if there is no name. */
 function isClassOf(name: string | undefined): (candidate: StorageClass) => boolean {
   return ({ metadata }) =>
     name === undefined ? metadata?.annotations?.[DEFAULT_CLASS] === "true" : metadata?.name === name;
@@ -108,7 +107,7 @@ interface FoundReference {
   readonly object: Fact<unknown>;
 }
 
-/** Every object the spec names, each asked for once. Issuers are cert-manager's: not ours to read. */
+/** Reads each referenced object once. Admission has no access to cert-manager's Issuers. */
 async function lookUp(next: MySQLCluster, reader: Reader): Promise<readonly FoundReference[]> {
   const references = referencesOf(next)
     .filter((one, i, all) => all.findIndex((other) => isSame(one, other)) === i)

@@ -1,11 +1,11 @@
-/** Reads the backups that a new cluster begins with, or might. */
+/** Reads the backup that a new cluster is restored from, and possible alternatives. */
 import type { KnownBackup } from "../../api/plan/firstData";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Reader } from "../common/reader";
 
 const KIND = "MySQLBackup";
 
-/** None for a cluster that exists, or begins otherwise. */
+/** Returns nothing for an existing cluster, or for one that is not restored from a backup. */
 export async function readFirstData(
   { metadata: { name, namespace }, spec }: MySQLCluster,
   previous: MySQLCluster | undefined,

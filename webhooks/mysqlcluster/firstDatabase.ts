@@ -1,14 +1,11 @@
-/**
- * The first database of a new cluster and its account (spec.bootstrap.init): what the schema cannot judge.
- * Pure.
- */
+/** Validates the initial database and its owner (spec.bootstrap.init) beyond the schema. */
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { isReservedAccount, isReservedDatabase } from "../../api/kinds/reservedNames";
 import type { Change } from "./rule";
 
 const AT: Path = ["spec", "bootstrap", "init"];
 
-/** They are fixed at creation. */
+/** These fields are immutable, so they are checked only on creation. */
 export function validateFirstDatabase({ next, previous }: Change): Problem[] {
   const { database = "", owner = "", charset, collation } = next.spec.bootstrap?.init ?? {};
   if (previous !== undefined) return [];
@@ -29,6 +26,5 @@ export function validateFirstDatabase({ next, previous }: Change): Problem[] {
   ];
 }
 
-/** utf8mb4_bin is one of utf8mb4. */
 const isOf = (collation: string, charset: string): boolean =>
   collation === charset || collation.startsWith(`${charset.replace(/^utf8$/, "utf8mb3")}_`);

@@ -1,4 +1,4 @@
-/** For how long clients cannot write while the plan is carried out. Pure. */
+/** Describes how long clients cannot write while a plan is executed. */
 import type { DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { stepOf, SWITCHOVER_GAP_MS, type Step, type StepOf } from "../../api/plan/plan";
 import { plan, type Problem } from "../../api/kinds/problem";
@@ -10,7 +10,7 @@ type Rolling = StepOf<"restart" | "renew" | "exchange">;
 const hasSwitchover = ({ leaderUnknown, steps }: Rolling): boolean =>
   leaderUnknown || steps.some((step) => step.do === "switchover");
 
-/** A line for each reason; none when writes go on. */
+/** Returns one line for each cause of write downtime. */
 export function planGaps(
   steps: readonly Step[],
   { instances, witness }: DefaultedMySQLClusterSpec,

@@ -9,13 +9,13 @@ const told = (spec: MySQLClusterSpec): string[] => validateCluster(shop(spec)).m
 const advice = (seconds: number): string =>
   `advice: MySQL may be killed after ${seconds} s, and has to recover then. Set terminationGracePeriodSeconds: 60 or more.`;
 
-test("a short grace period is taken, with an advice that kubectl shows whole", () => {
+test("accepts a short grace period with a warning that fits on one line", () => {
   expect(told(pod(10))).toEqual([advice(10)]);
   expect(formatWarnings(reviewChange(shop(pod(59))))).toContain(advice(59));
   expect(told({ readReplicas: [{ name: "eu", ...pod(30) }] })).toEqual([advice(30)]);
 });
 
-test("nothing is said of 60 s and more, nor of a witness, which has no MySQL", () => {
+test("does not warn about a grace period of 60 s, or about a witness, which runs no MySQL", () => {
   expect(told(pod(60))).toEqual([]);
   expect(told({ instances: 2, witness: pod(10) })).toEqual([]);
 });

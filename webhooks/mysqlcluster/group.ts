@@ -1,11 +1,11 @@
-/** What `topology: group` cannot do yet, and what surprises in it. The schema refuses the rest. */
+/** Restrictions and warnings for `topology: group`, in addition to those in the schema. */
 import { withDefaults } from "../../api/kinds/mysqlcluster";
 import { advise, refuse, type Problem } from "../../api/kinds/problem";
 import { bareOption } from "../../api/mysql/options";
 import { seriesOf } from "../../api/mysql/versions";
 import type { Change } from "./rule";
 
-/** Only with this one have groups been tested. */
+/** Group Replication has been tested only with this series. */
 const SERIES = "9.7";
 
 export function validateGroup({ next, previous }: Change): Problem[] {
@@ -23,7 +23,7 @@ export function validateGroup({ next, previous }: Change): Problem[] {
     problems.push(
       refuse(["spec", "replicaOf"], "needs one primary", { remedy: "Remove group.multiPrimary." }),
     );
-  // MySQL refuses the write, not the table: it is found out late.
+  // MySQL accepts such a table and rejects only writes to it, so users find out late.
   if (previous === undefined)
     problems.push(advise(["spec", "topology"], "a group takes no writes to tables without a primary key."));
   return [...problems, ...ofWriters({ next, previous })];

@@ -1,4 +1,4 @@
-/** The plan's lines about volumes. Pure. */
+/** Describes volume expansion and replacement in the change plan. */
 import type { GrowStep } from "../../api/plan/growth";
 import { VOTERS } from "../../api/kinds/members";
 import { plan, type Problem } from "../../api/kinds/problem";
@@ -8,19 +8,18 @@ import { copyText } from "../common/copy";
 import type { CopyInput } from "./copy";
 import { countOf } from "./text";
 
-/** One for those of a size. */
+/** Returns one line for each set of volumes with the same size. */
 export const growthLines = (steps: readonly Step[]): Problem[] =>
   steps.flatMap((step) => (step.do === "grow" ? [growthLine(step)] : []));
 
-/** What is other about the next volumes. */
 function nextVolumes({ storageClass, toBytes }: NextVolume): string {
   const size = toBytes === undefined ? "" : ` of ${formatQuantity(toBytes)}`;
   return storageClass === undefined ? `smaller volumes${size}` : `StorageClass ${storageClass}${size}`;
 }
 
 /**
- * One for those that get the same volumes, and how long the copies take. Whoever leads then is the last,
- * after a switchover.
+ * Returns one line for each set of instances that get the same kind of volume, with a clone estimate. The
+ * primary is rebuilt last, after a switchover.
  */
 export function exchangeLines(steps: readonly Step[], { after, status }: CopyInput): Problem[] {
   return steps.flatMap((step) => {

@@ -1,4 +1,4 @@
-/** Values that MySQL takes, and with which a cluster, or an account, would not go on. */
+/** Tests values that MySQL accepts but that would break a cluster or an account. */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatProblem } from "../../api/kinds/problem";
@@ -17,7 +17,7 @@ test.each([
   ["*:caching_sha2_password,,", true],
   ["CACHING_SHA2_PASSWORD,*", true],
   ["authentication_ldap_simple", true],
-])("authentication_policy %s names ways to log in that there are: %s", (authentication_policy, isFine) => {
+])("validates authentication_policy %s (accepted: %s)", (authentication_policy, isFine) => {
   const got = authentication_policy || '""';
   expect(said({ config: { authentication_policy } })).toEqual(
     isFine
@@ -26,7 +26,7 @@ test.each([
           `spec.config.authentication_policy: names no way to log in that this MySQL has; got ${got}. Set caching_sha2_password, or remove it.`,
         ],
   );
-  // A cluster that has it goes on.
+  // A cluster that already has the value can still be changed.
   const taken = shop(
     { config: { authentication_policy } },
     { metadata: { generation: 1 }, status: { observedGeneration: 1 } },
@@ -35,7 +35,7 @@ test.each([
   expect(validateConfig({ next, previous: taken, facts: {} })).toEqual([]);
 });
 
-test("a collation has its character set beside it, or none", () => {
+test("requires collation_server to match character_set_server if both are set", () => {
   const collation_server = "latin1_swedish_ci";
   expect(said({ config: { collation_server } })).toEqual([]);
   expect(said({ config: { collation_server, character_set_server: "latin1" } })).toEqual([]);
@@ -44,7 +44,7 @@ test("a collation has its character set beside it, or none", () => {
   ]);
 });
 
-test("no cipher of TLS 1.3 is harmless without TLS 1.3", () => {
+test("allows an empty tls_ciphersuites only if TLS 1.3 is disabled", () => {
   expect(said({ config: { tls_ciphersuites: "", "tls-version": "TLSv1.2" } })).toEqual([]);
   expect(said({ config: { tls_ciphersuites: "", tls_version: "TLSv1.2,TLSv1.3" } })).toHaveLength(1);
 });
@@ -62,7 +62,7 @@ test.each([
   ["tls_ciphersuites", "", "TLS_AES_128_CCM_SHA256:TLS_AES_256_GCM_SHA384"],
   ["tls_ciphersuites", "TLS_AES_128_CCM_SHA256", "TLS_AES_256_GCM_SHA384"],
   ["tls_ciphersuites", "ECDHE-RSA-AES256-GCM-SHA384", "TLS_CHACHA20_POLY1305_SHA256"],
-])("a cluster would not go on with %s = %s, and does with %s", (name, bad, good) => {
+])("rejects %s = %s but accepts %s", (name, bad, good) => {
   expect(said({ config: { [name]: bad } })).toHaveLength(1);
   expect(said({ config: { [name]: good } })).toEqual([]);
 });
@@ -75,11 +75,11 @@ test.each<[string, NonNullable<MySQLClusterSpec["config"]>, number]>([
   ["8.0", { default_authentication_plugin: "mysql_native_pasword" }, 1],
   ["8.4", { authentication_policy: NATIVE }, 1],
   ["8.4", { authentication_policy: NATIVE, [NATIVE]: true }, 0],
-])("the ways to log in are those of the series: %s with %j", (version, config, refusals) => {
+])("validates authentication plugins by series: %s with %j", (version, config, refusals) => {
   expect(said({ version, config })).toHaveLength(refusals);
 });
 
-test("a way to log in that the next series lacks does not come along", () => {
+test("rejects an upgrade to a series without the configured authentication plugin", () => {
   const on = (version: string) => shop({ version, config: { authentication_policy: NATIVE } });
   expect(validateConfig({ next: on("8.4"), previous: on("8.0"), facts: {} }).map(formatProblem)).toEqual([
     expect.stringContaining("names no way to log in that this MySQL has"),

@@ -1,6 +1,6 @@
 /**
- * Values that MySQL takes, and with which a cluster does not go on: no member could lead, or no replica
- * connect. `make sweep` looks for them. Pure.
+ * Rejects values that MySQL accepts but that break a cluster, for example because no member could become the
+ * primary or no replica could connect. `make sweep` searches for such values.
  */
 import { characterSetOf } from "../../api/plan/effectiveOptions";
 import { bareOption } from "../../api/mysql/options";
@@ -9,7 +9,7 @@ import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 
 interface Harm {
   readonly name: RegExp;
-  /** `other`: what stands beside it, by an option's bare name. */
+  /** `getOption` returns the value of another option, by its unprefixed name. */
   readonly isHarmful: (value: string, other: (name: string) => string, series: Series) => boolean;
   readonly what: string;
   readonly remedy: string;
@@ -17,18 +17,19 @@ interface Harm {
 
 const isOn = (value: string): boolean => /^(on|1|true)$/i.test(value);
 
-/** Of TLS 1.3: those that every client has. mysqld knows one more. */
+/** The TLS 1.3 cipher suites that every client supports. mysqld supports one more. */
 const SUITES = "TLS_AES_128_GCM_SHA256|TLS_AES_256_GCM_SHA384|TLS_CHACHA20_POLY1305_SHA256";
 const areSuites = new RegExp(`^(TLS_AES_128_CCM_SHA256:)*(${SUITES})(:(${SUITES}|TLS_AES_128_CCM_SHA256))*$`);
 
-/** The ways to log in by a password that are built into such a server, and on. */
+/** Lists the built-in password authentication plugins that are enabled. */
 function passwordLogins({ formerLogins = {} }: Series, other: (name: string) => string): string[] {
   const former = Object.entries(formerLogins).filter(([, { by }]) => by === undefined || isOn(other(by)));
   return ["caching_sha2_password", "sha256_password", ...former.map(([name]) => name)];
 }
 
 /**
- * Three at most, and the first is there; each a plugin, or any with one that is taken where none is named.
+ * A policy has up to three factors, of which the first is required. Each factor is a plugin, or `*` with an
+ * optional default plugin.
  */
 function areFactors(value: string, builtIn: readonly string[]): boolean {
   const plugin = `(${builtIn.join("|")}|authentication_\\w+|auth_socket|mysql_no_login)`;
@@ -82,7 +83,7 @@ const HARMS: readonly Harm[] = [
   },
   {
     name: /^tls_ciphersuites$/,
-    // Without any, who offers TLS 1.3 is turned away, and not led to 1.2.
+    // With an empty list, a client that offers TLS 1.3 is rejected instead of falling back to TLS 1.2.
     isHarmful: (value, other) =>
       value === "" ? !/^TLSv1\.2$/i.test(other("tls_version")) : !areSuites.test(value),
     what: "leaves replicas and clients no cipher that they know",
@@ -132,7 +133,6 @@ interface Beside {
   readonly version: string | number;
 }
 
-/** A problem with the option, or none. */
 export function validateHarm(path: Path, key: string, { config, version }: Beside): Problem[] {
   const [name, text] = [bareOption(key), written(config[key])];
   const other = (wanted: string): string =>

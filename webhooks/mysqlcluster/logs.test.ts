@@ -14,17 +14,17 @@ test.each([
     { logs: { audit: true }, config: { "log-output": "TABLE" } },
     "log-output: spec.logs decides it; got TABLE. Remove one of the two.",
   ],
-])("two owners of one option: %j", (spec, says) =>
+])("rejects an option that spec.logs also sets: %j", (spec, says) =>
   expect(validateLogs({ next: shop(spec), facts: {} }).map(formatProblem)).toEqual([`spec.config.${says}`]),
 );
 
-test("options that no log needs are the user's", () => {
+test("accepts log options that spec.logs does not set", () => {
   const specs = [{ logs: { slow: { enabled: false } } }, { logs: { general: true } }, {}];
   const config = { slow_query_log: true, long_query_time: 2 };
   expect(specs.flatMap((spec) => validateLogs({ next: shop({ ...spec, config }), facts: {} }))).toEqual([]);
 });
 
-test("what it costs, and who reads it, is said when it is asked for, and once", () => {
+test("warns about overhead and sensitive values only when spec.logs changes", () => {
   const next = shop({ logs: { slow: {}, general: true, values: true } });
   expect(adviseLogs({ next, facts: {} }).map(formatProblem)).toEqual([
     "advice: MySQL writes every statement to the volume for this: measure what it costs.",
@@ -33,7 +33,7 @@ test("what it costs, and who reads it, is said when it is asked for, and once", 
   expect(adviseLogs({ next, previous: next, facts: {} })).toEqual([]);
 });
 
-test("what MySQL and the agents are told", () => {
+test("derives MySQL options and agent settings from spec.logs", () => {
   const logs = { slow: { over: "500ms" }, audit: true };
   expect(configOf({ logs })).toEqual({ slow_query_log: true, long_query_time: 0.5, general_log: true });
   expect(printedLogs({ logs })).toEqual({ slow: true, audit: true, json: true });

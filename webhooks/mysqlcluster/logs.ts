@@ -1,11 +1,11 @@
-/** `spec.logs`, which sets options of MySQL by itself. */
+/** Rules for `spec.logs`, which sets MySQL options of its own. */
 import { bareOption } from "../../api/mysql/options";
 import { advise, refuse, type Problem } from "../../api/kinds/problem";
 import { hasChanged } from "../../api/plan/diff";
 import { logOptions } from "../../api/plan/logs";
 import type { Change } from "./rule";
 
-/** One owner for each option, and a log that is written where nobody reads it is not printed. */
+/** Each option can be set in one place only. A different log_output would hide the logs from the agent. */
 export function validateLogs({ next }: Change): Problem[] {
   const set = logOptions(next.spec.logs);
   if (Object.keys(set).length === 0) return [];

@@ -1,4 +1,4 @@
-/** Who comes and who goes with a change of the spec: how long it takes, and what cannot be undone. Pure. */
+/** Describes the members that a change adds and removes, how long that takes, and what is irreversible. */
 import { WITNESS } from "../../api/kinds/members";
 import type { DefaultedMySQLClusterSpec, MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
@@ -14,19 +14,18 @@ type RemoveStep = StepOf<"remove">;
 type Group = readonly MemberState[];
 
 export interface MembersInput {
-  /** Absent: the cluster is not there yet. */
+  /** Absent for a new cluster. */
   readonly before?: Spec;
   readonly after: Spec;
   readonly status?: MySQLCluster["status"];
 }
 
-/** The plan of members that are added and removed; empty when nobody is. */
 export function planMembers(steps: readonly Step[], { before, after, status }: MembersInput): Problem[] {
   const adds = steps.filter((step): step is AddStep => step.do === "add");
   const removes = steps.filter((step): step is RemoveStep => step.do === "remove");
   const votes = { before: before ? voters(before) : 0, after: voters(after) };
   const turn = votes.before === votes.after ? "" : `; voters ${votes.before} -> ${votes.after}`;
-  // The number of voters is told once, at the end of what changes it.
+  // The number of voters is shown once, on the last step that changes it.
   const telling = adds.filter(votesIn).at(-1) ?? removes.filter(votesIn).at(-1);
   const turnOf = (step: AddStep | RemoveStep): string => (step === telling ? turn : "");
   return [

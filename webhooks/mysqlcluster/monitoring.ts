@@ -1,16 +1,16 @@
-/** `spec.monitoring`: an exporter that does not know a word of its command line never starts. */
+/** Validates `spec.monitoring`. The exporter does not start if it gets an unknown flag. */
 import { COLLECTORS } from "../../api/kinds/collectors";
 import { refuse, type Problem } from "../../api/kinds/problem";
 import { nearestOf } from "../../api/mysql/suggestion";
 import type { Change } from "./rule";
 
-/** By these the pod's two programs find each other and the login. */
+/** The two processes in the exporter pod use these flags to find each other and the credentials. */
 const OURS =
   /^--(web\.(listen-address|telemetry-path|config\.file|systemd-socket)|config\.my-cnf|mysqld\.|tls\.)/;
 
 export function validateMonitoring({ next }: Change): Problem[] {
   const { collectors = [], args = [], image } = next.spec.monitoring?.exporter ?? {};
-  // Another image may know more of them.
+  // A custom image may support more collectors.
   const unknown = image === undefined ? collectors.filter((one) => !COLLECTORS.includes(one)) : [];
   const path = ["spec", "monitoring", "exporter"];
   return [

@@ -1,16 +1,16 @@
-/** Volumes that somebody adds to a pod, and where its containers mount them. Pure. */
+/** Validates user-supplied volumes and their mounts. */
 import { advise, refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { misnamed, OF_JOBS, OF_MEMBERS, reserved, type OurParts } from "./ourParts";
 import type { Change } from "./rule";
 import { writtenPods, type Container, type Mount, type Volume, type WrittenPod } from "./writtenPods";
 
-/** All rules about one pod's volumes and mounts. */
 export function volumeProblems(pod: WrittenPod): Problem[] {
   const { at, own, whole, isJob } = pod;
   const ours = isJob ? OF_JOBS : OF_MEMBERS;
   const volumes: readonly Volume[] = own.volumes ?? [];
   const known = new Set([...(whole.volumes ?? []).map(({ name }) => name), ...pod.extra]);
-  // Written elsewhere, and told there; volumes that are written here may lack what those mount.
+  // Inherited mounts are validated where they are declared, unless this pod replaces the volumes that they
+  // need.
   const lists = own.volumes ? whole : own;
   return [
     ...volumes.flatMap(({ name }, i) =>
@@ -31,13 +31,13 @@ export function volumeProblems(pod: WrittenPod): Problem[] {
   ];
 }
 
-/** With one of these hidden, the image's own programs are gone. */
+/** A mount over one of these directories would hide the image's binaries. */
 const OF_IMAGE: readonly string[] = [
   ...["/bin", "/sbin", "/lib", "/lib64", "/usr", "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64"],
   ...["/dev", "/proc", "/sys"],
 ];
 
-/** Mounted over one of ours, the agent or mysqld would not find what is theirs. */
+/** A mount over a reserved directory would hide files from the agent or mysqld. */
 export function reservedPaths(
   mounts: readonly Mount[],
   at: Path,
@@ -52,7 +52,7 @@ export function reservedPaths(
   });
 }
 
-/** "//data/x/../" is "/data/". */
+/** For example, turns "//data/x/../" into "/data/". */
 function folderOf(path: string): string {
   const parts: string[] = [];
   for (const part of path.split("/")) {
@@ -65,11 +65,11 @@ function folderOf(path: string): string {
 interface Mountable {
   readonly known: ReadonlySet<string>;
   readonly ours: OurParts;
-  /** The data of MySQL, to look at them: its logs are there. */
+  /** Whether the data volume may be mounted read-only, for example to read MySQL's logs. */
   readonly mayRead?: boolean;
 }
 
-/** Kubernetes would refuse the whole StatefulSet for it, long after the change was taken. */
+/** Otherwise Kubernetes would reject the StatefulSet, long after the change was accepted. */
 function unknownVolumes(
   mounts: readonly Mount[],
   at: Path,
@@ -89,7 +89,7 @@ function unknownVolumes(
   });
 }
 
-/** A pod with a directory of its node is no restricted pod, and its data is where no other node finds it. */
+/** A hostPath volume violates the restricted Pod Security level, and ties its data to one node. */
 function hostPaths(volumes: readonly Volume[], at: Path): Problem[] {
   return volumes.flatMap(({ hostPath }, i) =>
     hostPath === undefined || hostPath === null
@@ -103,7 +103,7 @@ function hostPaths(volumes: readonly Volume[], at: Path): Problem[] {
   );
 }
 
-/** One claim for several pods: most volumes can be on one node only, and the others would wait for ever. */
+/** Most volumes attach to one node only, so other pods that share the PVC would never start. */
 export function adviseSharedVolumes({ next }: Change): Problem[] {
   return writtenPods(next.spec).flatMap(({ at, own, isJob }) =>
     ((own.volumes ?? []) as readonly Volume[]).flatMap(({ name, persistentVolumeClaim: claim }, i) =>

@@ -1,8 +1,8 @@
-/** Labels and annotations that are Porpoise's or Kubernetes' own, wherever a spec adds some. Pure. */
+/** Rejects labels and annotations that are reserved for Porpoise or Kubernetes. */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 
-/** Services, budgets and the agents find the pods by these. */
+/** Services, PodDisruptionBudgets and the agents select pods by these labels. */
 const OUR_LABELS: ReadonlySet<string> = new Set([
   LABEL.name,
   LABEL.instance,

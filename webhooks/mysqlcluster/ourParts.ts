@@ -1,10 +1,10 @@
-/** What the pods that the controller makes have of their own (rules.test.ts compares). */
+/** The names, ports and paths that the controller uses in its pods. containers.test.ts keeps them in step. */
 import { ADMIN_PORT, AGENT_PORT, HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { PACKAGES_FOLDER, UNPACKED_FOLDER } from "../../api/wire/packages";
 import { POD_PATHS } from "../../api/wire/paths";
 
-/** `exporter` and `logs` have no code yet. */
+/** `exporter` and `logs` are reserved for future use. */
 export const OUR_CONTAINERS: readonly string[] = ["mysql", "porpoise", "exporter", "logs"];
 export const OUR_VOLUMES: readonly string[] = [
   ...["data", "bin", "run", "tmp", "config", "tls", "agent-tls", "secrets", "packages"],
@@ -12,7 +12,7 @@ export const OUR_VOLUMES: readonly string[] = [
 ];
 export const OUR_PORTS: readonly number[] = [MYSQL_PORT, 33060, ADMIN_PORT, AGENT_PORT, HEALTH_PORT];
 
-/** Names of a pod's parts, and folders over which nothing may be mounted. */
+/** Reserved container and volume names, and the directories that must not be mounted over. */
 export interface OurParts {
   readonly containers: readonly string[];
   readonly volumes: readonly string[];
@@ -27,7 +27,7 @@ export const OF_MEMBERS: OurParts = {
   volumes: OUR_VOLUMES,
   folders: [...PROGRAMS, ...ENGINE, POD_PATHS.data],
 };
-/** Of the Jobs that copy data. */
+/** Applies to backup and restore Jobs. */
 export const OF_JOBS: OurParts = {
   containers: ["backup", "porpoise"],
   volumes: [
@@ -40,7 +40,7 @@ export const OF_JOBS: OurParts = {
 export const reserved = (path: Path, got: unknown): Problem =>
   refuse(path, "reserved", { got, remedy: "Choose another." });
 
-/** Kubernetes' rule for names of containers and volumes; it would refuse the whole StatefulSet. */
+/** Kubernetes would reject the StatefulSet if a container or volume name is not a DNS label. */
 export const misnamed = (path: Path, name: string): Problem[] =>
   /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name)
     ? []

@@ -1,4 +1,4 @@
-/** What a cluster follows or copies: `spec.replicaOf` and `spec.bootstrap.clone`. Pure. */
+/** Rules for the source that a cluster replicates or clones: `spec.replicaOf` and `spec.bootstrap.clone`. */
 import { beginsAsCopy, beginsOutside, beginsWithData, beginsWithSql } from "../../api/kinds/bootstrap";
 import {
   farName,
@@ -15,7 +15,6 @@ const AT = ["spec", "replicaOf"] as const;
 const CLONE = ["spec", "bootstrap", "clone"] as const;
 const ADDRESS = /^[\d.]+$|:/;
 
-/** Those of these fields that are written. */
 const idle = (at: Path, fields: Readonly<Record<string, unknown>>, why: string): Problem[] =>
   Object.entries(fields).flatMap(([name, value]) =>
     value === undefined ? [] : [refuse([...at, name], why, { remedy: "Remove it." })],
@@ -32,7 +31,7 @@ export function validateOutside(change: Change): Problem[] {
 
 type ReplicaOf = NonNullable<Change["next"]["spec"]["replicaOf"]>;
 
-/** undefined: it is new. */
+/** Returns undefined for a new cluster. */
 const hasMovedIn = ({ previous }: Change): boolean | undefined =>
   previous && (movesIn(previous.spec) || isOutsideName(previous.status?.replicaOf?.source));
 
@@ -113,7 +112,7 @@ export function validateClone({ next, previous }: Change): Problem[] {
 function validateTrust(at: Path, { endpoints = [], tls = {} }: NamedSource): Problem[] {
   const { verify = "identity", caSecretName } = tls;
   const path = [...at, "tls", "verify"];
-  // Whoever has any certificate of a public authority would get the password.
+  // Otherwise any server with a certificate from a public CA could obtain the password.
   if (verify === "ca" && caSecretName === undefined)
     return [refuse(path, "needs caSecretName", { got: verify, remedy: "Name the Secret with ca.crt." })];
   const address = endpoints.find(({ host }) => ADDRESS.test(host));

@@ -1,4 +1,4 @@
-/** When the restarts of a plan come: what spec.update and spec.maintenance say of them. Pure. */
+/** Describes when the restarts of a plan happen, according to spec.update and spec.maintenance. */
 import type { DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { stepOf, type Step, type StepOf } from "../../api/plan/plan";
 import { isOpen, nextWindow } from "../../api/plan/windows";
@@ -7,7 +7,7 @@ import { countOf } from "./text";
 
 type Spec = DefaultedMySQLClusterSpec;
 
-/** None where a person deletes the pods: then the pace is his. `now`: absent = nobody knows the time. */
+/** Returns nothing if the user deletes the pods manually. Windows are described only if `now` is given. */
 export function paceLines(steps: readonly Step[], spec: Spec, now: Date | undefined): Problem[] {
   const restart = stepOf(steps, "restart");
   if (restart === undefined || restart.byHand) return [];

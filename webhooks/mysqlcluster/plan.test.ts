@@ -10,7 +10,7 @@ import { reviewChange } from "./validate";
 
 const GAP = "plan: write gap: about 0.1 s at the switchover, seldom over 0.3 s";
 
-describe("the plan", () => {
+describe("change plan", () => {
   const status = { primary: "shop-1" };
   const changed = (before: MySQLClusterSpec, after: MySQLClusterSpec): string[] =>
     formatWarnings(reviewChange(shop(after, { status }), shop(before, { status })));
@@ -229,16 +229,16 @@ describe("the plan", () => {
       { pod: { tolerations: [{ key: "db" }] } },
       ["plan: restart: shop-2, shop-0, switchover, shop-1 (pod.tolerations)", GAP],
     ],
-  ])("%s", (_, before, after, lines) => expect(changed(before, after)).toEqual(lines));
+  ])("describes %s", (_, before, after, lines) => expect(changed(before, after)).toEqual(lines));
 
-  test("a standalone server just restarts, and nobody writes meanwhile", () => {
+  test("reports write downtime when a single instance restarts", () => {
     const next = shop({ instances: 1, image: "x" });
     expect(
       formatWarnings(reviewChange(next, shop({ instances: 1 }, { status: { primary: "shop-0" } }))),
     ).toEqual(["plan: restart: shop-0 (image)", "plan: write gap: until the only instance is up again"]);
   });
 
-  test("where nobody knows who will lead, whoever does is the last", () => {
+  test("restarts the primary last even if it cannot be predicted", () => {
     expect(formatWarnings(reviewChange(shop({ image: "x" }), shop()))).toEqual([
       "plan: restart: shop-2, shop-1, shop-0, whoever leads then last, after a switchover (image)",
       GAP,
@@ -257,7 +257,7 @@ describe("the plan", () => {
     ]);
   });
 
-  test("two voters without a witness wait for each other", () => {
+  test("reports write downtime for two voters without a witness", () => {
     expect(changed({ instances: 2 }, { instances: 2, image: "x" })).toEqual([
       "advice: 2 instances, no witness: no automatic failover. Add witness: {}.",
       "plan: restart: shop-0, switchover, shop-1 (image)",
@@ -266,13 +266,13 @@ describe("the plan", () => {
     ]);
   });
 
-  test("an image that is the version's own is no change", () => {
+  test("treats naming the default image as no change", () => {
     const facts = { mysqlImage: "registry.example/mysql" };
     const next = shop({ image: "registry.example/mysql:9.7" });
     expect(formatWarnings(planChange({ next, previous: shop(), facts }))).toEqual(["plan: nothing changes"]);
   });
 
-  test("how much is copied, and about how long", () => {
+  test("estimates the size and duration of clones", () => {
     const status = (free: string, total: string, replicaServes = true): MySQLClusterStatus => {
       const disk = { free, total };
       const replica = { name: "shop-1", role: "replica", ready: replicaServes } as const;
@@ -295,7 +295,7 @@ describe("the plan", () => {
     expect(lines({ primary: "shop-0" }, { instances: 5 })).toEqual([]);
   });
 
-  test("what is paused waits", () => {
+  test("describes pausing, resuming and changes while paused", () => {
     expect(changed({ paused: true }, { paused: true, config: { max_connections: 5 } })).toEqual([
       "advice: shop is paused: this waits for paused: false.",
       "plan: online: config.max_connections default -> 5 on 3 instances",
@@ -308,7 +308,7 @@ describe("the plan", () => {
     ]);
   });
 
-  test("stopped: readers, then replicas, then the primary; what is changed meanwhile waits", () => {
+  test("stops read replicas, replicas and then the primary, and defers changes until the next start", () => {
     const spec = (stopped: boolean, more: MySQLClusterSpec = {}) => ({
       readReplicas: [{ name: "reports" }],
       ...more,
@@ -336,14 +336,14 @@ describe("the plan", () => {
     ]);
   });
 
-  test("restarts of an earlier change that are still to come are named", () => {
+  test("reports restarts that are pending from an earlier change", () => {
     const rolling = { status: { primary: "shop-1", rollout: { revision: "a", updated: 1, total: 3 } } };
     expect(formatWarnings(reviewChange(shop({}, rolling), shop({}, rolling)))).toEqual([
       "plan: pending: 2 pods of an earlier change still wait for their restart",
     ]);
   });
 
-  test("a long order is broken into lines, none is cut, none is lost", () => {
+  test("wraps a long restart order without truncating or dropping members", () => {
     const name = "a-cluster-with-a-name-of-32-chars";
     const pools = ["one", "two", "three"].map((pool) => ({ name: `reports-${pool}`, instances: 5 }));
     const spec = { instances: 9, readReplicas: pools };
@@ -356,7 +356,7 @@ describe("the plan", () => {
     expect(lines.at(-2)).toMatch(/^plan: then: .*switchover, a-cluster-with-a-name-of-32-chars-3 \(image\)$/);
   });
 
-  test("many options are one line: what restarts is always told", () => {
+  test("summarises many options in one line, so that restarts are always shown", () => {
     const sizes = ["join", "sort", "read", "read_rnd", "preload"].map((name) => [
       `${name}_buffer_size`,
       131_072,
@@ -370,7 +370,7 @@ describe("the plan", () => {
     ]);
   });
 
-  test("a creation has a plan where it is only tried", () => {
+  test("describes a creation only in a dry run", () => {
     const next = shop({ readReplicas: [{ name: "reports" }] });
     expect(formatWarnings(reviewChange(next))).toEqual([]);
     expect(formatWarnings(reviewChange(next, undefined, { isDryRun: true }))).toEqual([
@@ -380,18 +380,18 @@ describe("the plan", () => {
     ]);
   });
 
-  test("the write gap is what was measured", () => {
+  test("announces a write downtime that matches the benchmark", () => {
     const file = join(__dirname, "../../docs/figures/failover.json");
     const { rows } = JSON.parse(readFileSync(file, "utf8")) as {
       rows: { row: string; p50: number; p99: number }[];
     };
     const measured = rows.find(({ row }) => row === "switchover");
-    // Another machine, another run: within a factor of two either way it still tells the truth.
+    // Results vary between machines and runs, so a factor of two is allowed either way.
     const ratios = [SWITCHOVER_GAP_MS.usual / measured!.p50, SWITCHOVER_GAP_MS.seldomOver / measured!.p99];
     for (const ratio of ratios) expect(Math.abs(Math.log2(ratio)), file).toBeLessThanOrEqual(1);
   });
 
-  test("a refusal has no plan, and who asked for quiet gets none", () => {
+  test("is omitted for a rejected change and with the quiet annotation", () => {
     expect(reviewChange(shop({ version: "9.8" }), shop()).map(({ severity }) => severity)).toEqual(["error"]);
     const quiet = { annotations: { "porpoise.dev/quiet": "" } };
     expect(reviewChange(shop({ image: "x" }, { metadata: quiet }), shop())).toEqual([]);

@@ -1,6 +1,6 @@
 /**
- * What an accepted change will do, before it is done: the warnings of `kubectl apply --dry-run=server`. The
- * steps are those that the controller takes (api/plan/plan.ts); here they become lines.
+ * Describes what an accepted change will do, as warnings that `kubectl apply --dry-run=server` also shows.
+ * The steps are the same ones that the controller executes (api/plan/plan.ts).
  */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { withDefaults, type DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -28,11 +28,11 @@ import { goesBack, versionBefore } from "./version";
 
 type Spec = DefaultedMySQLClusterSpec;
 
-/** The plan of an update, and of a creation that is only tried. Empty for who asked for quiet. */
+/** Returns the plan of an update or of a dry-run creation, unless the quiet annotation is set. */
 export function planChange({ next, previous, facts }: Change): Problem[] {
   if (next.metadata.annotations?.[ANNOTATION.quiet] !== undefined) return [];
   const { metadata } = next;
-  // Which image a catalog has now is told by the controller: that it may be another is reason enough.
+  // Only the controller resolves a catalog's image, so a different catalog counts as a different image.
   const setFor = (spec: Spec): string =>
     takenImage({ metadata, spec }) ??
     (spec.imageCatalog === undefined ? facts.mysqlImage : sourceOf(spec)) ??
@@ -76,7 +76,7 @@ function planCreation(name: string, after: Spec, engine: (spec: Spec) => string)
   ];
 }
 
-/** Of the cluster as a whole. */
+/** Describes pausing, resuming, stopping and starting the cluster. */
 function stateLines(step: Step, cluster: string): Problem[] {
   switch (step.do) {
     case "wait":
@@ -99,16 +99,16 @@ function stateLines(step: Step, cluster: string): Problem[] {
   }
 }
 
-/** What stands below it waits. */
+/** Warns that the following lines of the plan are postponed. */
 function waitLine(step: Step, field: StepOf<"wait">["field"], cluster: string): Problem[] {
   if (step.do !== "wait" || step.field !== field) return [];
   return [advise(["spec", field], `${cluster} is ${field}: this waits for ${field}: false.`)];
 }
 
-/** Reasons that fit beside the names. */
+/** Longer lists of reasons are abbreviated, so that they fit next to the member names. */
 const REASONS_MAX = 50;
 
-/** One after the other in this order; with onDelete, whoever made the change does it. */
+/** Lists the restarts in order. With the onDelete strategy, the user performs them. */
 function restartLines(step: StepOf<"restart">, specs: SpecChange): Problem[] {
   const { steps, byHand, leaderUnknown } = step;
   const why = fieldsOf(step, specs);
@@ -122,14 +122,14 @@ function restartLines(step: StepOf<"restart">, specs: SpecChange): Problem[] {
   }).map((line) => plan(["spec"], line));
 }
 
-/** Data that a newer version has opened. */
+/** An older version cannot open data that a newer version has upgraded. */
 function versionLine(before: string, after: string, downgradeAllowed: boolean): Problem[] {
   if (!goesBack(after, before, downgradeAllowed)) return [];
   const text = `for good: version ${before} -> ${after}; the way back is a backup of ${before}`;
   return [plan(["spec", "version"], text)];
 }
 
-/** Which agents those are, the specs do not say. */
+/** Names no members, because the specs do not show which agents are outdated. */
 function renewLine({ steps, leaderUnknown }: StepOf<"renew">): Problem {
   const handsOver = leaderUnknown || steps.some((step) => step.do === "switchover");
   const tail = handsOver ? "; the primary hands over" : "";
