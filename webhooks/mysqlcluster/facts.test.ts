@@ -45,17 +45,17 @@ test.each([
     { name: "fast", expandable: true },
   ],
   ["the default class", { storage: { size: "20Gi" } }, { name: "local", expandable: false }],
-  ["a class that is not there", { storage: { size: "20Gi", storageClass: "gone" } }, undefined],
+  ["a missing class", { storage: { size: "20Gi", storageClass: "gone" } }, undefined],
 ])("looks up %s when volumes grow", async (_, spec, storageClass) =>
   expect((await readFacts(shop(spec), small, world().reader)).storageClass).toEqual(storageClass),
 );
 
 test.each<[string, MySQLClusterSpec, string[]]>([
-  ["a cluster that is there", { replicaOf: { cluster: "dc2" } }, []],
-  ["a Secret: not for admission to read", { imagePullSecrets: [{ name: "other" }] }, []],
-  ["a class", { storage: { storageClass: "slow" } }, ["StorageClass slow"]],
-  ["a cluster", { replicaOf: { cluster: "dc1" } }, ["MySQLCluster dc1"]],
-  ["an issuer: not ours to read", { tls: { issuer: { name: "corp" } } }, []],
+  ["an existing cluster", { replicaOf: { cluster: "dc2" } }, []],
+  ["a Secret, which admission does not read", { imagePullSecrets: [{ name: "other" }] }, []],
+  ["a missing StorageClass", { storage: { storageClass: "slow" } }, ["StorageClass slow"]],
+  ["a missing cluster", { replicaOf: { cluster: "dc1" } }, ["MySQLCluster dc1"]],
+  ["an Issuer, which admission does not read", { tls: { issuer: { name: "corp" } } }, []],
 ])("checks a reference to %s", async (_, spec, names) => {
   const { missing = [] } = await readFacts(shop(spec), undefined, world().reader);
   expect(missing.map(({ kind, name }) => `${kind} ${name}`)).toEqual(names);

@@ -7,13 +7,17 @@ import { shop } from "./sample";
 type Init = NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["init"]>;
 
 test.each<[string, Init, readonly string[]]>([
-  ["names of one's own", { database: "orders", owner: "web", charset: "utf8mb4" }, []],
-  ["MySQL's database", { database: "mysql" }, ["database: belongs to MySQL or Porpoise; got mysql"]],
-  ["the administrator", { owner: "root" }, ["owner: belongs to MySQL or Porpoise; got root"]],
-  ["a collation of it", { charset: "utf8mb4", collation: "utf8mb4_bin" }, []],
-  ["binary, which is both", { charset: "binary", collation: "binary" }, []],
+  ["accepts a custom database and owner", { database: "orders", owner: "web", charset: "utf8mb4" }, []],
+  ["rejects a system database", { database: "mysql" }, ["database: belongs to MySQL or Porpoise; got mysql"]],
+  ["rejects root as the owner", { owner: "root" }, ["owner: belongs to MySQL or Porpoise; got root"]],
   [
-    "a collation of another",
+    "accepts a collation that matches the character set",
+    { charset: "utf8mb4", collation: "utf8mb4_bin" },
+    [],
+  ],
+  ["accepts binary as both character set and collation", { charset: "binary", collation: "binary" }, []],
+  [
+    "rejects a collation of another character set",
     { charset: "latin1", collation: "utf8mb4_bin" },
     ["collation: is none of latin1"],
   ],

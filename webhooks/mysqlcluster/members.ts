@@ -31,7 +31,7 @@ export function planMembers(steps: readonly Step[], { before, after, status }: M
   return [
     ...adds.flatMap((step) => said(step.members, "add", `${what(step.members)}${turnOf(step)}`)),
     ...copyLine(adds, { after, status }),
-    ...steps.flatMap((step) => serviceLine(step, "serve", "made")),
+    ...steps.flatMap((step) => serviceLine(step, "serve", "created")),
     ...removes.flatMap((step) => removal(step, turnOf(step))),
     ...steps.flatMap((step) => serviceLine(step, "unserve", "removed")),
   ];
@@ -50,11 +50,12 @@ function removal({ members, volumes, switchover }: RemoveStep, turn: string): Pr
     volumes === "none"
       ? lostWith
       : volumes === "retain"
-        ? `; ${own} ${one ? "stays" : "stay"}`
+        ? `; ${own} ${one ? "is kept" : "are kept"}`
         : ` and ${own}`;
   const claims = members.map(({ name }) => names.dataVolume(name));
   const path: Path = ["spec", "storage", "scaleIn"];
-  const lost = listed({ head: "for good", items: claims, glue: ", ", tail: " deleted with all data on it" });
+  const tail = one ? " is deleted with all its data" : " are deleted with all their data";
+  const lost = listed({ head: "irreversible", items: claims, glue: ", ", tail });
   return [
     ...said(members, "remove", `${fate}${turn}`),
     ...(switchover

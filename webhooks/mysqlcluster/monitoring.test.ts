@@ -7,18 +7,26 @@ import { shop } from "./sample";
 type Exporter = NonNullable<MySQLClusterSpec["monitoring"]>["exporter"];
 
 test.each<[string, Exporter, string[]]>([
-  ["nothing", {}, []],
-  ["a collector", { collectors: ["info_schema.tables"], args: ["--log.level=debug"] }, []],
+  ["accepts the default exporter", {}, []],
   [
-    "a slip",
+    "accepts a known collector and a custom argument",
+    { collectors: ["info_schema.tables"], args: ["--log.level=debug"] },
+    [],
+  ],
+  [
+    "rejects a misspelt collector",
     { collectors: ["info_schema.table"] },
     [
       "spec.monitoring.exporter.collectors: unknown to mysqld_exporter; got info_schema.table. Use info_schema.tables.",
     ],
   ],
-  ["one that another image may know", { collectors: ["custom_query"], image: "corp/exporter:1" }, []],
   [
-    "an argument of ours",
+    "accepts an unknown collector with a custom image",
+    { collectors: ["custom_query"], image: "corp/exporter:1" },
+    [],
+  ],
+  [
+    "rejects a reserved exporter argument",
     { args: ["--web.listen-address=:80"] },
     ["spec.monitoring.exporter.args: belongs to Porpoise; got --web.listen-address=:80. Remove it."],
   ],

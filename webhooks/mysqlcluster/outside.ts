@@ -54,7 +54,7 @@ function ofServer(change: Change, source: ReplicaOf): Problem[] {
     ...changed.map((field) =>
       refuse([...AT, field], "fixed with the first copy", { remedy: "Put it back." }),
     ),
-    ...idle(AT, { store: source.store }, "belongs to a cluster"),
+    ...idle(AT, { store: source.store }, "applies only when the source is a MySQLCluster"),
     ...validateTrust(AT, source),
   ];
 }

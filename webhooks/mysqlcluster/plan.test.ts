@@ -16,9 +16,9 @@ describe("change plan", () => {
     formatWarnings(reviewChange(shop(after, { status }), shop(before, { status })));
 
   test.each<[string, MySQLClusterSpec, MySQLClusterSpec, string[]]>([
-    ["nothing", { instances: 3 }, {}, ["plan: nothing changes"]],
+    ["an unchanged spec", { instances: 3 }, {}, ["plan: nothing changes"]],
     [
-      "quantities in other words",
+      "equivalent quantities as no change",
       { resources: { requests: { memory: "1Gi" }, limits: { cpu: 4 } }, storage: { size: "10Gi" } },
       {
         resources: { requests: { cpu: "0.5", memory: "1024Mi" }, limits: { cpu: "4000m" } },
@@ -45,19 +45,19 @@ describe("change plan", () => {
       ["plan: restart: shop-2, shop-0, switchover, shop-1 (config.innodb_page_cleaners)", GAP],
     ],
     [
-      "an option taken away",
+      "a removed option",
       { config: { max_connections: 5 } },
       {},
       ["plan: online: config.max_connections 5 -> default on 3 instances"],
     ],
     [
-      "an option taken away that has none of our defaults",
+      "a removed option that has no Porpoise default",
       { config: { wait_timeout: 60 } },
       {},
       ["plan: online: config.wait_timeout 60 -> default on 3 instances"],
     ],
     [
-      "a collation, whose character set follows",
+      "a collation without its implied character set",
       {},
       { config: { collation_server: "latin1_bin" } },
       ["plan: online: config.collation_server default -> latin1_bin on 3 instances"],
@@ -69,13 +69,13 @@ describe("change plan", () => {
       ["plan: restart: shop-2, shop-0, switchover, shop-1 (resources.requests.memory)", GAP],
     ],
     [
-      "timing",
+      "a new heartbeat interval",
       {},
       { failover: { heartbeat: "200ms" } },
       ["plan: online: failover.heartbeat 150ms -> 200ms on 3 instances"],
     ],
     [
-      "reads",
+      "a new replication lag limit",
       {},
       { services: { replicas: { maxLag: "5s" } } },
       ["plan: online: services.replicas.maxLag 10s -> 5s"],
@@ -92,7 +92,7 @@ describe("change plan", () => {
       ],
     ],
     [
-      "one instance fewer, with its volume",
+      "removing an instance and its volume",
       { storage: { scaleIn: "delete" } },
       { instances: 2, storage: { scaleIn: "delete" } },
       [
@@ -102,13 +102,13 @@ describe("change plan", () => {
       ],
     ],
     [
-      "a witness in the third's place",
+      "replacing the third instance with a witness",
       {},
       { instances: 2, witness: {} },
       ["plan: add: shop-witness (votes, holds no data)", "plan: remove: shop-2; its volume stays"],
     ],
     [
-      "pools come, go, grow and are told another delay",
+      "adding, removing, scaling and delaying pools",
       { readReplicas: [{ name: "old" }, { name: "reports" }, { name: "hourago", delay: "1h" }] },
       {
         readReplicas: [{ name: "reports", instances: 2 }, { name: "hourago", delay: "2h" }, { name: "new" }],
@@ -123,13 +123,13 @@ describe("change plan", () => {
       ],
     ],
     [
-      "a pool's memory",
+      "a memory change in a pool",
       { readReplicas: [{ name: "reports" }] },
       { readReplicas: [{ name: "reports", resources: { requests: { memory: "2Gi" } } }] },
       ["plan: restart: shop-reports-0 (readReplicas[reports].resources.requests.memory)"],
     ],
     [
-      "memory of all but the pool that has its own, and the witness",
+      "a memory change that skips the witness and a pool with its own resources",
       {
         instances: 2,
         witness: {},
@@ -144,7 +144,7 @@ describe("change plan", () => {
       ["plan: restart: shop-0, switchover, shop-1 (resources.requests.memory)", GAP],
     ],
     [
-      "a static option goes to the pools, not to the witness",
+      "a static option that restarts pools but not the witness",
       { instances: 2, witness: {}, readReplicas: [{ name: "reports" }] },
       {
         instances: 2,
@@ -155,19 +155,19 @@ describe("change plan", () => {
       ["plan: restart: shop-reports-0, shop-0, switchover, shop-1 (config.innodb_page_cleaners)", GAP],
     ],
     [
-      "the witness's pod",
+      "a change to the witness's pod",
       { instances: 2, witness: {} },
       { instances: 2, witness: { pod: { nodeSelector: { zone: "c" } } } },
       ["plan: restart: shop-witness (witness.pod.nodeSelector.zone)"],
     ],
     [
-      "a restart that is left to a person",
+      "a manual restart",
       { update: { strategy: "onDelete" } },
       { update: { strategy: "onDelete" }, image: "x" },
       ["plan: restart by hand: shop-2, shop-0, switchover, shop-1 (image)", GAP],
     ],
     [
-      "a trial, with time between, and the primary by hand",
+      "a canary, a settle time and a manual switchover",
       { update: { canary: 1, settle: "5m", primary: "manual" } },
       { update: { canary: 1, settle: "5m", primary: "manual" }, image: "x" },
       [
@@ -179,7 +179,7 @@ describe("change plan", () => {
       ],
     ],
     [
-      "a newer version: there is no way back",
+      "an upgrade as irreversible",
       { version: "9.7.3", image: "corp/mysql:9.7.3" },
       { version: "9.7.4" },
       [
@@ -189,13 +189,13 @@ describe("change plan", () => {
       ],
     ],
     [
-      "the patch that the series means is named: it is the same image",
+      "naming the default patch release as no change",
       { version: "9.7" },
       { version: "9.7.4" },
       ["plan: nothing changes"],
     ],
     [
-      "agents of a former release, from now on at once",
+      "an immediate agent update",
       {},
       { update: { agent: "now" } },
       [
@@ -205,7 +205,7 @@ describe("change plan", () => {
       ],
     ],
     [
-      "those of the only instance",
+      "an agent update on a single instance",
       { instances: 1 },
       { instances: 1, update: { agent: "now" } },
       [
@@ -214,7 +214,7 @@ describe("change plan", () => {
       ],
     ],
     [
-      "those of pods that are made anew anyway",
+      "no agent update for pods that restart anyway",
       {},
       { image: "x", update: { agent: "now" } },
       [
