@@ -1,4 +1,4 @@
-/** What of the pod belongs to Porpoise. */
+/** Validates user-supplied pod settings. */
 import { POD_ENV } from "../../api/wire/paths";
 import { advise, refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { adviseSharedVolumes } from "./mounts";
@@ -8,20 +8,20 @@ import { validateUsers } from "./users";
 import { writtenPods, type WrittenPod } from "./writtenPods";
 
 /**
- * Variables that steer the agent, its Node.js or mysqld behind the configuration's back. MYSQL_* of libmysql
- * move the socket and the port; NODE_* would run foreign code in the process that holds the lease (I8: it
- * must not stall). Whether mysqld has a holder is for whoever runs the machines to say
- * (docs/adr/0008-the-holder.md).
+ * Variables that would bypass the configuration of the agent, Node.js or mysqld. The MYSQL_* variables of
+ * libmysql move the socket and the port. NODE_* could run foreign code in the process that holds the lease,
+ * which must not stall (I8). PORPOISE_HOLDER is left to the administrator (docs/adr/0008-the-holder.md).
  */
 const OUR_ENV =
   /^(PORPOISE_(?!HOLDER$)|NODE_|MYSQL_(HOME|UNIX_PORT|TCP_PORT|GROUP_SUFFIX|PWD|HOST)$|MYSQLX_)/;
 const POD_ENV_NAMES: ReadonlySet<string> = new Set(Object.values(POD_ENV));
 
-/** Seconds. With less there is no time to write even a small buffer pool down. */
+/** A shorter period is not enough to flush even a small buffer pool. */
 const SHORT_GRACE = 60;
 
 /**
- * The schema takes shorter ones: no data are lost by them, but each stop may end with a kill and a recovery.
+ * The schema accepts shorter periods. They lose no data, but any shutdown may be killed and need crash
+ * recovery.
  */
 export function adviseGracePeriod({ next }: Change): Problem[] {
   const { pod, readReplicas = [] } = next.spec;
@@ -42,7 +42,7 @@ export function adviseGracePeriod({ next }: Change): Problem[] {
   );
 }
 
-/** Names of labels, annotations and variables that are ours, and settings that MySQL would not bear. */
+/** Rejects reserved labels, annotations and variables, and settings that would break MySQL. */
 export function validatePod(change: Change): Problem[] {
   const { spec } = change.next;
   return [
@@ -56,7 +56,7 @@ export function validatePod(change: Change): Problem[] {
 
 function validateOne({ own, at, isJob }: WrittenPod): Problem[] {
   return [
-    // Of a Job's pod ours count, whatever is written.
+    // In a Job's pod, the operator's metadata always overrides the user's.
     ...(isJob ? [] : validateMetadata(own, at)),
     ...(own.env ?? []).flatMap(({ name }, i) =>
       OUR_ENV.test(name) || POD_ENV_NAMES.has(name) ? [reserved([...at, "env", i, "name"], name)] : [],
@@ -75,7 +75,7 @@ function validateSource(source: Readonly<Record<string, unknown>>, at: Path): Pr
 const isNamed = (value: unknown): boolean =>
   typeof value === "object" && value !== null && typeof (value as { name?: unknown }).name === "string";
 
-/** Kubernetes ends the container for one hook, and does not wait for MySQL because of the other. */
+/** A failed postStart hook kills the container, and a preStop hook uses up MySQL's grace period. */
 function adviseHooks({ next }: Change): Problem[] {
   return writtenPods(next.spec).flatMap(({ own: { lifecycle }, at, whole, isJob }) => {
     if (isJob || !lifecycle) return [];

@@ -10,7 +10,7 @@ const changed = (before: MySQLClusterSpec, after: MySQLClusterSpec): string[] =>
   formatWarnings(reviewChange(shop(after), shop(before)));
 const haproxy: MySQLClusterSpec = { proxy: { type: "haproxy" } };
 
-test("whoever turns a proxy on hears where clients go then, and whom MySQL sees", () => {
+test("enabling a proxy describes the new route and warns about client addresses", () => {
   expect(changed({}, haproxy)).toEqual([
     "plan: online: proxy.type default -> haproxy",
     "plan: proxy: shop leads to shop-proxy as soon as one takes connections",
@@ -19,20 +19,20 @@ test("whoever turns a proxy on hears where clients go then, and whom MySQL sees"
   ]);
 });
 
-test("and off: in which order things go", () => {
+test("disabling a proxy reroutes clients before it removes the pods", () => {
   expect(changed(haproxy, { proxy: { type: "none" } })).toContain(
     "plan: proxy: shop leads to the primary at once; the proxies go two minutes later",
   );
 });
 
-test("another kind: its pods take the others' place", () => {
+test("changing the proxy type replaces the proxy pods", () => {
   expect(changed(haproxy, { proxy: { type: "router" } })).toEqual([
     "plan: online: proxy.type haproxy -> router",
     "plan: proxy: others take the place of shop-proxy's pods, one by one",
   ]);
 });
 
-test("ProxySQL does not know everybody, and looks at nobody by itself", () => {
+test("warns about the accounts that ProxySQL accepts, and rejects health check settings", () => {
   expect(changed(haproxy, { proxy: { type: "proxysql" } })).toContain(
     "advice: ProxySQL lets in MySQLUsers, the account in Secret shop-app, and nobody else: others connect to shop-primary.",
   );
@@ -42,13 +42,13 @@ test("ProxySQL does not know everybody, and looks at nobody by itself", () => {
   ]);
 });
 
-test("what else is changed about it restarts no MySQL", () => {
+test("other proxy changes do not restart MySQL", () => {
   expect(changed(haproxy, { proxy: { type: "haproxy", maxConnections: 100 } })).toEqual([
     "plan: online: proxy.maxConnections default -> 100",
   ]);
 });
 
-test("applications find the primary's port on the proxy, too: none of its own may be that", () => {
+test("rejects a primary port that the proxy already uses", () => {
   const next = shop({ ...haproxy, services: { primary: { port: 3307 } } });
   expect(validateServices({ next, facts: {} }).map(formatProblem)).toEqual([
     "spec.services.primary.port: taken on the proxy's Service; got 3307. Choose another.",

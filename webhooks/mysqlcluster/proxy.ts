@@ -1,11 +1,11 @@
-/** What a proxy that comes, goes or becomes another means for clients. Pure. */
+/** Describes how adding, removing or replacing a proxy affects clients. */
 import { names } from "../../api/kinds/names";
 import { advise, plan, refuse, type Problem } from "../../api/kinds/problem";
 import { hasProxy } from "../../api/plan/services";
 import type { SpecChange } from "../../api/plan/state";
 import type { Change } from "./rule";
 
-/** What a kind of proxy has no use for. */
+/** Rejects settings that the proxy type does not use. */
 export function validateProxy({ next }: Change): Problem[] {
   const { type, check } = next.spec.proxy ?? {};
   if (type !== "proxysql" || check === undefined) return [];

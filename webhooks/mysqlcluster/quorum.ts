@@ -1,4 +1,4 @@
-/** What a smaller cluster would lose: voters are let go by the votes of the others. */
+/** Protects the quorum when a cluster scales in. Removing a voter needs the votes of the others. */
 import { votersOf, type SpecMember } from "../../api/kinds/members";
 import { withDefaults, type MySQLCluster, type MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
@@ -7,9 +7,9 @@ import { isAllowed } from "../../api/kinds/waivers";
 import type { Change } from "./rule";
 
 /**
- * Fewer voters are refused while every living one is needed, and where those that stay could elect nobody.
- * The facts are the status; a cluster without one (being made, or nobody writes it) is not refused. Waived by
- * `porpoise.dev/allow: quorum-loss`.
+ * Rejects removing voters while the quorum needs every reachable one, or if the remaining voters could not
+ * elect a primary. The check uses the status, so a cluster without a status passes. `porpoise.dev/allow:
+ * quorum-loss` overrides it.
  */
 export function validateQuorum({ next, previous }: Change): Problem[] {
   const status = previous?.status ?? next.status;
@@ -59,7 +59,7 @@ function silentOf(
   return voters.filter(({ name }) => silent.includes(name));
 }
 
-/** The field that takes the votes away. */
+/** Returns the path of the field that removes the voters. */
 function pathOf(previous: MySQLCluster, next: MySQLCluster): Path {
   const [before, after] = [withDefaults(previous.spec), withDefaults(next.spec)];
   if (after.instances < before.instances) return ["spec", "instances"];

@@ -1,6 +1,4 @@
-/**
- * Steps of a plan in the words of the two specs: which fields they are for, which values were written. Pure.
- */
+/** Traces the steps of a plan back to the fields of the spec that caused them. */
 import { changedFields } from "../../api/plan/diff";
 import { restartParts } from "../../api/plan/groups";
 import { VOTERS, WITNESS } from "../../api/kinds/members";
@@ -11,12 +9,11 @@ import type { SpecChange } from "../../api/plan/state";
 
 type Spec = DefaultedMySQLClusterSpec;
 
-/** Values of options as they are written, by canonical name. */
+/** Returns the option values as the user wrote them, by canonical name. */
 export function writtenOptions({ config = {} }: Pick<Spec, "config">): ReadonlyMap<string, unknown> {
   return new Map(Object.entries(config).map(([name, value]) => [canonicalOption(name), value]));
 }
 
-/** Names of the fields that a step is for, each once. */
 export function fieldsOf(step: Step, { before, after }: SpecChange): readonly string[] {
   if (step.do === "online") return [`config.${step.option}`];
   if (step.do === "set") return [step.field];
@@ -28,11 +25,11 @@ export function fieldsOf(step: Step, { before, after }: SpecChange): readonly st
   return [...new Set(step.outdated.flatMap((member) => reasonsOf(member, before, after)))];
 }
 
-/** The members' own entrance comes and goes with a certificate that others signed. */
+/** Returns the field that added or removed the replication port, which an external certificate requires. */
 const entrance = (...specs: readonly Spec[]): string =>
   specs.some(({ tls }) => tls.secretName !== undefined) ? "tls.secretName" : "tls.issuer";
 
-/** The fields, as they are written, that the member is restarted for. */
+/** Returns the fields that cause the member's restart, by their paths in the spec. */
 function reasonsOf({ name, group, need }: Outdated, before: Spec, after: Spec): readonly string[] {
   const options = need.options.map((option) =>
     option === "admin_port" ? entrance(before, after) : `config.${option}`,

@@ -1,4 +1,4 @@
-/** What a MySQLCluster names besides itself, and the advice where one of them is not there. Pure. */
+/** Lists the objects that a MySQLCluster refers to, and checks that they exist and are accessible. */
 import { accessDenial } from "../../api/kinds/access";
 import { addedSources } from "../../api/kinds/clusterSources";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -11,21 +11,22 @@ export interface Reference {
   readonly kind: ReferenceKind;
   readonly path: Path;
   readonly name: string;
-  /** Absent: the cluster's own, or none. */
+  /** Absent for the cluster's own namespace and for cluster-scoped objects. */
   readonly namespace?: string;
 }
 
 type Spec = MySQLClusterSpec;
 
 /**
- * What may come later than the cluster, in the order of the schema. Objects of ours, too. Not Secrets:
- * whoever may ask for one may read all; of one that is missing the controller tells in the status.
+ * Lists the referenced objects, which may be created after the cluster, in schema order. Secrets are
+ * excluded, because permission to look one up is permission to read them all. The controller reports a
+ * missing Secret in the status.
  */
 export function referencesOf({ spec }: Pick<MySQLCluster, "spec">): readonly Reference[] {
   return [...ofStorage(spec), ...ofTls(spec), ...ofSources(spec), ...ofStores(spec)].filter(isNamed);
 }
 
-/** "platform/shop" → waited for; nothing is refused, since objects may come in any order. */
+/** A missing object is not an error, because objects may be created in any order. */
 export function adviseMissing({ next, facts }: Change): Problem[] {
   return referencesOf(next)
     .filter((one) => facts.missing?.some((other) => isSame(one, other)))
@@ -36,7 +37,7 @@ export function adviseMissing({ next, facts }: Change): Problem[] {
     });
 }
 
-/** Stores are named within one object, but may come later as well. */
+/** Stores are defined in the same spec, but may also be added later. */
 export function adviseStores({ next }: Change): Problem[] {
   const { backup, bootstrap } = next.spec;
   const stores = backup?.stores ?? [];
@@ -53,7 +54,7 @@ export function adviseStores({ next }: Change): Problem[] {
   );
 }
 
-/** Following itself would stop all writes for ever. */
+/** A cluster that replicated from itself would never accept writes. */
 export function validateSources({ next }: Change): Problem[] {
   const { name, namespace } = next.metadata;
   return sourcesOf(next.spec).flatMap(({ source, path }) =>
@@ -77,7 +78,7 @@ export function validateAdmitted({ next, previous, facts }: Change): Problem[] {
   });
 }
 
-/** A MySQLBackupStore of another namespace gives its credentials only to those that it names. */
+/** A MySQLBackupStore shares its credentials only with the namespaces that it allows. */
 export function validateStoresAdmitted({ next, facts }: Change): Problem[] {
   return ofStores(next.spec).flatMap(({ path, name, namespace }) => {
     const store = facts.targets?.[`${STORE} ${namespace ?? ""}/${name ?? ""}`];
@@ -108,7 +109,6 @@ interface ObjectName {
   readonly namespace?: string;
 }
 
-/** Whether both name the same object. */
 export function isSame(a: ObjectName, b: ObjectName): boolean {
   return a.kind === b.kind && a.name === b.name && a.namespace === b.namespace;
 }

@@ -6,7 +6,7 @@ import { shop } from "./sample";
 
 const status = { primary: "shop-1" };
 
-test("CPU and memory go online where Kubernetes does that", () => {
+test("plans an in-place resize if the Kubernetes version supports it", () => {
   const [before, after] = ["1Gi", "2Gi"].map((memory) => ({ resources: { requests: { memory } } }));
   const lines = (kubernetesMinor: number, next: MySQLClusterSpec | undefined = after) => {
     const change = { next: shop(next, { status }), previous: shop(before, { status }) };
@@ -17,6 +17,6 @@ test("CPU and memory go online where Kubernetes does that", () => {
   ]);
   const restart = "plan: restart: shop-2, shop-0, switchover, shop-1 (resources.requests.memory)";
   expect(lines(32)).toContain(restart);
-  // With a restart that comes anyway.
+  // A pod that restarts anyway is not resized in place.
   expect(lines(34, { ...after, image: "corp/mysql:9.7" })[0]).toContain("restart");
 });

@@ -1,4 +1,4 @@
-/** CPU and memory that running pods get without a restart: lines of the plan. Pure. */
+/** Describes in-place changes to CPU and memory in the change plan. */
 import { changedFields } from "../../api/plan/diff";
 import { groupSpec } from "../../api/plan/groups";
 import { VOTERS } from "../../api/kinds/members";
@@ -7,7 +7,7 @@ import { plan, type Problem } from "../../api/kinds/problem";
 import type { SpecChange } from "../../api/plan/state";
 import { countOf, shown } from "./text";
 
-/** One for each field of each group; what follows from the memory follows online. */
+/** Returns one line per field and group. Options that depend on memory are adjusted online. */
 export function resizeLines({ members }: StepOf<"resize">, { before, after }: SpecChange): Problem[] {
   return [...new Set(members.map(({ group }) => group))].flatMap((group) => {
     const [was, is] = [groupSpec(before, group), groupSpec(after, group)];

@@ -1,4 +1,4 @@
-/** CPU and memory that Kubernetes would take for no pod. */
+/** Validates CPU and memory settings. */
 import { groupSpec } from "../../api/plan/groups";
 import { VOTERS } from "../../api/kinds/members";
 import { withDefaults, type DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -6,7 +6,7 @@ import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { exactQuantity } from "../../api/kinds/quantity";
 import type { Change } from "./rule";
 
-/** The API server refuses a pod whose limit is below its request; better said here, of this object. */
+/** The API server would reject a pod whose limit is below its request. This reports the problem earlier. */
 export function validateResources({ next }: Change): Problem[] {
   const spec = withDefaults(next.spec);
   const pools = (spec.readReplicas ?? []).flatMap(({ name, resources }, i) =>
@@ -15,7 +15,7 @@ export function validateResources({ next }: Change): Problem[] {
   return [...validateOne(spec, ["spec"]), ...pools, ...validateOverrides(spec)];
 }
 
-/** Of each its resources, and that no instance has two. */
+/** Validates each override's resources, and that no instance has two overrides. */
 function validateOverrides(spec: DefaultedMySQLClusterSpec): Problem[] {
   const { overrides = [] } = spec;
   return overrides.flatMap(({ ordinals, resources }, i) => {
@@ -42,6 +42,6 @@ function validateOne({ resources }: DefaultedMySQLClusterSpec, at: Path): Proble
   });
 }
 
-/** What is no quantity the schema refuses. */
+/** Other rules reject invalid quantities. */
 const isBelow = (a: string | number, b: string | number): boolean =>
   (exactQuantity(a) ?? 0n) < (exactQuantity(b) ?? 0n);

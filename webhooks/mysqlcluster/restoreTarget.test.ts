@@ -37,11 +37,11 @@ test.each(CASES)("%s", (_, restore, says) => {
   const said = validateRestoreTarget({ next, facts: { now: NOW, backups: [NIGHTLY] } }).map(formatProblem);
   expect(said).toHaveLength(says.length);
   says.forEach((text, at) => expect(said[at]).toContain(`spec.bootstrap.restore.${text}`));
-  // The controller, which asks again later, knows no reason to refuse what was taken.
+  // When the controller revalidates, it must not reject what admission accepted.
   expect(validateRestoreTarget({ next, previous: next, facts: {} })).toEqual([]);
 });
 
-test("the plan names the backup, its date, and one that is newer", () => {
+test("the plan names the backup, its date and any newer backup", () => {
   const next = shop({ bootstrap: { restore: { backup: "nightly" } } });
   const newer = {
     ...NIGHTLY,
@@ -57,7 +57,7 @@ test("the plan names the backup, its date, and one that is newer", () => {
   expect(planFirstData({ next, previous: next, facts: {} })).toEqual([]);
 });
 
-test("taken out, changed, or put in again once there are data: it counts for a cluster that is made anew", () => {
+test("allows changing bootstrap.restore only after initialisation, with a warning", () => {
   const metadata = { annotations: { "porpoise.dev/initialised": "true" } };
   const made = (backup?: string) =>
     shop(backup === undefined ? {} : { bootstrap: { restore: { backup } } }, { metadata });

@@ -1,7 +1,4 @@
-/**
- * What a new cluster is restored from, and how far (spec.bootstrap.restore): what the schema cannot judge.
- * Pure.
- */
+/** Validates the source and recovery target of a new cluster (spec.bootstrap.restore) beyond the schema. */
 import { hasChanged } from "../../api/plan/diff";
 import { firstData } from "../../api/plan/firstData";
 import { countGtid, parseGtidSet } from "../../api/mysql/gtid";
@@ -52,7 +49,7 @@ function counted(text: string): number | undefined {
   }
 }
 
-/** Who applies an old manifest again reads with which data the cluster begins. */
+/** Shows which data is restored, which matters when a user reapplies an old manifest. */
 export function planFirstData({ next, previous, facts: { backups = [] } }: Change): Problem[] {
   const restore = next.spec.bootstrap?.restore;
   if (restore === undefined || previous !== undefined) return [];
@@ -63,8 +60,8 @@ export function planFirstData({ next, previous, facts: { backups = [] } }: Chang
 }
 
 /**
- * It counts for a cluster that has no data yet. Until then a change would leave a volume half of one and half
- * of the other.
+ * The field applies only while the cluster has no data. Changing it during the restore would mix two backups
+ * on one volume.
  */
 export function validateFixedRestore({ next, previous }: Change): Problem[] {
   const [before, after] = [previous?.spec.bootstrap?.restore, next.spec.bootstrap?.restore];

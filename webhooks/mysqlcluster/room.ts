@@ -1,6 +1,6 @@
 /**
- * Options for which the pod's memory or the volume has no room: mysqld ends at its start, or everybody's
- * commits later. Pure.
+ * Rejects options that exceed the pod's memory or volume. They would make mysqld exit at startup, or make
+ * commits fail later.
  */
 import { configOf, effective, rendered } from "../../api/plan/effectiveOptions";
 import { groupSpec } from "../../api/plan/groups";
@@ -11,7 +11,7 @@ import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { formatMysqlSize, parseMysqlSize, parseQuantity } from "../../api/kinds/quantity";
 import type { Change } from "./rule";
 
-/** Bytes of memory that mysqld takes for each one of it, from its start on (measured, 9.7.4). */
+/** Bytes that mysqld allocates at startup per unit of each option (measured on 9.7.4). */
 const TAKEN: Readonly<Record<string, number>> = {
   innodb_buffer_pool_size: 1,
   innodb_log_buffer_size: 1,
@@ -21,24 +21,24 @@ const TAKEN: Readonly<Record<string, number>> = {
   performance_schema_max_sql_text_length: 25_000,
 };
 const POOL = "innodb_buffer_pool_size";
-/** Pages that InnoDB needs in it to make data (measured, 9.7.4). */
+/** Buffer pool pages that InnoDB needs to initialise a data directory (measured on 9.7.4). */
 const POOL_PAGES = 260;
 const PAGE_BYTES = 16_384;
 const THREADS = "innodb_thread_concurrency";
 const REDO = "innodb_redo_log_capacity";
 /**
- * InnoDB does not start with less redo log for each thread that may be in it, and for ten of its own
- * (measured, 9.7.4).
+ * To start, InnoDB needs this much redo log for each concurrent thread and for ten threads of its own
+ * (measured on 9.7.4).
  */
 const REDO_BYTES = 150 * 1024;
 
-/** Of the instances, then of each pool, which may have less or more; the options are the same. */
+/** The capacity of the instances, a pool or an override. They all share the same options. */
 interface Room {
   readonly memory: string;
   readonly volume: string;
   readonly redoBytes: number;
   readonly pageBytes: number;
-  /** The performance schema takes memory for itself. */
+  /** Whether the performance schema is enabled, and therefore uses memory. */
   readonly isObserved: boolean;
 }
 
@@ -69,12 +69,12 @@ function judge(option: string, value: number, room: Room): Wrong[] {
     const remedy = `Set ${taken === 1 ? formatMysqlSize(most) : Math.floor(most)} or less.`;
     return [{ what: `exceeds memory ${memory}`, remedy }];
   }
-  // Of the usual size MySQL's least is enough.
+  // With the default page size, MySQL's own minimum is sufficient.
   if (option === POOL && pageBytes > PAGE_BYTES && value < POOL_PAGES * pageBytes) {
     const remedy = `Set ${POOL_PAGES * pageBytes} or more.`;
     return [{ what: `is too small for pages of ${pageBytes}`, remedy }];
   }
-  // All of it is there from the start on.
+  // The whole redo log is allocated at startup.
   if (option === REDO && value >= parseQuantity(volume)) {
     const remedy = `Set ${formatMysqlSize(parseQuantity(volume) / 4)} or less.`;
     return [{ what: `leaves no room on the volume of ${volume}`, remedy }];

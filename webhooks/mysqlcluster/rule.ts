@@ -1,43 +1,41 @@
-/** What every rule sees, and what it answers. Rules are pure; facts are read by the rim beforehand. */
+/** The input and output of MySQLCluster rules. Rules are pure functions, and facts are read beforehand. */
 import type { Approval, Target } from "../../api/kinds/access";
 import type { KnownBackup } from "../../api/plan/firstData";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Problem } from "../../api/kinds/problem";
 
-/**
- * Facts of the Kubernetes cluster. One that could not be read is absent, and an absent fact never refuses.
- */
+/** Information from Kubernetes. A fact that could not be read is absent and never causes a rejection. */
 export interface Facts {
-  /** The StorageClass the volumes are of, where its growth matters. */
+  /** The StorageClass of the volumes, if they may grow. */
   readonly storageClass?: { readonly name: string; readonly expandable: boolean };
-  /** What the cluster names and is known not to be there. */
+  /** Referenced objects that are known not to exist. */
   readonly missing?: readonly {
     readonly kind: string;
     readonly name: string;
-    /** Absent: the cluster's own. */
+    /** Absent for the cluster's own namespace. */
     readonly namespace?: string;
   }[];
-  /** Clusters of the same namespace that may have a Service of a name which the change brings. */
+  /** Clusters in the same namespace whose Services could collide with a new Service. */
   readonly neighbours?: readonly Pick<MySQLCluster, "metadata" | "spec">[];
   /** The clusters and stores that this one names with a namespace, by "kind namespace/name". */
   readonly targets?: Readonly<Record<string, Target>>;
   /** What the author of this request has approved. */
   readonly approvals?: readonly Approval[];
-  /** Of a new cluster that begins with one: that, and others which are newer perhaps. */
+  /** For a new cluster that is restored, the selected backup and others that may be newer. */
   readonly backups?: readonly KnownBackup[];
-  /** When it is asked. */
+  /** The time of the request. */
   readonly now?: Date;
-  /** Nothing is written: somebody wants to know what would be. */
+  /** The request is a server-side dry run. */
   readonly isDryRun?: boolean;
-  /** Minor version of Kubernetes, where CPU and memory change. */
+  /** Minor version of Kubernetes, if CPU or memory changes. */
   readonly kubernetesMinor?: number;
-  /** Repository of the engine image, as the controller has it: spec.image may name the same image. */
+  /** The controller's default MySQL image repository. spec.image may name the same image. */
   readonly mysqlImage?: string;
 }
 
 /**
- * A request as the rules see it. `previous` is absent at creation; in the controller's re-check it is what
- * exists.
+ * The input of a rule. `previous` is absent on creation. When the controller revalidates, it describes the
+ * cluster as it actually exists.
  */
 export interface Change {
   readonly next: MySQLCluster;

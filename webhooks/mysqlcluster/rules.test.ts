@@ -1,6 +1,4 @@
-/**
- * Rules about fields that another part of the spec, the pod or another object has a say in: table by table.
- */
+/** Tests the rules for fields that depend on other fields or other objects. */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatProblem } from "../../api/kinds/problem";
@@ -18,7 +16,7 @@ import { validateServices } from "./services";
 import { validateExtraStorage } from "./storageExtra";
 import { adviseNames, validateTls } from "./tls";
 
-/** What the rule says of this spec, as the user reads it. */
+/** Returns a function that runs the rule and formats its messages. */
 const by =
   (rule: Rule) =>
   (spec: MySQLClusterSpec, { facts = {}, previous }: { facts?: Facts; previous?: MySQLClusterSpec } = {}) =>
@@ -74,7 +72,7 @@ test.each<Table[number]>([
   ],
 ])("Services: %s", (_, spec, says) => expect(by(validateServices)(spec)).toEqual(says));
 
-test("the first family of a Service's addresses is fixed, as Kubernetes has it", () => {
+test("rejects changing the primary IP family of a Service", () => {
   const of = (...ipFamilies: ("IPv4" | "IPv6")[]) => ({
     services: { primary: { ipFamilyPolicy: "PreferDualStack" as const, ipFamilies } },
   });
@@ -84,7 +82,7 @@ test("the first family of a Service's addresses is fixed, as Kubernetes has it",
   expect(by(validateServices)(of("IPv4", "IPv6"), { previous: of("IPv4") })).toEqual([]);
 });
 
-test("the class of a load balancer that is there is fixed, as Kubernetes has it", () => {
+test("rejects changing the class of an existing load balancer", () => {
   const of = (loadBalancerClass: string, type: "LoadBalancer" | "ClusterIP" = "LoadBalancer") => ({
     services: { primary: { type, loadBalancerClass } },
   });
@@ -94,14 +92,14 @@ test("the class of a load balancer that is there is fixed, as Kubernetes has it"
   expect(by(validateServices)(of("b"), { previous: { services: { primary: {} } } })).toEqual([]);
 });
 
-test("a certificate is not renewed before it begins", () => {
+test("requires renewBefore to be shorter than the certificate's duration", () => {
   expect(by(validateTls)({})).toEqual([]);
   expect(by(validateTls)({ tls: { duration: "48h", renewBefore: "2d" } })).toEqual([
     "spec.tls.renewBefore: must be shorter than duration 48h; got 2d. Set a third of it.",
   ]);
 });
 
-test("a certificate of others that lacks the host of the application's Secret is told before it cuts anybody off", () => {
+test("warns if an external certificate omits the host in the application Secret", () => {
   const spec = (...sans: string[]) => ({ tls: { secretName: "corp", sans } });
   const said = by(adviseNames)(spec("db.example.com"));
   expect(said).toEqual([
@@ -114,7 +112,7 @@ test("a certificate of others that lacks the host of the application's Secret is
   expect(by(adviseNames)({ tls: { secretName: "corp" } })).toEqual([]);
 });
 
-test("further volumes only grow", () => {
+test("rejects shrinking an extra volume", () => {
   const extra = (size: string) => ({ storage: { extra: [{ name: "logs", size, mountPath: "/logs" }] } });
   expect(by(validateExtraStorage)(extra("2Gi"), { previous: extra("1Gi") })).toEqual([]);
   expect(by(validateExtraStorage)(extra("1Gi"), { previous: extra("2Gi") })).toEqual([
@@ -122,7 +120,7 @@ test("further volumes only grow", () => {
   ]);
 });
 
-describe("what the cluster names", () => {
+describe("referenced objects", () => {
   const everything: MySQLClusterSpec = {
     imagePullSecrets: [{ name: "registry" }],
     storage: { storageClass: "fast" },
@@ -147,7 +145,7 @@ describe("what the cluster names", () => {
   };
   const names = referencesOf(shop(everything));
 
-  test("everything that may come later, but for Secrets, which admission does not read", () => {
+  test("lists every reference except Secrets, which admission does not read", () => {
     expect(names.map(({ kind, name }) => `${kind} ${name}`)).toEqual([
       "StorageClass fast",
       "StorageClass slow",
@@ -157,7 +155,7 @@ describe("what the cluster names", () => {
     ]);
   });
 
-  test("what is not there is waited for; what is not known is not mentioned", () => {
+  test("warns about missing objects, but not about unreadable ones", () => {
     const facts = { missing: names };
     expect(by(adviseMissing)(everything)).toEqual([]);
     expect(by(adviseMissing)(everything, { facts })).toEqual([
@@ -169,7 +167,7 @@ describe("what the cluster names", () => {
     ]);
   });
 
-  test("a store of the same object may be missing too", () => {
+  test("warns about a store that the spec does not define", () => {
     expect(by(adviseStores)({ backup: { stores: [{ name: "a" }], archive: { store: "a" } } })).toEqual([]);
     expect(by(adviseStores)({ backup: { archive: { store: "b" } } })).toEqual([
       "advice: store b does not exist; this waits for it.",
@@ -187,7 +185,7 @@ describe("what the cluster names", () => {
         "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not admit retail. Add it to its allowedNamespaces.",
       ],
     ],
-  ])("a MySQLBackupStore of another namespace that %s", (_, allowed, says) => {
+  ])("checks access to a MySQLBackupStore in another namespace that %s", (_, allowed, says) => {
     const spec = { backup: { stores: [{ name: "main", ref: { name: "shared", namespace: "platform" } }] } };
     const store = {
       metadata: { name: "shared", namespace: "platform" },
@@ -197,7 +195,7 @@ describe("what the cluster names", () => {
     expect(by(validateStoresAdmitted)(spec, { ...(facts && { facts }) })).toEqual(says);
   });
 
-  test("nobody follows himself", () => {
+  test("rejects a cluster that replicates from itself", () => {
     expect(by(validateSources)({ replicaOf: { cluster: "shop", namespace: "east" } })).toEqual([]);
     expect(by(validateSources)({ replicaOf: { cluster: "shop" } })).toEqual([
       "spec.replicaOf.cluster: is this cluster; got shop. Name another.",
@@ -225,7 +223,7 @@ describe("what the cluster names", () => {
       { ...source({ allowedNamespaces: ["sales"] }), approvals },
       ["spec.replicaOf.namespace: platform/main does not admit retail. Add it to its allowedNamespaces."],
     ],
-  ])("another namespace's cluster: %s", (_, facts, says) =>
+  ])("checks access to a source cluster in another namespace: %s", (_, facts, says) =>
     expect(
       by(validateAdmitted)({ replicaOf: { cluster: "main", namespace: "platform" } }, { facts }),
     ).toEqual(says),

@@ -1,4 +1,4 @@
-/** A MySQLCluster for tests: shop in retail, with the fields a test is about. */
+/** A MySQLCluster fixture for webhook tests. */
 import { API_VERSION } from "../../api/kinds/names";
 import type {
   MySQLCluster,
@@ -12,7 +12,7 @@ interface Sample {
   readonly status?: MySQLClusterStatus;
 }
 
-/** Cluster shop/retail with this spec. */
+/** Builds cluster shop in namespace retail. */
 export function shop(spec: MySQLClusterSpec = {}, { metadata, status }: Sample = {}): MySQLCluster {
   return {
     apiVersion: API_VERSION,

@@ -1,13 +1,13 @@
-/** Services of one cluster that would take each other's place, or that Kubernetes refuses. */
+/** Rejects Service settings that conflict with each other or that Kubernetes would reject. */
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { hasProxy, portOf, type ServiceFields } from "../../api/plan/services";
 import { validateMetadata } from "./ourMetadata";
 import type { Change } from "./rule";
 
-/** MySQL's X protocol, beside MySQL's own on the same Service. */
+/** The X Protocol port, which shares a Service with the classic protocol. */
 const X_PORT = 33060;
-/** Of the proxy: writes, reads, split, PROXY protocol, X. */
+/** The proxy's additional ports: reads, read/write splitting, PROXY protocol and X Protocol. */
 const PROXY_PORTS: readonly number[] = [3307, 3308, 3309, X_PORT];
 
 type Fields = ServiceFields & { readonly enabled?: boolean };
@@ -17,7 +17,7 @@ interface NamedService extends Fields {
   readonly path: Path;
 }
 
-/** Ports of a Service are its own; ports of the nodes are everybody's. */
+/** Ports must be unique within a Service, and node ports across all Services. */
 export function validateServices({ next, previous }: Change): Problem[] {
   const services = servicesOf(next.spec);
   const before = previous === undefined ? [] : servicesOf(previous.spec);
@@ -52,7 +52,7 @@ function takenOnService({ name, path, port }: NamedService): Problem[] {
   return [refuse([...path, "port"], "taken on this Service", { got: port, remedy: "Choose another." })];
 }
 
-/** Applications are told the primary's port: the proxy has to have it, too. */
+/** Applications are given the primary's port, so the proxy must be able to listen on it too. */
 function takenOnProxy(spec: MySQLClusterSpec): Problem[] {
   const got = portOf(spec.services?.primary);
   if (!hasProxy(spec) || !PROXY_PORTS.includes(got)) return [];
@@ -68,7 +68,7 @@ function takenOnNodes({ path, nodePort }: NamedService, at: number, all: readonl
   ];
 }
 
-/** Kubernetes refuses the whole Service. */
+/** Kubernetes rejects externalTrafficPolicy on a ClusterIP Service. */
 function withoutWayIn({ path, type = "ClusterIP", externalTrafficPolicy }: NamedService): Problem[] {
   if (type !== "ClusterIP" || externalTrafficPolicy === undefined) return [];
   const remedy = "Remove it, or set type.";
@@ -76,7 +76,7 @@ function withoutWayIn({ path, type = "ClusterIP", externalTrafficPolicy }: Named
   return [refuse(at, "needs type NodePort or LoadBalancer", { got: externalTrafficPolicy, remedy })];
 }
 
-/** As Kubernetes does, but before the cluster waits for it. */
+/** Applies Kubernetes' own rules early, so that the cluster does not stall on them. */
 function validateFamilies(
   { name, path, ipFamilyPolicy = "SingleStack", ipFamilies = [] }: NamedService,
   before: readonly NamedService[],
@@ -93,7 +93,7 @@ function validateFamilies(
   return [refuse(at, `begins with ${was} for good`, { got, remedy: `Write ${was} first.` })];
 }
 
-/** As Kubernetes does, but before the cluster waits for it. */
+/** Applies Kubernetes' own rule early, so that the cluster does not stall on it. */
 function changedClass(
   { name, path, type, loadBalancerClass }: NamedService,
   before: readonly NamedService[],

@@ -1,4 +1,4 @@
-/** What a change does without a restart, and what the pods of a later start have. Pure. */
+/** Describes the changes that apply without a restart, or at the next start of a stopped cluster. */
 import type { Step, StepOf } from "../../api/plan/plan";
 import { plan, type Path, type Problem } from "../../api/kinds/problem";
 import { isFar, movesIn } from "../../api/kinds/outside";
@@ -6,13 +6,12 @@ import type { SpecChange } from "../../api/plan/state";
 import { fieldsOf, writtenOptions } from "./reasons";
 import { countOf, listed, shown } from "./text";
 
-/** Fields that every instance's agent is told of. */
+/** Fields that are sent to the agent of every instance. */
 const ON_INSTANCES = /^failover\./;
 
-/** More are one line: what restarts and what is lost must not be beyond the last that is shown. */
+/** More settings are summarised in one line, so that restarts and data loss are never cut from the plan. */
 const SETTINGS_MAX = 8;
 
-/** What needs no restart, each by its name; of a cluster without pods what those of the next start have. */
 export function settingLines(steps: readonly Step[], specs: SpecChange): Problem[] {
   const options = steps.flatMap((step) => (step.do === "online" ? optionLine(step, specs) : []));
   const fields = steps.flatMap((step) => (step.do === "set" ? [fieldLine(step, specs)] : []));
@@ -20,7 +19,6 @@ export function settingLines(steps: readonly Step[], specs: SpecChange): Problem
   return [...(options.length > SETTINGS_MAX ? [many] : options), ...fields, ...startLines(steps, specs)];
 }
 
-/** The fields that pods have from their start. */
 function startLines(steps: readonly Step[], specs: SpecChange): Problem[] {
   const later = steps.flatMap((step) => (step.do === "atStart" ? step.steps : []));
   const fields = [...new Set(later.flatMap((step) => fieldsOf(step, specs)))];
@@ -31,7 +29,7 @@ function startLines(steps: readonly Step[], specs: SpecChange): Problem[] {
   );
 }
 
-/** What stands in the files, admission may not read. */
+/** Admission cannot read the option files, so it does not know whether a restart is needed. */
 const FILES_LATER = "; options that need it: a rolling restart";
 
 function fieldLine(step: StepOf<"set">, specs: SpecChange): Problem {
@@ -53,7 +51,8 @@ function fieldLine(step: StepOf<"set">, specs: SpecChange): Problem {
 }
 
 /**
- * None for one that follows from another field, as a character set from its collation: that has its own line.
+ * Omits an option that is derived from another field, such as the character set of a collation, because that
+ * field has its own line.
  */
 function optionLine({ option, members }: StepOf<"online">, { before, after }: SpecChange): Problem[] {
   const path: Path = ["spec", "config", option];

@@ -1,4 +1,4 @@
-/** What a change may ask of the volumes: held against what they have. */
+/** Tests the validation of storage changes against the actual volumes. */
 import { expect, test } from "vitest";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatProblem } from "../../api/kinds/problem";
@@ -19,7 +19,6 @@ const fixedClass: Facts = { storageClass: { name: "fast", expandable: false } };
 const size = (text: string, storageClass?: string): MySQLCluster =>
   shop({ storage: { size: text, ...(storageClass && { storageClass }) } });
 
-/** Its volumes have these sizes. */
 const having = (cluster: MySQLCluster, ...sizes: readonly string[]): MySQLCluster => ({
   ...cluster,
   status: {
@@ -27,7 +26,6 @@ const having = (cluster: MySQLCluster, ...sizes: readonly string[]): MySQLCluste
   },
 });
 
-/** So much of the primary's volume is free. */
 const holding = (cluster: MySQLCluster, free: string): MySQLCluster => ({
   ...cluster,
   status: {

@@ -1,4 +1,4 @@
-/** Volumes grow, and nothing makes one smaller; for another class there are other volumes. */
+/** Validates volume changes. Volumes can grow in place, but shrinking or changing class replaces them. */
 import { groupSpec, poolOf } from "../../api/plan/groups";
 import { dataVolumesIn, volumesOf } from "../../api/plan/growth";
 import { deletedVolumesOf, VOTERS, votersOf, type GroupName } from "../../api/kinds/members";
@@ -10,12 +10,12 @@ import type { Change } from "./rule";
 import { shrinkProblems } from "./storageShrink";
 
 const PATH = ["spec", "storage", "size"];
-/** Of the instances' volumes. Their class matters only where one of them has to grow. */
+/** Validates the size of the instances' volumes. The StorageClass matters only if a volume has to grow. */
 export const validateStorageSize = (change: Change): Problem[] => sizeProblems(change, VOTERS, PATH);
 
 /**
- * A size is held against the volumes, and not against what the last spec asked for: where they did not grow,
- * the way back is open, and one that somebody enlarged by hand need not grow.
+ * Compares the new size with the actual volumes instead of the previous spec. A failed expansion can
+ * therefore be reverted, and a manually expanded volume does not have to grow.
  */
 function sizeProblems(change: Change, group: GroupName, path: Path): Problem[] {
   const { next, previous } = change;
@@ -32,7 +32,7 @@ function sizeProblems(change: Change, group: GroupName, path: Path): Problem[] {
 }
 
 function growthProblems({ next, previous, facts: { storageClass } }: Change, path: Path): Problem[] {
-  // Volumes of another class have the right size from their start.
+  // Volumes of a new class are created with the right size.
   const isSameClass = previous?.spec.storage?.storageClass === next.spec.storage?.storageClass;
   if (storageClass?.expandable !== false || !isSameClass) return [];
   const got = String(withDefaults(next.spec).storage.size);
@@ -41,7 +41,6 @@ function growthProblems({ next, previous, facts: { storageClass } }: Change, pat
   ];
 }
 
-/** What volumes may grow to by themselves. */
 export function validateAutoGrow({ next, facts }: Change): Problem[] {
   const { size, autoGrow } = withDefaults(next.spec).storage;
   if (autoGrow === undefined || autoGrow.enabled === false) return [];
@@ -58,8 +57,8 @@ export function validateAutoGrow({ next, facts }: Change): Problem[] {
 }
 
 /**
- * Somebody deleted volumes that are in use: they go with their pods. A stop would lose them all, and fewer
- * instances would leave the data on them alone. Their instances get new ones by themselves
+ * A PVC that was deleted while in use disappears with its pod. Stopping would lose all such volumes, and
+ * scaling in could leave them as the only copies. The controller replaces them automatically
  * (capabilities/instances/deletedVolumes.ts).
  */
 export function validateDeletedVolumes({ next, previous }: Change): Problem[] {
@@ -102,7 +101,7 @@ export function validateStorageClass(change: Change): Problem[] {
   return [refuse(path, "no instance can be spared while it is rebuilt", { got, remedy })];
 }
 
-/** The same for the volumes of a pool that stays. */
+/** Validates the size and class of each existing pool's volumes. */
 export function validatePoolStorage(change: Change): Problem[] {
   const { next, previous } = change;
   if (previous === undefined) return [];
@@ -111,7 +110,7 @@ export function validatePoolStorage(change: Change): Problem[] {
     if (poolOf(before, name) === undefined) return [];
     const at: Path = ["spec", "readReplicas", i, "storage"];
     const [was, is] = [before, after].map((spec) => groupSpec(spec, name).storage.storageClass);
-    // Without a size of its own it has the instances', which is told there.
+    // An inherited size is validated at spec.storage.size.
     const isOwn = storage?.size !== undefined || poolOf(before, name)?.storage?.size !== undefined;
     return [
       ...(isOwn ? sizeProblems(change, name, [...at, "size"]) : []),

@@ -15,7 +15,7 @@ const said = (next: MySQLClusterSpec, previous?: MySQLClusterSpec): string[] =>
     formatProblem,
   );
 
-describe("refused", () => {
+describe("rejects an extra volume with", () => {
   test.each<[string, Partial<Extra>, string]>([
     ["a name of ours", { name: "data" }, "spec.storage.extra[0].name: reserved; got data. Choose another."],
     [
@@ -50,11 +50,11 @@ describe("refused", () => {
   });
 });
 
-describe("the plan", () => {
+describe("plan for extra volumes", () => {
   const planned = (before: readonly Extra[], after: readonly Extra[]): string[] =>
     planChange({ next: withExtra(after), previous: withExtra(before), facts: {} }).map(formatProblem);
 
-  test("a new one: what is added, and the restarts that mount it", () => {
+  test("lists a new volume and the restarts that mount it", () => {
     expect(planned([], [LOGS])).toEqual([
       "plan: add: volume logs of 20Gi for each instance",
       expect.stringMatching(/^plan: restart: shop-2, shop-1, .*\(storage\.extra\)$/),
@@ -62,13 +62,13 @@ describe("the plan", () => {
     ]);
   });
 
-  test("a larger one grows online", () => {
+  test("expands a volume online", () => {
     expect(planned([LOGS], [{ ...LOGS, size: "40Gi" }])).toEqual([
       "plan: grow: volume logs of shop-0, shop-1, shop-2 20Gi -> 40Gi, online",
     ]);
   });
 
-  test("one that is not wanted any more stays", () => {
+  test("warns that a removed volume is kept", () => {
     expect(planned([LOGS], [])[0]).toBe(
       "advice: volume logs is mounted no more and stays: kubectl delete pvc logs-<instance>-0.",
     );

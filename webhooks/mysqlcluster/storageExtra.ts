@@ -1,4 +1,4 @@
-/** Volumes of their own beside the data (`spec.storage.extra`): rules, and the plan's lines. Pure. */
+/** Rules and plan for extra volumes (`spec.storage.extra`). */
 import { extraVolumes, type ExtraVolume } from "../../api/plan/extraVolumes";
 import { withDefaults } from "../../api/kinds/mysqlcluster";
 import { advise, plan, refuse, type Path, type Problem } from "../../api/kinds/problem";
@@ -23,7 +23,7 @@ export function validateExtraStorage({ next, previous }: Change): Problem[] {
   ];
 }
 
-/** It only grows, and stays where it is: nothing on it is copied. */
+/** An extra volume cannot shrink or change class, because its contents are never copied. */
 function lasting(one: ExtraVolume, former: readonly ExtraVolume[] = [], at: Path): Problem[] {
   const before = former.find(({ name }) => name === one.name);
   if (before === undefined) return [];
@@ -38,7 +38,7 @@ function lasting(one: ExtraVolume, former: readonly ExtraVolume[] = [], at: Path
   ];
 }
 
-/** Kubernetes makes no pod with two volumes of one name, or two mounts at one place. */
+/** Kubernetes rejects a pod with duplicate volume names or mount paths. */
 function twice({ spec }: Change["next"], extra: readonly ExtraVolume[]): Problem[] {
   const pods = writtenPods(spec).filter(({ isJob }) => !isJob);
   const names = new Set(pods.flatMap(({ whole }) => (whole.volumes ?? []).map(({ name }) => name)));
@@ -55,7 +55,7 @@ function twice({ spec }: Change["next"], extra: readonly ExtraVolume[]): Problem
   });
 }
 
-/** Those that come and go; their mounts are told as the reason of restarts, and their growth as that. */
+/** Describes added and removed volumes. Other lines of the plan cover mounts and expansion. */
 export function extraLines({ before, after }: SpecChange): Problem[] {
   const [was, is] = [before, after].map((spec) => extraVolumes(withDefaults(spec).storage));
   const lacking = (some: typeof was = [], others: typeof was = []) =>

@@ -1,4 +1,4 @@
-/** Volumes of single instances (`spec.overrides[].storage`). Pure. */
+/** Validates per-instance storage settings (`spec.overrides[].storage`). */
 import { instanceOrdinals, withDefaults } from "../../api/kinds/mysqlcluster";
 import { VOTERS, votersOf } from "../../api/kinds/members";
 import { names } from "../../api/kinds/names";
@@ -23,7 +23,7 @@ export function validateOverriddenStorage(change: Change): Problem[] {
   return small.length > 0 ? small : changes(change);
 }
 
-/** Of instances that stay and whose own volume is, or was, another than the others'. */
+/** Checks each remaining instance that has, or had, a storage override. */
 function changes(change: Change): Problem[] {
   const { next, previous } = change;
   if (previous === undefined) return [];

@@ -1,6 +1,6 @@
 /**
- * Smaller volumes. Kubernetes makes none smaller: each instance gets another one and copies the others' data
- * to it. Who wants that says so by `porpoise.dev/allow: shrink`. Pure.
+ * Validates shrinking volumes. Kubernetes cannot shrink a volume, so each instance gets a new one and clones
+ * the data onto it. Users opt in with `porpoise.dev/allow: shrink`.
  */
 import { VOTERS, votersOf, type GroupName } from "../../api/kinds/members";
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
@@ -10,17 +10,17 @@ import { SHRUNK_FILL } from "../../api/plan/growth";
 import { toleratedLosses } from "../../api/plan/quorum";
 import type { Change } from "./rule";
 
-/** A file system that is so much larger than its claim is a folder of the node's disk: others fill it, too. */
+/** A file system this many times larger than its PVC is assumed to be the node's disk, which others share. */
 const FOLDER = 1.2;
 
 export interface Shrinking {
   readonly path: Path;
-  /** "200Gi -> 100Gi" */
+  /** The change, for example "200Gi -> 100Gi". */
   readonly got: string;
   readonly group: GroupName;
-  /** What is wanted. */
+  /** The requested size. */
   readonly bytes: number;
-  /** What the volumes have, where that is not what the spec asked for. */
+  /** The size of the smallest actual volume, if it differs from the previous spec. */
   readonly least?: number;
 }
 
@@ -43,7 +43,7 @@ export function shrinkProblems(
   return [refuse(path, `the data take ${formatQuantity(data)}`, { got, remedy })];
 }
 
-/** On the primary's volume; undefined = not known, or others' files are among them. */
+/** Returns the used space on the primary's volume, or undefined if it is unknown or the disk is shared. */
 function dataBytes(status: Change["next"]["status"]): number | undefined {
   const disk = status?.members?.find(({ name }) => name === status.primary)?.disk;
   const volume = status?.volumes?.find(({ instance }) => instance === status.primary);

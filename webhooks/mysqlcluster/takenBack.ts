@@ -1,15 +1,16 @@
 /**
- * A change that came while no webhook answered is refused by the controller (condition Stalled, reason
- * Refused, in our own words): the spec says one thing, the cluster is another. Whoever takes it back changes
- * the spec once more, and must not be held against what was never carried out. Pure.
+ * The controller rejects an invalid change that was stored while the webhook was down (condition Stalled,
+ * reason Refused), so the spec no longer matches the cluster. Reverting that change must not be validated
+ * against a spec that was never applied.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { formatPath, type Problem } from "../../api/kinds/problem";
 import { refusedWith } from "../../api/kinds/acceptedSpec";
 
 /**
- * The problems without those that only a change of a refused field makes: the controller, which knows what
- * exists, asks about them again. `always`: what is wrong with the object whatever it was before.
+ * Drops the errors that arise only from changing a field that the controller rejected. The controller checks
+ * such fields again, against the actual cluster. `always` returns the problems that do not depend on the
+ * previous spec.
  */
 export function withoutTakenBack(
   problems: readonly Problem[],

@@ -1,18 +1,18 @@
-/** Words of the plan's lines. Pure. */
+/** Formatting helpers for the lines of a change plan. */
 
-/** Room in a warning's line behind "plan: " (api/kinds/problem.ts cuts at 120). */
+/** The space left after "plan: ". api/kinds/problem.ts wraps warnings at 120 characters. */
 const ROOM = 114;
 
 export interface List {
-  /** "restart" */
+  /** The label, for example "restart". */
   readonly head: string;
   readonly items: readonly string[];
   readonly glue: string;
-  /** Behind the last item. */
+  /** Text that follows the last item. */
   readonly tail: string;
 }
 
-/** "restart: a, b, c (why)", broken into lines that begin with "then:" where it is too long for one. */
+/** Formats "restart: a, b, c (reason)". A long list continues on lines that start with "then:". */
 export function listed({ head, items, glue, tail }: List): string[] {
   const lines: string[] = [];
   let line = `${head}: `;
@@ -34,7 +34,6 @@ export function countOf(what: number | readonly unknown[], noun: string): string
   return `${n} ${noun}${n === 1 ? "" : "s"}`;
 }
 
-/** A field's value. */
 export function shown(value: unknown): string {
   if (value === undefined) return "default";
   return typeof value === "string" ? value : JSON.stringify(value);
