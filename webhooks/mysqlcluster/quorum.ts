@@ -47,7 +47,7 @@ function fewStaying(
 ): Problem[] {
   const ill = staying.filter((member) => silent.includes(member));
   if (ill.length === 0 || staying.length - ill.length >= electionQuorum(size)) return [];
-  const what = `of the ${size} that would stay, ${namesOf(ill)} ${ill.length === 1 ? "does" : "do"} not answer`;
+  const what = `the remaining voters would have no quorum, because ${namesOf(ill)} ${ill.length === 1 ? "is" : "are"} unreachable`;
   return [refuse(path, what, { got, remedy: repair(ill) })];
 }
 

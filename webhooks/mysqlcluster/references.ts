@@ -33,7 +33,7 @@ export function adviseMissing({ next, facts }: Change): Problem[] {
     .map(({ kind, path, name, namespace }) => {
       const shown = namespace === undefined ? name : `${namespace}/${name}`;
       const what = kind === "MySQLCluster" ? "cluster" : kind;
-      return advise(path, `${what} ${shown} does not exist; this waits for it.`);
+      return waitsFor(path, `${what} ${shown}`);
     });
 }
 
@@ -50,7 +50,7 @@ export function adviseStores({ next }: Change): Problem[] {
   ].flatMap(({ path, name }) =>
     name === undefined || stores.some((store) => store.name === name)
       ? []
-      : [advise(path, `store ${name} does not exist; this waits for it.`)],
+      : [waitsFor(path, `store ${name}`)],
   );
 }
 

@@ -11,10 +11,7 @@ import { countOf, shown } from "./text";
 export function resizeLines({ members }: StepOf<"resize">, { before, after }: SpecChange): Problem[] {
   return [...new Set(members.map(({ group }) => group))].flatMap((group) => {
     const [was, is] = [groupSpec(before, group), groupSpec(after, group)];
-    const where = countOf(
-      members.filter((member) => member.group === group),
-      "instance",
-    );
+    const where = countOf(members.filter((member) => member.group === group).length, "instance");
     const prefix = group === VOTERS ? "" : `readReplicas[${group}].`;
     return changedFields({ resources: was.resources }, { resources: is.resources }).map(
       ({ field, path, before: from, after: to }) => {

@@ -15,21 +15,33 @@ const NIGHTLY: KnownBackup = {
 type Restore = NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["restore"]>;
 
 const CASES: readonly (readonly [name: string, restore: Restore, says: readonly string[]])[] = [
-  ["a backup alone", {}, []],
-  ["a moment in the past, in another zone", { to: { time: "2026-11-21T10:59:00+01:00" } }, []],
-  ["a moment to come", { to: { time: "2026-11-21T10:59:00Z" } }, ["to.time: has not come yet"]],
-  ["a day that is none", { to: { time: "2026-02-30T10:00:00Z" } }, ["to.time: not restorable"]],
+  ["accepts a backup without a recovery target", {}, []],
+  ["accepts a past time in another time zone", { to: { time: "2026-11-21T10:59:00+01:00" } }, []],
+  ["rejects a time in the future", { to: { time: "2026-11-21T10:59:00Z" } }, ["to.time: has not come yet"]],
+  ["rejects an invalid date", { to: { time: "2026-02-30T10:00:00Z" } }, ["to.time: is not a valid date"]],
   [
-    "a moment before the backup",
+    "rejects a time before the end of the backup",
     { to: { time: "2026-11-20T02:29:00Z" } },
     ["to.time: not restorable; got 2026-11-20T02:29:00Z. Choose 2026-11-20T02:30Z or later."],
   ],
-  ["everything, but one transaction", { to: { latest: true }, skipGtids: ONE }, []],
-  ["a set", { to: { gtid: `${ONE}-25` } }, []],
-  ["no set", { to: { gtid: "23" } }, ["to.gtid: must be a set of transactions"]],
-  ["before one", { to: { beforeGtid: ONE } }, []],
-  ["before several", { to: { beforeGtid: `${ONE}-25` } }, ["to.beforeGtid: must be one transaction"]],
-  ["left out of nothing", { skipGtids: ONE }, ["skipGtids: needs to: a backup alone is taken as it is"]],
+  [
+    "accepts skipping a transaction on the way to the latest one",
+    { to: { latest: true }, skipGtids: ONE },
+    [],
+  ],
+  ["accepts a GTID set", { to: { gtid: `${ONE}-25` } }, []],
+  ["rejects an invalid GTID set", { to: { gtid: "23" } }, ["to.gtid: must be a set of transactions"]],
+  ["accepts a single GTID in beforeGtid", { to: { beforeGtid: ONE } }, []],
+  [
+    "rejects a range in beforeGtid",
+    { to: { beforeGtid: `${ONE}-25` } },
+    ["to.beforeGtid: must be one transaction"],
+  ],
+  [
+    "rejects skipGtids without a recovery target",
+    { skipGtids: ONE },
+    ["skipGtids: needs to: a backup alone is taken as it is"],
+  ],
 ];
 
 test.each(CASES)("%s", (_, restore, says) => {

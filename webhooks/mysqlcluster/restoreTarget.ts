@@ -27,7 +27,7 @@ export function validateRestoreTarget({ next, previous, facts }: Change): Proble
 function moment(time: string, { spec }: MySQLCluster, { backups = [], now }: Facts): Problem[] {
   const named = backups.find(({ metadata }) => metadata.name === spec.bootstrap?.restore?.backup);
   const say = (what: string, remedy: string) => [refuse([...AT, "to", "time"], what, { got: time, remedy })];
-  if (!isTime(time)) return say("not restorable", "There is no such day; choose another.");
+  if (!isTime(time)) return say("is not a valid date", "There is no such day; choose another.");
   const early = beforeBackup(time, named?.status?.endTime);
   if (early !== undefined) return say("not restorable", early);
   if (now === undefined || Date.parse(time) <= now.getTime()) return [];

@@ -25,19 +25,19 @@ const by =
 type Table = [name: string, spec: MySQLClusterSpec, says: string[]][];
 
 test.each<Table[number]>([
-  ["other ports", { services: { primary: { port: 3307 }, replicas: { port: 3307 } } }, []],
+  ["accepts custom ports", { services: { primary: { port: 3307 }, replicas: { port: 3307 } } }, []],
   [
-    "the X protocol's",
+    "rejects the X Protocol port",
     { services: { primary: { port: 33060 } } },
     ["spec.services.primary.port: taken on this Service; got 33060. Choose another."],
   ],
   [
-    "the proxy's own",
+    "rejects a port that the proxy uses",
     { proxy: { service: { port: 3308 } } },
     ["spec.proxy.service.port: taken on this Service; got 3308. Choose another."],
   ],
   [
-    "one port of the nodes for two",
+    "rejects a duplicate node port",
     {
       services: { primary: { nodePort: 30001 } },
       readReplicas: [{ name: "bi", service: { nodePort: 30001 } }],
@@ -45,14 +45,14 @@ test.each<Table[number]>([
     ["spec.readReplicas[0].service.nodePort: taken by services.primary; got 30001. Choose another."],
   ],
   [
-    "a policy for a way in that there is not",
+    "rejects externalTrafficPolicy on a ClusterIP Service",
     { services: { primary: { externalTrafficPolicy: "Local" } } },
     [
       "spec.services.primary.externalTrafficPolicy: needs type NodePort or LoadBalancer; got Local. Remove it, or set type.",
     ],
   ],
   [
-    "two families for a Service of one",
+    "rejects two IP families on a single-stack Service",
     {
       services: {
         primary: { ipFamilyPolicy: "PreferDualStack", ipFamilies: ["IPv6", "IPv4"] },
@@ -64,7 +64,7 @@ test.each<Table[number]>([
     ],
   ],
   [
-    "a label of ours",
+    "rejects a reserved label",
     { readReplicas: [{ name: "r", service: { labels: { "porpoise.dev/cluster": "x" } } }] },
     [
       "spec.readReplicas[0].service.labels[porpoise.dev/cluster]: reserved; got porpoise.dev/cluster. Choose another.",
@@ -175,11 +175,11 @@ describe("referenced objects", () => {
   });
 
   test.each<[string, readonly string[] | undefined, string[]]>([
-    ["not known", undefined, []],
-    ["admits all", ["*"], []],
-    ["admits it", ["retail"], []],
+    ["cannot be read", undefined, []],
+    ["allows all namespaces", ["*"], []],
+    ["allows this namespace", ["retail"], []],
     [
-      "admits others",
+      "allows only other namespaces",
       ["sales"],
       [
         "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not admit retail. Add it to its allowedNamespaces.",

@@ -40,11 +40,13 @@ function fieldLine(step: StepOf<"set">, specs: SpecChange): Problem {
   const turn = instances === 1 ? "; its pod restarts for it" : "; the primary hands over for it";
   const commits = value === "async" ? "; commits wait for no replica" : "; commits wait for replicas again";
   const gives = isFar(specs.after)
-    ? "gives the writes away when the other is promoted"
-    : "gives the writes away";
+    ? "becomes a replica cluster when the other cluster is promoted"
+    : "becomes a read-only replica cluster";
   const writes = value === undefined ? "takes the writes when the other follows it" : gives;
   const site =
-    movesIn(specs.before) || movesIn(specs.after) ? "; only a promote changes who writes" : `; it ${writes}`;
+    movesIn(specs.before) || movesIn(specs.after)
+      ? "; only a promote changes who writes"
+      : `; this cluster ${writes}`;
   const others = { "group.multiPrimary": "; clients connect again", configFrom: FILES_LATER };
   const where = { ...others, readOnly: turn, topology: commits, replicaOf: site }[field] ?? onAll;
   return plan(["spec", ...path], `online: ${field} ${shown(before)} -> ${shown(value)}${where}`);

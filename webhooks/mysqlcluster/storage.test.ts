@@ -36,7 +36,7 @@ const holding = (cluster: MySQLCluster, free: string): MySQLCluster => ({
 });
 const rows: Row[] = [
   {
-    name: "shrink",
+    name: "rejects shrinking volumes",
     previous: size("200Gi"),
     next: size("100Gi"),
     says: [
@@ -44,13 +44,13 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "shrink, waived: the instances are rebuilt",
+    name: "accepts shrinking with the override annotation",
     previous: size("200Gi"),
     next: allow({ storage: { size: "100Gi" } }, "shrink"),
     says: [],
   },
   {
-    name: "shrink, waived, of a single instance",
+    name: "rejects shrinking a single instance even with the override",
     previous: shop({ instances: 1, storage: { size: "200Gi" } }),
     next: allow({ instances: 1, storage: { size: "100Gi" } }, "shrink"),
     says: [
@@ -58,18 +58,18 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "shrink, waived, below what the data take",
+    name: "rejects a size that is too small for the data even with the override",
     previous: holding(having(size("200Gi"), "200Gi", "200Gi", "200Gi"), "110Gi"),
     next: allow({ storage: { size: "100Gi" } }, "shrink"),
     says: ["spec.storage.size: the data take 90Gi; got 200Gi -> 100Gi. Set 120Gi or more."],
   },
   {
-    name: "one instance on a smaller volume than the others",
+    name: "rejects an instance with a smaller volume than the others",
     next: shop({ overrides: [{ ordinals: [2], storage: { size: "5Gi" } }] }),
     says: ["spec.overrides[0].storage.size: each instance has all data; got 5Gi. Set 10Gi or more."],
   },
   {
-    name: "one instance back on the others' size, which its volume does not shrink to",
+    name: "rejects removing a size override if the volume would shrink",
     previous: shop({ overrides: [{ ordinals: [2], storage: { size: "20Gi" } }] }),
     next: shop({}),
     says: [
@@ -77,39 +77,39 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "one instance on another class",
+    name: "accepts a different StorageClass for one instance",
     previous: shop({}),
     next: shop({ overrides: [{ ordinals: [2], storage: { storageClass: "fast" } }] }),
     says: [],
   },
   {
-    name: "grow on a class that cannot",
+    name: "rejects expansion on a class that does not support it",
     previous: size("200Gi", "fast"),
     next: size("300Gi", "fast"),
     facts: fixedClass,
     says: ["spec.storage.size: StorageClass fast cannot expand; got 300Gi. Name one that can."],
   },
   {
-    name: "grow, class unknown",
+    name: "accepts expansion if the class is unknown",
     previous: size("200Gi"),
     next: size("300Gi"),
     says: [],
   },
   {
-    name: "back to what the volumes have, which did not grow",
+    name: "accepts reverting an expansion that did not happen",
     previous: having(size("300Gi"), "200Gi", "200Gi", "200Gi"),
     next: size("200Gi"),
     facts: fixedClass,
     says: [],
   },
   {
-    name: "back where one has grown",
+    name: "accepts reverting a partial expansion",
     previous: having(size("300Gi"), "300Gi", "200Gi", "200Gi"),
     next: size("200Gi"),
     says: [],
   },
   {
-    name: "smaller than what they have",
+    name: "rejects a size below the actual volumes",
     previous: having(size("300Gi"), "200Gi", "200Gi", "200Gi"),
     next: size("150Gi"),
     says: [
@@ -117,38 +117,38 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "up to what somebody gave them by hand, on a class that cannot expand",
+    name: "accepts the size of manually expanded volumes on a non-expandable class",
     previous: having(size("200Gi", "fast"), "300Gi", "300Gi", "300Gi"),
     next: size("300Gi", "fast"),
     facts: fixedClass,
     says: [],
   },
   {
-    name: "growth by itself that ends below the size",
+    name: "rejects an autoGrow limit below the size",
     next: shop({ storage: { size: "20Gi", autoGrow: { max: "10Gi" } } }),
     says: ["spec.storage.autoGrow.max: below the size 20Gi; got 10Gi. Set 20Gi or more."],
   },
   {
-    name: "growth by itself on a class that cannot",
+    name: "warns about autoGrow on a non-expandable class",
     next: shop({ storage: { autoGrow: { max: "20Gi" } } }),
     facts: fixedClass,
     says: ["advice: StorageClass fast cannot expand: autoGrow can do nothing."],
   },
   {
-    name: "the same size in other words",
+    name: "accepts the same size in another notation",
     previous: size("1Gi"),
     next: size("1024Mi"),
     facts: fixedClass,
     says: [],
   },
   {
-    name: "another class",
+    name: "accepts changing the StorageClass",
     previous: size("10Gi", "fast"),
     next: size("10Gi", "slow"),
     says: [],
   },
   {
-    name: "no class",
+    name: "warns when the StorageClass is removed",
     previous: size("10Gi", "fast"),
     next: size("10Gi"),
     says: [expect.stringContaining("Existing volumes keep their StorageClass.")],
@@ -167,7 +167,7 @@ const rows: Row[] = [
     says: [],
   },
   {
-    name: "another class, and nobody to copy from",
+    name: "rejects changing the StorageClass of a single instance",
     previous: shop({ instances: 1, storage: { storageClass: "slow" } }),
     next: shop({ instances: 1, storage: { storageClass: "fast" } }),
     says: [
@@ -175,7 +175,7 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "larger, on another class, as this one cannot expand",
+    name: "accepts a larger size together with a new StorageClass",
     previous: size("10Gi", "slow"),
     next: size("20Gi", "fast"),
     facts: fixedClass,
@@ -188,21 +188,21 @@ test.each(rows)("$name", ({ next, previous, facts, says }) => {
 });
 
 test.each<[string, MySQLCluster, MySQLCluster, string[]]>([
-  ["all", size("10Gi"), size("20Gi"), ["plan: grow: 3 volumes 10Gi -> 20Gi, online"]],
+  ["all volumes", size("10Gi"), size("20Gi"), ["plan: grow: 3 volumes 10Gi -> 20Gi, online"]],
   [
-    "each from what it has",
+    "volumes of different sizes",
     having(size("10Gi"), "10Gi", "12Gi", "50Gi"),
     size("20Gi"),
     ["plan: grow: 1 volume 10Gi -> 20Gi, online", "plan: grow: 1 volume 12Gi -> 20Gi, online"],
   ],
   [
-    "none: they have it",
+    "none if they are already large enough",
     having(size("10Gi"), "20Gi", "20Gi", "20Gi"),
     size("20Gi"),
     ["plan: nothing changes"],
   ],
   [
-    "a pool's",
+    "the volumes of a pool",
     shop({ readReplicas: [{ name: "eu", storage: { size: "10Gi" } }] }),
     shop({ readReplicas: [{ name: "eu", storage: { size: "30Gi" } }] }),
     ["plan: grow: 1 volume 10Gi -> 30Gi, online"],

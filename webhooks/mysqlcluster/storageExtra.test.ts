@@ -17,19 +17,19 @@ const said = (next: MySQLClusterSpec, previous?: MySQLClusterSpec): string[] =>
 
 describe("rejects an extra volume with", () => {
   test.each<[string, Partial<Extra>, string]>([
-    ["a name of ours", { name: "data" }, "spec.storage.extra[0].name: reserved; got data. Choose another."],
+    ["a reserved name", { name: "data" }, "spec.storage.extra[0].name: reserved; got data. Choose another."],
     [
-      "a place of ours",
+      "a reserved mount path",
       { mountPath: "/data/logs" },
       "spec.storage.extra[0].mountPath: reserved; got /data/logs. Choose another.",
     ],
     [
-      "a place of the user's",
+      "a mount path that is already in use",
       { mountPath: "/own" },
-      "spec.storage.extra[0].mountPath: is taken; got /own. Choose another.",
+      "spec.storage.extra[0].mountPath: is used by another mount; got /own. Choose another.",
     ],
     [
-      "a name of the user's",
+      "the name of a pod volume",
       { name: "own" },
       "spec.storage.extra[0].name: is in pod.volumes; got own. Choose another.",
     ],
@@ -41,7 +41,7 @@ describe("rejects an extra volume with", () => {
     [
       "another class",
       { storageClass: "fast" },
-      "spec.storage.extra[0].storageClass: fixed; got default -> fast. Put it back, or add a volume of another name.",
+      "spec.storage.extra[0].storageClass: cannot be changed; got default -> fast. Put it back, or add a volume of another name.",
     ],
   ])("%s", (_, changed, says) => {
     const own = { volumes: [{ name: "own" }], volumeMounts: [{ name: "own", mountPath: "/own" }] };

@@ -34,7 +34,9 @@ function lasting(one: ExtraVolume, former: readonly ExtraVolume[] = [], at: Path
     ...(isSmaller
       ? [refuse([...at, "size"], "cannot shrink", { got: `${before.size} -> ${one.size}`, remedy })]
       : []),
-    ...(was === is ? [] : [refuse([...at, "storageClass"], "fixed", { got: `${was} -> ${is}`, remedy })]),
+    ...(was === is
+      ? []
+      : [refuse([...at, "storageClass"], "cannot be changed", { got: `${was} -> ${is}`, remedy })]),
   ];
 }
 
@@ -49,7 +51,7 @@ function twice({ spec }: Change["next"], extra: readonly ExtraVolume[]): Problem
     return [
       ...(names.has(name) ? [refuse([...PATH, i, "name"], "is in pod.volumes", { got: name, remedy })] : []),
       ...(others.includes(mountPath)
-        ? [refuse([...PATH, i, "mountPath"], "is taken", { got: mountPath, remedy })]
+        ? [refuse([...PATH, i, "mountPath"], "is used by another mount", { got: mountPath, remedy })]
         : []),
     ];
   });

@@ -28,12 +28,6 @@ export function listed({ head, items, glue, tail }: List): string[] {
   return [...lines, line];
 }
 
-/** "1 instance", "3 instances"; of a number or of what is counted. */
-export function countOf(what: number | readonly unknown[], noun: string): string {
-  const n = typeof what === "number" ? what : what.length;
-  return `${n} ${noun}${n === 1 ? "" : "s"}`;
-}
-
 export function shown(value: unknown): string {
   if (value === undefined) return "default";
   return typeof value === "string" ? value : JSON.stringify(value);
