@@ -1,4 +1,4 @@
-/** Certificates that could never be good. */
+/** Validates certificate settings. */
 import { parseDurationMs } from "../../api/kinds/duration";
 import { withDefaults } from "../../api/kinds/mysqlcluster";
 import { hasChanged } from "../../api/plan/diff";
@@ -6,7 +6,10 @@ import { names } from "../../api/kinds/names";
 import { advise, refuse, type Problem } from "../../api/kinds/problem";
 import type { Change } from "./rule";
 
-/** Renewed before it begins, a certificate would be renewed for ever. CEL knows no days. */
+/**
+ * Prevents a certificate from being renewed continuously. The schema cannot, because CEL has no unit for
+ * days.
+ */
 export function validateTls({ next }: Change): Problem[] {
   const { duration, renewBefore } = withDefaults(next.spec).tls;
   if (parseDurationMs(renewBefore) < parseDurationMs(duration)) return [];
@@ -20,8 +23,8 @@ export function validateTls({ next }: Change): Problem[] {
 }
 
 /**
- * The certificate of others is asked for, or judged, by `sans` alone. Applications have another name from
- * their Secret.
+ * An external certificate is requested or validated using only `sans`, but applications connect to the host
+ * in their Secret.
  */
 export function adviseNames({ next, previous }: Change): Problem[] {
   const { tls } = next.spec;

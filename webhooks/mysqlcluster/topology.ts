@@ -4,13 +4,13 @@ import { withDefaults } from "../../api/kinds/mysqlcluster";
 import { advise, type Problem } from "../../api/kinds/problem";
 import type { Change } from "./rule";
 
-/** Its replicas acknowledge nothing: what the primary alone has is lost with it. */
+/** Asynchronous replicas acknowledge nothing, so commits that only the primary has are lost with it. */
 export function adviseAsync({ next }: Change): Problem[] {
   if (withDefaults(next.spec).topology !== "async") return [];
   return [advise(["spec", "topology"], "async can lose the last commits at a failover.")];
 }
 
-/** An even number of voters survives no more losses than one fewer (I1: a majority is needed). */
+/** An even number of voters tolerates no more failures than one voter fewer, because I1 needs a majority. */
 export function adviseVoters({ next }: Change): Problem[] {
   const { instances, witness, topology } = withDefaults(next.spec);
   const path = ["spec", "instances"];

@@ -18,8 +18,8 @@ const said = (spec: unknown): string[] =>
   validateSupported({ next: shop(spec as MySQLClusterSpec), facts: {} }).map(formatProblem);
 
 /**
- * Who reads each field that has behaviour: the file, and the word in it. A path stands for what is below it
- * only where the whole value is passed on to Kubernetes or MySQL.
+ * Maps each implemented field to the file that reads it and to a snippet of that file. A path covers its
+ * children only if the whole value is passed on to Kubernetes or MySQL.
  */
 const INSTANCE = "capabilities/instances/pod.ts";
 const POD = "capabilities/cluster/pods/pod.ts";
@@ -108,7 +108,7 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "bootstrap.init.owner": ["capabilities/credentials/reconcile.ts", 'owner = "app"'],
   "bootstrap.init.charset": ["capabilities/bootstrap/init.ts", "charset"],
   "bootstrap.init.collation": ["capabilities/bootstrap/init.ts", "collation"],
-  // Every cluster has them, whatever is written here.
+  // Every cluster has the time zone tables, regardless of this field.
   "bootstrap.init.timeZones": ["api/mysql/ownData.ts", "What every cluster's data begin with"],
   "bootstrap.init.sqlFrom[].configMap": ["capabilities/bootstrap/init.ts", "configMap"],
   "bootstrap.init.sqlFrom[].secret": ["capabilities/bootstrap/init.ts", "secret"],
@@ -201,7 +201,7 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "monitoring.alerts.enabled": ["capabilities/monitoring/reconcile.ts", "alerts.enabled"],
   "monitoring.alerts.labels": ["capabilities/monitoring/prometheus.ts", "wanted.labels"],
   "monitoring.queriesFrom": ["capabilities/monitoring/deployment.ts", "queriesFrom"],
-  "networkPolicy.enabled": ["capabilities/network/concern.ts", "wanted.enabled"],
+  "networkPolicy.enabled": ["capabilities/network/reconciler.ts", "wanted.enabled"],
   "networkPolicy.clients": ["capabilities/network/policy.ts", "clients"],
   "networkPolicy.monitoring": ["capabilities/network/policy.ts", "monitoring"],
   "inheritedMetadata.labels": ["capabilities/run/inherited.ts", "...labels"],
@@ -286,7 +286,7 @@ interface Leaf {
   readonly schema: Schema;
 }
 
-/** Every leaf of the schema. A map of the user's own keys, and what is Kubernetes' own, is one. */
+/** Lists the leaves of the schema. A free-form map or an embedded Kubernetes object counts as one leaf. */
 function leaves(at: Schema, here: string): Leaf[] {
   return Object.entries(at.properties ?? {}).flatMap(([name, property]): Leaf[] => {
     const below = here === "" ? name : `${here}.${name}`;
@@ -313,7 +313,7 @@ function others({ schema: leaf, path: at }: Leaf): readonly unknown[] {
   return [`other ${at}`];
 }
 
-/** The smallest spec with this value at this path. */
+/** Builds the smallest spec with this value at this path. */
 function specWith(leaf: string, value: unknown): unknown {
   return leaf
     .split(".")
@@ -323,7 +323,7 @@ function specWith(leaf: string, value: unknown): unknown {
     );
 }
 
-test("every leaf of the schema is read by somebody, or refused, and not both", () => {
+test("every schema field is either implemented or rejected", () => {
   const wrong = all.filter(({ path: leaf }) => {
     const isRead = Object.keys(readBy).some((entry) => isAtOrBelow(leaf, entry));
     return isRead === isRefused(leaf);
@@ -339,7 +339,7 @@ test("of every leaf that nobody reads, a value other than the default is refused
   expect(ignored.map(({ path: leaf }) => leaf)).toEqual([]);
 });
 
-test("every leaf that is read and takes a quantity takes it in other words, as no change", () => {
+test("every quantity field treats an equivalent notation as unchanged", () => {
   const sized = all.filter(({ path: leaf }) => /(^|\.)(size|cpu|memory|ephemeral-storage)$/.test(leaf));
   const read = sized.filter(({ path: leaf }) => !isRefused(leaf));
   const changed = read.filter(({ path: leaf }) =>
@@ -349,12 +349,12 @@ test("every leaf that is read and takes a quantity takes it in other words, as n
   expect(read.length).toBeGreaterThan(12);
 });
 
-test("no leaf that is read is refused by a regular expression, which says nothing of what to do", () => {
+test("no implemented field is validated by a bare regular expression, which offers no remedy", () => {
   const bare = all.filter(({ path: leaf, schema: one }) => "pattern" in one && !isRefused(leaf));
   expect(bare.map(({ path: leaf }) => leaf)).toEqual([]);
 });
 
-test.each(Object.entries(readBy))("%s is where the list says it is read", (leaf, [file, word]) => {
+test.each(Object.entries(readBy))("%s is read in the listed file", (leaf, [file, word]) => {
   expect(all.some((one) => isAtOrBelow(one.path, leaf))).toBe(true);
   expect(readFileSync(path.join(ROOT, file), "utf8")).toContain(word);
 });
@@ -367,7 +367,7 @@ test("the table names fields of the schema, each once", () => {
   expect(new Set(UNSUPPORTED.map(({ path: entry }) => entry)).size).toBe(UNSUPPORTED.length);
 });
 
-describe("what is refused, and how it is said", () => {
+describe("unsupported field check", () => {
   test.each<[string, unknown, string[]]>([
     ["the schema's defaults", MySQLClusterDefaults, []],
     ["no proxy", { proxy: { type: "none", instances: 2 } }, []],

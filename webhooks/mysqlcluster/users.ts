@@ -1,4 +1,4 @@
-/** The user of the operating system as whom MySQL runs: its files on the volume are his. Pure. */
+/** Validates the operating system user that MySQL runs as, which owns the files on the volume. */
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { VOTERS, WITNESS, type GroupName } from "../../api/kinds/members";
 import { withDefaults, type DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -6,7 +6,7 @@ import { groupSpec, poolOf } from "../../api/plan/groups";
 import type { Change } from "./rule";
 import { writtenPods, type Pod } from "./writtenPods";
 
-/** As the images have it (capabilities/cluster/pods/security.ts). */
+/** The UID that the images use (capabilities/cluster/pods/security.ts). */
 const MYSQL_UID = 999;
 
 export function validateUsers({ next, previous }: Change): Problem[] {
@@ -19,7 +19,7 @@ export function validateUsers({ next, previous }: Change): Problem[] {
   });
 }
 
-/** Whether the spec has members of the group: others have no volumes yet. */
+/** A group that is not in the spec has no volumes yet. */
 const specHas = (spec: DefaultedMySQLClusterSpec, group: GroupName): boolean =>
   group === VOTERS || (group === WITNESS ? spec.witness : poolOf(spec, group)) !== undefined;
 
@@ -31,7 +31,7 @@ const ofRoot = ({ securityContext }: Pod, path: Path): Problem[] =>
     ? [refuse(path, "MySQL does not run as root", { got: 0, remedy: "Remove it, or name another user." })]
     : [];
 
-/** The container that brings our programs, and the volume's group, follow the pod's. */
+/** The init container and the volume's group ownership follow the pod-level settings. */
 const ofContainer = ({ containerSecurityContext: own = {} }: Pod, at: Path): Problem[] =>
   ["runAsUser", "runAsGroup"].flatMap((field) =>
     own[field] === undefined || own[field] === null

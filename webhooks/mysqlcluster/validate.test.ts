@@ -22,12 +22,10 @@ interface Row {
 const allow = (spec: MySQLClusterSpec, waiver: string) =>
   shop(spec, { metadata: { annotations: { "porpoise.dev/allow": waiver } } });
 
-/** An engine image that is not Porpoise's. */
 const OWN = "corp/mysql:9";
-/** A cluster whose primary says that it is of this version. */
+/** Builds a cluster whose primary reports this version. */
 const running = (spec: MySQLClusterSpec, version: string) => shop(spec, { status: { version } });
 
-/** A cluster whose status says that these do not answer. */
 function living(spec: MySQLClusterSpec, ...silent: string[]): MySQLCluster {
   const all = membersOf(shop(spec));
   const voters = votersOf(shop(spec)).length;
@@ -40,7 +38,7 @@ function living(spec: MySQLClusterSpec, ...silent: string[]): MySQLCluster {
   return shop(spec, { status: { members, quorum } });
 }
 
-/** A cluster of which somebody has deleted these volumes while pods run on them. */
+/** Builds a cluster in which these members' volumes were deleted while in use. */
 function losing(...names: string[]): MySQLCluster {
   const { status, ...rest } = living({});
   const members = status?.members?.map((one) =>
@@ -321,7 +319,7 @@ test.each(rows)("$name", ({ next, previous, facts, says }) => {
   expect(validateCluster(next, previous, facts).map(formatProblem)).toEqual(says);
 });
 
-describe("every path named exists in the CRD", () => {
+describe("every reported path exists in the CRD", () => {
   const crd = load(readFileSync(path.join(__dirname, "../../crds/mysqlcluster.yaml"), "utf8")) as Crd;
   const problems = rows.flatMap(({ next, previous, facts }) => validateCluster(next, previous, facts));
   test.each(problems.map((problem): [string, Problem] => [formatProblem(problem), problem]))(
@@ -338,13 +336,13 @@ function below(schema: Schema | undefined, part: string | number): Schema | unde
     : (schema?.properties?.[part] ?? schema?.additionalProperties);
 }
 
-describe("an object that exists is not locked", () => {
+describe("an existing invalid cluster", () => {
   const bad = { config: { log_bin: false } };
-  test("an edit that leaves the spec alone passes", () => {
+  test("accepts an edit that leaves the spec unchanged", () => {
     const labelled = shop(bad, { metadata: { labels: { team: "a" } } });
     expect(reviewChange(labelled, shop(bad)).map(formatProblem)).toEqual(["plan: nothing changes"]);
   });
-  test("an empty map that goes is a change of the spec: the witness is a vote", () => {
+  test("is validated when an empty witness block is added or removed", () => {
     const before = living({ instances: 2, witness: {} }, "shop-1");
     const says = reviewChange(shop({ instances: 2 }), before).map(formatProblem);
     expect(says).toContain("spec.witness: 2 of 3 voters live, all needed; got 3 -> 2. Repair shop-1 first.");
@@ -352,11 +350,11 @@ describe("an object that exists is not locked", () => {
       "spec.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
     );
   });
-  test("the finalizer can be taken off what is being deleted", () => {
+  test("can have its finalizer removed during deletion", () => {
     const deleting = shop(bad, { metadata: { deletionTimestamp: "2026-11-21T10:00:00Z" } });
     expect(reviewChange(deleting, shop())).toEqual([]);
   });
-  test("and a protected cluster that was deleted all the same loses its protection", () => {
+  test("can have its deletion protection removed during deletion", () => {
     const metadata = { deletionTimestamp: "2026-11-21T10:00:00Z" };
     const held = shop({ ...bad, deletion: { protect: true } }, { metadata });
     expect(reviewChange(shop({ ...bad, deletion: { protect: false } }, { metadata }), held)).toEqual([]);

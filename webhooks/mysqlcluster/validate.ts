@@ -1,4 +1,4 @@
-/** The table of contents: every rule about a MySQLCluster, in the order a user reads them. */
+/** Lists every MySQLCluster rule, in the order in which their messages are shown. */
 import { hasChanged } from "../../api/plan/diff";
 import { withDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Problem } from "../../api/kinds/problem";
@@ -101,17 +101,17 @@ const RULES: readonly Rule[] = [
 ];
 
 /**
- * Everything wrong with the object, and advice. `previous` is absent at creation; then the rules about
- * changes are silent. The controller asks again, lest the webhook was down, with a `previous` of what exists.
+ * Returns all errors and advice. On creation there is no `previous`, and the rules about changes do not
+ * apply. The controller also calls this, in case the webhook was down, with the actual cluster as `previous`.
  */
 export function validateCluster(next: MySQLCluster, previous?: MySQLCluster, facts: Facts = {}): Problem[] {
   return RULES.flatMap((rule) => rule({ next, previous, facts }));
 }
 
 /**
- * The answer to a create or update: problems of the object, or, where it has none, advice and plan. What is
- * being deleted, and an edit that leaves the spec alone (a label, the finalizer), is never refused: a rule
- * that came later must not lock an object that exists.
+ * Reviews a creation or update, and adds the plan if there are no errors. An object that is being deleted is
+ * never rejected, and neither is an edit that leaves the spec unchanged (a label or the finalizer). Otherwise
+ * a rule from a later release could lock an existing object.
  */
 export function reviewChange(next: MySQLCluster, previous?: MySQLCluster, facts: Facts = {}): Problem[] {
   if (next.metadata.deletionTimestamp !== undefined) return [];

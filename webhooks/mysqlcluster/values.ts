@@ -1,8 +1,7 @@
 /**
- * Whether mysqld takes a value for an option as it is written. Of a number out of range it takes the nearest
- * in range, of a word it does not know for a switch OFF, each with a line in its log that nobody reads; other
- * mistakes keep it from starting. All of them are refused here, by what the server itself said of its options
- * (api/mysql/options.ts).
+ * Checks option values against the metadata that mysqld itself reports (api/mysql/options.ts). mysqld clamps
+ * an out-of-range number and treats an unknown boolean as OFF, with only a line in its log. Other mistakes
+ * prevent it from starting. All of them are rejected here.
  */
 import { isShare, rendered } from "../../api/plan/effectiveOptions";
 import { parseDurationMs } from "../../api/kinds/duration";
@@ -14,15 +13,15 @@ import { nearestOf } from "../../api/mysql/suggestion";
 export interface Written {
   readonly path: Path;
   readonly key: string;
-  /** One line. */
+  /** Contains no line breaks. */
   readonly value: string | number | boolean;
-  /** Of MySQL; default the newest. */
+  /** The MySQL version. Defaults to the newest. */
   readonly version?: string | number;
 }
 
 /**
- * A problem with the value, or none. `memories`: bytes of each group's containers, of which it may be a
- * share.
+ * Returns at most one problem. `memories` lists each group's container memory in bytes, to resolve
+ * percentages.
  */
 export function validateRange(
   { path, key, value, version }: Written,
@@ -47,7 +46,7 @@ export function validateRange(
   return [advise(path, `config.${key} counts seconds, and ${value} of them are ${taken}. Set ${seconds}.`)];
 }
 
-/** How many are meant by 10m or 7d: mysqld takes the former for ten millions, and not the latter. */
+/** Converts a duration such as 10m or 7d to seconds. mysqld reads 10m as a size, and rejects 7d. */
 function secondsIn(key: string, value: Written["value"]): number | undefined {
   const text = String(value);
   if (!/_(timeout|seconds)$/.test(bareOption(key)) || !/^\d+ ?[smhd]$/.test(text)) return undefined;
@@ -55,8 +54,8 @@ function secondsIn(key: string, value: Written["value"]): number | undefined {
 }
 
 /**
- * By name or number. With these two nothing reaches the disk for sure (Reference Manual: "internal
- * performance testing").
+ * Rejects, by name or number, the two methods that do not guarantee durable writes (Reference Manual:
+ * "internal performance testing").
  */
 function judgeFlush(text: string): Wrong | undefined {
   const isUnsafe = /^(littlesync|nosync|2|3)$/i.test(text);
@@ -77,7 +76,7 @@ function judge({ type, range, words = [] }: OptionInfo, text: string): Wrong | u
   return undefined;
 }
 
-/** my_getopt.cc, get_bool_argument: these and no others. */
+/** These are the only values that get_bool_argument in my_getopt.cc accepts. */
 function judgeSwitch(text: string): Wrong | undefined {
   if (/^(on|off|true|false|1|0)$/i.test(text)) return undefined;
   return { what: "must be ON or OFF", remedy: "Set true or false." };
@@ -85,7 +84,7 @@ function judgeSwitch(text: string): Wrong | undefined {
 
 type Range = NonNullable<OptionInfo["range"]>;
 
-/** Beyond this a bound is the type's own: nobody wants to read it. */
+/** A maximum this large is only the limit of the data type, so messages omit it. */
 const ENDLESS = 2n ** 62n;
 const FACTORS = "KMGTPE";
 
@@ -100,7 +99,7 @@ function judgeWhole({ least, most }: Range, text: string): Wrong | undefined {
   return value > high ? { what, remedy: `Set ${most} or less.` } : undefined;
 }
 
-/** The server tells bounds without their fraction: 99 is 99.999. */
+/** The server reports bounds without their fraction, so 99 may mean 99.999. */
 function judgeNumber({ least, most }: Range, text: string): Wrong | undefined {
   const endless = Number(most) >= Number(ENDLESS);
   const what = endless ? `must be ${least} or more` : `must be ${least} to ${most}`;
@@ -110,7 +109,7 @@ function judgeNumber({ least, most }: Range, text: string): Wrong | undefined {
   return value >= Number(most) + 1 ? { what, remedy: `Set ${most} or less.` } : undefined;
 }
 
-/** mysqld takes a word's number too. */
+/** mysqld also accepts the index of an enum value. */
 function judgeWord(words: readonly string[], text: string): Wrong | undefined {
   const isNumber = /^\d+$/.test(text) && Number(text) < words.length;
   if (isNumber || words.some((word) => word.toLowerCase() === text.toLowerCase())) return undefined;
@@ -126,7 +125,7 @@ function judgeWords(words: readonly string[], text: string): Wrong | undefined {
   return { what: `takes ${listed(words, ", ")}`, remedy: nearest(words, strange) ?? `Remove ${strange}.` };
 }
 
-/** More words than this are not read; the remedy names the one that was meant. */
+/** Longer lists are abbreviated. The remedy still suggests the closest value. */
 const WORDS_MAX = 12;
 
 function listed(words: readonly string[], glue: string): string {

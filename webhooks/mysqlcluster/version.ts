@@ -1,4 +1,4 @@
-/** Which versions of MySQL there are, and which may follow which. */
+/** Validates MySQL versions and upgrade paths. */
 import { withDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { refuse, type Problem } from "../../api/kinds/problem";
 import { seriesBetween } from "../../api/mysql/series";
@@ -16,9 +16,9 @@ import type { Change } from "./rule";
 const PATH = ["spec", "version"];
 
 /**
- * A version must be in the compatibility table, and data that a newer series has opened is never opened by an
- * older one: mysqld refuses it (MySQL 9.7 Reference Manual, "Downgrading MySQL"). Within an LTS series it may
- * be tried: `porpoise.dev/allow: downgrade`.
+ * The version must be in the compatibility table. A series downgrade is always rejected, because mysqld
+ * cannot open newer data (MySQL 9.7 Reference Manual, "Downgrading MySQL"). `porpoise.dev/allow: downgrade`
+ * permits a downgrade within an LTS series.
  */
 export function validateVersion(change: Change): Problem[] {
   const { next, previous } = change;
@@ -31,7 +31,6 @@ export function validateVersion(change: Change): Problem[] {
   return hasImage(change, version) ? wrong : [...wrong, unknown(version, known)];
 }
 
-/** What is wrong with going from one to the other. */
 function validateStep(before: string, version: string, downgradeAllowed: boolean): Problem[] {
   const got = `${before} -> ${version}`;
   if (goesBack(before, version, downgradeAllowed)) {
@@ -44,7 +43,7 @@ function validateStep(before: string, version: string, downgradeAllowed: boolean
   return [refuse(PATH, `skips ${between.join(", ")}`, { got, remedy })];
 }
 
-/** YAML makes 8 of 8.0 that has no quotes. */
+/** YAML parses an unquoted 8.0 as 8, which gets its own remedy. */
 function unknown(got: string, known: readonly string[]): Problem {
   const meant = known.find((series) => series === `${got}.0`);
   const remedy = meant === undefined ? `Known: ${known.join(", ")}.` : `Write "${meant}", with the quotes.`;
@@ -52,9 +51,9 @@ function unknown(got: string, known: readonly string[]): Problem {
 }
 
 /**
- * Whether a version of a known series can be had: as the series, as the patch that this release ships, by an
- * image of the user's own. What runs already is not refused either: the next release must not lock who named
- * this one's patch.
+ * An image is available for a series, for the patch release that Porpoise ships, and with a custom image or
+ * catalog. The running version also counts, so that an operator upgrade does not lock a cluster that pins a
+ * patch release.
  */
 function hasImage({ next, previous }: Change, version: string): boolean {
   const { series = "", patch } = parseVersion(version) ?? {};
@@ -68,9 +67,9 @@ function hasImage({ next, previous }: Change, version: string): boolean {
 }
 
 /**
- * The version before a change to `next`, as exactly as that is named: where the spec had the series alone,
- * the patch is the one that runs. The primary is upgraded last: as long as it runs an older version than the
- * spec names, the data are of that one, and there is a way back to it.
+ * Returns the version before a change, with the same precision as `next`. If the spec named only a series,
+ * the patch release comes from the status. The primary is upgraded last, so while it runs an older version
+ * than the spec, the data is still in that version and the upgrade can be rolled back.
  */
 export function versionBefore({ spec, status }: Pick<MySQLCluster, "spec" | "status">, next: string): string {
   const version = String(withDefaults(spec).version);
@@ -80,7 +79,7 @@ export function versionBefore({ spec, status }: Pick<MySQLCluster, "spec" | "sta
   return !isNamed && runs?.startsWith(`${version}.`) ? runs : version;
 }
 
-/** Whether that would be refused. Within a series it may be tried where that is allowed. */
+/** `downgradeAllowed` permits a downgrade only within a series. */
 export function goesBack(before: string, version: string, downgradeAllowed: boolean): boolean {
   const [old, wanted] = [parseVersion(before), parseVersion(version)];
   if (old === undefined || wanted === undefined) return false;

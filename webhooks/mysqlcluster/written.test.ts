@@ -1,6 +1,6 @@
 /**
- * Numbers, sizes and durations in the words of whoever writes them; the API server's part:
- * test/process/long/written.test.ts.
+ * Tests the notations of numbers, sizes and durations. test/process/long/written.test.ts covers the API
+ * server's part.
  */
 import { expect, test } from "vitest";
 import { effective } from "../../api/plan/effectiveOptions";
@@ -23,7 +23,7 @@ test.each([
   { readReplicas: [{ name: "late", delay: "1h30m" }] },
   { readReplicas: [{ name: "late", delay: 0 }] },
   config({ innodb_buffer_pool_size: "512Mi", max_allowed_packet: "0.5G", wait_timeout: 600 }),
-])("taken: %j", (spec) => expect(said(spec)).toEqual([]));
+])("accepts %j", (spec) => expect(said(spec)).toEqual([]));
 
 test.each([
   [
@@ -51,9 +51,9 @@ test.each([
     config({ wait_timeout: "10m" }),
     "advice: config.wait_timeout counts seconds, and 10m of them are 10485760. Set 600.",
   ],
-])("one sentence: %j", (spec, sentence) => expect(said(spec)).toEqual([sentence]));
+])("reports exactly one problem for %j", (spec, sentence) => expect(said(spec)).toEqual([sentence]));
 
-test("mysqld gets sizes in its own words, and texts as they are", () => {
+test("converts sizes to mysqld's notation and leaves strings unchanged", () => {
   const written = {
     innodb_buffer_pool_size: "512Mi",
     max_allowed_packet: "2.5M",

@@ -1,6 +1,6 @@
 /**
- * What people write with or without quotes, and with a fraction: `cpu: 0.25`, `version: 9.7`. No schema has a
- * type for that, so these fields have none in crds/mysqlcluster.yaml and are read here.
+ * Validates fields that can be a string or a decimal number, such as `cpu: 0.25` and `version: 9.7`. A CRD
+ * schema has no such type, so these fields are untyped in crds/mysqlcluster.yaml.
  */
 import { parseDurationMs } from "../../api/kinds/duration";
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
@@ -27,7 +27,6 @@ const DELAY: Form = {
   fits: (value) => !/ms/.test(String(value)) && durationOf(value) <= DELAY_MAX_MS,
 };
 
-/** Each such field of the spec. */
 export function validateWritten({ next: { spec } }: Change): Problem[] {
   const pools = (spec.readReplicas ?? []).flatMap(({ resources, delay }, i): Problem[] => {
     const at = ["spec", "readReplicas", i];
@@ -48,7 +47,7 @@ const inCores = (at: Path, resources: { readonly requests?: Amounts; readonly li
     inForm([...at, which, "cpu"], resources[which]?.cpu, CORES),
   );
 
-/** The API server takes anything there, whatever the type says. */
+/** The API server accepts any value in these fields, regardless of the TypeScript type. */
 function inForm(path: Path, value: unknown, { must, example, fits }: Form): Problem[] {
   if (value === undefined || value === null) return [];
   if ((typeof value === "string" || typeof value === "number") && fits(value)) return [];

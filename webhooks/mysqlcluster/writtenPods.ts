@@ -1,9 +1,9 @@
-/** Every place of a spec where somebody may write a pod's settings, with what holds there. Pure. */
+/** Lists every block of pod settings in a spec, with its effective values. */
 import { VOTERS, WITNESS, type GroupName } from "../../api/kinds/members";
 import { withDefaults, type MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { Path } from "../../api/kinds/problem";
 
-/** A container and a volume, by the parts that rules look at; the rest is Kubernetes' own. */
+/** These types declare only the Kubernetes fields that the rules read. */
 export interface Container {
   readonly name: string;
   readonly image?: unknown;
@@ -26,16 +26,16 @@ export interface Volume {
 export type Pod = NonNullable<MySQLClusterSpec["pod"]>;
 
 export interface WrittenPod {
-  /** Whose; absent on a Job's. */
+  /** The member group. Absent for a Job. */
   readonly group?: GroupName;
   readonly at: Path;
-  /** What stands there. */
+  /** The settings in this block. */
   readonly own: Pod;
-  /** With what it takes over from `spec.pod`. */
+  /** The effective settings, including those inherited from `spec.pod`. */
   readonly whole: Pod;
-  /** Of a Job: it ends by itself, and serves nobody. */
+  /** The block configures a Job, which runs to completion and serves no clients. */
   readonly isJob: boolean;
-  /** Names of volumes that the instances have by `spec.storage.extra`. */
+  /** Names of the volumes from `spec.storage.extra`. */
   readonly extra: readonly string[];
 }
 

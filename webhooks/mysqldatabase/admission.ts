@@ -1,4 +1,4 @@
-/** Everything admission says about a MySQLDatabase. */
+/** Admission rules for MySQLDatabase. */
 import { favoursOfDatabase } from "../../api/mysql/guests";
 import { databaseName, type MySQLDatabase } from "../../api/kinds/mysqldatabase";
 import { plan, refuse, type Problem } from "../../api/kinds/problem";
@@ -20,7 +20,7 @@ export interface DatabaseFacts extends ClusterFacts {
   readonly siblings?: readonly MySQLDatabase[];
 }
 
-/** In the order in which a user reads them. */
+/** Messages are shown in this order. */
 export const RULES: readonly Rule<MySQLDatabase, DatabaseFacts>[] = [
   validateAdmitted,
   validateName,
@@ -30,7 +30,7 @@ export const RULES: readonly Rule<MySQLDatabase, DatabaseFacts>[] = [
   validateEncrypted,
 ];
 
-/** What is wrong with it, asked again by the controller. `others`: earlier ones of the same name in MySQL. */
+/** The controller calls this to validate again. `others` are older resources for the same database. */
 export function validateDatabase(
   next: MySQLDatabase,
   cluster: ClusterFacts["cluster"],
@@ -39,7 +39,7 @@ export function validateDatabase(
   return RULES.flatMap((rule) => rule({ next, facts: { cluster, siblings: others } }));
 }
 
-/** Where nothing has a key, no table can be encrypted. */
+/** Tables cannot be encrypted without a keyring. */
 function validateEncrypted({ next: { spec }, facts }: Change<MySQLDatabase, DatabaseFacts>): Problem[] {
   const { cluster } = facts;
   if (spec.encrypted !== true || !cluster || cluster.spec?.encryption !== undefined) return [];
@@ -49,7 +49,9 @@ function validateEncrypted({ next: { spec }, facts }: Change<MySQLDatabase, Data
   ];
 }
 
-/** The server's own, and Porpoise's. The schema says it first; here it is said again by the controller. */
+/**
+ * Rejects system databases. The schema checks this first, and the controller repeats it through this rule.
+ */
 function validateName({ next }: Change<MySQLDatabase, DatabaseFacts>): Problem[] {
   const got = databaseName(next);
   if (!isReservedDatabase(got)) return [];
@@ -66,7 +68,6 @@ function isReady({ status }: MySQLDatabase): boolean {
   return status?.phase === "Ready";
 }
 
-/** What deleting the object does in MySQL. */
 export function planDeletion(database: MySQLDatabase): Problem[] {
   if (database.spec.deletionPolicy === "delete") return dropped(database);
   return [plan([], `delete: no data; database ${databaseName(database)} stays in MySQL`)];
@@ -77,7 +78,7 @@ function planChange({ next, previous }: Change<MySQLDatabase, DatabaseFacts>): P
   return isDropped ? dropped(next) : [];
 }
 
-/** Of one that failed nobody knows here whose it is: it may have been refused because it was there before. */
+/** A failed resource may not own its database: it may have failed because the database already existed. */
 function dropped(database: MySQLDatabase): Problem[] {
   const whose = database.status?.phase === "Failed" ? ", if this object made it" : "";
   return [plan([], `delete: database ${databaseName(database)} with all its tables${whose}`)];

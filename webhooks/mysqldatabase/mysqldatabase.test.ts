@@ -17,11 +17,11 @@ test.each([
   expect(await said(admission, database({ name }))).toEqual([says]);
 });
 
-test("a name that only begins so is free", async () => {
+test("accepts a name that only starts with a reserved name", async () => {
   expect(await said(admission, database({ name: "mysql_shop" }))).toEqual([]);
 });
 
-test("spec.name: orders on shop belongs to MySQLDatabase retail/orders. Edit that.", async () => {
+test("rejects a second resource for the same database", async () => {
   const reader = world(shopCluster(), database());
   expect(await said(admission, database({ name: "orders" }, "mine"), { reader })).toEqual([
     "spec.name: orders on shop belongs to MySQLDatabase retail/orders. Edit that.",
@@ -29,7 +29,7 @@ test("spec.name: orders on shop belongs to MySQLDatabase retail/orders. Edit tha
   expect(await said(admission, database({ readOnly: true }), { previous: database(), reader })).toEqual([]);
 });
 
-test("deletion says what goes and what stays", async () => {
+test("reports whether a deletion drops the database", async () => {
   expect(await saidToDeletion(admission, database())).toEqual([
     "plan: delete: no data; database orders stays in MySQL",
   ]);
@@ -38,7 +38,7 @@ test("deletion says what goes and what stays", async () => {
   ]);
 });
 
-test("whoever sets ensure: absent reads what is dropped", async () => {
+test("reports that ensure: absent drops the database", async () => {
   const next = database({ ensure: "absent" });
   const says = "plan: delete: database orders with all its tables";
   expect(await said(admission, next, { previous: database() })).toEqual([says]);
@@ -47,7 +47,7 @@ test("whoever sets ensure: absent reads what is dropped", async () => {
   expect(await saidToDeletion(admission, failed)).toEqual([`${says}, if this object made it`]);
 });
 
-test("encrypted needs a cluster that is", async () => {
+test("requires an encrypted cluster for an encrypted database", async () => {
   expect(await said(admission, database({ encrypted: true }))).toEqual([
     "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or take an encrypted cluster.",
   ]);

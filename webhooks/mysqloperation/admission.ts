@@ -1,4 +1,4 @@
-/** Everything admission says about a MySQLOperation. */
+/** Admission handlers for MySQLOperation. */
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { admissionOf, type KindRules } from "../common/admission";
 import { admittedOnly } from "../common/cluster";
@@ -13,7 +13,7 @@ const own: KindRules<MySQLOperation, OperationFacts> = {
 };
 const ofGuests = admittedOnly(own);
 
-/** One that exists can be cancelled, also when its cluster has ceased to admit it. */
+/** An existing operation can be cancelled even if the cluster no longer allows its namespace. */
 export const admission = admissionOf<MySQLOperation, OperationFacts>({
   ...ofGuests,
   rules: [(change) => (isNew(change) ? ofGuests : own).rules.flatMap((rule) => rule(change))],

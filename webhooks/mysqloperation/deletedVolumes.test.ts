@@ -1,4 +1,4 @@
-/** What admission says to an act while somebody has deleted volumes that pods run on. */
+/** Tests operations on a cluster whose volumes were deleted while in use. */
 import { expect, test } from "vitest";
 import type { MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";

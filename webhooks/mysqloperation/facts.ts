@@ -1,4 +1,4 @@
-/** What the rules of a MySQLOperation see of the world, and small questions to it. Pure but for readFacts. */
+/** Reads the facts that the MySQLOperation rules need, and provides queries on them. */
 import { clusterNamespaceOf } from "../../api/kinds/object";
 import { membersOf, type SpecMember } from "../../api/kinds/members";
 import type { MySQLCluster, MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
@@ -10,7 +10,7 @@ import type { Fact, Reader } from "../common/reader";
 
 export interface OperationFacts {
   readonly cluster?: Fact<MySQLCluster>;
-  /** Names of acts on the same cluster that have not ended, the oldest first. */
+  /** Names of the unfinished operations on the same cluster, oldest first. */
   readonly open?: readonly string[];
 }
 
@@ -19,7 +19,7 @@ export type OperationRule = Rule<MySQLOperation, OperationFacts>;
 
 const ENDED = ["Succeeded", "Failed", "Cancelled"];
 
-/** The cluster, and who comes before. */
+/** Reads the cluster and the operations that are ahead in the queue. */
 export async function readFacts(
   { next }: Pick<OperationChange, "next">,
   reader: Reader,
@@ -32,7 +32,7 @@ export async function readFacts(
     .filter((one) => one.spec.cluster === next.spec.cluster && one.metadata.name !== next.metadata.name)
     .filter((one) => clusterNamespaceOf(one) === clusterNamespaceOf(next))
     .filter(({ status }) => !ENDED.includes(status?.phase ?? ""))
-    // Who waits for a window holds up nobody.
+    // An operation that is waiting for a maintenance window does not block others.
     .filter(({ spec, status }) => spec.at !== "window" || status?.phase === "Running")
     .sort(
       (a, b) =>
@@ -43,7 +43,7 @@ export async function readFacts(
 
 export type StatusMember = NonNullable<MySQLClusterStatus["members"]>[number];
 
-/** A cluster of whose members something is known, with those members. */
+/** A cluster with its observed members (`members`) and its desired members (`wanted`). */
 export interface KnownCluster {
   readonly cluster: MySQLCluster;
   readonly status: MySQLClusterStatus;
@@ -51,20 +51,17 @@ export interface KnownCluster {
   readonly wanted: readonly SpecMember[];
 }
 
-/** Undefined: nothing is known, so nothing is refused. */
+/** Returns undefined if the status lists no members. Rules then reject nothing. */
 export function knownOf({ cluster }: OperationFacts): KnownCluster | undefined {
   const members = cluster?.status?.members ?? [];
   if (!cluster?.status || members.length === 0) return undefined;
   return { cluster, status: cluster.status, members, wanted: membersOf(cluster) };
 }
 
-/**
- * Whether admission is asked about a new act: of one that exists only cancel and ttl can be changed, and may
- * be.
- */
+/** Most rules apply only on creation. An update can change only cancel and ttl, which is always allowed. */
 export const isNew = ({ previous }: OperationChange): boolean => previous === undefined;
 
-/** Voters with data that serve, but for the primary: who leadership can be handed over to. */
+/** Returns the ready voting replicas. */
 export function successors({ wanted, members, status }: KnownCluster): readonly string[] {
   const voters = wanted.filter(({ kind }) => kind === "voter").map(({ name }) => name);
   return members
@@ -75,13 +72,12 @@ export function successors({ wanted, members, status }: KnownCluster): readonly 
     .map(({ name }) => name);
 }
 
-/** "shop-0", "shop-0 or shop-2", "shop-0, shop-1 or shop-2". */
+/** Returns "shop-0", "shop-0 or shop-2", or "shop-0, shop-1 or shop-2". */
 export function anyOf(names: readonly string[]): string {
   const [last = ""] = names.slice(-1);
   return names.length < 2 ? last : `${names.slice(0, -1).join(", ")} or ${last}`;
 }
 
-/** In the block of a type only instances that the cluster has can be named. */
 export function refuseStrangers(
   { next, facts }: OperationChange,
   names: readonly string[] = [],

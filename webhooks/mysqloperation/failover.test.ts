@@ -5,7 +5,7 @@ const failover = (to: string, acceptDataLoss?: true) =>
   ({ type: "failover", failover: { to, ...(acceptDataLoss && { acceptDataLoss }) } }) as const;
 const ELECTING: World = { status: { primary: undefined } };
 
-test("refused while a primary leads, and to one without data", async () => {
+test("rejects a failover while there is a primary, or to a member without data", async () => {
   expect(await asked(failover("shop-0"))).toEqual([
     "spec.type: shop has a quorum; got failover. Use switchover.",
   ]);
@@ -15,7 +15,7 @@ test("refused while a primary leads, and to one without data", async () => {
   ]);
 });
 
-test("the plan says what is given up", async () => {
+test("describes the data that a failover may lose", async () => {
   expect(await asked(failover("shop-2"), HEADLESS)).toEqual([
     "plan: failover: shop-2 is asked what may be lost, and nothing is done",
   ]);

@@ -3,7 +3,7 @@ import { anyOf, knownOf, type KnownCluster, type OperationChange } from "./facts
 import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
 
 export const failover: TypeRules = {
-  /** A primary that takes writes hands over by itself; one that hangs is none. */
+  /** A working primary can be switched over instead. A hung primary does not count as a primary. */
   ofCluster: (cluster, act) =>
     hasMajority(cluster.status) && cluster.status?.primary !== undefined
       ? [refuseType(act, `${cluster.metadata.name} has a quorum`, "Use switchover.")]
@@ -32,7 +32,7 @@ function hasMajority(status: Status): boolean {
   return alive >= needed;
 }
 
-/** Who holds no data, or is not heard of, leads nobody. */
+/** Only a voter that holds data can become the primary. */
 function refuseUnfit({ next, facts }: OperationChange): readonly Problem[] {
   const known = knownOf(facts);
   const { to } = next.spec.failover ?? {};

@@ -1,4 +1,4 @@
-/** Types fence and unfence. */
+/** Rules for the fence and unfence operations. */
 import { fencesOf } from "../../api/kinds/fences";
 import { refuse, type Problem } from "../../api/kinds/problem";
 import { knownOf, refuseStrangers, type KnownCluster, type OperationChange } from "./facts";
@@ -33,7 +33,7 @@ function refuseOne({ wanted, status }: KnownCluster, name: string): readonly Pro
   return isWitness ? refused("a witness, which has no mysqld", "Delete its pod to restart it.") : [];
 }
 
-/** Together: one after the other would end at the same. */
+/** Checks the instances together, because fencing them one at a time has the same result. */
 function refuseMajority(
   { wanted, members, status }: KnownCluster,
   names: readonly string[],
