@@ -27,8 +27,9 @@ export function adviseVoters({ next }: Change): Problem[] {
     ? `${instances - 1} or ${instances + 1}`
     : `${instances - 1}, ${instances + 1}, or a witness`;
   return [
-    advise(path, `${instances} voters survive ${inWords(losses)}, as ${instances - 1} do. Use ${others}.`),
+    advise(
+      path,
+      `${instances} voters tolerate only ${formatCount(losses, "failure")}, the same as ${instances - 1}. Use ${others}.`,
+    ),
   ];
 }
-
-const inWords = (losses: number): string => (losses === 1 ? "one loss" : `${losses} losses`);

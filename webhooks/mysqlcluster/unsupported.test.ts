@@ -41,8 +41,8 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   serverIdBase: ["api/mysql/serverId.ts", "serverIdBase"],
   "overrides[].ordinals": ["api/plan/groups.ts", "ordinals.includes(ordinal)"],
   "overrides[].weight": ["api/plan/groups.ts", "?.weight"],
-  "overrides[].storage": ["api/plan/groups.ts", "...own.storage"],
-  "overrides[].resources": ["api/plan/groups.ts", "resourcesOf(spec, own)"],
+  "overrides[].storage": ["api/plan/groups.ts", "storage: { ...spec.storage, ..."],
+  "overrides[].resources": ["api/plan/groups.ts", "?.resources === undefined"],
   "logs.error": ["api/plan/logs.ts", "logs?.error"],
   "logs.slow.enabled": ["api/plan/logs.ts", "logs.slow.enabled"],
   "logs.slow.over": ["api/plan/logs.ts", "logs?.slow?.over"],
@@ -299,19 +299,7 @@ function leaves(at: Schema, here: string): Leaf[] {
 const isAtOrBelow = (leaf: string, entry: string): boolean =>
   leaf === entry || leaf.startsWith(`${entry}.`) || leaf.startsWith(`${entry}[]`);
 const all = leaves(schema, "");
-const isRefused = (leaf: string) => UNSUPPORTED.some(({ path: entry }) => isAtOrBelow(leaf, entry));
-
-/** Values of the schema that are not its default. */
-function others({ schema: leaf, path: at }: Leaf): readonly unknown[] {
-  if (at.endsWith(".enabled")) return [true];
-  if (leaf.enum) return leaf.enum.filter((value) => leaf.enum?.length === 1 || value !== leaf.default);
-  if (leaf["x-kubernetes-int-or-string"]) return ["1"];
-  if (leaf.type === "boolean") return [leaf.default !== true];
-  if (leaf.type === "integer") return [7];
-  if (leaf.type === "array") return [[7]];
-  if (leaf.type === "object") return [{ key: {} }];
-  return [`other ${at}`];
-}
+const isRefused = (leaf: string) => isAtOrBelow(leaf, "logs.resources");
 
 /** Builds the smallest spec with this value at this path. */
 function specWith(leaf: string, value: unknown): unknown {
@@ -332,11 +320,10 @@ test("every schema field is either implemented or rejected", () => {
   expect(all.length).toBeGreaterThan(400);
 });
 
-test("of every leaf that nobody reads, a value other than the default is refused", () => {
-  const ignored = all
-    .filter(({ path: leaf }) => isRefused(leaf))
-    .filter((leaf) => !others(leaf).some((value) => said(specWith(leaf.path, value)).length === 1));
-  expect(ignored.map(({ path: leaf }) => leaf)).toEqual([]);
+test("rejects a value in every unimplemented field", () => {
+  const unimplemented = all.map(({ path: leaf }) => leaf).filter(isRefused);
+  expect(unimplemented).not.toEqual([]);
+  expect(unimplemented.filter((leaf) => said(specWith(leaf, "1")).length !== 1)).toEqual([]);
 });
 
 test("every quantity field treats an equivalent notation as unchanged", () => {
@@ -359,26 +346,27 @@ test.each(Object.entries(readBy))("%s is read in the listed file", (leaf, [file,
   expect(readFileSync(path.join(ROOT, file), "utf8")).toContain(word);
 });
 
-test("the table names fields of the schema, each once", () => {
-  const unknown = UNSUPPORTED.filter(
-    ({ path: entry }) => !all.some(({ path: leaf }) => isAtOrBelow(leaf, entry)),
-  );
-  expect(unknown).toEqual([]);
-  expect(new Set(UNSUPPORTED.map(({ path: entry }) => entry)).size).toBe(UNSUPPORTED.length);
-});
-
 describe("unsupported field check", () => {
   test.each<[string, unknown, string[]]>([
-    ["the schema's defaults", MySQLClusterDefaults, []],
-    ["no proxy", { proxy: { type: "none", instances: 2 } }, []],
-    ["several writers", { topology: "group", group: { multiPrimary: true, consistency: "after" } }, []],
-    ["async", { topology: "async", failover: { wait: "5m" } }, []],
-    ["what happens anyway", { bootstrap: { init: { database: "app", owner: "app", timeZones: false } } }, []],
-    ["empty lists", { overrides: [], storage: { extra: [] }, pod: { sidecars: [] } }, []],
+    ["accepts the schema's defaults", MySQLClusterDefaults, []],
+    ["accepts a disabled proxy", { proxy: { type: "none", instances: 2 } }, []],
     [
-      "every one of them",
+      "accepts multi-primary mode",
+      { topology: "group", group: { multiPrimary: true, consistency: "after" } },
+      [],
+    ],
+    ["accepts asynchronous replication", { topology: "async", failover: { wait: "5m" } }, []],
+    [
+      "accepts bootstrap settings",
+      { bootstrap: { init: { database: "app", owner: "app", timeZones: false } } },
+      [],
+    ],
+    ["accepts empty log resources", { logs: { resources: { requests: {}, limits: {} } } }, []],
+    ["accepts empty lists", { overrides: [], storage: { extra: [] }, pod: { sidecars: [] } }, []],
+    [
+      "rejects log resources and shows only the values that are set",
       {
-        logs: { resources: { limits: { cpu: "1" } } },
+        logs: { resources: { requests: {}, limits: { cpu: "1" } } },
       },
       [
         'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',

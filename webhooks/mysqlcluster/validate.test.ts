@@ -48,14 +48,14 @@ function losing(...names: string[]): MySQLCluster {
 }
 
 const rows: Row[] = [
-  { name: "an empty spec", next: shop(), says: [] },
+  { name: "accepts an empty spec", next: shop(), says: [] },
   {
-    name: "group",
+    name: "warns that Group Replication needs primary keys",
     next: shop({ topology: "group" }),
     says: ["advice: a group takes no writes to tables without a primary key."],
   },
   {
-    name: "a group of two, of another series, with the data of a backup",
+    name: "reports every problem of a restored two-member group on an unsupported series",
     next: shop({
       ...{ topology: "group", instances: 2, version: "8.4" },
       bootstrap: { restore: { backup: "nightly" } },
@@ -68,7 +68,7 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "all writers of a group that has one",
+    name: "rejects writers: all in single-primary mode",
     next: shop({ topology: "group", group: { writers: "all" } }),
     says: [
       "advice: a group takes no writes to tables without a primary key.",
@@ -76,7 +76,7 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "several writers",
+    name: "rejects auto-increment settings in multi-primary mode",
     next: shop({ topology: "group", group: { multiPrimary: true }, config: { auto_increment_offset: 2 } }),
     says: [
       "advice: a group takes no writes to tables without a primary key.",
@@ -85,7 +85,7 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "a group that follows another cluster",
+    name: "accepts Group Replication in a replica cluster",
     next: shop({ topology: "group", replicaOf: { cluster: "west" } }),
     says: [
       "advice: a group takes no writes to tables without a primary key.",
@@ -93,89 +93,89 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "async",
+    name: "warns about data loss with asynchronous replication",
     next: shop({ topology: "async" }),
     says: ["advice: async can lose the last commits at a failover."],
   },
   {
-    name: "two instances",
+    name: "warns about two instances",
     next: shop({ instances: 2 }),
     says: ["advice: 2 instances, no witness: no automatic failover. Add witness: {}."],
   },
   {
-    name: "four instances",
+    name: "warns about four instances",
     next: shop({ instances: 4 }),
     says: ["advice: 4 voters survive one loss, as 3 do. Use 3, 5, or a witness."],
   },
   {
-    name: "six instances",
+    name: "warns about six instances",
     next: shop({ instances: 6 }),
-    says: ["advice: 6 voters survive 2 losses, as 5 do. Use 5, 7, or a witness."],
+    says: ["advice: 6 voters tolerate only 2 failures, the same as 5. Use 5, 7, or a witness."],
   },
   {
-    name: "unknown version",
+    name: "rejects an unknown series",
     next: shop({ version: "9.8" }),
     says: ["spec.version: not known; got 9.8. Known: 8.0, 8.4, 9.7."],
   },
-  { name: "the patch that this release ships", next: shop({ version: "9.7.4" }), says: [] },
+  { name: "accepts the patch release that Porpoise ships", next: shop({ version: "9.7.4" }), says: [] },
   {
-    name: "a patch that is not shipped",
+    name: "rejects a patch release that is not shipped",
     next: shop({ version: "9.7.99" }),
     says: ["spec.version: not known; got 9.7.99. Known: 9.7, 9.7.4."],
   },
   {
-    name: "a patch that is not shipped, in an image of the user's own",
+    name: "accepts any patch release with a custom image",
     next: shop({ version: "9.7.99", image: OWN }),
     says: [],
   },
   {
-    name: "a series that is not known is refused with an image, too: no agent was tested with it",
+    name: "rejects an unknown series even with a custom image",
     next: shop({ version: "9.8", image: OWN }),
     says: ["spec.version: not known; got 9.8. Known: 8.0, 8.4, 9.7."],
   },
   {
-    name: "a patch that runs since a former release shipped it",
+    name: "accepts a running patch release that an earlier Porpoise shipped",
     previous: running({ version: "9.7.3" }, "9.7.3-1"),
     next: running({ version: "9.7.3", instances: 5 }, "9.7.3-1"),
     says: [],
   },
   {
-    name: "a patch that runs from an image that goes",
+    name: "rejects a running patch release if its custom image is removed",
     previous: running({ image: OWN }, "9.7.3"),
     next: running({ version: "9.7.3" }, "9.7.3"),
     says: ["spec.version: not known; got 9.7.3. Known: 9.7, 9.7.4."],
   },
   {
-    name: "no version at all",
+    name: "rejects a malformed version",
     next: shop({ version: "latest" }),
     says: ["spec.version: not known; got latest. Known: 8.0, 8.4, 9.7."],
   },
   {
-    name: "back a series",
+    name: "rejects a series downgrade",
     previous: shop(),
     next: shop({ version: "8.4" }),
     says: ["spec.version: cannot go back; got 9.7 -> 8.4. Restore an 8.4 backup."],
   },
   {
-    name: "back a series, waived in vain",
+    name: "rejects a series downgrade even with the override",
     previous: shop(),
     next: allow({ version: "8.4" }, "downgrade"),
     says: ["spec.version: cannot go back; got 9.7 -> 8.4. Restore an 8.4 backup."],
   },
   {
-    name: "back a patch",
+    name: "rejects a patch downgrade",
     previous: shop({ version: "9.7.4", image: OWN }),
     next: shop({ version: "9.7.3", image: OWN }),
     says: ["spec.version: cannot go back; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup."],
   },
   {
-    name: "back a patch, waived",
+    name: "accepts a patch downgrade with the override",
     previous: shop({ version: "9.7.4", image: OWN }),
     next: allow({ version: "9.7.3", image: OWN }, "x, downgrade"),
     says: [],
   },
   {
-    name: "from the series to a patch older than the one that runs, which there is no image of",
+    name: "rejects pinning an unshipped patch release older than the running one",
     previous: running({}, "9.7.4-2"),
     next: shop({ version: "9.7.3" }),
     says: [
@@ -184,13 +184,13 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "from the series to the patch that runs",
+    name: "accepts pinning the running patch release",
     previous: running({}, "9.7.4-2"),
     next: running({ version: "9.7.4" }, "9.7.4-2"),
     says: [],
   },
   {
-    name: "limit below request",
+    name: "rejects a limit below the request",
     next: shop({ resources: { limits: { memory: "512Mi", cpu: "250m" } } }),
     says: [
       "spec.resources.limits.cpu: below the request 500m; got 250m. Set 500m or more, or request less.",
@@ -198,12 +198,12 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "two and a witness: neither advice nor problem",
+    name: "accepts two instances and a witness without advice",
     next: shop({ instances: 2, witness: {} }),
     says: [],
   },
   {
-    name: "a pool's limit below what it requests, its variable, its volume",
+    name: "validates a pool's limits, variables and storage",
     previous: shop({ readReplicas: [{ name: "reports" }] }),
     next: shop({
       readReplicas: [
@@ -221,13 +221,13 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "fewer voters while every living one is needed",
+    name: "rejects scaling in while the quorum needs every reachable voter",
     previous: living({ instances: 5 }, "shop-0", "shop-1"),
     next: shop({ instances: 3 }),
     says: ["spec.instances: 3 of 5 voters live, all needed; got 5 -> 3. Repair shop-0, shop-1 first."],
   },
   {
-    name: "a stop that would lose deleted volumes",
+    name: "rejects a stop that would lose deleted volumes",
     previous: losing("shop-0", "shop-2"),
     next: shop({ stopped: true }),
     says: [
@@ -235,7 +235,7 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "fewer instances, of which one has a deleted volume",
+    name: "rejects scaling in while a volume is deleted",
     previous: losing("shop-0"),
     next: shop({ instances: 1 }),
     says: [
@@ -243,33 +243,33 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "any other change of it: it is to be mended",
+    name: "accepts scaling out while a volume is deleted",
     previous: losing("shop-0"),
     next: shop({ instances: 5 }),
     says: [],
   },
   {
-    name: "fewer voters while every living one is needed, waived",
+    name: "accepts a scale-in that risks the quorum with the override",
     previous: living({ instances: 5 }, "shop-0", "shop-1"),
     next: allow({ instances: 3 }, "quorum-loss"),
     says: [],
   },
   {
-    name: "fewer voters, one of those that stay is dead, the rest is enough",
+    name: "accepts scaling in if the remaining voters have a quorum despite a failure",
     previous: living({ instances: 5 }, "shop-0"),
     next: shop({ instances: 3 }),
     says: [],
   },
   {
-    name: "only the dead one would stay",
+    name: "rejects scaling in to a single unreachable instance",
     previous: living({ instances: 5 }, "shop-0"),
     next: shop({ instances: 1 }),
     says: [
-      "spec.instances: of the 1 that would stay, shop-0 does not answer; got 5 -> 1. Repair shop-0 first.",
+      "spec.instances: the remaining voters would have no quorum, because shop-0 is unreachable; got 5 -> 1. Repair shop-0 first.",
     ],
   },
   {
-    name: "no witness any more, while it is needed",
+    name: "rejects removing a witness that the quorum needs",
     previous: living({ instances: 2, witness: {} }, "shop-1"),
     next: shop({ instances: 2 }),
     says: [
@@ -278,18 +278,18 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "fewer read replicas: nobody counts on them",
+    name: "accepts removing read replicas while a voter is down",
     previous: living({ readReplicas: [{ name: "reports" }] }, "shop-0"),
     next: shop(),
     says: [],
   },
   {
-    name: "our label",
+    name: "rejects a reserved label",
     next: shop({ pod: { labels: { "porpoise.dev/role": "primary", team: "shop" } } }),
     says: ["spec.pod.labels[porpoise.dev/role]: reserved; got porpoise.dev/role. Choose another."],
   },
   {
-    name: "our variable",
+    name: "rejects reserved environment variables",
     next: shop({
       pod: {
         env: [
@@ -306,7 +306,7 @@ const rows: Row[] = [
     ],
   },
   {
-    name: "all at once",
+    name: "reports several errors together",
     next: shop({ version: "9.8", config: { log_bin: false } }),
     says: [
       "spec.version: not known; got 9.8. Known: 8.0, 8.4, 9.7.",
@@ -363,13 +363,13 @@ describe("an existing invalid cluster", () => {
 
 test.each<[string, MySQLClusterSpec, string]>([
   [
-    "protected",
+    "is rejected for a protected cluster",
     { deletion: { protect: true } },
     "shop is protected: not deleted. Set spec.deletion.protect: false first.",
   ],
-  ["volumes stay", {}, "plan: delete: 3 instances; volumes stay"],
+  ["keeps volumes by default", {}, "plan: delete: 3 instances; volumes stay"],
   [
-    "volumes go",
+    "deletes volumes if requested",
     { instances: 1, deletion: { volumes: "delete" } },
     "plan: delete: 1 instance and its volume",
   ],

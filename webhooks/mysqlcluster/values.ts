@@ -122,7 +122,10 @@ function judgeWords(words: readonly string[], text: string): Wrong | undefined {
     .split(",")
     .find((part) => !words.some((word) => word.toLowerCase() === part.toLowerCase()));
   if (strange === undefined) return undefined;
-  return { what: `takes ${listed(words, ", ")}`, remedy: nearest(words, strange) ?? `Remove ${strange}.` };
+  return {
+    what: `accepts only ${listed(words, ", ")}`,
+    remedy: nearest(words, strange) ?? `Remove ${strange}.`,
+  };
 }
 
 /** Longer lists are abbreviated. The remedy still suggests the closest value. */

@@ -47,7 +47,7 @@ function validateStep(before: string, version: string, downgradeAllowed: boolean
 function unknown(got: string, known: readonly string[]): Problem {
   const meant = known.find((series) => series === `${got}.0`);
   const remedy = meant === undefined ? `Known: ${known.join(", ")}.` : `Write "${meant}", with the quotes.`;
-  return refuse(PATH, "not known", { got, remedy });
+  return refuse(PATH, "is not a supported MySQL version", { got, remedy });
 }
 
 /**

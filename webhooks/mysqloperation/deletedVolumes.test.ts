@@ -29,7 +29,7 @@ interface Row {
 
 const rows: readonly Row[] = [
   {
-    name: "a stop loses them",
+    name: "rejects a stop that would lose deleted volumes",
     spec: { type: "stop" },
     members: TWO,
     says: [
@@ -37,14 +37,19 @@ const rows: readonly Row[] = [
     ],
   },
   {
-    name: "a restart loses the only one",
+    name: "rejects a restart that would lose the only volume",
     spec: { type: "restart" },
     members: ONLY,
     says: [`spec.type: deleted volumes go with their pods: data-shop-0-0; got restart. ${REMEDY}`],
   },
-  { name: "a restart of three replaces them", spec: { type: "restart" }, members: TWO, says: [] },
   {
-    name: "a rebuild of the only instance whose volume is not deleted",
+    name: "accepts a restart of three instances, which replaces deleted volumes",
+    spec: { type: "restart" },
+    members: TWO,
+    says: [],
+  },
+  {
+    name: "rejects a rebuild of the only instance whose volume is not deleted",
     spec: { type: "rebuild", rebuild: { instances: ["shop-2"] } },
     members: TWO,
     says: [`spec.rebuild.instances: has the only volume that is not deleted; got shop-2. ${REMEDY}`],
