@@ -25,11 +25,11 @@ test.each<[string, string[], World | undefined, string]>([
     undefined,
     "3 of 3 voters live, and 2 are needed; got shop-0, shop-2. Fence fewer, or set force: true if writes may stop.",
   ],
-])("refused: %s", async (_, instances, cluster, text) => {
+])("rejects fencing %s", async (_, instances, cluster, text) => {
   expect(await asked(fence(...instances), cluster)).toEqual([`spec.fence.instances: ${text}`]);
 });
 
-test("accepted, with what waits for it", async () => {
+test("accepts fencing a replica and lists what is postponed", async () => {
   const lines = [
     "plan: fence: mysqld of shop-2 stops; its pod and volume stay",
     "plan: restarts, upgrades and rebuilds of the others wait until it is unfenced",
@@ -38,7 +38,7 @@ test("accepted, with what waits for it", async () => {
   expect(await asked({ ...fence("shop-2"), force: true }, ILL)).toEqual(lines);
 });
 
-test("of a fenced one: unfenced, and not rebuilt", async () => {
+test("allows unfencing a fenced instance, but not rebuilding it", async () => {
   const shop = shopCluster({}, { primary: "shop-1", members: MEMBERS, quorum: QUORUM });
   const fences = { "shop-2": { by: "alice", since: "2026-11-21T12:00:00Z" } };
   const annotations = { "porpoise.dev/fenced": JSON.stringify(fences) };

@@ -1,6 +1,7 @@
 /**
- * Volumes that were deleted while in use go with their pods: nobody is to end these but the controller, which
- * replaces one after the other. Where it cannot, a restart would lose the only copy, too.
+ * Rejects operations that would lose data with their pods. A PVC that was deleted while in use disappears
+ * with its pod, so only the controller may delete such pods, one at a time. If it cannot replace a volume, a
+ * restart would lose the only copy.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
@@ -8,7 +9,7 @@ import { isInPods } from "../../api/kinds/podData";
 import type { Problem } from "../../api/kinds/problem";
 import { refuseType } from "./typeRules";
 
-/** Where the data are in the pods, nobody would be left to copy them from. */
+/** With emptyDir storage, no member would be left to clone from. */
 export function refuseEnd(
   act: MySQLOperation,
   { metadata, spec }: MySQLCluster,
@@ -19,7 +20,7 @@ export function refuseEnd(
   return [refuseType(act, what, remedy)];
 }
 
-/** @param lost deleted volumes of the pods that would end */
+/** `lost` lists the deleted volumes of the pods that the operation would terminate. */
 export function refuseLoss(act: MySQLOperation, lost: readonly string[]): readonly Problem[] {
   if (lost.length === 0) return [];
   const what = `deleted volumes go with their pods: ${lost.join(", ")}`;

@@ -1,4 +1,4 @@
-/** What admission says to an act. */
+/** Tests admission of MySQLOperation. */
 import { describe, expect, test } from "vitest";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import type { Reader } from "../common/reader";
@@ -8,7 +8,7 @@ import { asked, HEADLESS, ILL, member, MEMBERS, OF_FOUR, POOLED, QUORUM, SIZED, 
 
 const rebuild = (...instances: string[]) => ({ type: "rebuild", rebuild: { instances } }) as const;
 
-describe("denials, word for word", () => {
+describe("rejects", () => {
   test.each<[string, Omit<MySQLOperationSpec, "cluster">, World | undefined, string]>([
     [
       "to who does not serve",
@@ -125,7 +125,7 @@ describe("denials, word for word", () => {
     expect(await asked(spec, cluster)).toEqual(text.split("\n"));
   });
 
-  test("from a namespace that the cluster does not admit", async () => {
+  test("an operation from a disallowed namespace", async () => {
     const spec = { cluster: "shop", clusterNamespace: "platform", type: "restart" };
     const next = sample({ kind: "MySQLOperation", spec });
     const refusal =
@@ -135,7 +135,7 @@ describe("denials, word for word", () => {
       status: { primary: "shop-1", members: MEMBERS },
     });
     expect(await said(admission, next, { reader })).toEqual([refusal]);
-    // Nor is it told who its members are.
+    // The response must not reveal the cluster's members.
     const asking = { ...spec, type: "restart", restart: { instances: ["shop-7"] } };
     expect(await said(admission, sample({ kind: "MySQLOperation", spec: asking }), { reader })).toEqual([
       refusal,
@@ -143,7 +143,7 @@ describe("denials, word for word", () => {
   });
 });
 
-describe("accepted, with what will happen", () => {
+describe("accepts and describes", () => {
   const start = { spec: { stopped: true } };
   const withAllErrant = {
     status: { members: [MEMBERS[0], MEMBERS[1], member("shop-2", "replica", { errant: "u:7" })] },
@@ -242,7 +242,7 @@ describe("accepted, with what will happen", () => {
     expect(await asked(spec, cluster)).toEqual(lines);
   });
 
-  test("one that comes before is named", async () => {
+  test("an operation that is queued behind another", async () => {
     const first = sample({
       kind: "MySQLOperation",
       metadata: { name: "first" },
@@ -261,14 +261,14 @@ describe("accepted, with what will happen", () => {
     ]);
   });
 
-  test("a cluster that is not there is waited for", async () => {
+  test("an operation on a cluster that does not exist yet", async () => {
     const next = sample({ kind: "MySQLOperation", spec: { cluster: "shop", type: "stop" } });
     expect(await said(admission, next, { reader: world() })).toEqual([
       "advice: cluster shop does not exist; this waits for it.",
     ]);
   });
 
-  test("what exists may be cancelled, whatever became of its cluster", async () => {
+  test("a cancellation, regardless of the cluster's state", async () => {
     const previous = sample({ kind: "MySQLOperation", spec: { cluster: "shop", type: "stop" } });
     const next = { ...previous, spec: { ...previous.spec, cancel: true } };
     const reader = world(shopCluster({ stopped: true }));
@@ -276,7 +276,7 @@ describe("accepted, with what will happen", () => {
   });
 });
 
-describe("on a cluster of another namespace nothing is taken that would wait for somebody's consent", () => {
+describe("an operation on a cluster in another namespace", () => {
   const act = sample({
     kind: "MySQLOperation",
     spec: { cluster: "web", clusterNamespace: "platform", type: "stop" },
@@ -286,7 +286,7 @@ describe("on a cluster of another namespace nothing is taken that would wait for
     return { ...shop, metadata: { ...shop.metadata, name: "web" } };
   };
 
-  test("an act on a cluster of another namespace", async () => {
+  test("is accepted only if the cluster exists and allows the namespace", async () => {
     const answer = (reader: Reader) => said(admission, act, { reader });
     expect(await answer(world())).toEqual([
       "spec.clusterNamespace: cluster platform/web does not exist. Make it first, with retail in its allowedNamespaces.",
@@ -300,7 +300,7 @@ describe("on a cluster of another namespace nothing is taken that would wait for
     expect(await answer(world(web(["retail"])))).toEqual([]);
   });
 
-  test("one that exists may be cancelled all the same", async () => {
+  test("can be cancelled even if the cluster no longer exists", async () => {
     const next = { ...act, spec: { ...act.spec, cancel: true } };
     expect(await said(admission, next, { previous: act, reader: world() })).toEqual([
       "plan: cancel: it is not begun",
@@ -308,7 +308,7 @@ describe("on a cluster of another namespace nothing is taken that would wait for
   });
 });
 
-test("a timeout that is longer than any counts is taken, and the answer says how long it is", async () => {
+test("accepts an excessive timeout and warns that it is capped", async () => {
   const timeout = "999999d";
   expect(await asked({ type: "stop", timeout })).toEqual([
     "advice: timeout 999999d counts as 7d, the longest there is.",

@@ -1,9 +1,9 @@
-/** What an accepted act will do, before it is done. Pure. */
+/** Describes what an accepted operation will do. */
 import { plan, type Problem } from "../../api/kinds/problem";
 import { knownOf, type OperationChange } from "./facts";
 import { TYPES } from "./types";
 
-/** The plan of a new act; of a change (cancel) what that does. */
+/** Returns the plan of a new operation, or the effect of cancelling an existing one. */
 export function planOperation({ next, previous, facts }: OperationChange): Problem[] {
   const { type } = next.spec;
   const path = ["spec", type];

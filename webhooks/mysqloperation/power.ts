@@ -1,4 +1,4 @@
-/** Types stop and start. */
+/** Rules for the stop and start operations. */
 import { deletedVolumesOf } from "../../api/kinds/members";
 import type { KnownCluster } from "./facts";
 import { refuseEnd, refuseLoss } from "./lostVolumes";

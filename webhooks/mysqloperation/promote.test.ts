@@ -3,13 +3,13 @@ import { asked } from "./sample";
 
 const FOLLOWER = { spec: { replicaOf: { cluster: "east" } } };
 
-test("a planned promotion loses nothing", async () => {
+test("rejects acceptDataLoss in a planned promotion", async () => {
   expect(await asked({ type: "promote", promote: { acceptDataLoss: true } }, FOLLOWER)).toEqual([
     "spec.promote.acceptDataLoss: belongs to mode forced; got planned. Remove it.",
   ]);
 });
 
-test("a forced one does nothing before the loss is accepted", async () => {
+test("a forced promotion changes nothing until data loss is accepted", async () => {
   expect(await asked({ type: "promote", promote: { mode: "forced" } }, FOLLOWER)).toEqual([
     "plan: promote: shop is asked what may be lost, and nothing is done",
   ]);
@@ -17,7 +17,7 @@ test("a forced one does nothing before the loss is accepted", async () => {
   expect(lines.join("\n")).toContain("for good: commits that have not arrived");
 });
 
-test("only a cut-over is rehearsed", async () => {
+test("allows checkOnly only for a migration cutover", async () => {
   const check = { type: "promote", promote: { checkOnly: true } } as const;
   expect(await asked(check, FOLLOWER)).toEqual([
     "spec.promote.checkOnly: belongs to a cluster with replicaOf.endpoints. Remove it.",
@@ -28,13 +28,13 @@ test("only a cut-over is rehearsed", async () => {
   ]);
 });
 
-test("what a delay holds back is executed by a person's word", async () => {
+test("rejects promoting a delayed replica cluster", async () => {
   expect(await asked({ type: "promote" }, { spec: { replicaOf: { cluster: "east", delay: "1h" } } })).toEqual(
     ["spec.type: shop follows with a delay; got promote. Set replicaOf.delay: 0s first."],
   );
 });
 
-test("an archive cannot be asked to close", async () => {
+test("rejects a planned promotion of a cluster that replicates only from the archive", async () => {
   const spec = { replicaOf: { clusterId: "3e11fa47-71ca-41e1-9e33-c80aa9429562", store: "shared" } };
   expect(await asked({ type: "promote" }, { spec })).toEqual([
     "spec.type: shop follows by the archive alone; got promote. Name endpoints, or use mode forced.",

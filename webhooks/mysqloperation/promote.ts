@@ -4,14 +4,14 @@ import { refuse } from "../../api/kinds/problem";
 import { siteDelayMs } from "../../api/kinds/siteDelay";
 import { refuseStopped, refuseType, type TypeRules } from "./typeRules";
 
-/** Between two sites, as test/e2e/long/site.test.ts measures it. */
+/** Write downtime of a planned promotion, as measured by test/e2e/long/site.test.ts. */
 const GAP_S = 1;
 
 export const promote: TypeRules = {
   ofCluster(cluster, act) {
     const { metadata, spec, status } = cluster;
     const { mode, checkOnly } = act.spec.promote ?? {};
-    // The other may be lost at the moment at which the two have changed places.
+    // The other cluster may be lost just as the two clusters swap roles.
     const isAboutTo =
       mode === "forced" && status?.replicaOf !== undefined && !isOutsideName(status.replicaOf.source);
     if (siteDelayMs(spec) > 0)

@@ -20,7 +20,7 @@ export const rebuild: TypeRules = {
   plan: ({ spec }, known) => rebuildLines(spec.rebuild, known),
 };
 
-/** It is restored to the volume before there is a pod. */
+/** A backup is restored onto the volume before the pod exists, which needs a persistent volume. */
 function refuseBackup({ next, facts: { cluster } }: OperationChange): readonly Problem[] {
   const from = next.spec.rebuild?.from;
   if (from !== "backup" || !cluster || !isInPods(cluster.spec)) return [];
@@ -28,7 +28,7 @@ function refuseBackup({ next, facts: { cluster } }: OperationChange): readonly P
   return [refuse(["spec", "rebuild", "from"], what, { got: from, remedy: "Remove it." })];
 }
 
-/** Data is thrown away only where it is nobody's last. */
+/** A rebuild may discard an instance's data only if another copy exists. */
 function refuseLastCopies({ next, facts }: OperationChange): readonly Problem[] {
   const { rebuild: asked } = next.spec;
   const known = knownOf(facts);
@@ -49,7 +49,7 @@ function rebuildOne(known: KnownCluster, name: string, acceptLoss: boolean): Pro
   const copies = members.filter((one) => one.ready && one.role !== "witness" && one.name !== name);
   if (copies.length === 0) return [refused("is the last good copy", "Repair another first.")];
   const own = members.find((one) => one.name === name);
-  // The others' data go with their pods: a crash of these while it copies would leave none.
+  // The other volumes disappear with their pods, so losing those pods during the clone would lose all data.
   if (own?.volumeDeleted !== true && copies.every((one) => one.volumeDeleted === true))
     return [refused("has the only volume that is not deleted", "Wait until StorageHealthy is True.")];
   return [...noneToSpare(known, name, kind === "learner"), ...loss(own?.errant ?? "", name, acceptLoss)];
@@ -95,7 +95,7 @@ function rebuildLines(
   return [...each, ...(copy === undefined ? [] : [`copy: ${copy}${turns}`]), ...gone];
 }
 
-/** Which backup it is, and whether the binary logs reach back to it, is looked at when its turn comes. */
+/** The controller selects the backup and checks binary log coverage when the operation starts. */
 function refillLines(names: readonly string[]): string[] {
   return [
     ...names.map(

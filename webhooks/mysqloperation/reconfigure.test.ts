@@ -1,4 +1,4 @@
-/** Options are judged as the same change of the cluster would be. */
+/** A reconfigure operation is validated like the same change to the cluster. */
 import { expect, test } from "vitest";
 import { said, sample, shopCluster, world } from "../common/sample";
 import { admission } from "./admission";
@@ -8,21 +8,21 @@ const CONFIG = { spec: { config: { max_connections: 200 } } };
 const setting = (config: Readonly<Record<string, string | number>>) =>
   ({ type: "reconfigure", reconfigure: { config } }) as const;
 
-test("refused with the path at which the option stands here", async () => {
+test("reports invalid options at their path in the operation", async () => {
   expect(await asked(setting({ log_bin: "OFF", max_connection: 3 }), CONFIG)).toEqual([
     "spec.reconfigure.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
     "spec.reconfigure.config.max_connection: unknown to MySQL 9.7.4. Use max_connections.",
   ]);
 });
 
-test("what could not be put back", async () => {
+test("rejects an option whose current value is too long to roll back", async () => {
   const long = { spec: { config: { init_connect: `SET @a='${"x".repeat(4_000)}'` } } };
   expect(await asked(setting({ init_connect: "SET @a=1" }), long)).toEqual([
     "spec.reconfigure.config.init_connect: has a former value that is too long to be put back. Change spec.config of shop itself.",
   ]);
 });
 
-test("the plan of the change, in whatever spelling", async () => {
+test("plans the change regardless of how options are spelled", async () => {
   expect(await asked(setting({ "max-connections": 300, innodb_page_cleaners: 2 }), CONFIG)).toEqual([
     "plan: online: config.max_connections 200 -> 300 on 3 instances",
     "plan: restart: shop-2, shop-0, switchover, shop-1 (config.innodb_page_cleaners)",
@@ -30,7 +30,7 @@ test("the plan of the change, in whatever spelling", async () => {
   ]);
 });
 
-test("who keeps the option in a repository, and will undo the change", async () => {
+test("warns that a GitOps tool will revert the option", async () => {
   const shop = shopCluster(CONFIG.spec, { primary: "shop-1", members: MEMBERS });
   const fields = { "f:spec": { "f:config": { "f:max_connections": {}, "f:sql_mode": {} } } };
   const managedFields = [{ manager: "argocd-controller", fieldsV1: fields }];

@@ -1,6 +1,6 @@
 /**
- * Type reconfigure: what admission would say to the same change of the cluster itself, with the path at which
- * the options stand here.
+ * Validates a reconfigure operation as the equivalent change to the MySQLCluster, and reports problems at the
+ * operation's own paths.
  */
 import { toolsByField } from "../../api/kinds/managers";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -36,7 +36,7 @@ function reviewed(act: MySQLOperation, cluster: MySQLCluster): readonly Problem[
 const changesOf = ({ spec }: MySQLOperation, cluster: MySQLCluster): Config =>
   spelledIn(cluster.spec.config ?? {}, spec.reconfigure?.config ?? {});
 
-/** What else the cluster would be refused for is told with its place there. */
+/** Moves an error to the operation's path. An error outside spec.config keeps its path in the message. */
 function atOption(problem: Problem, { metadata }: MySQLCluster): Problem {
   const [, field, ...below] = problem.path;
   if (problem.severity !== "error") return problem;
@@ -45,7 +45,7 @@ function atOption(problem: Problem, { metadata }: MySQLCluster): Problem {
   return { ...problem, path: CONFIG, message };
 }
 
-/** What the record cannot hold could not be put back. */
+/** A previous value that does not fit into the status could not be rolled back. */
 function refuseLong(act: MySQLOperation, cluster: MySQLCluster): readonly Problem[] {
   const config = cluster.spec.config ?? {};
   const long = Object.keys(changesOf(act, cluster)).filter(

@@ -1,4 +1,4 @@
-/** An act that a GitOps tool keeps: it is carried out again whenever its record has been deleted. */
+/** An operation that a GitOps tool manages runs again whenever the finished resource is deleted. */
 import { expect, test } from "vitest";
 import { said, sample, shopCluster, world } from "../common/sample";
 import { admission } from "./admission";
@@ -10,7 +10,7 @@ test.each([
   ["kustomize-controller", "flux"],
   ["kubectl-client-side-apply", undefined],
   ["kubectl-create", undefined],
-])("made by %s", async (manager, tool) => {
+])("warns about repeated runs only if a GitOps tool created the operation: %s", async (manager, tool) => {
   const managedFields = [{ manager, fieldsV1: { "f:spec": { "f:type": {} } } }];
   const metadata = { name: "weekly", managedFields } as { name: string };
   const next = sample({ kind: "MySQLOperation", metadata, spec });

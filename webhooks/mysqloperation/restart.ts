@@ -24,7 +24,7 @@ export const restart: TypeRules = {
 
 const canSpare = (cluster: MySQLCluster): boolean => toleratedLosses(votersOf(cluster).length) > 0;
 
-/** Deleted volumes of which the controller cannot make another copy first. */
+/** Returns the deleted volumes whose data the controller cannot copy before the restart. */
 function onlyCopies(cluster: MySQLCluster, { spec }: MySQLOperation): readonly string[] {
   if (canSpare(cluster)) return [];
   const restarted = spec.restart?.instances?.map(names.dataVolume);

@@ -13,7 +13,7 @@ function refuseKeyring({ next, facts: { cluster } }: OperationChange): readonly 
   return [refuse(["spec", "rotate", "what"], what, { got: "keyring", remedy: "Use passwords." })];
 }
 
-/** Former certificates and keys have an end of their own. */
+/** Only passwords can be discarded manually. Previous certificates and keys expire on their own. */
 function refuseDiscard({ next }: OperationChange): readonly Problem[] {
   const { what, discard } = next.spec.rotate ?? {};
   if (discard !== "manual" || what === "passwords") return [];

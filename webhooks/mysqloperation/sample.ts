@@ -1,4 +1,4 @@
-/** For this folder's tests: what admission answers to an act on shop, and clusters in which it may be asked. */
+/** Test helpers that run admission for an operation on cluster shop in various states. */
 import type { MySQLClusterSpec, MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import { said, sample, shopCluster, world } from "../common/sample";
@@ -24,7 +24,7 @@ export interface World {
   readonly status?: MySQLClusterStatus;
 }
 
-/** To shop with three instances, shop-1 leads. */
+/** By default, the cluster has three healthy instances and shop-1 is the primary. */
 export function asked(
   spec: Omit<MySQLOperationSpec, "cluster">,
   { spec: own, status }: World = {},

@@ -12,7 +12,7 @@ export const switchover: TypeRules = {
   },
 };
 
-/** Leadership goes to a voter that serves; the agent decides in the end (it knows the lag of this moment). */
+/** The target must be a ready voter. The agent makes the final decision, because it knows the current lag. */
 function refuseUnfit({ next, facts }: OperationChange): readonly Problem[] {
   const known = knownOf(facts);
   if (!known) return [];

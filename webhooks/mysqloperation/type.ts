@@ -1,4 +1,4 @@
-/** Whether this act can be done with this cluster at all. Pure. */
+/** Rules that apply to every type of operation. */
 import { isSupported, TIMEOUT_MAX, timeoutOf, withOperationDefaults } from "../../api/kinds/mysqloperation";
 import { toolOf } from "../../api/kinds/managers";
 import { advise, refuse, type Problem } from "../../api/kinds/problem";
@@ -6,7 +6,7 @@ import { isNew, type OperationChange } from "./facts";
 import { refuseStopped } from "./typeRules";
 import { TYPES } from "./types";
 
-/** What the type asks of the cluster. */
+/** Checks that the cluster's state allows this type of operation. */
 export function validateType(change: OperationChange): Problem[] {
   const { next, facts } = change;
   if (!isNew(change) || !facts.cluster) return [];
@@ -14,7 +14,7 @@ export function validateType(change: OperationChange): Problem[] {
   return [...ask(facts.cluster, next)];
 }
 
-/** force says nothing to the other types. */
+/** Rejects `force` on the types that would ignore it. */
 export function validateForce(change: OperationChange): Problem[] {
   const { force = false, type } = change.next.spec;
   if (!isNew(change) || !force || TYPES[type]?.takesForce) return [];
@@ -23,15 +23,15 @@ export function validateForce(change: OperationChange): Problem[] {
   return [refuse(["spec", "force"], what, { got: type, remedy: "Remove it." })];
 }
 
-/** "restart, rebuild and fence" */
+/** Returns text such as "restart, rebuild and fence". */
 const listOf = (names: readonly string[]): string => names.join(", ").replace(/, ([^,]*)$/, " and $1");
 
-/** What is wrong with the block that the type has of its own. */
+/** Validates the type-specific block of the spec. */
 export function validateBlock(change: OperationChange): Problem[] {
   return isNew(change) ? [...(TYPES[change.next.spec.type]?.ofBlock?.(change) ?? [])] : [];
 }
 
-/** What no code of this version does; told last. */
+/** Rejects types that this release does not implement. This rule runs last. */
 export function validateSupported(change: OperationChange): Problem[] {
   if (!isNew(change)) return [];
   const { type } = change.next.spec;
@@ -39,7 +39,7 @@ export function validateSupported(change: OperationChange): Problem[] {
   return [refuse(["spec", "type"], "not supported yet", { got: type, remedy: "Use another type." })];
 }
 
-/** One that no window opens for would wait for ever. */
+/** Without a maintenance window, the operation would never start. */
 export function validateWindow(change: OperationChange): Problem[] {
   const { next, facts } = change;
   const { cluster } = facts;
@@ -49,7 +49,7 @@ export function validateWindow(change: OperationChange): Problem[] {
   return [refuse(["spec", "at"], what, { got: "window", remedy: "Add spec.maintenance.windows to it." })];
 }
 
-/** A longer one is taken, and is no longer than that. */
+/** A timeout above the maximum is accepted, but capped. */
 export function adviseTimeout(change: OperationChange): Problem[] {
   const { timeout } = withOperationDefaults(change.next.spec);
   if (!isNew(change) || timeoutOf({ timeout }) === String(timeout)) return [];
@@ -57,8 +57,8 @@ export function adviseTimeout(change: OperationChange): Problem[] {
 }
 
 /**
- * The record goes after its ttl, the tool makes the missing object again, and it is carried out once more:
- * with each ttl.
+ * A finished operation is deleted after its ttl. A GitOps tool then recreates it, so it runs again after
+ * every ttl.
  */
 export function adviseRepeated(change: OperationChange): Problem[] {
   const tool = isNew(change) ? toolOf(change.next) : undefined;
@@ -68,7 +68,7 @@ export function adviseRepeated(change: OperationChange): Problem[] {
   return [advise(["metadata"], `${what} Take it out of git; use kubectl create.`)];
 }
 
-/** The controller's hands are off: nothing is refused, nothing is done. */
+/** An operation on a paused cluster is accepted, but does not start. */
 export function advisePaused(change: OperationChange): Problem[] {
   const { cluster } = change.facts;
   if (!isNew(change) || cluster?.spec.paused !== true) return [];

@@ -1,4 +1,4 @@
-/** The types of which admission has something of their own to say. */
+/** The operation types that have their own admission rules. */
 import type { OperationType } from "../../api/kinds/mysqloperation";
 import { failover } from "./failover";
 import { fence, unfence } from "./fence";

@@ -1,4 +1,4 @@
-/** An upgrade is judged as the same change of the cluster would be. */
+/** An upgrade operation is validated like the same change to the cluster. */
 import { expect, test } from "vitest";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import { asked, MEMBERS } from "./sample";
@@ -6,12 +6,12 @@ import { asked, MEMBERS } from "./sample";
 const to = (upgrade: NonNullable<MySQLOperationSpec["upgrade"]>) => ({ type: "upgrade", upgrade }) as const;
 const OWN = { spec: { image: "corp/mysql:9.7.4", version: "9.7.4" } };
 
-test("a version that nobody has", async () => {
+test("rejects an upgrade to an unknown version", async () => {
   const [refusal] = await asked(to({ version: "9.9" }));
   expect(refusal).toMatch(/^spec\.upgrade\.version: not known; got 9\.9\. Known: /);
 });
 
-test("back, once the primary runs the newer one; before that there is a way", async () => {
+test("allows a rollback only until the primary runs the newer version", async () => {
   const back = to({ version: "9.7.3", image: "corp/mysql:9.7.3" });
   const runs = (version: string) => ({ ...OWN, status: { version, primary: "shop-1", members: MEMBERS } });
   expect(await asked(back, runs("9.7.4"))).toEqual([
@@ -20,13 +20,13 @@ test("back, once the primary runs the newer one; before that there is a way", as
   expect((await asked(back, runs("9.7.3")))[0]).toMatch(/^plan: restart/);
 });
 
-test("a cluster with an image of its own needs the next one", async () => {
+test("requires a new image if the cluster uses a custom image", async () => {
   expect(await asked(to({ version: "9.7.5" }), OWN)).toEqual([
     "spec.upgrade.image: shop names its own image, corp/mysql:9.7.4. Name the image of 9.7.5.",
   ]);
 });
 
-test("the plan is that of the change; checkOnly says that it only looks", async () => {
+test("shows the plan of the upgrade, with a notice for checkOnly", async () => {
   const next = { version: "9.7.5", image: "corp/mysql:9.7.5" };
   const restart = "plan: restart: shop-2, shop-0, switchover, shop-1 (image)";
   expect((await asked(to(next), OWN))[0]).toBe(restart);
@@ -34,7 +34,7 @@ test("the plan is that of the change; checkOnly says that it only looks", async 
   expect(look.slice(0, 2)).toEqual(["plan: only looks; the upgrade itself would be:", restart]);
 });
 
-test("options that the next series no longer has, all of them; a series is not skipped", async () => {
+test("reports every option that the new series has removed, and rejects skipping a series", async () => {
   const old = (version: string) => ({
     spec: { version, config: { innodb_log_file_size: "1G", temptable_use_mmap: "OFF" } },
     status: { version: `${version}.2`, primary: "shop-1", members: MEMBERS },

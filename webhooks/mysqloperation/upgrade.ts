@@ -1,6 +1,6 @@
 /**
- * Type upgrade: what admission would say to the same change of the cluster itself: the version, and each
- * option that its series does not have.
+ * Validates an upgrade operation as the equivalent change to the MySQLCluster. This covers the version and
+ * any options that the new series does not support.
  */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
@@ -35,7 +35,7 @@ function reviewed({ spec }: MySQLOperation, cluster: MySQLCluster): readonly Pro
   return reviewChange({ ...cluster, spec: next }, cluster);
 }
 
-/** It would run on as it is, whatever the version says. */
+/** A cluster with a custom image would keep running that image, regardless of the version. */
 function refuseImage({ next, facts: { cluster } }: OperationChange): readonly Problem[] {
   const { version, image } = next.spec.upgrade ?? {};
   if (cluster?.spec.image === undefined || image !== undefined) return [];
@@ -50,7 +50,7 @@ function refuseVersion({ next, facts: { cluster } }: OperationChange): readonly 
     .map((problem) => atBlock(problem, cluster));
 }
 
-/** What else the cluster would be refused for is told with its place there. */
+/** Moves an error to the operation's path. An error in another field keeps its path in the message. */
 function atBlock(problem: Problem, { metadata }: MySQLCluster): Problem {
   const [, field = ""] = problem.path;
   if (problem.severity !== "error") return problem;

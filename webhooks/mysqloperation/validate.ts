@@ -1,4 +1,4 @@
-/** The table of contents: every rule about a MySQLOperation, in the order a user reads them. Pure. */
+/** Lists every MySQLOperation rule, in the order in which their messages are shown. */
 import { notAdmitted } from "../../api/kinds/allowedNamespaces";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import type { Problem } from "../../api/kinds/problem";
@@ -19,8 +19,8 @@ import {
 } from "./type";
 
 /**
- * An act is carried out later, when nobody is there to be asked: on a cluster of another namespace it is
- * taken only where that exists and admits this one now. In its own namespace the cluster may come later.
+ * An operation runs later and unattended, so a cluster in another namespace must already exist and allow this
+ * namespace. A cluster in the same namespace may be created later.
  */
 const validateCluster: OperationRule = (change) => {
   const { next, facts } = change;
@@ -43,12 +43,12 @@ export const RULES: readonly OperationRule[] = [
   validateSupported,
 ];
 
-/** Everything wrong with the act, and advice: at its creation, and again when its turn has come. */
+/** Returns all errors and advice. The controller calls this again before the operation starts. */
 export function validateOperation(next: MySQLOperation, facts: OperationFacts): Problem[] {
   return RULES.flatMap((rule) => rule({ next, facts }));
 }
 
-/** The answer to a create or update: what is wrong with it, or, where nothing is, advice and plan. */
+/** Reviews a creation or update, and adds the plan if there are no errors. */
 export function reviewOperation(
   next: MySQLOperation,
   previous: MySQLOperation | undefined,

@@ -1,4 +1,4 @@
-/** Everything admission says about a MySQLReadPool; what one object decides alone is in its schema. */
+/** Admission rules for MySQLReadPool. The schema checks everything that depends on the object alone. */
 import type { MySQLReadPool } from "../../api/kinds/mysqlreadpool";
 import { plan, type Problem } from "../../api/kinds/problem";
 import { admissionOf, type Change } from "../common/admission";
@@ -13,7 +13,7 @@ interface Pooled extends ClusterView {
 const poolIn = ({ cluster }: ClusterFacts, name: string) =>
   (cluster as Pooled | undefined)?.spec?.readReplicas?.find((pool) => pool.name === name);
 
-/** Objects may come in any order. */
+/** A missing pool is not an error, because objects may be created in any order. */
 function advisePool({ next, facts }: Change<MySQLReadPool, ClusterFacts>): Problem[] {
   const { cluster, pool } = next.spec;
   if (!facts.cluster || poolIn(facts, pool)) return [];

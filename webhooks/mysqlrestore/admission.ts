@@ -1,4 +1,4 @@
-/** Everything admission says about a MySQLRestore. */
+/** Admission handlers for MySQLRestore. */
 import { favoursOfRestore } from "../../api/mysql/guests";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import type { Problem } from "../../api/kinds/problem";
@@ -29,7 +29,7 @@ function hasBegun({ status }: MySQLRestore): boolean {
 
 type Restored = Change<MySQLRestore, RestoreFacts>;
 
-/** In the order in which a user reads them. */
+/** Messages are shown in this order. */
 export const RULES: readonly Rule<MySQLRestore, RestoreFacts>[] = [
   validateAdmitted,
   validateGuest(favoursOfRestore, hasBegun),
@@ -44,14 +44,14 @@ export const RULES: readonly Rule<MySQLRestore, RestoreFacts>[] = [
   validateDatabases,
 ];
 
-/** With what it will do, where it may. */
+/** Runs the rules, and adds the plan if there are no errors. */
 function review(change: Restored): readonly Problem[] {
   const found = RULES.flatMap((rule) => rule(change));
   const isRefused = found.some(({ severity }) => severity === "error");
   return isRefused ? found : [...found, ...planExchange(change), ...planRestore(change)];
 }
 
-/** What is wrong with it, asked again when its turn has come. */
+/** The controller calls this to validate the restore again before it starts. */
 export function validateRestore(next: MySQLRestore, cluster: RestoreFacts["cluster"]): Problem[] {
   const change = { next, facts: { cluster } };
   const refused = validateAdmitted(change);

@@ -24,13 +24,13 @@ describe("confirm", () => {
   const answer = (spec: Omit<MySQLRestoreSpec, "cluster">, cluster = shopCluster()) =>
     said(admission, restore(spec), { reader: world(cluster, nightly()) });
 
-  test('spec.confirm: replaces the data of running cluster shop; got "". Set confirm: shop.', async () => {
+  test("rejects a restore without confirmation", async () => {
     expect(await answer({ confirm: undefined })).toEqual([
       'spec.confirm: replaces the data of running cluster shop; got "". Set confirm: shop.',
     ]);
   });
 
-  test("the name of another cluster confirms nothing, and a stopped one has data too", async () => {
+  test("requires the cluster's own name, even if the cluster is stopped", async () => {
     expect(await answer({ confirm: "shop2" }, shopCluster({ stopped: true }))).toEqual([
       "spec.confirm: replaces the data of stopped cluster shop; got shop2. Set confirm: shop.",
     ]);
@@ -38,18 +38,18 @@ describe("confirm", () => {
   });
 });
 
-describe("the data of a follower", () => {
+describe("restoring a replica cluster", () => {
   const follower = shopCluster({}, { replicaOf: { source: "retail/west", state: "Following" } });
   const answer = (spec: Omit<MySQLRestoreSpec, "cluster">, cluster = follower) =>
     said(admission, restore(spec), { reader: world(cluster, nightly()) });
   const copy = { backup: undefined, followed: true };
 
-  test("are the writer's, and no backup's", async () => {
+  test("accepts its source cluster but rejects a backup", async () => {
     expect(await answer({})).toEqual(["spec.cluster: shop follows retail/west. Restore the writer."]);
     expect(await answer(copy)).toEqual([expect.stringMatching(/^plan: /)]);
   });
 
-  test("a writer has nobody to copy", async () => {
+  test("rejects followed on a cluster without a source", async () => {
     expect(await answer(copy, shopCluster())).toEqual([
       "spec.followed: shop follows no cluster. Name a backup.",
     ]);
@@ -60,7 +60,7 @@ describe("to.time", () => {
   const answer = (time: string, backup = nightly()) =>
     said(admission, restore({ to: { time } }), { reader: world(archived, backup) });
 
-  test("spec.to.time: not restorable; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.", async () => {
+  test("rejects a time before the recovery window", async () => {
     expect(await answer("2026-11-01T00:00Z")).toEqual([
       "spec.to.time: not restorable; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.",
     ]);
@@ -79,7 +79,7 @@ describe("to.time", () => {
     expect(await answer(time)).toEqual([says]);
   });
 
-  test("while the archive goes on, what the status says of it may be minutes old", async () => {
+  test("allows for a status that is minutes old while archiving is active", async () => {
     const { backup } = archived.status as { readonly backup: object };
     const alive = { ...archived, status: { ...archived.status, backup: { ...backup, archiveLag: "12s" } } };
     const asked = (time: string) =>
@@ -90,7 +90,7 @@ describe("to.time", () => {
     ]);
   });
 
-  test("a named backup begins where it ended, not where the oldest did", async () => {
+  test("rejects a time before the end of the named backup", async () => {
     const later = nightly({ endTime: "2026-11-20T03:00:00Z" });
     expect(await answer("2026-11-15T00:00Z", later)).toEqual([
       "spec.to.time: not restorable; got 2026-11-15T00:00Z. Choose 2026-11-20T03:00Z or later.",
@@ -104,7 +104,7 @@ describe("to.time", () => {
     },
   );
 
-  test("when the archive is not known nothing is refused", async () => {
+  test("accepts any time if the recovery window is unknown", async () => {
     const time = "2020-01-01T00:00Z";
     expect(await said(admission, restore({ to: { time } }), { reader: deaf })).toEqual([plannedUntil(time)]);
   });
@@ -117,13 +117,13 @@ describe("conclude", () => {
       reader: world(shopCluster(), nightly()),
     });
 
-  test("spec.conclude: nothing to conclude yet; got accept. Wait for phase AwaitingConclusion.", async () => {
+  test("is rejected before phase AwaitingConclusion", async () => {
     expect(await answer("Replaying")).toEqual([
       "spec.conclude: nothing to conclude yet; got accept. Wait for phase AwaitingConclusion.",
     ]);
   });
 
-  test("when there is something to look at it is taken, and says what is lost", async () => {
+  test("is accepted in phase AwaitingConclusion and reports what is lost", async () => {
     expect(await answer("AwaitingConclusion")).toEqual([
       "plan: delete: the data from before the restore, on shop-1",
     ]);
@@ -132,7 +132,7 @@ describe("conclude", () => {
     ]);
   });
 
-  test("one that is deleted before says what stays", async () => {
+  test("reports which data is kept if an unconcluded restore is deleted", async () => {
     const status = { phase: "AwaitingConclusion", instance: "shop-1" };
     expect(await saidToDeletion(admission, restore({}, status), deaf)).toEqual([
       "plan: delete: shop-api; the restored data stay in use, and those from before on shop-1",
@@ -141,14 +141,14 @@ describe("conclude", () => {
   });
 });
 
-test("advice: MySQLBackup nightly does not exist; this waits for it.", async () => {
+test("warns if the backup does not exist", async () => {
   expect(await said(admission, restore())).toEqual([
     "advice: MySQLBackup nightly does not exist; this waits for it.",
     PLANNED,
   ]);
 });
 
-test("advice: store main of cluster shop does not exist; this waits for it.", async () => {
+test("warns if the store does not exist", async () => {
   const bare = { backup: undefined, store: "main", path: "retail/shop/nightly" };
   expect(await said(admission, restore(bare))).toEqual([
     "advice: store main of cluster shop does not exist; this waits for it.",
@@ -156,7 +156,7 @@ test("advice: store main of cluster shop does not exist; this waits for it.", as
   ]);
 });
 
-test("a backup of another cluster is one typo away: the advice names both", async () => {
+test("warns if the backup belongs to another cluster", async () => {
   const other = sample({ kind: "MySQLBackup", spec: { cluster: "again" }, metadata: { name: "nightly" } });
   expect(await said(admission, restore(), { reader: world(shopCluster(), other) })).toEqual([
     "advice: nightly is a backup of cluster again, not of shop.",
@@ -164,7 +164,7 @@ test("a backup of another cluster is one typo away: the advice names both", asyn
   ]);
 });
 
-test("a namespace that the cluster does not admit hears only that", async () => {
+test("returns only the access error to a disallowed namespace", async () => {
   const spec = {
     cluster: "shop",
     clusterNamespace: "platform",
@@ -178,11 +178,11 @@ test("a namespace that the cluster does not admit hears only that", async () => 
   ]);
 });
 
-describe("single databases", () => {
+describe("restoring selected databases", () => {
   const databases = ["shop", "orders"];
   const reader = world(shopCluster(), nightly());
 
-  test("what was written to them since is set aside, and the warning says so", async () => {
+  test("reports that their current data is set aside", async () => {
     expect(await said(admission, restore({ databases }), { reader })).toEqual([
       "plan: exchange: shop, orders of shop; what was written to them since is set aside until the conclusion; all other databases go on",
     ]);
@@ -191,13 +191,13 @@ describe("single databases", () => {
     );
   });
 
-  test("spec.databases: reserved; got mysql, porpoise.", async () => {
+  test("rejects system databases", async () => {
     expect(await said(admission, restore({ databases: ["shop", "mysql", "porpoise"] }), { reader })).toEqual([
       "spec.databases: reserved; got mysql, porpoise. Name databases of applications alone.",
     ]);
   });
 
-  test("the conclusion is about them alone", async () => {
+  test("limits accepting and reverting to those databases", async () => {
     const answer = (conclude: "accept" | "revert") =>
       said(
         admission,

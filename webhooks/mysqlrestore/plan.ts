@@ -1,4 +1,4 @@
-/** What a restore in place will do, said before it does it. Pure. */
+/** Describes what an in-place restore will do. */
 import { firstData } from "../../api/plan/firstData";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import { advise, plan, type Problem } from "../../api/kinds/problem";
@@ -7,7 +7,7 @@ import type { Change } from "../common/admission";
 import { clusterName } from "../common/cluster";
 import type { RestoreFacts } from "./facts";
 
-/** When it is made: what applications will find, and what they will miss. */
+/** Describes, on creation, which data is restored and which is set aside. */
 export function planExchange({ next, previous, facts }: Change<MySQLRestore, RestoreFacts>): Problem[] {
   const { databases } = next.spec;
   if (previous !== undefined) return [];
@@ -34,14 +34,14 @@ function planWhole(next: MySQLRestore, { backup }: RestoreFacts): Problem[] {
   return [plan(["spec"], `exchange: ${name} goes on with ${what}; ${aside}; clients wait for seconds`)];
 }
 
-/** One typo away from the right one, where clusters have backups of the same names. */
+/** Clusters often have similarly named backups, so a typo can select another cluster's. */
 export function adviseOrigin({ next, facts: { backup } }: Change<MySQLRestore, RestoreFacts>): Problem[] {
   if (!backup || backup.spec.cluster === next.spec.cluster) return [];
   const what = `${backup.metadata.name} is a backup of cluster ${backup.spec.cluster}, not of ${clusterName(next)}.`;
   return [advise(["spec", "backup"], what)];
 }
 
-/** When it is concluded. */
+/** Describes the effect of accepting or reverting the restore. */
 export function planRestore({ next, previous }: Change<MySQLRestore, RestoreFacts>): Problem[] {
   const { conclude } = next.spec;
   const { phase, instance = "" } = next.status ?? {};
@@ -58,10 +58,7 @@ export function planRestore({ next, previous }: Change<MySQLRestore, RestoreFact
   return [plan(["spec", "conclude"], what)];
 }
 
-/**
- * Of one that is not concluded the data from before are nobody's any more: the person is told where they
- * stay.
- */
+/** Deleting an unconcluded restore orphans the previous data, so the plan says where it remains. */
 export function planDeletion({ metadata, spec, status }: MySQLRestore): Problem[] {
   if (status?.phase !== "AwaitingConclusion") return [];
   const { instance = "" } = status;

@@ -1,4 +1,4 @@
-/** What a restore in place must not do unasked, and where it cannot go. */
+/** Validation rules for an in-place restore. */
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import { isOutsideName } from "../../api/kinds/outside";
 import { isInPods } from "../../api/kinds/podData";
@@ -10,7 +10,7 @@ import type { RestoreFacts } from "./facts";
 
 type Restore = Change<MySQLRestore, RestoreFacts>;
 
-/** The data of a cluster that exists is replaced only for who wrote the cluster's name a second time. */
+/** Replacing the data of an existing cluster requires repeating its name. */
 export function validateConfirm({ next, facts }: Restore): Problem[] {
   const { cluster, confirm = "" } = next.spec;
   if (!facts.cluster || confirm === cluster) return [];
@@ -21,7 +21,7 @@ export function validateConfirm({ next, facts }: Restore): Problem[] {
   return [refuse(["spec", "confirm"], what, { got: confirm, remedy: `Set confirm: ${cluster}.` })];
 }
 
-/** A replay begins at a backup and ends where the archive does. */
+/** The target must lie between the end of the backup and the end of the archive. */
 export function validateTime({ next, facts }: Restore): Problem[] {
   const got = next.spec.to?.time;
   if (got === undefined) return [];
@@ -35,19 +35,19 @@ export function validateTime({ next, facts }: Restore): Problem[] {
 }
 
 /**
- * While nobody writes, the status is as old as that, and some more (capabilities/backup/archive/status.ts).
- * The restore knows exactly.
+ * On an idle cluster, the archive status can be this old, including a margin
+ * (capabilities/backup/archive/status.ts). The restore itself checks the exact end.
  */
 const TOLD_MS = 330_000;
 
 interface Restorable {
   readonly from: string;
   readonly to: string;
-  /** `to` may have moved on to here, where the archive goes on. */
+  /** The latest time that `to` may have reached by now, if archiving is active. */
   readonly atMost: string;
 }
 
-/** From the end of the backup that is named, else of the oldest there is; empty: not known. */
+/** The range starts at the end of the named backup, or else of the oldest. Unknown times are empty. */
 function restorable({ backup, cluster }: RestoreFacts): Restorable {
   const { restorableFrom = "", restorableTo: to = "", archiveLag = "" } = cluster?.status?.backup ?? {};
   const goesOn = to !== "" && /^\d+s$/.test(archiveLag);
@@ -55,7 +55,7 @@ function restorable({ backup, cluster }: RestoreFacts): Restorable {
   return { from: backup?.status?.endTime ?? restorableFrom, to, atMost };
 }
 
-/** Before one has looked at the restored data there is nothing to accept. */
+/** A restore cannot be accepted or reverted until the restored data can be inspected. */
 export function validateConclude({ next, previous }: Restore): Problem[] {
   const { conclude } = next.spec;
   if (conclude === undefined || conclude === previous?.spec.conclude) return [];
@@ -64,7 +64,9 @@ export function validateConclude({ next, previous }: Restore): Problem[] {
   return [refuse(["spec", "conclude"], "nothing to conclude yet", { got: conclude, remedy })];
 }
 
-/** All data are exchanged on a volume, where those from before stay until the conclusion. */
+/**
+ * A full restore swaps the data on a persistent volume, which keeps the previous data until the conclusion.
+ */
 export function validateVolumes({ next, facts }: Restore): Problem[] {
   const { cluster, databases } = next.spec;
   if (databases !== undefined || !isInPods(facts.cluster?.spec ?? {})) return [];
@@ -72,7 +74,7 @@ export function validateVolumes({ next, facts }: Restore): Problem[] {
   return [refuse(["spec", "databases"], what, { remedy: "Name the databases to restore." })];
 }
 
-/** The data of a follower are the other's: none but those may take their place. */
+/** A replica cluster's data must match its source, so it can be restored only from that source. */
 export function validateFollowed({ next, previous, facts: { cluster } }: Restore): Problem[] {
   const { followed, conclude, cluster: name } = next.spec;
   if (followed === true && conclude === "revert") {
@@ -91,7 +93,6 @@ export function validateFollowed({ next, previous, facts: { cluster } }: Restore
     : [refuse(["spec", "followed"], `${name} follows no cluster`, { remedy: "Name a backup." })];
 }
 
-/** Those of the server and of Porpoise are no data of applications. */
 export function validateDatabases({ next }: Restore): Problem[] {
   const reserved = (next.spec.databases ?? []).filter(isReservedDatabase);
   if (reserved.length === 0) return [];

@@ -1,4 +1,4 @@
-/** The account in MySQL: its name, and who has it. */
+/** Validates the name and ownership of a MySQL account. */
 import { MySQLUserDefaults } from "../../api/generated/mysqluser";
 import { accountName, type MySQLUser } from "../../api/kinds/mysqluser";
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
@@ -7,7 +7,7 @@ import type { Change } from "../common/admission";
 import { validateOwner } from "../common/owner";
 import type { UserFacts } from "./facts";
 
-/** Those of the server and of Porpoise. The schema says it first; here it is said again by the controller. */
+/** Rejects system accounts. The schema checks this first, and the controller repeats it through this rule. */
 export function validateName({ next }: Change<MySQLUser, UserFacts>): Problem[] {
   const named: (readonly [Path, string])[] = [
     [["spec", "name"], accountName(next)],
@@ -18,13 +18,13 @@ export function validateName({ next }: Change<MySQLUser, UserFacts>): Problem[] 
     .map(([path, got]) => refuse(path, "reserved", { got, remedy: "Avoid root, mysql.* and porpoise*." }));
 }
 
-/** An account is a name and a host, and has one MySQLUser. */
+/** Only one MySQLUser may manage each combination of name and host. */
 export function validateUserOwner({ next, previous, facts }: Change<MySQLUser, UserFacts>): Problem[] {
   const { siblings = [] } = facts;
   return validateOwner({ next, ...(previous && { previous }), siblings, claims: accountsOf });
 }
 
-/** Whether MySQL has an account by this object; of one that is refused it has none. */
+/** Returns true if this resource has created an account in MySQL. A rejected resource has not. */
 export const isInMysql = ({ status }: MySQLUser): boolean => (status?.hosts ?? []).length > 0;
 
 export const accountsOf = (user: MySQLUser): string[] =>

@@ -1,4 +1,4 @@
-/** Everything admission says about a MySQLUser. */
+/** Admission handlers for MySQLUser. */
 import { favoursOfUser } from "../../api/mysql/guests";
 import type { MySQLUser } from "../../api/kinds/mysqluser";
 import type { Problem } from "../../api/kinds/problem";
@@ -17,7 +17,7 @@ import type { UserFacts } from "./facts";
 import { validateGrants } from "./grants";
 import { planChange, planDeletion } from "./plan";
 
-/** In the order in which a user reads them. */
+/** Messages are shown in this order. */
 export const RULES: readonly Rule<MySQLUser, UserFacts>[] = [
   validateAdmitted,
   validateName,
@@ -27,7 +27,7 @@ export const RULES: readonly Rule<MySQLUser, UserFacts>[] = [
   adviseCluster,
 ];
 
-/** What is wrong with it, asked again by the controller. `others`: earlier ones of the same name in MySQL. */
+/** The controller calls this to validate again. `others` are older resources with the same account name. */
 export function validateUser(
   next: MySQLUser,
   cluster: ClusterFacts["cluster"],

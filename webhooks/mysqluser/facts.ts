@@ -1,4 +1,4 @@
-/** What the rules about a MySQLUser see of the Kubernetes cluster. */
+/** The Kubernetes objects that the MySQLUser rules need. */
 import type { MySQLUser } from "../../api/kinds/mysqluser";
 import type { ClusterFacts } from "../common/cluster";
 

@@ -1,7 +1,4 @@
-/**
- * What an account may not be allowed: to open a fenced server, and to change what the server believes of
- * accounts.
- */
+/** Rejects grants that would let an account bypass fencing or modify the grant tables. */
 import type { MySQLUser, MySQLUserSpec } from "../../api/kinds/mysqluser";
 import { refuse, type Path, type Problem } from "../../api/kinds/problem";
 import { OF_ACCOUNTS, reaches } from "../../api/mysql/scopes";
@@ -11,8 +8,8 @@ import type { UserFacts } from "./facts";
 type Grant = NonNullable<MySQLUserSpec["grants"]>[number];
 
 /**
- * Refused privileges. Each of them passes super_read_only or offline_mode, takes it away, or writes past the
- * binary log (I1, I5): SUPER and what it was split into.
+ * SUPER and the privileges that it was split into. Each can bypass or disable super_read_only or
+ * offline_mode, or write without binary logging (I1, I5).
  */
 const REFUSED = [
   /^SUPER$/,
@@ -26,8 +23,8 @@ const REFUSED = [
   /^GROUP_REPLICATION_/,
 ];
 /**
- * Of the same nature: without a redo log a crash takes acknowledged commits with it, and whoever reads the
- * files that mysqld reads has the agents' passwords.
+ * These are equally dangerous. Without the redo log, a crash loses acknowledged commits, and FILE exposes the
+ * agents' passwords.
  */
 const KIN = [/^INNODB_REDO_LOG_ENABLE$/, /^FILE$/];
 const ALL = /^ALL(_PRIVILEGES)?$/;
@@ -35,7 +32,6 @@ const EVERYTHING = "*.*";
 
 const HARMLESS = /^(SELECT|SHOW_VIEW|USAGE)$/;
 
-/** All that is wrong with spec.grants. */
 export function validateGrants({ next }: Change<MySQLUser, UserFacts>): Problem[] {
   return (next.spec.grants ?? []).flatMap((grant, i) => {
     const at: Path = ["spec", "grants", i];
