@@ -14,13 +14,13 @@ test.each<[string, string[], World | undefined, string]>([
     "a witness, which has no mysqld; got shop-witness. Delete its pod to restart it.",
   ],
   [
-    "one that is needed",
+    "a voter that the quorum needs",
     ["shop-2"],
     ILL,
     "2 of 3 voters live, and 2 are needed; got shop-2. Fence fewer, or set force: true if writes may stop.",
   ],
   [
-    "two of three",
+    "two of three voters",
     ["shop-0", "shop-2"],
     undefined,
     "3 of 3 voters live, and 2 are needed; got shop-0, shop-2. Fence fewer, or set force: true if writes may stop.",

@@ -11,25 +11,25 @@ const rebuild = (...instances: string[]) => ({ type: "rebuild", rebuild: { insta
 describe("rejects", () => {
   test.each<[string, Omit<MySQLOperationSpec, "cluster">, World | undefined, string]>([
     [
-      "to who does not serve",
+      "a switchover to an unhealthy replica",
       { type: "switchover", switchover: { to: "shop-3" } },
       OF_FOUR,
       "spec.switchover.to: not a healthy voter; got shop-3. Choose shop-0 or shop-2.",
     ],
     [
-      "to the primary itself",
+      "a switchover to the primary",
       { type: "switchover", switchover: { to: "shop-1" } },
       undefined,
       "spec.switchover.to: is the primary already; got shop-1. Choose shop-0 or shop-2.",
     ],
     [
-      "to a read replica",
+      "a switchover to a read replica",
       { type: "switchover", switchover: { to: "shop-bi-0" } },
       POOLED,
       "spec.switchover.to: not a healthy voter; got shop-bi-0. Choose shop-0.",
     ],
     [
-      "of the only instance",
+      "a switchover with a single instance",
       { type: "switchover" },
       { spec: { instances: 1 }, status: { members: [member("shop-0", "primary")], primary: "shop-0" } },
       "spec.type: shop has no healthy voter to hand over to; got switchover. Repair a replica of shop first.",
@@ -41,19 +41,19 @@ describe("rejects", () => {
       "spec.rebuild.instances: is the primary; got shop-1. Switch over first.",
     ],
     [
-      "rebuild of the last good copy",
+      "rebuild of the last healthy instance",
       rebuild("shop-2"),
       HEADLESS,
       "spec.rebuild.instances: is the last good copy; got shop-2. Repair another first.",
     ],
     [
-      "rebuild of one that is needed",
+      "rebuild of a voter that the quorum needs",
       rebuild("shop-2"),
       ILL,
       "spec.rebuild.instances: 2 of 3 voters live, all needed; got shop-2. Repair shop-0 first.",
     ],
     [
-      "rebuild of one of two",
+      "rebuild of one of two instances",
       rebuild("shop-0"),
       {
         spec: { instances: 2 },
@@ -68,55 +68,55 @@ describe("rejects", () => {
       "spec.rebuild.instances: a witness, which holds no data; got shop-witness. Remove it.",
     ],
     [
-      "rebuild of one that holds what nobody else has",
+      "rebuild of an instance with errant transactions",
       rebuild("shop-2"),
       { status: { members: [MEMBERS[0], MEMBERS[1], member("shop-2", "replica", { errant: "u:7" })] } },
       "spec.rebuild.acceptLoss: shop-2 holds transactions that nobody else has (u:7); got false. Save them, or set it to true.",
     ],
     [
-      "restart of a stranger",
+      "restart of an unknown instance",
       { type: "restart", restart: { instances: ["shop-7"] } },
       undefined,
       "spec.restart.instances: not an instance of shop; got shop-7. Choose shop-0, shop-1 or shop-2.",
     ],
     [
-      "promotion of a cluster that leads",
+      "promotion of a cluster that is not a replica",
       { type: "promote" },
       undefined,
       "spec.type: shop follows nobody; got promote. Name one with replicaOf.",
     ],
     [
-      "a CA that is to be kept by hand",
+      "manual discarding in a CA rotation",
       { type: "rotate", rotate: { what: "ca", discard: "manual" } },
       undefined,
       "spec.rotate.discard: belongs to passwords, not to ca; got manual. Remove it.",
     ],
     [
-      "in a window, of a cluster without any",
+      "at: window without maintenance windows",
       { type: "restart", at: "window" },
       undefined,
       "spec.at: shop has no maintenance windows; got window. Add spec.maintenance.windows to it.",
     ],
     [
-      "force where it says nothing",
+      "force on a type that does not support it",
       { type: "stop", force: true },
       undefined,
       "spec.force: belongs to types restart, rebuild and fence; got stop. Remove it.",
     ],
     [
-      "of a stopped cluster",
+      "a switchover of a stopped cluster",
       { type: "switchover" },
       { spec: { stopped: true } },
       "spec.type: shop is stopped; got switchover. Start it first.",
     ],
     [
-      "stop of a stopped one",
+      "stopping a stopped cluster",
       { type: "stop" },
       { spec: { stopped: true } },
       "spec.type: shop is stopped already; got stop. Use start to start it.",
     ],
     [
-      "start of one that runs",
+      "starting a running cluster",
       { type: "start" },
       undefined,
       "spec.type: shop is not stopped; got start. Use restart to restart it.",
@@ -156,7 +156,7 @@ describe("accepts and describes", () => {
       ["plan: switchover: shop-1 -> shop-0, write gap about 0.1 s"],
     ],
     [
-      "switchover to the best",
+      "switchover without a target",
       { type: "switchover" },
       undefined,
       ["plan: switchover: shop-1 -> the replica furthest ahead, write gap about 0.1 s"],
@@ -168,7 +168,7 @@ describe("accepts and describes", () => {
       ["plan: restart: shop-2, shop-0, switchover, shop-1", "plan: write gap: about 0.1 s at the switchover"],
     ],
     [
-      "restart of one",
+      "restart of one instance",
       { type: "restart", restart: { instances: ["shop-2"] } },
       undefined,
       ["plan: restart: shop-2"],
@@ -192,7 +192,7 @@ describe("accepts and describes", () => {
       ],
     ],
     [
-      "rebuild of two, with how much is copied and about how long that takes",
+      "rebuild of two instances, with a clone estimate",
       rebuild("shop-2", "shop-0"),
       SIZED,
       [
@@ -213,7 +213,7 @@ describe("accepts and describes", () => {
       ],
     ],
     [
-      "rebuild with its loss accepted",
+      "rebuild with acceptLoss",
       { type: "rebuild", rebuild: { instances: ["shop-2"], acceptLoss: true } },
       withAllErrant,
       [
@@ -229,7 +229,7 @@ describe("accepts and describes", () => {
       ["plan: start: 3 instances; the one that holds most becomes primary"],
     ],
     [
-      "of a paused cluster",
+      "an operation on a paused cluster",
       { type: "stop" },
       { spec: { paused: true } },
       [
@@ -237,7 +237,12 @@ describe("accepts and describes", () => {
         "plan: stop: 3 instances; nothing is served until started",
       ],
     ],
-    ["of one whose members nobody knows", rebuild("shop-9"), { status: { members: [] } }, []],
+    [
+      "an operation on a cluster whose members are unknown",
+      rebuild("shop-9"),
+      { status: { members: [] } },
+      [],
+    ],
   ])("%s", async (_, spec, cluster, lines) => {
     expect(await asked(spec, cluster)).toEqual(lines);
   });

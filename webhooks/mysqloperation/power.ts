@@ -4,8 +4,7 @@ import type { KnownCluster } from "./facts";
 import { refuseEnd, refuseLoss } from "./lostVolumes";
 import { refuseType, type TypeRules } from "./typeRules";
 
-const count = ({ wanted }: KnownCluster): string =>
-  wanted.length === 1 ? "1 instance" : `${wanted.length} instances`;
+const count = ({ wanted }: KnownCluster): string => formatCount(wanted.length, "instance");
 
 export const stop: TypeRules = {
   ofCluster: (cluster, act) =>

@@ -24,7 +24,12 @@ function planSize({ next, facts }: Change<MySQLReadPool, ClusterFacts>): Problem
   const { cluster, pool, instances = 1 } = next.spec;
   const { instances: now = 1 } = poolIn(facts, pool) ?? { instances };
   if (now === instances) return [];
-  return [plan(["spec", "instances"], `pool ${pool} of ${cluster}: ${now} -> ${instances} instances`)];
+  return [
+    plan(
+      ["spec", "instances"],
+      `pool ${pool} of ${cluster}: ${now} -> ${formatCount(instances, "instance")}`,
+    ),
+  ];
 }
 
 export const admission = admissionOf<MySQLReadPool, ClusterFacts>({

@@ -17,15 +17,20 @@ const readerOf = (cluster: object | null): Reader => ({
 const shop = { metadata, spec: { readReplicas: [{ name: "eu" }] } };
 
 test.each([
-  ["a new size", pool("eu", 3), shop, ["plan: pool eu of shop: 1 -> 3 instances"]],
-  ["the size that it has", pool("eu", 1), shop, []],
+  ["describes scaling a pool", pool("eu", 3), shop, ["plan: pool eu of shop: 1 -> 3 instances"]],
+  ["reports nothing if the pool size is unchanged", pool("eu", 1), shop, []],
   [
-    "a pool that is not there",
+    "warns if the pool does not exist",
     pool("us", 3),
     shop,
     ["advice: pool us of cluster shop does not exist; this waits for it."],
   ],
-  ["no cluster", pool("eu", 3), null, ["advice: cluster shop does not exist; this waits for it."]],
+  [
+    "warns if the cluster does not exist",
+    pool("eu", 3),
+    null,
+    ["advice: cluster shop does not exist; this waits for it."],
+  ],
 ])("%s", async (_, next, cluster, said) => {
   expect((await admission.review(next, undefined, readerOf(cluster))).map(formatProblem)).toEqual(said);
 });

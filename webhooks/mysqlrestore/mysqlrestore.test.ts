@@ -73,7 +73,7 @@ describe("to.time", () => {
     },
     {
       time: "2026-02-30T00:00Z",
-      says: "spec.to.time: not restorable; got 2026-02-30T00:00Z. There is no such day; choose another.",
+      says: "spec.to.time: is not a valid date; got 2026-02-30T00:00Z. There is no such day; choose another.",
     },
   ])("$says", async ({ time, says }) => {
     expect(await answer(time)).toEqual([says]);
@@ -184,7 +184,7 @@ describe("restoring selected databases", () => {
 
   test("reports that their current data is set aside", async () => {
     expect(await said(admission, restore({ databases }), { reader })).toEqual([
-      "plan: exchange: shop, orders of shop; what was written to them since is set aside until the conclusion; all other databases go on",
+      "plan: restore: databases shop, orders in cluster shop; the current data is set aside until you accept or revert; other databases are not affected",
     ]);
     expect(await said(admission, restore({ databases: ["shop"] }), { reader, previous: restore() })).toEqual(
       [],

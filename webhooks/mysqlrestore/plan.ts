@@ -13,14 +13,9 @@ export function planExchange({ next, previous, facts }: Change<MySQLRestore, Res
   if (previous !== undefined) return [];
   if (databases === undefined) return planWhole(next, facts);
   if (databases.some(isReservedDatabase)) return [];
-  const all = databases.join(", ");
-  const aside = `what was written to ${databases.length === 1 ? "it" : "them"} since is set aside until the conclusion`;
-  return [
-    plan(
-      ["spec", "databases"],
-      `exchange: ${all} of ${clusterName(next)}; ${aside}; all other databases go on`,
-    ),
-  ];
+  const restored = `${databases.length === 1 ? "database" : "databases"} ${databases.join(", ")}`;
+  const message = `restore: ${restored} in cluster ${clusterName(next)}; the current data is set aside until you accept or revert; other databases are not affected`;
+  return [plan(["spec", "databases"], message)];
 }
 
 function planWhole(next: MySQLRestore, { backup }: RestoreFacts): Problem[] {

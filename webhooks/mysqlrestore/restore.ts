@@ -26,7 +26,10 @@ export function validateTime({ next, facts }: Restore): Problem[] {
   const got = next.spec.to?.time;
   if (got === undefined) return [];
   const say = (remedy: string) => [refuse(["spec", "to", "time"], "not restorable", { got, remedy })];
-  if (!isTime(got)) return say("There is no such day; choose another.");
+  if (!isTime(got))
+    return [
+      refuse(["spec", "to", "time"], "is not a valid date", { got, remedy: "Check the day and month." }),
+    ];
   const { from, to, atMost } = restorable(facts);
   const early = beforeBackup(got, from);
   if (early !== undefined) return say(early);
