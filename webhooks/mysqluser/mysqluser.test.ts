@@ -71,7 +71,7 @@ const DENIED: Case[] = [
   },
 ];
 
-describe("denied", () => {
+describe("MySQLUser validation", () => {
   test.each(DENIED)("$says", async ({ spec, name = "shop-api", says }) => {
     expect(await said(admission, user(spec, { name }))).toEqual([says]);
   });
@@ -89,19 +89,19 @@ describe("denied", () => {
     "GROUP_REPLICATION_STREAM",
     "INNODB_REDO_LOG_ENABLE",
     "FILE",
-  ])("%s on any scope", async (privilege) => {
+  ])("rejects the privilege %s", async (privilege) => {
     const says = `spec.grants[0].privileges: can defeat fencing; got ${privilege}. Use preset: admin.`;
     expect(await said(admission, user(grant("*.*", privilege)))).toEqual([says]);
   });
 
-  /** A regular expression would take minutes, in which nobody's changes are answered. */
-  test("a name of many %", async () => {
+  /** A regular expression would take minutes on this input, and block all other admission requests. */
+  test("handles a scope with many wildcards quickly", async () => {
     const scope = `${"%".repeat(63)}x.*`;
     const grants = Array.from({ length: 64 }, () => ({ scope, privileges: ["INSERT"] }));
     expect(await said(admission, user({ grants }))).toEqual([]);
   });
 
-  test("every problem at once", async () => {
+  test("reports all problems together", async () => {
     const spec = { name: "root", grants: [{ scope: "*.*", privileges: ["SUPER", "SHUTDOWN"] }] };
     expect(await said(admission, user(spec))).toHaveLength(3);
   });
@@ -117,20 +117,20 @@ test.each<{ what: string; spec: Spec }>([
   { what: "an underscore that is written as one", spec: grant("mysq\\_.*", "INSERT") },
   { what: "presets", spec: { grants: [{ scope: "*.*", preset: "admin", grantOption: true }] } },
   { what: "names that only look like ours", spec: { name: "rooter", roles: ["mysql_reader"] } },
-])("allowed: $what", async ({ spec }) => {
+])("accepts $what", async ({ spec }) => {
   expect(await said(admission, user(spec))).toEqual([]);
 });
 
-describe("an account has one MySQLUser", () => {
+describe("account ownership", () => {
   const api = user({ name: "api" }, { name: "api" });
   const text = "spec.name: api@% on shop belongs to MySQLUser retail/api. Edit that.";
   const withApi = world(shopCluster(), api);
 
-  test("spec.name: api@% on shop belongs to MySQLUser retail/api. Edit that.", async () => {
+  test("rejects a second MySQLUser for the same account", async () => {
     expect(await said(admission, user({ name: "api" }), { reader: withApi })).toEqual([text]);
   });
 
-  test("also in another namespace that the cluster admits", async () => {
+  test("rejects a duplicate in another allowed namespace", async () => {
     const own = sample({
       kind: "MySQLUser",
       spec: { cluster: "shop", clusterNamespace: "platform", name: "api" },
@@ -147,14 +147,14 @@ describe("an account has one MySQLUser", () => {
     }
   });
 
-  test("another host is another account; another cluster of that name is another cluster", async () => {
+  test("accepts the same name with another host or cluster", async () => {
     expect(await said(admission, user({ name: "api", hosts: ["10.1.%"] }), { reader: withApi })).toEqual([]);
     const other = user({ name: "api", clusterNamespace: "platform" });
     const reader = world(shopCluster(), platformCluster(["retail"]), api);
     expect(await said(admission, other, { reader })).toEqual([]);
   });
 
-  test("a host that is added is looked at, what it had is not", async () => {
+  test("checks added hosts but not existing ones", async () => {
     const before = user({ name: "api", hosts: ["10.1.%"] });
     const after = user({ name: "api", hosts: ["10.1.%", "%"] });
     expect(await said(admission, after, { previous: before, reader: withApi })).toEqual([text]);
@@ -162,7 +162,7 @@ describe("an account has one MySQLUser", () => {
     expect(await said(admission, locked, { previous: user({ name: "api" }), reader: withApi })).toEqual([]);
   });
 
-  test("asked again by the controller, the older one is the owner", async () => {
+  test("gives the account to the older resource when the controller revalidates", async () => {
     const at = (second: number, name: string) =>
       user(
         { name: "api" },
@@ -173,7 +173,7 @@ describe("an account has one MySQLUser", () => {
     expect(await said(admission, at(2, "late"), { reader })).toEqual([text]);
   });
 
-  test("a new one loses also within the same second", async () => {
+  test("rejects a new resource created in the same second as the owner", async () => {
     const stored = { creationTimestamp: "2026-11-21T00:00:00Z", resourceVersion: "7" };
     const reader = world(shopCluster(), user({ name: "api" }, { name: "api", ...stored }));
     const fresh = { name: "aaa", creationTimestamp: "2026-11-21T00:00:00Z" };
@@ -181,7 +181,7 @@ describe("an account has one MySQLUser", () => {
   });
 });
 
-test("whether the Secret with the password is there is not for admission to ask", async () => {
+test("does not read the password Secret", async () => {
   const next = user({ password: { secretName: "api-password" } });
   const asked: string[] = [];
   const here = world(shopCluster());
@@ -225,11 +225,11 @@ test.each<{ what: string; before: Spec; after: Spec; says: string[] }>([
     after: { ensure: "absent" },
     says: ["plan: delete: account shop-api@% in MySQL"],
   },
-])("a change says what it takes away: $what", async ({ before, after, says }) => {
+])("the plan lists the access that is lost by $what", async ({ before, after, says }) => {
   expect(await said(admission, user(after), { previous: user(before) })).toEqual(says);
 });
 
-test("deleting a refused one takes nothing away", async () => {
+test("deleting a failed MySQLUser drops only the accounts that it created", async () => {
   const refused = { ...user({ name: "app" }), status: { phase: "Failed", hosts: [] } };
   expect(await saidToDeletion(admission, refused)).toEqual([
     "plan: delete: no account in MySQL; this object has made none",
@@ -238,7 +238,7 @@ test("deleting a refused one takes nothing away", async () => {
   expect(await saidToDeletion(admission, half)).toEqual(["plan: delete: account shop-api@% in MySQL"]);
 });
 
-test("deletion says what goes and what stays", async () => {
+test("reports whether a deletion drops the accounts", async () => {
   const two = { name: "api", hosts: ["10.1.%", "10.2.%"] };
   expect(await saidToDeletion(admission, user(two))).toEqual([
     "plan: delete: account api@10.1.%, api@10.2.% in MySQL",

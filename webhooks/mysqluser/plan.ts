@@ -1,4 +1,4 @@
-/** What a change or a deletion takes away in MySQL. */
+/** Describes the accounts and privileges that a change or deletion removes from MySQL. */
 import { accountName, type MySQLUser } from "../../api/kinds/mysqluser";
 import { lostBy } from "../../api/plan/privileges";
 import { plan, type Problem } from "../../api/kinds/problem";
@@ -19,7 +19,6 @@ export function planChange({ next, previous }: Change<MySQLUser, UserFacts>): Pr
   ].map((text) => plan([], text));
 }
 
-/** What deleting the object does in MySQL. */
 export function planDeletion(user: MySQLUser): Problem[] {
   if (user.spec.deletionPolicy !== "retain") return dropped(user);
   return [plan([], `delete: no account; ${accountsOf(user).join(", ")} stays in MySQL`)];
@@ -27,7 +26,7 @@ export function planDeletion(user: MySQLUser): Problem[] {
 
 function dropped(user: MySQLUser): Problem[] {
   const { status } = user;
-  // Nobody has looked at it yet: it may just be made.
+  // Without a phase, the controller may be creating the accounts right now.
   const isKnown = status?.phase !== undefined;
   if (isKnown && !isInMysql(user))
     return [plan([], "delete: no account in MySQL; this object has made none")];
