@@ -108,15 +108,18 @@ describe("MySQLUser validation", () => {
 });
 
 test.each<{ what: string; spec: Spec }>([
-  { what: "all of a database", spec: grant("shop.*", "ALL") },
-  { what: "what replicas of changes need", spec: grant("*.*", "REPLICATION SLAVE", "REPLICATION CLIENT") },
-  { what: "reading the accounts' tables", spec: grant("mysql.*", "SELECT") },
-  { what: "a database whose name begins as ours", spec: grant("mysql2.*", "ALL") },
-  { what: "a table named as our database is", spec: grant("shop.mysql", "INSERT") },
-  { what: "an underscore, which is one", spec: grant("mysq_.*", "INSERT") },
-  { what: "an underscore that is written as one", spec: grant("mysq\\_.*", "INSERT") },
+  { what: "all privileges on a database", spec: grant("shop.*", "ALL") },
+  {
+    what: "the privileges for change data capture",
+    spec: grant("*.*", "REPLICATION SLAVE", "REPLICATION CLIENT"),
+  },
+  { what: "reading the grant tables", spec: grant("mysql.*", "SELECT") },
+  { what: "a database whose name starts with mysql", spec: grant("mysql2.*", "ALL") },
+  { what: "a table named mysql", spec: grant("shop.mysql", "INSERT") },
+  { what: "an underscore, which is not a wildcard", spec: grant("mysq_.*", "INSERT") },
+  { what: "an escaped underscore", spec: grant("mysq\\_.*", "INSERT") },
   { what: "presets", spec: { grants: [{ scope: "*.*", preset: "admin", grantOption: true }] } },
-  { what: "names that only look like ours", spec: { name: "rooter", roles: ["mysql_reader"] } },
+  { what: "names that only resemble reserved names", spec: { name: "rooter", roles: ["mysql_reader"] } },
 ])("accepts $what", async ({ spec }) => {
   expect(await said(admission, user(spec))).toEqual([]);
 });
@@ -192,25 +195,25 @@ test("does not read the password Secret", async () => {
 
 test.each<{ what: string; before: Spec; after: Spec; says: string[] }>([
   {
-    what: "all of a database",
+    what: "removing a database grant",
     before: { grants: [{ scope: "shop_eu.*", preset: "readOnly" }] },
     after: { grants: [] },
     says: ["plan: revoke: on shop_eu.* SELECT, SHOW VIEW"],
   },
   {
-    what: "the whole for a part",
+    what: "narrowing a grant to one table",
     before: { grants: [{ scope: "shop.*", preset: "readOnly" }] },
     after: { grants: [{ scope: "shop.orders", preset: "readOnly" }] },
     says: ["plan: revoke: on shop.* SELECT, SHOW VIEW"],
   },
   {
-    what: "a part for the whole",
+    what: "widening a grant",
     before: grant("shop.orders", "SELECT"),
     after: grant("sh%.*", "SELECT", "INSERT"),
     says: [],
   },
   {
-    what: "a host, a role, and a privilege of the server",
+    what: "removing a host, a role and a global privilege",
     before: { ...grant("*.*", "PROCESS", "BACKUP_ADMIN"), hosts: ["%", "10.1.%"], roles: ["reader"] },
     after: grant("*.*", "PROCESS"),
     says: [
@@ -220,7 +223,7 @@ test.each<{ what: string; before: Spec; after: Spec; says: string[] }>([
     ],
   },
   {
-    what: "the account itself",
+    what: "setting ensure: absent",
     before: grant("shop.*", "SELECT"),
     after: { ensure: "absent" },
     says: ["plan: delete: account shop-api@% in MySQL"],
