@@ -138,7 +138,7 @@ export class Mysqld {
     const server = await Mysqld.spawn(program, datadir, { ...options, initialize_insecure: "ON" });
     const how = await server.ended;
     await server.clear();
-    if (how !== "code 0") throw server.failure("mysqld could not make its data directory", how);
+    if (how !== "code 0") throw server.failure("mysqld failed to initialise its data directory", how);
   }
 
   /** Resolves when mysqld accepts queries. Crash recovery may take a long time. */
