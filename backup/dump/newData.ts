@@ -1,7 +1,6 @@
 /**
- * A data directory that a Job makes from statements: a mysqld of its own, which nobody else reaches, runs
- * them. The first member of a new cluster begins with it as with a backup: what is not whole is no data, so a
- * statement that fails leaves nothing.
+ * Builds a data directory by running SQL on a private mysqld. A new cluster's first member starts from it as
+ * it would from a restored backup. If any statement fails, no data is left.
  */
 import { randomUUID } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -19,34 +18,32 @@ import { conclude, partialOf } from "../copy/note";
 import { removeFrom } from "../copy/opened";
 import type { Target } from "../copy/target";
 
-/** It may do anything, and goes before the data are handed on. Nobody else may have such a name. */
+/**
+ * A temporary account with all privileges, which is dropped before the data is used. The name is reserved.
+ */
 export const LOADER = "porpoise_load";
 
 const MIB = 2 ** 20;
-/** Of the Job's memory: half is for the buffer pool, as in an instance. */
+/** The buffer pool gets half of the Job's memory, as in an instance, but no less than this. */
 const POOL_LEAST = 64 * MIB;
 
-/** Of an empty server. */
 export interface Beginning {
   readonly program: Program;
-  /** As the new cluster's mysqld will have them. */
+  /** The options that the new cluster's mysqld will use. */
   readonly options: Options;
-  /** Statements for it, one in each. */
+  /** Statements to run during initialisation, one per element. */
   readonly first?: readonly string[];
 }
 
 export interface Making extends Beginning {
-  /** For the note. */
+  /** Recorded in the restore marker. */
   readonly path: string;
   readonly clusterId: string;
-  /** Called after `fill`, for the note. */
+  /** Called after `fill`. The result is recorded in the restore marker. */
   readonly listAccounts?: () => readonly string[];
 }
 
-/**
- * `fill` gets the server, where LOADER may log in. @returns the one transaction that stands for all. @throws
- * what `fill` throws
- */
+/** Calls `fill` with a server that accepts the loader account. @returns the GTID set of the new data */
 export async function makeData(
   target: Target,
   { path, clusterId, listAccounts, ...beginning }: Making,
@@ -71,7 +68,7 @@ export async function makeData(
   }
 }
 
-/** Makes `datadir`, and serves it while `work` runs. @throws what `work` throws */
+/** Initialises `datadir` and runs a server on it for the duration of `work`. */
 export async function onEmptyServer<T>(
   datadir: string,
   { program, options, first = [] }: Beginning,
@@ -79,7 +76,7 @@ export async function onEmptyServer<T>(
 ): Promise<T> {
   const asLoader = { ...program, account: { user: LOADER, password: "" } };
   await initialise(asLoader, datadir, { options, first });
-  // A time zone's name is known only to a server that runs.
+  // Only a running server can resolve a named time zone.
   const { default_time_zone: zone, ...others } = options;
   const server = await Mysqld.start(asLoader, datadir, { ...MODES, ...others, ...LOADING, ...sized() });
   try {
@@ -90,9 +87,9 @@ export async function onEmptyServer<T>(
   }
 }
 
-/** As every cluster has them, unless its spec says otherwise. */
+/** The default of every cluster, which its spec may override. */
 const MODES: Options = { sql_mode: SQL_MODE };
-/** The run that makes the directory needs no others, and would end at some. */
+/** Initialisation needs only these options, and some others would make it fail. */
 const OF_DIRECTORY = /^(innodb_\w+|lower_case_table_names)$/;
 
 const LOADING: Options = {
@@ -102,14 +99,16 @@ const LOADING: Options = {
   activate_all_roles_on_login: "ON",
 };
 
-/** By the memory of its container. */
+/** Sizes InnoDB for the container's memory. */
 function sized(): Options {
   const memory = Number(process.env[POD_ENV.memory]) || 0;
   const pool = Math.max(POOL_LEAST, Math.floor(memory / 2 / MIB) * MIB);
   return { innodb_buffer_pool_size: String(pool), innodb_redo_log_capacity: String(4 * POOL_LEAST) };
 }
 
-/** What every cluster's data begin with, but for the agents' accounts: they make these themselves. */
+/**
+ * Creates the initial contents of every cluster, except for the agents' accounts, which the agents create.
+ */
 async function initialise(
   program: Program,
   datadir: string,
@@ -136,13 +135,13 @@ async function initialise(
 }
 
 /**
- * One transaction stands for all: members without it know that they lack the data, and copy them. Its source
- * is nobody else's, so that it is none that another cluster has.
+ * Adds one GTID that represents the whole load, so that members without it know that they must clone. Its
+ * UUID is random, so no other cluster has it.
  */
 async function finish(server: Mysqld): Promise<GtidText> {
   const gtids = formatGtidSet(parseGtidSet(`${randomUUID()}:1`));
   await server.query(`SET GLOBAL gtid_purged='+${gtids}'`);
-  // Also those of a server that the data were copied from.
+  // The result also includes the GTIDs of the server that the data was copied from.
   const [{ gtids: all = gtids } = {}] = await server.query("SELECT @@GLOBAL.gtid_executed gtids");
   await server.query(`DROP USER ${LOADER}@localhost`);
   return formatGtidSet(parseGtidSet(String(all)));

@@ -1,7 +1,7 @@
 /**
- * What a definition tells of its server alone is left out: another one has a rule of its own for encryption,
- * and may refuse such a table without a keyring; a tablespace that several tables share is not in a dump.
- * Within a comment the quotes of such words are doubled. Pure.
+ * Removes server-specific clauses from a definition. Another server has its own encryption policy and may
+ * reject an encrypted table without a keyring, and a dump does not include shared tablespaces. The same text
+ * inside a comment does not match, because its quotes are doubled.
  */
 const ENCRYPTION = / (?:\/\*!80016 (?:DEFAULT )?ENCRYPTION='[YN]' \*\/|ENCRYPTION='[YN]')/;
 const TABLESPACE = /(?<=\n\)) \/\*!50100 TABLESPACE `(?:[^`]|``)+`[^`*]*\*\//;

@@ -1,6 +1,6 @@
 /**
- * All of a dump but its rows is loaded once, before the dump counts: what MySQL writes it does not always
- * read again. Rows are literals, which it does (literals.ts).
+ * Verifies a dump by loading everything except its rows, because MySQL does not always accept the definitions
+ * that it prints. Rows are plain literals, which it does accept (literals.ts).
  */
 import { join } from "node:path";
 import { rm } from "node:fs/promises";
@@ -15,7 +15,7 @@ import { load, StatementRefused } from "./load";
 import { LOADER, onEmptyServer } from "./newData";
 import { AS_THEY_WERE, inOrder } from "./restore";
 
-/** Packed: thousands of tables have more definitions than a Job has memory. */
+/** Kept compressed, because the definitions of thousands of tables may not fit into the Job's memory. */
 export interface Script {
   readonly what: Omit<DumpFile, "parts">;
   readonly packed: readonly Buffer[];
@@ -30,11 +30,11 @@ export async function keep(what: Script["what"], source: AsyncIterable<Buffer>):
 interface Proving extends Pick<DumpManifest, "lostDefiners">, Pick<Reached, "clients" | "signal"> {
   readonly program: Program;
   readonly options: Options;
-  /** For a server of some 100 MiB. */
+  /** A folder with a few hundred MiB of space for the temporary server. */
   readonly scratch: string;
 }
 
-/** @throws Error naming what MySQL refuses */
+/** @throws Error naming the object that MySQL rejects */
 export async function prove(scripts: readonly Script[], proving: Proving): Promise<void> {
   const { program, options, scratch, lostDefiners, clients, signal } = proving;
   const datadir = join(scratch, "proof");
@@ -69,12 +69,12 @@ async function loadOne(server: Reached, script: Script): Promise<void> {
   }
 }
 
-/** As mysqldump announces them: "Table structure for table `orders`". */
+/** Matches mysqldump's section headings, such as "Table structure for table `orders`". */
 const PART = /^-- .* for (table|view|database) [`'](.+)[`']$/;
 const ACCOUNT = /^(?:CREATE USER IF NOT EXISTS|GRANT .* TO) `(.*?)`@`(.*?)`/;
 const USE = /^USE `(.+)`;$/;
 
-/** What a line is about; undefined where nothing tells. Exported for its test. */
+/** Returns the object that a line belongs to, if it is known. Exported for tests. */
 export async function partAt(source: AsyncIterable<Buffer>, line: number): Promise<string | undefined> {
   let [database, part, number]: [string, string | undefined, number] = ["", undefined, 0];
   for await (const bytes of lines(source)) {

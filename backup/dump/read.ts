@@ -1,4 +1,4 @@
-/** Databases of a server as statements, from which another one makes the same, to the bit. */
+/** Dumps databases as SQL from which another server recreates them bit for bit. */
 import type { Mysqld } from "../copy/mysqld";
 import { startClient, type Reached } from "./client";
 import { filled } from "./frame";
@@ -6,8 +6,9 @@ import { readRows } from "./rows";
 import { readTable } from "./table";
 
 /**
- * `rows`: all that belongs to the databases. `frame`: the same without rows. `structure`: their tables, views
- * and routines, without rows and without what would act on them.
+ * `rows`: everything in the databases.
+ * `frame`: everything except rows.
+ * `structure`: tables, views and routines, without rows, triggers or events.
  */
 export type Extent = "rows" | "frame" | "structure";
 
@@ -19,7 +20,7 @@ const EXTENT: Readonly<Record<Extent, readonly string[]>> = {
 };
 const OPTIONS = ["--single-transaction", "--set-gtid-purged=OFF", "--no-tablespaces", "--skip-dump-date"];
 
-/** A server of the Job's own, which nobody else changes. */
+/** The Job's own server, which nobody else modifies. */
 export interface Source {
   readonly server: Mysqld;
   readonly signal: AbortSignal;
@@ -27,8 +28,8 @@ export interface Source {
 }
 
 /**
- * As a stream: of databases of any size little is in memory. Definers are those that the databases have.
- * @throws Error in MySQL's own words
+ * Streams the dump, so memory use does not depend on the size of the databases. Definers are preserved.
+ * @throws Error with MySQL's message
  */
 export async function* dumpOf(
   { server, signal, clients }: Source,

@@ -1,4 +1,4 @@
-/** MySQL's words about a statement that a person has written, with what he can do. Pure. */
+/** Adds a remedy to MySQL's error for a statement in a user's SQL file. */
 
 export const LOST_DEFINER =
   "It names a DEFINER that does not exist: create that account before, or write DEFINER=CURRENT_USER.";
@@ -15,7 +15,7 @@ const REMEDIES: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [/^ERROR 1193 /, "MySQL of this version has no such option: remove the line."],
 ];
 
-/** `isSecret`: its text may be a password, so none of it is repeated. */
+/** With `isSecret`, quoted text is redacted because it may be a password. */
 export function refusalText(message: string, { isSecret }: { readonly isSecret: boolean }): string {
   const remedy = REMEDIES.find(([pattern]) => pattern.test(message))?.[1];
   const words = isSecret ? message.replace(/'(?:[^']|'(?=\w))*'/g, "'…'") : message;

@@ -1,4 +1,4 @@
-/** A dump as the data directory of a new cluster's first instance. */
+/** Restores a logical backup into the data directory of a new cluster's first instance. */
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { escape } from "mysql2";
@@ -29,11 +29,11 @@ export interface FoundDump {
 
 export interface RestoredDump {
   readonly gtids: GtidText;
-  /** As of a copy. */
+  /** The user accounts, as user@host. */
   readonly accounts?: readonly string[];
 }
 
-/** Of a folder that holds a dump; undefined = it holds something else, or nothing. @throws BadManifest */
+/** Returns undefined if the path does not hold a logical backup. @throws InvalidManifestError */
 export async function findDump(
   { path = "" }: Pick<RestoreConfig, "path">,
   { store }: Surroundings,
@@ -43,10 +43,7 @@ export async function findDump(
   return text !== undefined && isDump(text) ? { path, manifest: parseDump(path, text) } : undefined;
 }
 
-/**
- * Fills the volume, or finds it filled by an attempt before this one. @returns the transactions that the data
- * have. @throws Error with the reason; the volume is empty then
- */
+/** Fills the volume unless an earlier attempt has done so. After a failure the volume is empty. */
 export async function restoreDump(
   { path, manifest }: FoundDump,
   config: RestoreConfig,
@@ -76,7 +73,7 @@ export async function restoreDump(
           await loadFile(reached, file, { found: { path, manifest }, config, around, key });
     };
     await inOrder(server, manifest.lostDefiners, loadAll);
-    // By these notes the agent knows whose passwords it has to change, and whom to lock
+    // These rows tell the agent which accounts to lock or give new passwords
     // (agent/mysqld/restoredAccounts.ts).
     for (const name of manifest.administrators)
       await server.query(
@@ -88,22 +85,25 @@ export async function restoreDump(
   return { gtids, accounts };
 }
 
-/** The other's agents go on changing their notes of events, which no dump has. */
+/**
+ * The source cluster's agents keep updating `porpoise.event`, which a dump does not contain, so a replica
+ * needs it recreated.
+ */
 const toFollow = ({ gtids }: DumpManifest): readonly string[] => [
   EVENT_TABLE,
   "INSERT INTO porpoise.event SELECT event_schema, event_name, status = 'ENABLED', UNIX_TIMESTAMP(last_altered) FROM information_schema.events",
   `SET GLOBAL gtid_purged=${escape(`+${gtids}`)}`,
 ];
 
-/** What one server has had, another one may have: its tables may be older than a rule of the cluster. */
+/** Accepts any table that the source server had, even if it predates a stricter rule of the cluster. */
 export const AS_THEY_WERE: Options = {
   innodb_strict_mode: "OFF",
-  // Loose: a series without the option has no such rule, and its mysqld would end at the name.
+  // The `loose` prefix is needed because a series without this rule would exit on the unknown option.
   loose_restrict_fk_on_non_standard_key: "OFF",
   sql_require_primary_key: "OFF",
 };
 
-/** `loadAll`: of these kinds, all files. @throws what it throws */
+/** @param loadAll loads all files of the given kinds */
 export async function inOrder(
   server: Mysqld,
   lostDefiners: readonly string[],
@@ -114,7 +114,10 @@ export async function inOrder(
   await loadAll("accounts", "grants");
 }
 
-/** A dump may hold some databases alone, and knows of no transaction. @throws Error with the remedy */
+/**
+ * A logical backup may contain only some databases and has no transaction history. @throws Error if the
+ * restore needs either
+ */
 function assertFits(path: string, { to, beside, joins }: RestoreConfig): void {
   if (to !== undefined)
     throw new Error(

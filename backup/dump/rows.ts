@@ -1,31 +1,31 @@
 /**
- * The rows of tables as statements. The server itself writes them (literals.ts); here they are only divided
- * into statements.
+ * Turns table rows into INSERT statements. The server formats the rows (literals.ts), and this module only
+ * groups them.
  */
 import { escapeId } from "mysql2";
 import { errorText } from "../../api/kinds/errorText";
 import { startClient, type Client, type Reached } from "./client";
 import { literal, type Column } from "./literals";
 
-/** As long as those of mysqldump; one row may be longer. */
+/** The same size as mysqldump uses. A single row may exceed it. */
 const STATEMENT_BYTES = 2 ** 20;
-/** The line behind the last row, which ends the statement, too. */
+/** The line after the last row, which also terminates the statement. */
 const END = ";\n";
-/** In place of a row that is longer than a statement may be. */
+/** The server returns NULL for a row that exceeds max_allowed_packet. */
 const TOO_LONG = "\nNULL\n";
 
-/** QUOTE takes bytes for text of the connection: of latin1 all are. */
+/** QUOTE treats bytes as text in the connection's character set, and every byte is valid in latin1. */
 const SESSION = `SET NAMES utf8mb4;
 SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES', group_concat_max_len=4294967295;
 `;
 
 export interface Rows {
-  /** All of a table. @throws Error naming it */
+  /** @throws Error naming the table */
   of(db: string, name: string, columns: readonly Column[]): AsyncGenerator<Buffer>;
   close(): void;
 }
 
-/** One session of the mysql client for any number of tables, one after the other. */
+/** Uses one mysql client session for any number of tables, one at a time. */
 export function readRows(server: Reached): Rows {
   const own = ["--batch", "--raw", "--skip-column-names", "--quick", "--unbuffered", "--binary-mode"];
   const client = startClient(server, "mysql", own);
@@ -57,8 +57,8 @@ async function next(client: Client, chunks: AsyncIterator<Buffer>): Promise<Buff
 }
 
 /**
- * Lines `,(…)` and at last `;` become statements that begin with `head`. @throws what `read` throws; Error
- * for a row that the server could not write
+ * Turns lines of the form `,(…)`, followed by a final `;`, into statements that start with `head`.
+ * @throws Error for a row that the server could not format
  */
 export async function* inStatements(head: string, read: () => Promise<Buffer>): AsyncGenerator<Buffer> {
   let chunk = await read();

@@ -1,4 +1,4 @@
-/** SQL as people save it becomes the same statements; what is none is told. */
+/** Tests that supported SQL file formats decode to the same statements and that others are rejected. */
 import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
@@ -9,7 +9,7 @@ import { sqlText } from "./sqlText";
 
 const SQL = "-- größe\nDELIMITER $$\nSELECT 'zwölf\n';\n$$\nSELECT 1";
 
-/** In chunks that end anywhere. */
+/** Decodes a file that arrives in chunks of the given size. */
 async function read(file: Buffer, chunk = 7): Promise<string> {
   const chunks = Array.from({ length: Math.ceil(file.length / chunk) }, (_, at) =>
     file.subarray(at * chunk, (at + 1) * chunk),
@@ -25,7 +25,7 @@ const utf16 = (text: string, isBig = false): Buffer => {
 };
 const windows = SQL.replaceAll("\n", "\r\n");
 
-describe("the same statements", () => {
+describe("SQL file decoding", () => {
   test.each<[string, Buffer]>([
     ["as they are", Buffer.from(SQL)],
     ["a byte-order mark", Buffer.from(`\ufeff${SQL}`)],
@@ -36,18 +36,18 @@ describe("the same statements", () => {
     ["UTF-16, big end first", utf16(`\ufeff${SQL}`, true)],
     ["gzip", gzipSync(SQL)],
     ["gzip of all that", gzipSync(utf16(`\ufeff${windows}`))],
-  ])("%s", async (_, file) => {
+  ])("decodes %s", async (_, file) => {
     for (const chunk of [1, 2, 7, 1_000]) expect(await read(file, chunk)).toBe(SQL);
   });
 
-  test("8-bit text of another character set stays as it is", async () => {
+  test("leaves 8-bit text in another character set unchanged", async () => {
     const file = Buffer.from("SET NAMES latin1;\nSELECT 'zw\xf6lf'", "latin1");
     const chunks: Buffer[] = [];
     for await (const each of sqlText(Readable.from([file]) as AsyncIterable<Buffer>)) chunks.push(each);
     expect(Buffer.concat(chunks)).toEqual(file);
   });
 
-  test("an empty file is no statement", async () => expect(await read(Buffer.alloc(0))).toBe(""));
+  test("decodes an empty file to no statements", async () => expect(await read(Buffer.alloc(0))).toBe(""));
 });
 
 test.each<[string, Buffer, RegExp]>([
@@ -60,11 +60,11 @@ test.each<[string, Buffer, RegExp]>([
     /^is packed by gzip, and broken or cut short .* save it again$/,
   ],
   ["UTF-16, cut short", utf16(`\ufeff${SQL}`).subarray(0, 41), /^is in UTF-16, and broken or cut short/],
-])("no SQL: %s", async (_, file, says) => {
+])("rejects %s as an SQL file", async (_, file, says) => {
   await expect(read(file, 1_000)).rejects.toThrow(says);
 });
 
-test("what a dump tool has written is known by its first lines", () => {
+test("recognises the output of a dump tool by its first lines", () => {
   const isMade = (text: string) => isToolMade(Buffer.from(text));
   expect(isMade("/*M!999999\\- enable the sandbox mode */ \n-- MariaDB dump 10.19")).toBe(true);
   expect(isMade("-- MySQL dump 10.13  Distrib 5.7.44")).toBe(true);
@@ -72,8 +72,8 @@ test("what a dump tool has written is known by its first lines", () => {
   expect(isMade("CREATE TABLE t (a INT); -- MySQL dump")).toBe(false);
 });
 
-describe("MySQL's words", () => {
-  test("the client says where the statement begins", () => {
+describe("SQL error messages", () => {
+  test("parses the error and line number from the mysql client's output", () => {
     const complaints =
       "mysql: [Warning] Whatever.\nERROR 1146 (42S02) at line 3: Table 'shop.t' doesn't exist";
     expect(refusal(complaints, 1)).toMatchObject({
@@ -84,7 +84,7 @@ describe("MySQL's words", () => {
     expect(refusal("", null).message).toBe("the mysql client ended with null");
   });
 
-  test("what to do, where that is not plain", () => {
+  test("adds a remedy to errors whose cause is not obvious", () => {
     const latin = "ERROR 1366 (HY000): Incorrect string value: '\\xF6\\xDFe' for column 'name' at row 1";
     expect(refusalText(latin, { isSecret: false })).toMatch(
       /at row 1\. The file is not in UTF-8: save it so/,
@@ -98,7 +98,7 @@ describe("MySQL's words", () => {
     );
   });
 
-  test("of a Secret nothing that stands in quotes", () => {
+  test("redacts quoted text for SQL from a Secret", () => {
     const message = "ERROR 1064 (42000): You have an error near 'IDENTIFED BY 'pass'word'' at line 1";
     expect(refusalText(message, { isSecret: true })).not.toMatch(/pass|word|IDENT/);
     expect(refusalText("ERROR 1062 (23000): Duplicate entry 'ann' for key 'a'", { isSecret: true })).toBe(

@@ -1,7 +1,7 @@
 /**
- * SQL as people save it: packed by gzip or zstd, in UTF-8 with a byte-order mark, in UTF-16 by Windows tools,
- * with the line ends of Windows. What comes out is UTF-8, or whatever 8-bit text it was, with plain line
- * ends.
+ * Decodes SQL files in the forms that users supply: compressed with gzip or zstd, UTF-8 with a byte-order
+ * mark, UTF-16, or with Windows line endings. The output is UTF-8, or the original 8-bit text, with LF line
+ * endings.
  */
 import { Readable, type Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
@@ -10,10 +10,10 @@ import { errorText } from "../../api/kinds/errorText";
 import { decompressor } from "../copy/zstd";
 import { plainLineEnds } from "./lineEnds";
 
-/** A file that holds no SQL, as the end of a sentence about it, with the remedy. */
+/** The file cannot be read as SQL. The caller adds the file's name to the message. */
 export class NoSql extends Error {}
 
-/** What a file begins with that is no text. */
+/** The magic numbers of unsupported formats. */
 const FOREIGN: readonly (readonly [begins: string, what: string])[] = [
   ["fd377a585a00", "packed by xz"],
   ["425a68", "packed by bzip2"],
@@ -29,11 +29,11 @@ const FOREIGN: readonly (readonly [begins: string, what: string])[] = [
 const GZIP = "1f8b";
 const ZSTD = "28b52ffd";
 
-/** Of the file: enough to see what it is. A tar archive says so behind the name of its first file. */
+/** Enough to identify the format. A tar archive's magic number follows the name of its first file. */
 const START_BYTES = 512;
 const TAR_AT = 257;
 
-/** @throws NoSql while it is read; what the source throws */
+/** @throws InvalidSqlFileError during iteration, or the source's error */
 export async function* sqlText(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const { start, all } = await begin(source);
   const magic = start.subarray(0, 16).toString("hex");
@@ -74,7 +74,7 @@ async function* unpacked(
     yield* by as AsyncIterable<Buffer>;
     await feeding;
   } catch (error) {
-    // Of zlib and of zstd; all others come from the source.
+    // These codes come from zlib and zstd. Any other error comes from the source.
     const isBroken = error instanceof Error && "code" in error && /^Z|ZSTD/.test(String(error.code));
     if (!isBroken) throw error;
     throw new NoSql(`is packed by ${packer}, and broken or cut short (${errorText(error)}): save it again`);
@@ -101,7 +101,7 @@ async function* utf8(source: AsyncIterable<Buffer>, start: Buffer): AsyncGenerat
   }
 }
 
-/** By its mark; without one, by the zero bytes that English text has there. */
+/** Uses the byte-order mark or, without one, the zero bytes of ASCII characters. */
 function utf16Of(start: Buffer): "utf-16le" | "utf-16be" | undefined {
   const [first = 0, second = 0] = start;
   if (first === 0xff && second === 0xfe) return "utf-16le";

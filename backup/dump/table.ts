@@ -1,19 +1,19 @@
-/** A table as a server tells it, so that another one makes the same. */
+/** Reads a table definition from which another server can create an identical table. */
 import { escape, escapeId } from "mysql2";
 import type { Mysqld } from "../copy/mysqld";
 import type { Column } from "./literals";
 import { portable } from "./portable";
 
 export interface Table {
-  /** The statement that makes it. */
+  /** The CREATE TABLE statement. */
   readonly definition: string;
-  /** Those that take values. */
+  /** The columns that are not generated. */
   readonly columns: readonly Column[];
 }
 
 type Ask = Mysqld["query"];
 
-/** What is told as bytes is whole: as text MySQL spells only characters of three bytes in expressions. */
+/** Results are read as bytes, because as text MySQL loses four-byte characters in expressions. */
 const SESSION =
   "SET SESSION character_set_results=binary, time_zone='+00:00', sql_mode='', sql_quote_show_create=ON";
 
@@ -21,9 +21,7 @@ const columnsOf = (db: string, name: string): string =>
   `SELECT column_name name, data_type type, column_type full, character_set_name charset FROM information_schema.columns
    WHERE table_schema = ${escape(db)} AND table_name = ${escape(name)} AND generation_expression = '' ORDER BY ordinal_position`;
 
-/**
- * In a session of its own. @throws the server's error; Error naming a table that it does not tell as it is
- */
+/** Needs a dedicated session. @throws Error if the server does not report the table accurately */
 export async function readTable(ask: Ask, db: string, name: string): Promise<Table> {
   await ask(SESSION);
   const columns = (await ask(columnsOf(db, name))).map(({ name: column, type, full, charset }): Column => ({
@@ -45,17 +43,17 @@ export async function readTable(ask: Ask, db: string, name: string): Promise<Tab
   return { definition: portable(definition), columns };
 }
 
-/** MySQL itself tells a member's characters of four bytes as `?`. */
+/** MySQL prints four-byte characters in ENUM and SET members as `?`. */
 const isUnsure = ({ type, fullType }: Column): boolean =>
   (type === "enum" || type === "set") && fullType.includes("?");
 
 const MEMBER = /'(?:[^'\\]|''|\\.)*'/gs;
 
-/** By their numbers they tell themselves. */
+/** Recovers the exact members by inserting each one by its index and reading it back. */
 async function membersOf(
   ask: Ask,
   { name, type, fullType }: Column,
-  { at, own }: { readonly at: string; /** A table to be made. */ readonly own: string },
+  { at, own }: { readonly at: string; /** The name for a temporary table. */ readonly own: string },
 ): Promise<string[]> {
   const column = escapeId(name, true);
   const count = fullType.match(MEMBER)?.length ?? 0;

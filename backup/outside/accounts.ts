@@ -1,4 +1,6 @@
-/** Accounts of a server outside that come along: their passwords, and those of their rights that a cluster gives. */
+/**
+ * Migrates accounts from an external server, with their passwords and the privileges that a cluster allows.
+ */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { escape, escapeId } from "mysql2";
@@ -14,21 +16,24 @@ import type { OutsideServer } from "./server";
 type Texts = Readonly<Record<string, string>>;
 
 export interface FoundAccount {
-  /** As the spec has it: `api@%`. */
+  /** The name from the spec, such as `api@%`. */
   readonly name: string;
-  /** Of mysql.user; absent = there is no such account. */
+  /** The row in mysql.user. Absent if the account does not exist. */
   readonly row?: Texts;
-  /** One privilege each, with `db`, `name`, `field` and `kind` as far as it is narrowed. */
+  /** One row per privilege, with `db`, `name`, `field` and `kind` depending on its scope. */
   readonly rights: readonly Texts[];
   readonly roles: readonly string[];
-  /** From the Secret. */
+  /** The password from the Secret, if there is one. */
   readonly password?: string;
 }
 
 export interface Accounts extends Findings {
-  /** Before views and programs, which may be theirs. */
+  /**
+   * The CREATE USER statements. They run before views and stored programs, which may name the accounts as
+   * definers.
+   */
   readonly made: readonly string[];
-  /** After them: a right to one needs it. */
+  /** The GRANT statements. They run afterwards, because a privilege on an object requires the object. */
   readonly granted: readonly string[];
 }
 
@@ -37,7 +42,6 @@ function partsOf(name: string): { readonly user: string; readonly host: string }
   return { user: name.slice(0, at), host: name.slice(at + 1) };
 }
 
-/** @throws the server's error */
 export async function readAccounts(
   server: OutsideServer,
   { outside, destination }: { readonly outside: Outside; readonly destination: Destination },
@@ -78,12 +82,11 @@ async function rolesOf(server: OutsideServer, { user, host }: ReturnType<typeof 
   return (await server.texts(statement)).map(({ role = "" }) => role);
 }
 
-/** Whose hash every series takes. */
+/** The plugin whose hashes every supported series accepts. */
 const PLUGIN = "caching_sha2_password";
-/** What an administrator here may give. Others, as SUPER, would pass the fence. */
+/** The privileges that a cluster's administrator may grant. Others, such as SUPER, would bypass fencing. */
 const GIVEN: ReadonlySet<string> = new Set(ROOT_PRIVILEGES.split(", "));
 
-/** Pure. */
 export function accountsFrom(found: readonly FoundAccount[], destination: Destination): Accounts {
   const obstacles = found.flatMap((one) => obstacleOf(one, destination) ?? []);
   if (obstacles.length > 0) return { obstacles, notes: [], made: [], granted: [] };
@@ -122,13 +125,14 @@ function made(account: FoundAccount): string {
   const { name, row = {}, password } = account;
   const copied = row["plugin"] === PLUGIN && row["hash"] ? `AS 0x${row["hash"]}` : "BY RANDOM PASSWORD";
   const hash = password === undefined ? copied : `AS ${escape(passwordHash(password))}`;
-  // Its certificate would be of an authority that this cluster does not know.
+  // Only TLS is required, because the account's client certificate comes from a CA that this cluster does not
+  // trust.
   const tls = (row["tls"] ?? "") === "" ? "" : " REQUIRE SSL";
   const limit = ` WITH MAX_USER_CONNECTIONS ${Math.max(0, Number(row["max_user_connections"]) || 0)}`;
   return `CREATE USER ${sqlName(name)} IDENTIFIED WITH ${PLUGIN} ${hash}${tls}${limit}${isLocked(account) ? " ACCOUNT LOCK" : ""}`;
 }
 
-/** Of a right to a whole database, `db` is a pattern. */
+/** In a database-level privilege, `db` is a pattern. */
 const isGiven = ({ what = "", db }: Texts): boolean =>
   GIVEN.has(what) && (db === undefined || !(isReservedDatabase(db) || OWN.some((own) => fits(db, own))));
 

@@ -1,4 +1,4 @@
-/** What comes along from a server outside, and what its provider is told. */
+/** Tests which accounts and statements are migrated, and the remedies given for managed services. */
 import { expect, test } from "vitest";
 import { accountsFrom, type FoundAccount } from "./accounts";
 import { judge } from "./check";
@@ -19,11 +19,11 @@ test.each<[Partial<FoundAccount>, string]>([
   [{ row: undefined }, "It has no account api@%"],
   [{ row: { plugin: "mysql_native_password", hash: "2A" } }, "into the Secret as password-api"],
   [{ row: { ...API.row, User_attributes: '{"Restrictions": []}' } }, "partial revokes"],
-])("an account with %j", (more, says) => {
+])("blocks the migration of an account with %j", (more, says) => {
   expect(accountsFrom([{ ...API, ...more }], HERE).obstacles.join()).toContain(says);
 });
 
-test("no right that passes the fence, or writes in MySQL's own tables, comes along", () => {
+test("does not migrate privileges that bypass fencing or write to system databases", () => {
   const rights: FoundAccount["rights"] = [
     ...["USAGE", "SUPER", "CONNECTION_ADMIN", "PROCESS"].map((what) => ({ what })),
     ...["mysql", "my%", "porpoise", "sh`op"].map((db) => ({ what: "UPDATE", db })),
@@ -44,10 +44,13 @@ test.each([
   ["/* tool */ drop event if exists e", "stays", true],
   ["/*!50003 DROP PROCEDURE IF EXISTS shop . p */", "stays", false],
   ["CREATE TABLE stays.t (event INT)", "stays", false],
-])("%s in %s", (statement, usual, isOther) => {
-  expect(isOfOtherDatabase(statement, usual, { databases: ["shop"] })).toBe(isOther);
-  expect(isOfOtherDatabase(statement, usual, {})).toBe(false);
-});
+])(
+  "decides whether %s, run in database %s, defines a routine or event in an excluded database",
+  (statement, usual, isOther) => {
+    expect(isOfOtherDatabase(statement, usual, { databases: ["shop"] })).toBe(isOther);
+    expect(isOfOtherDatabase(statement, usual, {})).toBe(false);
+  },
+);
 
 const UNFIT = { version: "8.0.33", log_bin: "OFF", binlog_format: "MIXED" };
 const facts = (variables: object) => ({
@@ -60,12 +63,12 @@ test.each([
   [{ aurora_version: "3.05" }, "in its cluster's parameter group"],
   [{ version: "8.0.33-google" }, "among its database flags"],
   [{ aad_auth_only: "OFF" }, "among its server parameters"],
-])("a managed server with %j is told no SET GLOBAL", (variables, where) => {
+])("does not suggest SET GLOBAL for a managed server with %j", (variables, where) => {
   const told = judge(facts(variables), HERE).obstacles.join(" ");
   expect(told).toContain(`Set binlog_format=ROW ${where}`);
   expect(told).not.toContain("SET GLOBAL");
 });
 
-test("one that is copied once needs no binary log", () => {
+test("a one-time copy does not require a binary log", () => {
   expect(judge({ ...facts({}), isOnce: true }, HERE).obstacles).toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** Whether a server can be moved in: what stands in the way, each with the statement that mends it. */
+/** Checks whether a server can be migrated, and reports each blocker with its fix. */
 import { escapeId } from "mysql2";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { describeAffected, hashFunctionsInTables } from "../../api/mysql/gone";
@@ -10,14 +10,14 @@ import { isMariadb, type OutsideServer } from "./server";
 
 export interface Facts {
   readonly variables: Readonly<Record<string, string>>;
-  /** As SHOW GRANTS says them. */
+  /** The output of SHOW GRANTS. */
   readonly grants: readonly string[];
   readonly tables: readonly TableFacts[];
-  /** Of MariaDB: what MySQL does not have, or stores otherwise. */
+  /** Descriptions of MariaDB features in use that MySQL does not support or stores differently. */
   readonly strange?: readonly string[];
-  /** It is copied, and not followed. */
+  /** The source is copied once, without replication afterwards. */
   readonly isOnce?: boolean;
-  /** It is one of several endpoints. */
+  /** The source is one of several endpoints. */
   readonly hasOthers?: boolean;
 }
 
@@ -28,7 +28,7 @@ export interface TableFacts {
   readonly hasKey: boolean;
 }
 
-/** A sentence or two each. */
+/** Each entry consists of complete sentences. */
 export interface Findings {
   readonly obstacles: readonly string[];
   readonly notes: readonly string[];
@@ -50,7 +50,7 @@ const NOT_OWN = "table_schema NOT IN ('mysql', 'sys', 'information_schema', 'per
 const STRANGE = [
   `SELECT table_schema db, CONCAT(table_schema, '.', table_name, ' is a ', table_type) what FROM information_schema.tables WHERE ${NOT_OWN} AND table_type IN ('SEQUENCE', 'SYSTEM VERSIONED')`,
   `SELECT table_schema db, CONCAT_WS(' ', CONCAT(table_schema, '.', table_name, '.', column_name), 'is', column_type, collation_name) what FROM information_schema.columns WHERE ${NOT_OWN} AND (data_type IN ('uuid', 'inet4', 'inet6') OR column_type LIKE '%*/' OR collation_name REGEXP 'uca1400|nopad')`,
-  // It has a hidden column, which row events show.
+  // Such a key adds a hidden column, which appears in row events.
   `SELECT DISTINCT table_schema db, CONCAT(table_schema, '.', table_name, ' has a unique key by hash') what FROM information_schema.statistics WHERE ${NOT_OWN} AND index_type = 'HASH' AND non_unique = 0`,
 ];
 
@@ -90,7 +90,6 @@ async function checkHashFunctions(server: OutsideServer, destination: Destinatio
 
 export const seriesIn = (version = ""): string => /^\d+\.\d+/.exec(version)?.[0] ?? version;
 
-/** Pure. */
 export function judge(facts: Facts, destination: Destination): Findings {
   const unfit = whyUnfit(facts.variables["version"] ?? "", destination);
   if (unfit !== undefined) return { obstacles: [unfit], notes: [] };
@@ -119,10 +118,10 @@ function whyUnfit(version: string, { series }: Destination): string | undefined 
 }
 
 const GTID_STEPS = ["OFF", "OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"];
-/** What the applier, and the link, need. */
+/** The settings that the applier and the replication link require. */
 const NEEDED = { binlog_format: "ROW", binlog_row_image: "FULL", binlog_checksum: "CRC32" };
 
-/** It is followed by the places in its binary log (positions.ts). */
+/** Checks whether replication must use binary log positions instead of GTIDs (positions.ts). */
 const isByPositions = ({ variables: { gtid_mode: mode, version = "" }, isOnce }: Facts): boolean =>
   mode !== "ON" && !isMariadb(version) && isOnce !== true;
 
@@ -162,7 +161,7 @@ function ofNames({ variables }: Facts, { lowerCaseTableNames }: Destination): st
     : [`lower_case_table_names is ${names} there. Create this cluster with ${ours} in spec.config.`];
 }
 
-/** Without the last three, views, triggers and events would be missing without a word. */
+/** Without the last three privileges, views, triggers and events would be omitted silently. */
 const RIGHTS = ["REPLICATION SLAVE", "SELECT", "LOCK TABLES", "SHOW VIEW", "TRIGGER", "EVENT"];
 
 function ofRights(facts: Facts): string[] {
@@ -185,7 +184,6 @@ function ofRights(facts: Facts): string[] {
   return [...(lacks.length === 0 ? [] : [`The account lacks rights. Run: ${grant}`]), ...revoked];
 }
 
-/** Of a list in a sentence. */
 const NAMED_MAX = 5;
 
 const sqlName = ({ db, name }: TableFacts): string => `${escapeId(db, true)}.${escapeId(name, true)}`;

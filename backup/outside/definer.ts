@@ -1,15 +1,15 @@
-/** What an account that does not come along has defined becomes the application's. Pure. */
+/** Replaces a definer that is not migrated with the application account. */
 import { escapeId } from "mysql2";
 import type { Destination } from "../../api/wire/outside";
 
 const NAME = "`((?:[^`]|``)*)`";
-/** As mysqld writes it, in its log and for SHOW CREATE. */
+/** Matches the form that mysqld uses in the binary log and in SHOW CREATE. */
 const DEFINER = new RegExp(
   `^((?:CREATE|ALTER)(?: OR REPLACE)?(?: ALGORITHM=\\w+)? DEFINER=)${NAME}@${NAME}`,
   "i",
 );
 
-/** `statement`: in any character set that has ASCII's; its other bytes stay. */
+/** The statement may be in any ASCII-compatible character set. All other bytes are preserved. */
 export function withDefiner(
   statement: Buffer,
   { owner, users = [] }: Pick<Destination, "owner" | "users">,

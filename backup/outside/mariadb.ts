@@ -1,4 +1,4 @@
-/** MariaDB's words in MySQL's: its GTIDs, and the definitions of its tables. Pure. */
+/** Pure functions that translate MariaDB's GTIDs and table definitions for MySQL. */
 import { parseGtidSet, uuidText, type GtidSet } from "../../api/mysql/gtid";
 
 export interface MariaGtid {
@@ -7,12 +7,12 @@ export interface MariaGtid {
   readonly number: number;
 }
 
-/** "mariadb" */
+/** "mariadb" in hexadecimal. */
 const MARK = "6d617269616462";
 
 /**
- * The UUID has domain and server, so that nobody has to remember them. `part` 1: the CREATE of a
- * `CREATE TABLE … SELECT`, which is a transaction of its own here.
+ * Encodes the domain and server ID in the UUID, so that no mapping has to be stored. `part` is 1 for the
+ * CREATE of a `CREATE TABLE … SELECT`, which becomes a separate transaction.
  */
 export function uuidOf({ domain, server }: MariaGtid, part = 0): Buffer {
   const bytes = Buffer.concat([Buffer.from(MARK, "hex"), Buffer.of(part), Buffer.alloc(8)]);
@@ -21,7 +21,10 @@ export function uuidOf({ domain, server }: MariaGtid, part = 0): Buffer {
   return bytes;
 }
 
-/** Of `0-1-77,2-1-5`: the last of each domain. Whoever has executed that has all before it. */
+/**
+ * Converts a position such as `0-1-77,2-1-5`. It lists the last GTID of each domain, which implies all
+ * earlier ones.
+ */
 export function setOf(position: string): GtidSet {
   const names = (position.match(/\d+-\d+-\d+/g) ?? []).map((one) => {
     const [domain = 0, server = 0, number = 0] = one.split("-").map(Number);
@@ -30,7 +33,7 @@ export function setOf(position: string): GtidSet {
   return parseGtidSet(names.join(","));
 }
 
-/** Where one who has these goes on: the last of each domain. */
+/** Returns the last GTID of each domain, which is where replication resumes. */
 export function positionOf(known: GtidSet): readonly MariaGtid[] {
   const last = new Map<number, MariaGtid>();
   for (const [source, intervals] of known) {
@@ -46,7 +49,9 @@ export function positionOf(known: GtidSet): readonly MariaGtid[] {
 export const gtidText = ({ domain, server, number }: MariaGtid): string => `${domain}-${server}-${number}`;
 
 const COLUMN = "^(  `(?:[^`]|``)+` ";
-/** MySQL takes these only in parentheses: a function, and any default of a text. */
+/**
+ * MySQL requires parentheses around a default that is a function call or belongs to a TEXT or BLOB column.
+ */
 const FUNCTION = new RegExp(
   `${COLUMN}[^'\\n]* DEFAULT )((?!current_timestamp\\()\\w+\\([^'\\n]*\\))(?= COMMENT |,?$)`,
   "gm",

@@ -1,7 +1,7 @@
 /**
- * The first data of a cluster from a server outside: its databases as of one moment, and for one that follows
- * it the GTIDs of that moment. Each table is read back and compared. What fails leaves nothing, and is
- * begun anew.
+ * Bootstraps a cluster with a consistent copy of an external server's databases and, if it will replicate,
+ * the matching GTIDs. Each table is read back and compared. A failed copy leaves nothing behind and starts
+ * again.
  */
 import { randomUUID } from "node:crypto";
 import { escape } from "mysql2";
@@ -27,7 +27,7 @@ import { errnoOf, nameOf, OutsideServer } from "./server";
 import { beginSnapshot } from "./snapshot";
 import { firstChange, readStructure, sqlName, type Named, type Program, type Table } from "./structure";
 
-/** In place of a backup's path. */
+/** Recorded in the restore marker instead of a backup path. */
 const PATH = "outside";
 
 export interface Around {
@@ -36,7 +36,7 @@ export interface Around {
   log(text: string): void;
 }
 
-/** Fills the volume, or finds it filled. @throws Error with what stands in the way */
+/** Fills the volume unless an earlier attempt has done so. @throws Error listing any blockers */
 export async function moveIn(config: MoveInConfig, around: Around): Promise<void> {
   const { data, options, outside, destination } = config;
   const target = targetOf({ data });
@@ -54,7 +54,8 @@ export async function moveIn(config: MoveInConfig, around: Around): Promise<void
     for (const note of notes) around.log(note);
     await source.rows(rowsSession(source));
     const who = `${escape(destination.owner)}@'%'`;
-    // The agent gives it the password of the Secret. For its views it may read all meanwhile.
+    // The agent later sets the password from the Secret. The temporary grant lets the owner's views be
+    // created.
     const first = [`CREATE USER ${who} IDENTIFIED BY RANDOM PASSWORD`, `GRANT ALL ON ${ANYWHERE} TO ${who}`];
     const making = { program: programOf(config, around.signal), options, path: PATH, clusterId: "", first };
     await makeData(target, making, async (own) => {
@@ -76,7 +77,10 @@ interface Copying {
   readonly around: Around;
 }
 
-/** `grants`: of the accounts that come along. @returns the transactions that the data are the outcome of */
+/**
+ * @param grants the grants of the migrated accounts
+ * @returns the GTID set that matches the copied data
+ */
 async function copy(copying: Copying, grants: readonly string[]): Promise<string> {
   const { source, own, config, around } = copying;
   const beside = async <T>(work: (server: OutsideServer) => Promise<T>): Promise<T> => {
@@ -100,14 +104,16 @@ async function copy(copying: Copying, grants: readonly string[]): Promise<string
   for (const [at, table] of tables.entries()) {
     around.progress.part?.(`table ${at + 1} of ${tables.length} (${table.db}.${table.name})`);
     await naming(table, copyTable(copying, table, isOld));
-    // Or its lock would hold up a change of that table until the end, and all who wait behind that.
+    // Releases the metadata lock, which would otherwise block DDL on this table, and every statement behind
+    // it, until the copy ends.
     await source.rows("ROLLBACK TO SAVEPOINT unlocked");
   }
   await source.rows("ROLLBACK");
   const changed = firstChange(structure, await structureNow());
   if (changed !== undefined)
     throw new Error(`${changed} was changed during the copy: change no definition meanwhile.`);
-  // A view on a view needs its definer's rights; a right to a view, the view.
+  // Grants run twice: a view on a view needs its definer's privileges, while a privilege on a view needs the
+  // view.
   const early = await refusedOf(own, grants);
   for (const program of programs)
     await naming(program, load(reached(copying), made(program, config), program.db));
@@ -115,7 +121,10 @@ async function copy(copying: Copying, grants: readonly string[]): Promise<string
   return formatGtidSet(gtids);
 }
 
-/** MySQL keeps rights to what was dropped, and gives none. */
+/**
+ * Returns the grants whose object does not exist. MySQL keeps privileges on dropped objects but cannot grant
+ * them.
+ */
 async function refusedOf(own: Mysqld, grants: readonly string[]): Promise<readonly string[]> {
   const refused: string[] = [];
   for (const grant of grants)
@@ -126,7 +135,7 @@ async function refusedOf(own: Mysqld, grants: readonly string[]): Promise<readon
   return refused;
 }
 
-/** No such column, table, routine. */
+/** The errors for an unknown column, table or routine. */
 const NO_OBJECT: ReadonlySet<number | undefined> = new Set([1054, 1146, 1305]);
 
 const naming = (what: Named, work: Promise<void>): Promise<void> =>
@@ -139,10 +148,10 @@ const reached = ({ own, config, around }: Copying): Reached => ({
   ...{ signal: around.signal, clients: config.clients },
 });
 
-/** Whatever the source has taken is taken here; what that changes silently, the comparison finds. */
+/** Accepts any value that the source accepted. The checksum comparison detects silent changes. */
 const LOADING =
   "SET time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', foreign_key_checks=0, sql_generate_invisible_primary_key=OFF;\n";
-/** What MySQL 5.7 and MariaDB mean where they name none. */
+/** The default utf8mb4 collation of MySQL 5.7 and MariaDB. */
 const OLD_COLLATION = "SET default_collation_for_utf8mb4=utf8mb4_general_ci;\n";
 
 async function copyTable(copying: Copying, table: Table, isOld: boolean): Promise<void> {

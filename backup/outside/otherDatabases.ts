@@ -1,6 +1,7 @@
 /**
- * Where only some databases come along, the receiver's filter keeps out the others by their tables
- * (agent/site/sql.ts). Routines and events name no table, and would stop it. Pure.
+ * When only some databases are migrated, a table-based replication filter excludes the others
+ * (agent/site/sql.ts). Statements that define routines or events name no table, so they would pass the filter
+ * and stop replication.
  */
 import type { Destination } from "../../api/wire/outside";
 
@@ -13,7 +14,9 @@ const PROGRAM = new RegExp(
 export const comesAlong = (database: string, { databases }: Pick<Destination, "databases">): boolean =>
   databases?.includes(database) ?? true;
 
-/** `usual`: the default database of the statement. */
+/**
+ * Checks whether a statement creates, alters or drops a routine or event in a database that is not migrated.
+ */
 export function isOfOtherDatabase(
   statement: string,
   usual: string,

@@ -1,4 +1,4 @@
-/** What is decided about a server outside, without one. */
+/** Tests the migration decisions that need no server. */
 import { describe, expect, test } from "vitest";
 import { judge, type Facts } from "./check";
 import { withDefiner } from "./definer";
@@ -6,7 +6,7 @@ import { forMysql, gtidText, positionOf, setOf } from "./mariadb";
 import { stateFrom, type Seen } from "./state";
 import { firstChange, viewsInOrder, type Program, type Structure } from "./structure";
 
-describe("the check", () => {
+describe("migration preflight check", () => {
   const FIT = {
     ...{ version: "8.0.33", log_bin: "ON", gtid_mode: "ON", lower_case_table_names: "0" },
     ...{ binlog_format: "ROW", binlog_row_image: "FULL", binlog_checksum: "CRC32" },
@@ -52,10 +52,12 @@ describe("the check", () => {
       /kept out of a\./,
     ],
     [{ grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`", "REVOKE EVENT ON `mysql`.* FROM `m`@`%`"] }, /^$/],
-  ])("%j", (facts, says) => expect(obstacles(facts)).toMatch(says));
+  ])("reports the blockers, if any, of a source with %j", (facts, says) =>
+    expect(obstacles(facts)).toMatch(says),
+  );
 });
 
-describe("whether more may be committed", () => {
+describe("migration cutover readiness", () => {
   const closed = {
     name: "a",
     closedTo: "all",
@@ -91,7 +93,7 @@ test.each([
     "CREATE TABLE t (a INT COMMENT 'CREATE DEFINER=`x`@`y`')",
     "CREATE TABLE t (a INT COMMENT 'CREATE DEFINER=`x`@`y`')",
   ],
-])("the definer of %s", (before, after) =>
+])("rewrites only a definer that is not migrated: %s", (before, after) =>
   expect(withDefiner(Buffer.from(before), { owner: "app", users: ["api@%"] }).toString()).toBe(after),
 );
 
@@ -103,12 +105,12 @@ const view = (name: string, text: string): Program => ({
   definition: Buffer.from(text),
 });
 
-test("a view comes behind those that it reads", () => {
+test("sorts a view after the views that it reads", () => {
   const views = [view("a", "from `d`.`c`"), view("b", ""), view("c", "from `d`.`b`")];
   expect(viewsInOrder(views).map(({ name }) => name)).toEqual(["b", "c", "a"]);
 });
 
-test("a change of a definition during the copy is seen, and a counter is none", () => {
+test("detects a definition change during the copy but ignores AUTO_INCREMENT", () => {
   const of = (text: string, programs: Program[] = []): Structure => ({
     ...{ databases: [], programs },
     tables: [{ db: "d", name: "t", columns: [], definition: Buffer.from(text) }],
@@ -118,7 +120,7 @@ test("a change of a definition during the copy is seen, and a counter is none", 
   expect(firstChange(of("(a INT)"), of("(a INT)", [view("v", "")]))).toBe("`d`.`v`");
 });
 
-test("MariaDB's position is found again in a set, by whichever server it was written", () => {
+test("recovers the last MariaDB GTID of each domain, whichever server wrote it", () => {
   const known = setOf("0-1-77,0-4294967295-80,0-2-79,7-1-5");
   expect(positionOf(known).map(gtidText)).toEqual(["0-4294967295-80", "7-1-5"]);
 });
@@ -128,4 +130,6 @@ test.each([
   ["  `a` text NOT NULL DEFAULT 'it''s' COMMENT 'x',", "  `a` text NOT NULL DEFAULT ('it''s') COMMENT 'x',"],
   ["  `a` timestamp DEFAULT current_timestamp(),", undefined],
   ["  `a` text COMMENT ' DEFAULT uuid()'", undefined],
-])("MariaDB's %s", (line, made) => expect(forMysql(line)).toBe(made ?? line));
+])("parenthesises a MariaDB default only where MySQL requires it: %s", (line, made) =>
+  expect(forMysql(line)).toBe(made ?? line),
+);

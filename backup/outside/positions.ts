@@ -1,21 +1,22 @@
 /**
- * GTIDs for a MySQL that has none. A UUID names a place in the server's binary log, an anchor: where the copy
- * was taken, or the beginning of a file. Number 1 stands for all before it, and the transactions from there
- * to the end of the file are 2, 3 and so on. So whoever has the GTIDs knows where to go on. Pure.
+ * Synthesises GTIDs for a MySQL server that has them disabled. Each UUID encodes an anchor in the binary log:
+ * the position of the initial copy or the start of a file. Number 1 represents everything before the anchor,
+ * and the transactions up to the end of the file are 2, 3 and so on. The GTID set therefore shows where to
+ * resume.
  */
 import { createHash } from "node:crypto";
 import { parseGtidSet, uuidText, type GtidSet } from "../../api/mysql/gtid";
 
 export interface Place {
-  /** As `serverMark` gives it: a place means nothing on another server. */
+  /** The result of `hashServerUuid`. A position is meaningless on any other server. */
   readonly server: string;
   readonly file: number;
   readonly position: number;
 }
 
-/** "pos" */
+/** "pos" in hexadecimal. */
 const MARK = "706f73";
-/** A server's own UUID may begin with the mark; but none has the version 0. */
+/** A real server UUID may start with the same prefix, but never has version 0. */
 const ANCHOR = new RegExp(`^${MARK}.{6}0`);
 
 export function serverMark(uuid: string): string {
@@ -30,14 +31,14 @@ export function uuidAt({ server, file, position }: Place): Buffer {
   return bytes;
 }
 
-/** Whoever has executed these has all that was logged before the last of them. */
+/** A server that has executed this set has everything that was logged up to transaction `last`. */
 export const numberedFrom = (anchor: Place, last = 1): GtidSet =>
   parseGtidSet(`${uuidText(uuidAt(anchor))}:1-${last}`);
 
 export const isBefore = (one: Place, other: Place): boolean =>
   one.file === other.file ? one.position < other.position : one.file < other.file;
 
-/** Where one who has these goes on; undefined = it does not follow by positions. */
+/** Returns the anchor from which replication resumes, or undefined if it does not use positions. */
 export function lastAnchor(known: GtidSet): Place | undefined {
   let last: Place | undefined;
   for (const source of known.keys()) {

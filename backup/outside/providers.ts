@@ -1,14 +1,13 @@
-/** Managed servers let nobody run SET GLOBAL: their options are set elsewhere. Pure. */
+/** Detects managed MySQL services, which do not allow SET GLOBAL and need their own instructions. */
 
 export interface Provider {
-  /** Where options are set, as the end of a sentence. */
+  /** Returns the instruction for changing settings, without a final full stop. */
   readonly options: string;
-  /** How it comes to have a binary log, and to keep it for a week: sentences. */
+  /** Instructions for enabling the binary log (`log`) and for retaining it long enough (`keep`). */
   readonly log: string;
   readonly keep: string;
 }
 
-/** Those that tell who runs it. */
 export const PROVIDER_VARIABLES = ["aurora_version", "basedir", "version_comment", "aad_auth_only"];
 
 const KEEP_AT_AMAZON =

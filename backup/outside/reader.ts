@@ -1,11 +1,11 @@
-/** Statements of the leader's comparison on the server outside (agent/verify), in one session. */
+/** Runs the primary's data verification queries (agent/verify) in one session on the external server. */
 import { formatGtidSet } from "../../api/mysql/gtid";
 import { READ_EXECUTED, type Outside } from "../../api/wire/outside";
 import { OutsideServer, type ReadCommitted } from "./server";
 
-/** Its locks go with it, should the leader fall silent while it holds some. */
+/** The timeout releases the session's locks if the primary stops responding while it holds them. */
 const SESSION = "SET SESSION wait_timeout=60, time_zone='+00:00', sql_mode=''";
-/** Whatever it is asked, it changes nothing there. */
+/** Prevents the queries from changing anything on the source. */
 const ONLY_READS = "SET SESSION TRANSACTION READ ONLY";
 
 type Texts = Readonly<Record<string, string>>;

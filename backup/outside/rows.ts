@@ -1,4 +1,7 @@
-/** The rows of a table as the server writes them for a statement (dump/literals.ts), and a sum over all. */
+/**
+ * Reads a table's rows as SQL literals that the server formats (dump/literals.ts), and computes their
+ * checksum.
+ */
 import { hash } from "node:crypto";
 import type { Connection as Streaming } from "mysql2";
 import { escapeId } from "mysql2";
@@ -8,15 +11,16 @@ import { quoted } from "../dump/quoted";
 import { sqlName, type Table } from "./structure";
 
 /**
- * QUOTE takes bytes for text of the connection: of latin1 all are. A server waits a day for a slow reader.
+ * QUOTE treats bytes as text in the connection's character set, and every byte is valid in latin1. The server
+ * waits up to a day for a slow reader.
  */
 export const rowsSession = ({ isMariadb }: { readonly isMariadb: boolean }): string =>
   `SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES', net_write_timeout=86400, wait_timeout=86400, ${isMariadb ? "max_statement_time=0" : "max_execution_time=0, group_concat_max_len=4294967295"}`;
 
-/** As long as those of mysqldump; one row may be longer. */
+/** The same size as mysqldump uses. A single row may exceed it. */
 const STATEMENT_BYTES = 2 ** 20;
 
-/** Whatever their order. */
+/** A checksum that does not depend on the order of the rows. */
 export class Sum {
   private rows = 0;
   private total = 0n;
@@ -31,7 +35,7 @@ export class Sum {
   }
 }
 
-/** What MySQL 5.7 and MariaDB can say, too. */
+/** Uses only SQL that MySQL 5.7 and MariaDB support. */
 function oldLiteral(column: Column): string {
   const value = escapeId(column.name, true);
   if (column.type === "float") return `IFNULL(CONCAT('''',${value}*1e0,''''),'NULL')`;
@@ -40,13 +44,13 @@ function oldLiteral(column: Column): string {
 }
 
 export interface Reading {
-  /** Its source is MySQL 5.7 or MariaDB. */
+  /** The migration source is MySQL 5.7 or MariaDB. */
   readonly isOld: boolean;
-  /** Gets each row. */
+  /** Receives every row. */
   readonly sum: Sum;
 }
 
-/** Each as `(1,'a')`. @throws the server's error; Error for a row that it cannot write */
+/** Yields rows such as `(1,'a')`. @throws Error for a row that the server cannot format */
 export async function* rowsOf(
   connection: Connection,
   table: Table,
@@ -54,14 +58,14 @@ export async function* rowsOf(
 ): AsyncGenerator<Buffer> {
   const rowOf = (columns: readonly Column[]): string =>
     `CONCAT('(',${columns.map((column) => (isOld ? oldLiteral : literal)(column)).join(",',',") || "''"},')')`;
-  // Their text is not the same in both series.
+  // JSON columns are left out of the checksum, because older servers print them differently.
   const summed = table.columns.filter(({ type }) => !isOld || type !== "json");
   const fields = summed.length === table.columns.length ? [table.columns] : [table.columns, summed];
   const { connection: core } = connection as unknown as { readonly connection: Streaming };
   const sql = `SELECT ${fields.map(rowOf).join(", ")} FROM ${sqlName(table)}`;
   const query = core.query({ sql, rowsAsArray: true, typeCast: (field) => field.buffer() });
   const stream = query.stream({ highWaterMark: 16 });
-  // A connection that breaks tells no query of it.
+  // mysql2 does not report a broken connection to a streaming query.
   const broken = (error: Error): void => void stream.destroy(error);
   core.once("error", broken);
   try {
