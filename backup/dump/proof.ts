@@ -61,7 +61,7 @@ async function loadOne(server: Reached, script: Script): Promise<void> {
     if (!(error instanceof StatementRefused)) throw error;
     const at = (await partAt(unpacked(script), error.line ?? 0)) ?? dumpFileTitle(script.what);
     throw new Error(
-      `MySQL does not take back what it says of ${at}: ${error.message}. Change that, then dump again`,
+      `the dump cannot be reloaded, because MySQL rejects its own definition of ${at}: ${error.message}. Change the definition and take another backup`,
       {
         cause: error,
       },
@@ -91,5 +91,5 @@ function announced(text: string, database: string): string | undefined {
   if (user !== undefined) return `account ${user}@${host}`;
   const [, kind, name] = PART.exec(text) ?? [];
   if (kind === undefined) return undefined;
-  return kind === "database" ? `the programs of ${name}` : `${kind} ${database}.${name}`;
+  return kind === "database" ? `the stored programs of ${name}` : `${kind} ${database}.${name}`;
 }

@@ -49,7 +49,7 @@ export async function* dumpOf(
       rows: (db, name, { columns }) => rows.of(db, name, columns),
     });
     const { code, complaints } = await client.ended;
-    if (code !== 0) throw new Error(failure(databases, complaints || `mysqldump ended with ${code}`));
+    if (code !== 0) throw new Error(failure(databases, complaints || `mysqldump exited with code ${code}`));
   } finally {
     client.kill();
     rows.close();
@@ -60,6 +60,6 @@ export async function* dumpOf(
 const BROKEN_VIEW = "(1356)";
 
 function failure(databases: readonly string[], words: string): string {
-  const remedy = words.includes(BROKEN_VIEW) ? ". Drop that view, or mend it" : "";
-  return `dumping ${databases.join(", ")}: ${words}${remedy}`;
+  const remedy = words.includes(BROKEN_VIEW) ? ". Drop or fix that view" : "";
+  return `failed to dump ${databases.join(", ")}: ${words}${remedy}`;
 }

@@ -1,18 +1,17 @@
 /** Adds a remedy to MySQL's error for a statement in a user's SQL file. */
 
-export const LOST_DEFINER =
-  "It names a DEFINER that does not exist: create that account before, or write DEFINER=CURRENT_USER.";
+export const LOST_DEFINER = "Create the DEFINER account before it is used, or specify DEFINER=CURRENT_USER.";
 
 const REMEDIES: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [
     /^ERROR (1366|1300|3854) .*\\x/,
-    "The file is not in UTF-8: save it so, or begin it with SET NAMES and its character set.",
+    "The file is not in UTF-8: convert it, or start it with SET NAMES and its character set.",
   ],
-  [/^ERROR 1064 .*\u00a0/, "There is a no-break space: write an ordinary one."],
+  [/^ERROR 1064 .*\u00a0/, "The statement contains a non-breaking space: replace it with a normal space."],
   [/ALLOW_NONEXISTENT_DEFINER/, LOST_DEFINER],
-  [/SYSTEM_VARIABLES_ADMIN/, "Options of the server belong into spec.config."],
-  [/^ERROR 1396 .*CREATE USER failed/, "That account is there already: write CREATE USER IF NOT EXISTS."],
-  [/^ERROR 1193 /, "MySQL of this version has no such option: remove the line."],
+  [/SYSTEM_VARIABLES_ADMIN/, "Set server options in spec.config instead."],
+  [/^ERROR 1396 .*CREATE USER failed/, "The account already exists: use CREATE USER IF NOT EXISTS."],
+  [/^ERROR 1193 /, "This MySQL version does not have that variable: remove the line."],
 ];
 
 /** With `isSecret`, quoted text is redacted because it may be a password. */

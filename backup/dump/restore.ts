@@ -121,11 +121,11 @@ export async function inOrder(
 function assertFits(path: string, { to, beside, joins }: RestoreConfig): void {
   if (to !== undefined)
     throw new Error(
-      `${path} is a dump: it holds one moment, and no binary log leads on from it. Leave out "to"`,
+      `${path} is a logical backup, which does not support point-in-time recovery. Remove "to"`,
     );
   if (beside === true || joins === true)
     throw new Error(
-      `${path} is a dump: only a copy of the whole server can take the place of its data. Make a new cluster of it, or load it by hand`,
+      `${path} is a logical backup, but only a physical backup can replace an instance's data. Restore it into a new cluster, or load it manually`,
     );
 }
 
@@ -143,7 +143,7 @@ export async function loadFile(server: Reached, file: DumpFile, loading: Loading
   } catch (error) {
     if (!(error instanceof StatementRefused)) throw error;
     const at = error.line === undefined ? "" : `, line ${error.line}`;
-    throw new Error(`${dumpFileTitle(file)}${at}: ${error.message}`, { cause: error });
+    throw new Error(`failed to load ${dumpFileTitle(file)}${at}: ${error.message}`, { cause: error });
   }
 }
 

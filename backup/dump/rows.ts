@@ -42,7 +42,7 @@ export function readRows(server: Reached): Rows {
           next(client, chunks),
         );
       } catch (error) {
-        throw new Error(`${db}.${name}: ${errorText(error)}`, { cause: error });
+        throw new Error(`failed to dump table ${db}.${name}: ${errorText(error)}`, { cause: error });
       }
     },
     close: () => client.kill(),
@@ -53,7 +53,7 @@ async function next(client: Client, chunks: AsyncIterator<Buffer>): Promise<Buff
   const { value, done } = await chunks.next();
   if (done !== true) return value;
   const { code, complaints } = await client.ended;
-  throw new Error(complaints || `mysql ended with ${code}`);
+  throw new Error(complaints || `the mysql client exited with code ${code}`);
 }
 
 /**
@@ -69,7 +69,7 @@ export async function* inStatements(head: string, read: () => Promise<Buffer>): 
   yield Buffer.from(head);
   for (let rest = chunk.subarray(1); ; rest = chunk = await read()) {
     const all = Buffer.concat([before, chunk]);
-    if (all.includes(TOO_LONG)) throw new Error("a row is longer than a statement may be, which is 1 GiB");
+    if (all.includes(TOO_LONG)) throw new Error("a row is longer than the maximum statement size of 1 GiB");
     const end = bytes + rest.length > STATEMENT_BYTES ? rest.indexOf("\n,") : -1;
     if (end >= 0) {
       yield Buffer.concat([rest.subarray(0, end + 1), Buffer.from(END + head)]);

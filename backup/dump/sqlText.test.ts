@@ -27,15 +27,15 @@ const windows = SQL.replaceAll("\n", "\r\n");
 
 describe("SQL file decoding", () => {
   test.each<[string, Buffer]>([
-    ["as they are", Buffer.from(SQL)],
+    ["plain UTF-8", Buffer.from(SQL)],
     ["a byte-order mark", Buffer.from(`\ufeff${SQL}`)],
-    ["line ends of Windows", Buffer.from(windows)],
-    ["line ends of the old Macintosh", Buffer.from(SQL.replaceAll("\n", "\r"))],
-    ["UTF-16 by PowerShell", utf16(`\ufeff${windows}`)],
-    ["UTF-16 without a mark", utf16(SQL)],
-    ["UTF-16, big end first", utf16(`\ufeff${SQL}`, true)],
+    ["Windows line endings", Buffer.from(windows)],
+    ["classic Mac OS line endings", Buffer.from(SQL.replaceAll("\n", "\r"))],
+    ["UTF-16 from PowerShell", utf16(`\ufeff${windows}`)],
+    ["UTF-16 without a byte-order mark", utf16(SQL)],
+    ["big-endian UTF-16", utf16(`\ufeff${SQL}`, true)],
     ["gzip", gzipSync(SQL)],
-    ["gzip of all that", gzipSync(utf16(`\ufeff${windows}`))],
+    ["gzip-compressed UTF-16", gzipSync(utf16(`\ufeff${windows}`))],
   ])("decodes %s", async (_, file) => {
     for (const chunk of [1, 2, 7, 1_000]) expect(await read(file, chunk)).toBe(SQL);
   });
@@ -51,15 +51,19 @@ describe("SQL file decoding", () => {
 });
 
 test.each<[string, Buffer, RegExp]>([
-  ["xz", Buffer.from("fd377a585a000004", "hex"), /^is packed by xz: save it as text, or pack/],
-  ["ZIP", Buffer.from("504b0304140000", "hex"), /^is a ZIP archive/],
-  ["a binary log", Buffer.from("fe62696e00", "hex"), /^is a binary log of MySQL/],
   [
-    "gzip, cut short",
-    gzipSync(SQL).subarray(0, 30),
-    /^is packed by gzip, and broken or cut short .* save it again$/,
+    "xz",
+    Buffer.from("fd377a585a000004", "hex"),
+    /^the file is compressed with xz, which is not supported\. Provide SQL text/,
   ],
-  ["UTF-16, cut short", utf16(`\ufeff${SQL}`).subarray(0, 41), /^is in UTF-16, and broken or cut short/],
+  ["ZIP", Buffer.from("504b0304140000", "hex"), /^the file is a ZIP archive/],
+  ["a binary log", Buffer.from("fe62696e00", "hex"), /^the file is a MySQL binary log/],
+  [
+    "truncated gzip",
+    gzipSync(SQL).subarray(0, 30),
+    /^the gzip file is corrupt or truncated .* Create it again$/,
+  ],
+  ["truncated UTF-16", utf16(`\ufeff${SQL}`).subarray(0, 41), /^the UTF-16 file is corrupt or truncated/],
 ])("rejects %s as an SQL file", async (_, file, says) => {
   await expect(read(file, 1_000)).rejects.toThrow(says);
 });
@@ -81,20 +85,22 @@ describe("SQL error messages", () => {
       message: "ERROR 1146 (42S02): Table 'shop.t' doesn't exist",
     });
     expect(refusal("ERROR 2002 (HY000): Can't connect", 1)).toMatchObject({ line: undefined });
-    expect(refusal("", null).message).toBe("the mysql client ended with null");
+    expect(refusal("", null).message).toBe("the mysql client exited with code null");
   });
 
   test("adds a remedy to errors whose cause is not obvious", () => {
     const latin = "ERROR 1366 (HY000): Incorrect string value: '\\xF6\\xDFe' for column 'name' at row 1";
     expect(refusalText(latin, { isSecret: false })).toMatch(
-      /at row 1\. The file is not in UTF-8: save it so/,
+      /at row 1\. The file is not in UTF-8: convert it/,
     );
     const hidden = "ERROR 1064 (42000): You have an error near '\u00a0(a INT)' at line 1";
-    expect(refusalText(hidden, { isSecret: true })).toMatch(/near '…' at line 1\. There is a no-break space/);
+    expect(refusalText(hidden, { isSecret: true })).toMatch(
+      /near '…' at line 1\. The statement contains a non-breaking space/,
+    );
     const message =
       "ERROR 1227 (42000): Access denied; you need (at least one of) the SUPER or ALLOW_NONEXISTENT_DEFINER privilege(s) for this operation";
     expect(refusalText(message, { isSecret: false })).toMatch(
-      /operation\. It names a DEFINER that does not exist/,
+      /operation\. Create the DEFINER account before it is used/,
     );
   });
 

@@ -15,14 +15,14 @@ export class NoSql extends Error {}
 
 /** The magic numbers of unsupported formats. */
 const FOREIGN: readonly (readonly [begins: string, what: string])[] = [
-  ["fd377a585a00", "packed by xz"],
-  ["425a68", "packed by bzip2"],
+  ["fd377a585a00", "compressed with xz"],
+  ["425a68", "compressed with bzip2"],
   ["504b0304", "a ZIP archive"],
-  ["377abcaf271c", "packed by 7-Zip"],
-  ["526172211a07", "packed by RAR"],
-  ["53514c69746520666f726d617420", "a database of SQLite"],
-  ["fe62696e", "a binary log of MySQL"],
-  ["5047444d50", "a dump of PostgreSQL"],
+  ["377abcaf271c", "a 7-Zip archive"],
+  ["526172211a07", "a RAR archive"],
+  ["53514c69746520666f726d617420", "an SQLite database"],
+  ["fe62696e", "a MySQL binary log"],
+  ["5047444d50", "a PostgreSQL dump"],
   ["0000feff", "in UTF-32"],
   ["fffe0000", "in UTF-32"],
 ];
@@ -40,7 +40,9 @@ export async function* sqlText(source: AsyncIterable<Buffer>): AsyncGenerator<Bu
   const foreign = FOREIGN.find(([begins]) => magic.startsWith(begins))?.[1];
   const isTar = start.subarray(TAR_AT, TAR_AT + 5).toString("latin1") === "ustar";
   if (foreign !== undefined || isTar)
-    throw new NoSql(`is ${foreign ?? "a tar archive"}: save it as text, or pack the text by gzip or zstd`);
+    throw new NoSql(
+      `the file is ${foreign ?? "a tar archive"}, which is not supported. Provide SQL text, optionally compressed with gzip or zstd`,
+    );
   if (magic.startsWith(GZIP)) yield* sqlText(unpacked(all, createGunzip(), "gzip"));
   else if (magic.startsWith(ZSTD)) yield* sqlText(unpacked(all, decompressor(), "zstd"));
   else yield* plainLineEnds(utf8(all, start));
@@ -77,7 +79,7 @@ async function* unpacked(
     // These codes come from zlib and zstd. Any other error comes from the source.
     const isBroken = error instanceof Error && "code" in error && /^Z|ZSTD/.test(String(error.code));
     if (!isBroken) throw error;
-    throw new NoSql(`is packed by ${packer}, and broken or cut short (${errorText(error)}): save it again`);
+    throw new NoSql(`the ${packer} file is corrupt or truncated (${errorText(error)}). Create it again`);
   }
 }
 
@@ -97,7 +99,7 @@ async function* utf8(source: AsyncIterable<Buffer>, start: Buffer): AsyncGenerat
     yield Buffer.from(decoder.decode());
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
-    throw new NoSql("is in UTF-16, and broken or cut short: save it in UTF-8");
+    throw new NoSql("the UTF-16 file is corrupt or truncated. Save it as UTF-8");
   }
 }
 

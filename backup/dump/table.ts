@@ -35,7 +35,9 @@ export async function readTable(ask: Ask, db: string, name: string): Promise<Tab
   for (const column of columns.filter(isUnsure)) {
     const before = `  ${escapeId(column.name, true)} ${column.fullType}`;
     if (!definition.includes(before))
-      throw new Error(`${db}.${name}: MySQL tells the members of ${column.name} in two ways`);
+      throw new Error(
+        `cannot dump table ${db}.${name}: SHOW CREATE TABLE and information_schema disagree on the ENUM or SET values of column ${column.name}`,
+      );
     const members = await membersOf(ask, column, { at, own: `${database}.porpoise_members` });
     const list = members.map((member) => escape(member)).join(",");
     definition = definition.replace(before, () => `  ${escapeId(column.name, true)} ${column.type}(${list})`);

@@ -103,17 +103,18 @@ const isLocked = ({ row }: FoundAccount): boolean => row?.["account_locked"] ===
 function obstacleOf(account: FoundAccount, { owner }: Destination): string | undefined {
   const { name, row, password } = account;
   const { user } = partsOf(name);
-  if (isReservedAccount(user) || user === owner) return `The name of ${name} is taken here: leave it out.`;
-  if (row === undefined) return `It has no account ${name}.`;
+  if (isReservedAccount(user) || user === owner)
+    return `The account name ${name} is reserved in this cluster: remove it from the accounts to migrate.`;
+  if (row === undefined) return `The source has no account ${name}.`;
   if (row["User_attributes"]?.includes("Restrictions") === true)
-    return `${name} has partial revokes, and would gain rights here: leave it out, and declare a MySQLUser.`;
+    return `Account ${name} has partial revokes and would gain privileges in this cluster: remove it from the accounts to migrate and create a MySQLUser instead.`;
   // The hash becomes part of a statement, and the source can answer HEX() with any text.
   if (!/^([0-9a-f]{2})*$/i.test(row["hash"] ?? ""))
-    return `The source returned a password hash for ${name} that is not hexadecimal: leave it out, and declare a MySQLUser.`;
+    return `The source returned a password hash for ${name} that is not hexadecimal: remove the account from the accounts to migrate and create a MySQLUser instead.`;
   const isKnown = row["plugin"] === PLUGIN && row["hash"] !== "";
   return isKnown || password !== undefined || isLocked(account)
     ? undefined
-    : `The password of ${name} cannot be copied (${row["plugin"] ?? ""}). Put it into the Secret as password-${user}.`;
+    : `The password of ${name} cannot be copied (plugin ${row["plugin"] ?? "unknown"}). Add it to the Secret as password-${user}.`;
 }
 
 const sqlName = (name: string): string =>
@@ -164,8 +165,8 @@ function granted({ name: who, rights, roles }: FoundAccount, destination: Destin
 function leftBehind({ name, rights, roles }: FoundAccount, { users = [] }: Destination): string[] {
   const refused = rights.filter((right) => right["what"] !== "USAGE" && !isGiven(right));
   const all = [
-    ...new Set(refused.map(({ what = "", db }) => (db === undefined ? what : `its rights in ${db}`))),
+    ...new Set(refused.map(({ what = "", db }) => (db === undefined ? what : `its privileges on ${db}`))),
     ...roles.filter((role) => !users.includes(role)).map((role) => `role ${role}`),
   ];
-  return all.length === 0 ? [] : [`${name} comes without ${all.join(", ")}.`];
+  return all.length === 0 ? [] : [`Account ${name} is migrated without ${all.join(", ")}.`];
 }

@@ -13,11 +13,11 @@ const API: FoundAccount = {
 };
 
 test.each<[Partial<FoundAccount>, string]>([
-  [{ name: "root@%" }, "The name of root@% is taken here"],
-  [{ name: "app@10.%" }, "The name of app@10.% is taken here"],
+  [{ name: "root@%" }, "The account name root@% is reserved"],
+  [{ name: "app@10.%" }, "The account name app@10.% is reserved"],
   [{ row: { ...API.row, hash: "2441, other@localhost" } }, "not hexadecimal"],
-  [{ row: undefined }, "It has no account api@%"],
-  [{ row: { plugin: "mysql_native_password", hash: "2A" } }, "into the Secret as password-api"],
+  [{ row: undefined }, "The source has no account api@%"],
+  [{ row: { plugin: "mysql_native_password", hash: "2A" } }, "to the Secret as password-api"],
   [{ row: { ...API.row, User_attributes: '{"Restrictions": []}' } }, "partial revokes"],
 ])("blocks the migration of an account with %j", (more, says) => {
   expect(accountsFrom([{ ...API, ...more }], HERE).obstacles.join()).toContain(says);
@@ -35,7 +35,7 @@ test("does not migrate privileges that bypass fencing or write to system databas
     "GRANT 'reader'@'%' TO 'api'@'%'",
     "SET DEFAULT ROLE ALL TO 'api'@'%'",
   ]);
-  expect(notes.join()).toMatch(/without SUPER, CONNECTION_ADMIN, its rights in mysql, .+, role dba@%\.$/);
+  expect(notes.join()).toMatch(/without SUPER, CONNECTION_ADMIN, its privileges on mysql, .+, role dba@%\.$/);
 });
 
 test.each([
@@ -59,10 +59,10 @@ const facts = (variables: object) => ({
 });
 
 test.each([
-  [{ basedir: "/rdsdbbin/mysql-8.0/" }, "in its parameter group"],
-  [{ aurora_version: "3.05" }, "in its cluster's parameter group"],
-  [{ version: "8.0.33-google" }, "among its database flags"],
-  [{ aad_auth_only: "OFF" }, "among its server parameters"],
+  [{ basedir: "/rdsdbbin/mysql-8.0/" }, "in the source's parameter group"],
+  [{ aurora_version: "3.05" }, "in the source's cluster parameter group"],
+  [{ version: "8.0.33-google" }, "in the source's database flags"],
+  [{ aad_auth_only: "OFF" }, "in the source's server parameters"],
 ])("does not suggest SET GLOBAL for a managed server with %j", (variables, where) => {
   const told = judge(facts(variables), HERE).obstacles.join(" ");
   expect(told).toContain(`Set binlog_format=ROW ${where}`);

@@ -110,10 +110,11 @@ function whyUnfit(version: string, { series }: Destination): string | undefined 
   if (isMariadb(version))
     return seriesIn(version) === "10.11"
       ? undefined
-      : `It is ${version}, and of MariaDB only 10.11 is followed: import a dump (docs/dumps.md).`;
-  if (compareSeries(seriesIn(version), "5.7") < 0) return `It is MySQL ${version}: upgrade it to 5.7 first.`;
+      : `The source runs ${version}, but replication from MariaDB supports only 10.11: import a dump instead (docs/dumps.md).`;
+  if (compareSeries(seriesIn(version), "5.7") < 0)
+    return `The source runs MySQL ${version}: upgrade it to 5.7 first.`;
   return compareSeries(seriesIn(version), series) > 0
-    ? `It is MySQL ${version}, and this cluster ${series}: set spec.version to one that is not older.`
+    ? `The source runs MySQL ${version}, which is newer than this cluster's ${series}: set spec.version to the same or a newer series.`
     : undefined;
 }
 
@@ -131,23 +132,23 @@ function ofLog(facts: Facts): string[] {
   const provider = providerOf(variables);
   const mend = (run: string, settings: readonly string[]): string =>
     provider
-      ? `Set ${settings.join(", then ")} ${provider.options}.`
+      ? `${provider.describeHowToSet(settings.join(", then "))}.`
       : `${run}: ${settings.map((one) => `SET GLOBAL ${one};`).join(" ")}`;
   const steps = GTID_STEPS.slice(GTID_STEPS.indexOf(gtids) + 1).map((step) => `gtid_mode=${step}`);
-  const logOn = provider?.log ?? "Restart it with log_bin and server_id=1 in its my.cnf.";
+  const logOn = provider?.log ?? "Add log_bin and server_id=1 to its my.cnf and restart it.";
   const problems: readonly (readonly [holds: boolean, text: string])[] = [
-    [log !== "ON", `It has no binary log. ${logOn}`],
+    [log !== "ON", `Binary logging is disabled on the source. ${logOn}`],
     [
       variables["log_bin_compress"] === "ON",
-      `Its log is compressed. ${mend("Run", ["log_bin_compress=OFF"])}`,
+      `The source's binary log is compressed. ${mend("Run on the source", ["log_bin_compress=OFF"])}`,
     ],
     [
       isByPositions(facts) && hasOthers === true,
-      `It has no GTIDs, so only one endpoint can be followed: name the primary alone, or switch them on. ${mend("Run, and keep in its my.cnf", ["enforce_gtid_consistency=ON", ...steps])}`,
+      `GTIDs are disabled on the source, so only one endpoint can be used: list only the primary, or enable GTIDs. ${mend("Run these statements on the source and save the settings in its my.cnf", ["enforce_gtid_consistency=ON", ...steps])}`,
     ],
     ...Object.entries(NEEDED).map(([name, value]) => {
-      const remedy = mend("Run, and let its clients connect anew", [`${name}=${value}`]);
-      return [variables[name] !== value, `${name} is ${variables[name]}. ${remedy}`] as const;
+      const remedy = mend("Run this on the source, then reconnect its clients", [`${name}=${value}`]);
+      return [variables[name] !== value, `${name} is ${variables[name]} on the source. ${remedy}`] as const;
     }),
   ];
   return problems.flatMap(([holds, text]) => (holds ? [text] : []));
@@ -158,7 +159,9 @@ function ofNames({ variables }: Facts, { lowerCaseTableNames }: Destination): st
   const ours = names === "0" ? "0" : "1";
   return ours === lowerCaseTableNames
     ? []
-    : [`lower_case_table_names is ${names} there. Create this cluster with ${ours} in spec.config.`];
+    : [
+        `lower_case_table_names is ${names} on the source. Create this cluster with the option set to ${ours} in spec.config.`,
+      ];
 }
 
 /** Without the last three privileges, views, triggers and events would be omitted silently. */
@@ -178,10 +181,19 @@ function ofRights(facts: Facts): string[] {
     const [, rights, db = "", who] = /^REVOKE (.+?) ON `(.+)`\.\* FROM (\S+)/.exec(line) ?? [];
     const hides =
       rights?.split(", ").some((right) => RIGHTS.includes(right)) === true && !isReservedDatabase(db);
-    return hides ? [`The account is kept out of ${db}. Run: GRANT ${rights} ON \`${db}\`.* TO ${who};`] : [];
+    return hides
+      ? [
+          `A partial revoke restricts the migration account in database ${db}. Run on the source: GRANT ${rights} ON \`${db}\`.* TO ${who};`,
+        ]
+      : [];
   });
   const grant = `GRANT ${lacks.join(", ")} ON *.* TO ${everywhere[0]?.who ?? ""};`;
-  return [...(lacks.length === 0 ? [] : [`The account lacks rights. Run: ${grant}`]), ...revoked];
+  return [
+    ...(lacks.length === 0
+      ? []
+      : [`The migration account is missing privileges. Run on the source: ${grant}`]),
+    ...revoked,
+  ];
 }
 
 const NAMED_MAX = 5;
@@ -195,11 +207,15 @@ function ofEngines(tables: readonly TableFacts[]): string[] {
   const statements = others.map((table) => `ALTER TABLE ${sqlName(table)} ENGINE=InnoDB ROW_FORMAT=DYNAMIC;`);
   return others.length === 0
     ? []
-    : [`Only InnoDB's tables can be copied as of one moment. Run: ${firstOf(statements, " ")}`];
+    : [`Only InnoDB tables can be copied consistently. Run on the source: ${firstOf(statements, " ")}`];
 }
 
 const ofStrange = ({ strange = [] }: Facts): string[] =>
-  strange.length === 0 ? [] : [`MySQL has no such thing, change it there: ${firstOf(strange, "; ")}.`];
+  strange.length === 0
+    ? []
+    : [
+        `MySQL does not support these MariaDB features, so change them on the source: ${firstOf(strange, "; ")}.`,
+      ];
 
 const DAY_S = 86_400;
 
@@ -211,29 +227,38 @@ function notesOf(facts: Facts, { owner, users }: Destination): string[] {
     Number(variables["binlog_expire_logs_seconds"] ?? 0) ||
     DAY_S * Number(variables["expire_logs_days"] ?? 0);
   const notes: readonly (readonly [holds: boolean, note: string])[] = [
-    [users === undefined, `No account comes along: views and programs belong to ${owner} here.`],
+    [
+      users === undefined,
+      `No accounts are migrated, so ${owner} becomes the definer of all views and stored programs.`,
+    ],
     [
       variables[DEPENDENCIES] === "COMMIT_ORDER" && variables["version"]?.startsWith("8.") === true,
-      `It is followed faster with ${DEPENDENCIES}=WRITESET there.`,
+      `Set ${DEPENDENCIES}=WRITESET on the source for faster replication.`,
     ],
     [
       isByPositions(facts),
-      "It has no GTIDs, and is followed by the places in its binary log: after a failover there the cluster has to be made anew.",
+      "GTIDs are disabled on the source, so replication uses binary log positions. If the source fails over, this cluster must be recreated.",
     ],
     [provider !== undefined, provider?.keep ?? ""],
-    [keyless.length > 0, `Changes of tables without a key are followed slowly: ${firstOf(keyless, ", ")}.`],
-    [keptS > 0 && keptS < DAY_S, `Its binary logs last ${keptS} s, and the copy must be done by then.`],
+    [
+      keyless.length > 0,
+      `Tables without a primary or unique key replicate slowly: ${firstOf(keyless, ", ")}.`,
+    ],
+    [
+      keptS > 0 && keptS < DAY_S,
+      `The source keeps binary logs for only ${formatCount(keptS, "second")}, and the initial copy must finish within that time.`,
+    ],
     [
       (variables["log_replica_updates"] ?? variables["log_slave_updates"]) === "OFF",
-      "If it is a replica, its binary log lacks what it replicates: name its primary.",
+      "The source does not log replicated changes. If it is a replica, use its primary instead.",
     ],
     [
       variables["log_bin_trust_function_creators"] === "ON",
-      "Set log_bin_trust_function_creators in spec.config as well, or a new function there may stop this cluster from following.",
+      "The source has log_bin_trust_function_creators enabled. Set it in spec.config too, or a new function on the source may stop replication.",
     ],
     [
       seriesIn(variables["version"]) === "5.7",
-      "JSON documents of MySQL 5.7 are copied as their text: a DECIMAL in one becomes a DOUBLE.",
+      "JSON documents are copied from MySQL 5.7 as text, so DECIMAL values inside them become DOUBLE.",
     ],
   ];
   return notes.flatMap(([holds, note]) => (holds ? [note] : []));

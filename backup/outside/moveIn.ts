@@ -50,7 +50,8 @@ export async function moveIn(config: MoveInConfig, around: Around): Promise<void
       [...found.obstacles, ...accounts.obstacles],
       [...found.notes, ...accounts.notes],
     ];
-    if (obstacles.length > 0) throw new Error(`${nameOf(source.endpoint)}: ${obstacles.join(" ")}`);
+    if (obstacles.length > 0)
+      throw new Error(`cannot migrate from ${nameOf(source.endpoint)}: ${obstacles.join(" ")}`);
     for (const note of notes) around.log(note);
     await source.rows(rowsSession(source));
     const who = `${escape(destination.owner)}@'%'`;
@@ -111,13 +112,16 @@ async function copy(copying: Copying, grants: readonly string[]): Promise<string
   await source.rows("ROLLBACK");
   const changed = firstChange(structure, await structureNow());
   if (changed !== undefined)
-    throw new Error(`${changed} was changed during the copy: change no definition meanwhile.`);
+    throw new Error(
+      `the definition of ${changed} changed on the source during the copy. Do not run DDL until the copy has finished.`,
+    );
   // Grants run twice: a view on a view needs its definer's privileges, while a privilege on a view needs the
   // view.
   const early = await refusedOf(own, grants);
   for (const program of programs)
     await naming(program, load(reached(copying), made(program, config), program.db));
-  for (const grant of await refusedOf(own, early)) around.log(`not given, for want of its object: ${grant}`);
+  for (const grant of await refusedOf(own, early))
+    around.log(`skipped a grant on an object that does not exist: ${grant}`);
   return formatGtidSet(gtids);
 }
 
@@ -140,7 +144,7 @@ const NO_OBJECT: ReadonlySet<number | undefined> = new Set([1054, 1146, 1305]);
 
 const naming = (what: Named, work: Promise<void>): Promise<void> =>
   work.catch((cause: unknown) =>
-    Promise.reject(new Error(`${sqlName(what)}: ${errorText(cause)}`, { cause })),
+    Promise.reject(new Error(`failed to copy ${sqlName(what)}: ${errorText(cause)}`, { cause })),
   );
 
 const reached = ({ own, config, around }: Copying): Reached => ({
@@ -179,8 +183,10 @@ async function copyTable(copying: Copying, table: Table, isOld: boolean): Promis
     socketOf(connection).destroy();
   }
   if (String(here) !== String(there))
-    throw new Error(`the copy differs: ${String(there)} there, ${String(here)} here`);
-  around.log(`${sqlName(table)}: ${String(here)} on both sides`);
+    throw new Error(
+      `the copy differs from the source: the source has ${String(there)}, but the copy has ${String(here)}`,
+    );
+  around.log(`copied and verified ${sqlName(table)}: ${String(here)} on both sides`);
 }
 
 async function* made(

@@ -42,14 +42,14 @@ describe("migration preflight check", () => {
       /EVENT, REPLICATION CLIENT ON/,
     ],
     [{ variables: { binlog_format: "MIXED" } }, /SET GLOBAL binlog_format=ROW;$/],
-    [{ variables: { lower_case_table_names: "2" } }, /with 1 in spec.config/],
+    [{ variables: { lower_case_table_names: "2" } }, /set to 1 in spec.config/],
     [
       { grants: ["GRANT SELECT, EVENT ON *.* TO `m`@`%`", "GRANT TRIGGER ON `a`.* TO `m`@`%`"] },
       /GRANT REPLICATION SLAVE, LOCK TABLES, SHOW VIEW, TRIGGER ON \*\.\* TO `m`@`%`;$/,
     ],
     [
       { grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`", "REVOKE SELECT ON `a`.* FROM `m`@`%`"] },
-      /kept out of a\./,
+      /restricts the migration account in database a\./,
     ],
     [{ grants: ["GRANT ALL PRIVILEGES ON *.* TO `m`@`%`", "REVOKE EVENT ON `mysql`.* FROM `m`@`%`"] }, /^$/],
   ])("reports the blockers, if any, of a source with %j", (facts, says) =>
@@ -61,17 +61,29 @@ describe("migration cutover readiness", () => {
   const closed = {
     name: "a",
     closedTo: "all",
-    closedBy: "Run there: SET GLOBAL read_only=ON",
+    closedBy: "Run on the source: SET GLOBAL read_only=ON",
     isReplica: false,
     gtids: "",
   } as const;
   const replica = { ...closed, name: "b", isReplica: true } as const;
 
   test.each<[string, Seen[], RegExp]>([
-    ["all are closed", [closed, replica], /^no$/],
-    ["one takes writes", [closed, { ...replica, closedTo: "nobody" }], /^b to take no more writes/],
-    ["one is silent", [closed, { name: "b", silent: "timeout" }], /^b to answer/],
-    ["a replica is read-only at all times", [replica], /no replica/],
+    ["is ready when all endpoints are read-only", [closed, replica], /^no$/],
+    [
+      "waits for a writable endpoint",
+      [closed, { ...replica, closedTo: "nobody" }],
+      /^source server b to become read-only/,
+    ],
+    [
+      "waits for an unresponsive endpoint",
+      [closed, { name: "b", silent: "timeout" }],
+      /^source server b to respond/,
+    ],
+    [
+      "waits when every endpoint is a replica, since replicas are always read-only",
+      [replica],
+      /not a replica/,
+    ],
   ])("%s", (_, all, open) => expect(stateFrom(all).open ?? "no").toMatch(open));
 
   test("read_only alone lets administrators write", () => {

@@ -53,6 +53,6 @@ export function lastAnchor(known: GtidSet): Place | undefined {
 
 export function logNameParts(name: string): { readonly base: string; readonly file: number } {
   const [, base, digits] = /^(.+)\.(\d+)$/.exec(name) ?? [];
-  if (base === undefined) throw new Error(`"${name}" is no name of a binary log`);
+  if (base === undefined) throw new Error(`"${name}" is not a valid binary log file name`);
   return { base, file: Number(digits) };
 }

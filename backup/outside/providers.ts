@@ -2,7 +2,7 @@
 
 export interface Provider {
   /** Returns the instruction for changing settings, without a final full stop. */
-  readonly options: string;
+  describeHowToSet(settings: string): string;
   /** Instructions for enabling the binary log (`log`) and for retaining it long enough (`keep`). */
   readonly log: string;
   readonly keep: string;
@@ -11,28 +11,33 @@ export interface Provider {
 export const PROVIDER_VARIABLES = ["aurora_version", "basedir", "version_comment", "aad_auth_only"];
 
 const KEEP_AT_AMAZON =
-  "It deletes binary logs early. Run: CALL mysql.rds_set_configuration('binlog retention hours', 168);";
+  "The source purges binary logs early by default. Run on the source: CALL mysql.rds_set_configuration('binlog retention hours', 168);";
 
 export function providerOf(variables: Readonly<Record<string, string>>): Provider | undefined {
   const { version = "", basedir = "", version_comment: comment = "" } = variables;
   if ("aurora_version" in variables)
     return {
-      options: "in its cluster's parameter group, and restart its writer",
-      log: "Set binlog_format=ROW in its cluster's parameter group, and restart its writer.",
+      describeHowToSet: (settings) =>
+        `Set ${settings} in the source's cluster parameter group and restart its writer instance`,
+      log: "Set binlog_format=ROW in its cluster parameter group and restart its writer instance.",
       keep: KEEP_AT_AMAZON,
     };
   if (basedir.startsWith("/rdsdbbin"))
-    return { options: "in its parameter group", log: "Turn its automated backups on.", keep: KEEP_AT_AMAZON };
+    return {
+      describeHowToSet: (settings) => `Set ${settings} in the source's parameter group`,
+      log: "Enable automated backups on it.",
+      keep: KEEP_AT_AMAZON,
+    };
   if (/google/i.test(version + comment))
     return {
-      options: "among its database flags",
-      log: "Turn its point-in-time recovery on.",
-      keep: "It keeps binary logs for as many days as its point-in-time recovery says.",
+      describeHowToSet: (settings) => `Set ${settings} in the source's database flags`,
+      log: "Enable point-in-time recovery on it.",
+      keep: "The source keeps binary logs only for its point-in-time recovery retention period.",
     };
   if (!("aad_auth_only" in variables) && !/azure/i.test(version)) return undefined;
   return {
-    options: "among its server parameters",
-    log: "Ask its provider for one.",
-    keep: "It deletes binary logs early unless the server parameter binlog_expire_logs_seconds is set.",
+    describeHowToSet: (settings) => `Set ${settings} in the source's server parameters`,
+    log: "Ask the provider to enable it.",
+    keep: "The source purges binary logs early unless the server parameter binlog_expire_logs_seconds is set.",
   };
 }

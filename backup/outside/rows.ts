@@ -31,7 +31,7 @@ export class Sum {
   }
 
   toString(): string {
-    return `${this.rows} rows with the sum ${BigInt.asUintN(64, this.total).toString(16)}`;
+    return `${formatCount(this.rows, "row")} with checksum ${BigInt.asUintN(64, this.total).toString(16)}`;
   }
 }
 
@@ -72,7 +72,7 @@ export async function* rowsOf(
     for await (const [row, part = row] of stream as AsyncIterable<readonly (Buffer | null)[]>) {
       if (!row || !part)
         throw new Error(
-          "a row is longer than max_allowed_packet there: SET GLOBAL max_allowed_packet=1073741824",
+          "a row is longer than the source's max_allowed_packet. Run on the source: SET GLOBAL max_allowed_packet=1073741824",
         );
       sum.add(part);
       yield row;
