@@ -1,4 +1,4 @@
-/** A session on a server that Porpoise does not run. Nothing is ever written there. */
+/** A session on a server that Porpoise does not manage. Porpoise never writes to that server. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
@@ -23,7 +23,10 @@ export const isMariadb = (version: string): boolean => /mariadb/i.test(version);
 export const errnoOf = (error: unknown): number | undefined =>
   error instanceof Error && "errno" in error && Number(error.errno) > 0 ? Number(error.errno) : undefined;
 
-/** In the GTIDs that the following cluster has for it. */
+/**
+ * Reads the server's committed transactions, expressed as the GTIDs that the replicating cluster uses for
+ * them.
+ */
 export type ReadCommitted = (server: OutsideServer) => Promise<GtidSet>;
 
 export class OutsideServer {
@@ -34,7 +37,7 @@ export class OutsideServer {
     readonly version: string,
   ) {}
 
-  /** The files are read anew each time. @throws Error naming it */
+  /** Reads the credentials again for every connection. @throws Error naming the endpoint */
   static async at(outside: Outside, endpoint: Endpoint, answerMs = ANSWER_MS): Promise<OutsideServer> {
     const { account, verify, ca } = outside;
     const read = async (name: string): Promise<string> =>
@@ -45,7 +48,7 @@ export class OutsideServer {
       ...(ca !== undefined && { ca: await readFile(ca) }),
     };
     try {
-      // Without LOCAL_FILES: no server may ask for a file of this pod.
+      // LOCAL_FILES is disabled so that a server cannot request files from this pod.
       const options = {
         ...endpoint,
         user,
@@ -55,7 +58,7 @@ export class OutsideServer {
         connectTimeout: CONNECT_MS,
       };
       const connection = await createConnection({ ...options, charset: "UTF8MB4_GENERAL_CI" });
-      connection.on("error", () => undefined); // Whoever uses it learns it, too.
+      connection.on("error", () => undefined); // The caller receives the same error.
       const [[said]] = await connection.query<RowDataPacket[]>({
         sql: "SELECT VERSION() version",
         timeout: answerMs,
@@ -67,7 +70,7 @@ export class OutsideServer {
     }
   }
 
-  /** @throws Error with the reason of each */
+  /** Connects to the first reachable endpoint. @throws Error with every endpoint's failure */
   static async first(outside: Outside, answerMs?: number): Promise<OutsideServer> {
     const refused: string[] = [];
     for (const endpoint of outside.endpoints) {
@@ -86,7 +89,7 @@ export class OutsideServer {
     return Array.isArray(rows) ? rows : [];
   }
 
-  /** Values as the server has written them; NULL is left out. */
+  /** Returns values as the text that the server sent, omitting NULLs. */
   async texts(sql: string): Promise<readonly Readonly<Record<string, string>>[]> {
     const [rows] = await this.connection.query<RowDataPacket[]>({
       ...{ sql, timeout: this.answerMs },
@@ -105,7 +108,7 @@ export class OutsideServer {
     return isMariadb(this.version);
   }
 
-  /** An expression for what tells it from other servers. */
+  /** An SQL expression that identifies the server. */
   get identity(): string {
     return this.isMariadb ? "CONCAT(@@hostname, ':', @@server_id)" : "@@server_uuid";
   }
@@ -114,7 +117,7 @@ export class OutsideServer {
     return String((await this.row(`SELECT ${this.identity} id`))["id"]);
   }
 
-  /** Of MariaDB the last of each domain, which stands for all. */
+  /** For MariaDB, returns only the last GTID of each domain, which implies all earlier ones. */
   async committed(): Promise<GtidSet> {
     if (this.isMariadb)
       return setOf(String((await this.row("SELECT @@GLOBAL.gtid_binlog_pos last"))["last"]));
@@ -122,25 +125,25 @@ export class OutsideServer {
     return parseGtidSet(String(gtids));
   }
 
-  /** For every transaction. */
+  /** Checks whether every transaction gets a GTID. */
   async hasGtids(): Promise<boolean> {
     return this.isMariadb || (await this.row("SELECT @@GLOBAL.gtid_mode mode"))["mode"] === "ON";
   }
 
-  /** Where the next transaction will be logged; `base`: the files' name without their number. */
+  /** Returns the position of the next transaction. `base` is the log's file name without its number. */
   async logEnd(): Promise<Place & { readonly base: string }> {
     const isOld = /^(5\.|8\.[01]\.)/.test(this.version);
     const { File: name, Position: at } = await this.row(`SHOW ${isOld ? "MASTER" : "BINARY LOG"} STATUS`);
     return { ...logNameParts(String(name)), position: Number(at), server: serverMark(await this.identify()) };
   }
 
-  /** Global ones, by their names; one that it does not have is absent. */
+  /** Reads global variables. Those that the server does not have are absent. */
   async variables(names: readonly string[]): Promise<Readonly<Record<string, string>>> {
     const rows = await this.rows(`SHOW GLOBAL VARIABLES WHERE variable_name IN ('${names.join("', '")}')`);
     return Object.fromEntries(rows.map((row) => [String(row["Variable_name"]), String(row["Value"])]));
   }
 
-  /** Says goodbye first: a server logs each connection that just ends. */
+  /** Sends COM_QUIT first, because the server logs every aborted connection. */
   close(): void {
     const socket = socketOf(this.connection);
     this.connection.end().catch(() => undefined);

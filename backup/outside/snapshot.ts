@@ -1,30 +1,31 @@
-/** A session that sees a server's rows as of one moment, and the transactions that made them. */
+/** Starts a consistent snapshot on an external server and determines its GTID set. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { EMPTY, type GtidSet } from "../../api/mysql/gtid";
 import { numberedFrom } from "./positions";
 import { errnoOf, type OutsideServer } from "./server";
 import { sqlName, type Table } from "./structure";
 
-/** Its writers wait for so long at most, and go on for a while before the next try. */
+/** The source's writers wait at most this long, and then run undisturbed until the next attempt. */
 const LOCK_S = 1;
 const PAUSE_MS = 3_000;
 const TRIES = 20;
 
-/** Managed servers give nobody the global lock. */
+/** Managed services do not allow the global read lock. */
 const DENIED: ReadonlySet<number | undefined> = new Set([1045, 1227]);
-/** Too long, or a deadlock. */
+/** A lock wait timeout or a deadlock. */
 const BUSY: ReadonlySet<number | undefined> = new Set([1205, 1213]);
 
 interface Wanted {
   readonly tables: readonly Table[];
   readonly signal: AbortSignal;
-  /** Nobody follows it: no transactions are named. */
+  /** A one-time copy needs no GTID set. */
   readonly isOnce?: boolean | undefined;
 }
 
 /**
- * Nothing is committed while `locking` holds its lock, which is for a few round trips. Both are sessions on
- * one server. @throws the server's error; Error when it never gets the lock
+ * `locking` blocks commits for a few round trips while `reading` starts its snapshot. Both sessions must be
+ * on the same server.
+ * @throws Error if the lock cannot be acquired
  */
 export async function beginSnapshot(
   reading: OutsideServer,

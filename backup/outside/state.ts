@@ -1,4 +1,4 @@
-/** Whether the servers outside may commit any more, and what they have. */
+/** Determines what the external servers have committed and whether they can still accept writes. */
 import { errorText } from "../../api/kinds/errorText";
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import type { FromOutside } from "../../api/wire/link";
@@ -7,17 +7,17 @@ import { check } from "./check";
 import { PROVIDER_VARIABLES, providerOf } from "./providers";
 import { nameOf, OutsideServer, type ReadCommitted } from "./server";
 
-/** Writers wait. */
+/** Kept short because writers are waiting during a cutover. */
 const ANSWER_MS = 3_000;
 
-/** Of a group's members only its primary has a channel that runs, and commits by itself. */
+/** A Group Replication primary is the only kind of primary that also has a running channel. */
 const FOLLOWS =
   "SELECT channel_name name FROM performance_schema.replication_connection_status WHERE service_state <> 'OFF'";
 const MEMBER = "SELECT * FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid";
 
 interface Role {
   readonly closedTo: "nobody" | "clients" | "all";
-  /** What a person does for that, as a sentence without its end. */
+  /** The instruction for making the server read-only, without a final full stop. */
   readonly closedBy: string;
   readonly isReplica: boolean;
 }
@@ -52,7 +52,7 @@ async function look(
   try {
     server = await OutsideServer.at(outside, endpoint, ANSWER_MS);
     const role = await (server.isMariadb ? ofMariadb : ofMysql)(server);
-    // Last: what a closed one has then is all.
+    // The GTIDs are read last, so that the set is final if the server is read-only.
     return { name, ...role, gtids: formatGtidSet(await committed(server)) };
   } catch (error) {
     return { name, silent: errorText(error) };
@@ -86,14 +86,14 @@ async function ofMariadb(server: OutsideServer): Promise<Role> {
   };
 }
 
-/** Pure. */
+/** `open` is what the cutover is still waiting for, as a phrase that follows "Waiting for". */
 export function stateFrom(all: readonly Seen[]): OutsideState {
   const answers = all.flatMap((one) => ("silent" in one ? [] : [one]));
   const silent = all.flatMap((one) => ("silent" in one ? [one] : []))[0];
   const writable = answers.find(({ closedTo }) => closedTo === "nobody");
   const open = [
     writable && `${writable.name} to take no more writes. ${writable.closedBy}`,
-    // It may be the primary by now.
+    // An unresponsive endpoint may have become the primary.
     silent && `${silent.name} to answer, or to be removed from the endpoints: ${silent.silent}`,
     answers.every(({ isReplica }) => isReplica)
       ? "an endpoint that is no replica: add the primary, or stop the replication there"

@@ -1,4 +1,4 @@
-/** All that a server's databases have but for rows, as the server itself tells it. */
+/** Reads the schema of an external server's databases. */
 import { escape, escapeId } from "mysql2";
 import type { RowDataPacket } from "mysql2/promise";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";
@@ -16,29 +16,32 @@ export interface Named {
 
 export interface Table extends Named {
   readonly definition: Buffer;
-  /** Those that take values. */
+  /** The columns that are not generated. */
   readonly columns: readonly Column[];
 }
 
 /** A view, a routine, a trigger or an event. */
 export interface Program extends Named {
   readonly kind: string;
-  /** Assignments: the session that it was written in. */
+  /** Assignments for the session variables with which the object was created. */
   readonly session: readonly string[];
   readonly definition: Buffer;
 }
 
 export interface Structure {
-  /** Statements. */
+  /** The CREATE DATABASE statements. */
   readonly databases: readonly string[];
   readonly tables: readonly Table[];
-  /** In an order in which they can be made. */
+  /** The stored objects, in an order in which they can be created. */
   readonly programs: readonly Program[];
 }
 
 export const sqlName = ({ db, name }: Named): string => `${escapeId(db, true)}.${escapeId(name, true)}`;
 
-/** What is told as bytes is whole, and a program is in its own character set. */
+/**
+ * Results are read as bytes, so that no character is lost and each stored program keeps its own character
+ * set.
+ */
 const SESSION =
   "SET SESSION character_set_results=binary, time_zone='+00:00', sql_mode='', sql_quote_show_create=ON";
 
@@ -46,7 +49,7 @@ const OWN = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')
 const DATABASES = `SELECT schema_name db, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata ORDER BY 1`;
 const TABLES = `SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema ${OWN} ORDER BY 1, 2`;
 const COLUMNS = `SELECT table_schema db, table_name name, column_name field, data_type type, column_type full, character_set_name charset FROM information_schema.columns WHERE table_schema ${OWN} AND IFNULL(generation_expression, '') = '' ORDER BY 1, 2, ordinal_position`;
-/** Views may call functions; triggers of one table run in the order in which they were made. */
+/** Routines come first because views may call functions. A table's triggers fire in creation order. */
 const PROGRAMS = [
   `SELECT routine_type kind, routine_schema db, routine_name name FROM information_schema.routines ORDER BY 1, 2, 3`,
   `SELECT 'VIEW' kind, table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'VIEW' AND table_schema ${OWN} ORDER BY 2, 3`,
@@ -58,7 +61,7 @@ type Told = Readonly<Record<string, Buffer | null>>;
 const text = (row: Told, field: string): string => row[field]?.toString() ?? "";
 const named = (row: Told): Named => ({ db: text(row, "db"), name: text(row, "name") });
 
-/** The session is left as SESSION says. @throws the server's error */
+/** Leaves the session with the settings in SESSION. */
 export async function readStructure(server: OutsideServer, destination: Destination): Promise<Structure> {
   await server.rows(SESSION);
   const ask = async (sql: string): Promise<readonly Told[]> => {
@@ -96,11 +99,11 @@ export async function readStructure(server: OutsideServer, destination: Destinat
   return { databases: (await ask(DATABASES)).map(databaseOf), tables, programs: viewsInOrder(programs) };
 }
 
-/** With its collation by name: the default of a character set is another since MySQL 8.0. */
+/** Names the collation explicitly, because the default changed in MySQL 8.0. */
 const databaseOf = (row: Told): string =>
   `CREATE DATABASE ${escapeId(text(row, "db"), true)} CHARACTER SET ${escape(text(row, "charset"))} COLLATE ${escape(text(row, "collation"))}`;
 
-/** Modes of MySQL 5.7 that later ones refuse. */
+/** SQL modes of MySQL 5.7 that later versions reject. */
 const GONE_MODE =
   /^(NO_(AUTO_CREATE_USER|(FIELD|KEY|TABLE)_OPTIONS)|MYSQL(323|40)|DB2|MAXDB|MSSQL|ORACLE|POSTGRESQL)$/;
 
@@ -122,7 +125,8 @@ function programOf(row: Told, told: Told): Program {
 }
 
 /**
- * Each view behind those that it reads: without a database in the session, all names are told whole. Pure.
+ * Places each view after the views that it reads. Names in definitions are fully qualified, because the
+ * session has no default database.
  */
 export function viewsInOrder(programs: readonly Program[]): Program[] {
   const waiting = new Set(programs.filter(({ kind }) => kind === "VIEW"));
@@ -139,7 +143,7 @@ export function viewsInOrder(programs: readonly Program[]): Program[] {
   return ordered;
 }
 
-/** The first that is not the same in both, but for counters; undefined = none. Pure. */
+/** Returns the first object that differs, if any, ignoring AUTO_INCREMENT counters. */
 export function firstChange(before: Structure, after: Structure): string | undefined {
   const linesOf = ({ databases, tables, programs }: Structure): Map<string, string> =>
     new Map([

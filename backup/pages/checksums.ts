@@ -1,4 +1,4 @@
-/** The checksums that InnoDB stores in a page, for every value of innodb_checksum_algorithm. Pure. */
+/** Verifies the checksums that InnoDB stores in a page, for every value of innodb_checksum_algorithm. */
 
 export const PAGE_HEADER_BYTES = 38;
 const TRAILER_BYTES = 8;

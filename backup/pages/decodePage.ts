@@ -1,4 +1,4 @@
-/** Reverses encryption and transparent page compression, which InnoDB applies after the checksum. Pure. */
+/** Reverses encryption and transparent page compression, which InnoDB applies after the checksum. */
 import { createDecipheriv } from "node:crypto";
 import { inflateSync } from "node:zlib";
 import { PAGE_HEADER_BYTES } from "./checksums";

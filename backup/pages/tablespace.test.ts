@@ -10,7 +10,7 @@ test("computes the standard check value of CRC-32C", () => {
   expect(crc32c(Buffer.from("123456789"))).toBe(0xe3069283);
 });
 
-test("accepts a whole tablespace, including its unused pages", async () => {
+test("accepts an intact tablespace, including its unused pages", async () => {
   expect(await check(readTablespace("plain"))).toEqual({ verified: 5, withoutChecksum: 0 });
 });
 

@@ -1,8 +1,7 @@
 /**
- * A mysqld that replays pieces of the archive as if they were its relay logs: the server's own applier does
- * it, as on a replica, with half the work of sending it statements. It must be told much that a replica
- * learns otherwise, since it reports none of it: transactions with its own server id, and files that are
- * missing.
+ * Replays archived segments by giving them to mysqld as relay logs. The server's own applier needs half the
+ * work of sending it statements. However, it silently skips missing files and transactions with its own
+ * server ID, so both cases must be handled explicitly.
  */
 import { randomBytes } from "node:crypto";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
@@ -12,18 +11,17 @@ import { countGtid, formatGtidSet, parseGtidSet, subtractGtid, type GtidSet } fr
 import { DISABLED_ENGINES } from "../../api/mysql/ownData";
 import { Mysqld, type Options, type Program, type Row } from "../copy/mysqld";
 
-/** For as long as the replay takes: the Job knows no password of the data. */
+/** A temporary account, because the Job knows none of the passwords in the restored data. */
 const ACCOUNT = "porpoise-replay";
 const ACCOUNT_FILE = "account.sql";
 
 const LOOK_MS = 500;
-/** The applier may just be taking the next transaction from the file. */
+/** One idle poll is not enough, because the applier may be about to read the next transaction. */
 const IDLE_LOOKS = 4;
 
 /**
- * As a member applies what its primary has written (agent/mysqld/config.ts), so that the same comes of it.
- * With its accounts, too: without them mysqld loads no components, and a view that calls MD5() could not be
- * made.
+ * Uses a member's applier settings (agent/mysqld/config.ts), so that the result is the same. Grant tables
+ * stay enabled: without them mysqld loads no components, and a view that calls MD5() could not be created.
  */
 const optionsFor = (folder: string): Options => ({
   skip_replica_start: "ON",
@@ -35,11 +33,11 @@ const optionsFor = (folder: string): Options => ({
   relay_log: join(folder, "log"),
   relay_log_index: join(folder, "log.index"),
   relay_log_recovery: "OFF",
-  // Else the transactions of a server with this one's id are passed over, and nobody is told.
+  // Otherwise transactions with this server's ID are skipped silently.
   replicate_same_server_id: "ON",
-  // Of accounts that a cluster with this option has written; without any it changes nothing.
+  // Needed for accounts with partial revokes, and harmless if there are none.
   partial_revokes: "ON",
-  // What a power cut takes is restored anew. The data are on the disk once mysqld has stopped.
+  // After a power failure the restore starts again. The data is on disk once mysqld has stopped.
   innodb_flush_log_at_trx_commit: "0",
   innodb_doublewrite: "OFF",
   innodb_redo_log_capacity: "256M",
@@ -47,11 +45,11 @@ const optionsFor = (folder: string): Options => ({
 
 export interface ApplierInput {
   readonly datadir: string;
-  /** For the relay logs: emptied first. */
+  /** The folder for relay logs, which is emptied first. */
   readonly folder: string;
-  /** What the data need, and how much memory there is. */
+  /** The data format and memory options. */
   readonly options: Options;
-  /** Never to be applied, now or later. */
+  /** Transactions that must never be applied, now or later. */
   readonly skip: GtidSet;
 }
 
@@ -65,7 +63,7 @@ export class Applier {
     const { datadir, folder, options, skip } = input;
     await rm(folder, { recursive: true, force: true });
     await mkdir(folder, { mode: 0o750 });
-    const password = `Aa1-${randomBytes(16).toString("hex")}`; // Some servers want of each kind.
+    const password = `Aa1-${randomBytes(16).toString("hex")}`; // The prefix satisfies password policies.
     const account = [
       `CREATE USER '${ACCOUNT}'@localhost IDENTIFIED BY '${password}';`,
       `GRANT ALL ON *.* TO '${ACCOUNT}'@localhost WITH GRANT OPTION;`,
@@ -88,9 +86,10 @@ export class Applier {
   }
 
   /**
-   * Applies these files of the folder, and removes them. `gtids`: all that they hold. `told`: which part of
-   * it is done.
-   * @throws Error with MySQL's reason, and the transaction
+   * Applies these files from the relay log folder and removes them.
+   * @param gtids all transactions in the files
+   * @param onProgress receives the fraction that has been applied
+   * @throws Error with MySQL's message, which names the transaction
    */
   async apply(logs: readonly string[], gtids: GtidSet, told: (applied: number) => void): Promise<void> {
     const { server, folder } = this;
@@ -121,21 +120,21 @@ export class Applier {
     return { executed: parseGtidSet(String(executed?.["gtids"])), ...judged(status, workers) };
   }
 
-  /** Removes the files: mysqld writes to the last one as long as it has it open. */
+  /** Resets the channel before removing the files, because mysqld writes to the last one while it is open. */
   private async clear(): Promise<void> {
     await this.server.query("STOP REPLICA");
     await this.server.query("RESET REPLICA ALL");
     for (const name of await readdir(this.folder)) await rm(join(this.folder, name));
   }
 
-  /** In order, so that the data need no recovery. */
+  /** Shuts down cleanly so that the data needs no recovery. */
   async stop(): Promise<void> {
     await this.server.query(`DROP USER IF EXISTS '${ACCOUNT}'@localhost`);
     await this.server.stop();
     await rm(this.folder, { recursive: true, force: true });
   }
 
-  /** After a failure; nothing is left to do after `stop`. */
+  /** Cleans up after a failure. Does nothing after `stop`. */
   async kill(): Promise<void> {
     await this.server.kill();
     await rm(this.folder, { recursive: true, force: true });
@@ -146,7 +145,7 @@ const WORKERS =
   "SELECT last_error_number number, last_error_message message, applying_transaction applying FROM performance_schema.replication_applier_status_by_worker";
 
 interface Judged {
-  /** In MySQL's words. */
+  /** MySQL's error message. */
   readonly failure?: string;
   /** Everything in the files was read, and nothing is being applied. */
   readonly isIdle: boolean;
@@ -154,7 +153,7 @@ interface Judged {
 
 type Seen = Judged & { readonly executed: GtidSet };
 
-/** By `SHOW REPLICA STATUS`, and by the workers, which name the transaction that they failed at. Pure. */
+/** Combines `SHOW REPLICA STATUS` with the workers' status, which names the failed transaction. */
 export function judged(status: Row, workers: readonly Row[]): Judged {
   const isIdle =
     String(status["Replica_SQL_Running_State"]).includes("has read all relay log") &&

@@ -1,17 +1,17 @@
 /**
- * The archived history of a cluster, as the plan of a restore looks at it: pieces by their place in the
- * order, of which as few are read as possible. Pure but for the port.
+ * The view of a cluster's archive that restore planning uses. Segments are addressed by index, and as few as
+ * possible are read. All I/O goes through the interface.
  */
 import type { ArchivedPiece, ArchiveReached } from "../../api/wire/archive";
 import type { GtidSet } from "../../api/mysql/gtid";
 import type { Micros } from "./moment";
 
 export interface History {
-  /** Of all pieces that are there, ascending. A piece's place is its index here. */
+  /** The numbers of the stored segments, ascending. A segment's index is its position in this list. */
   readonly numbers: readonly number[];
   readonly reached?: ArchiveReached;
   piece(place: number): Promise<ArchivedPiece>;
-  /** Reads the data of a piece up to the first transaction that `isBeyond` tells. */
+  /** Reads a segment's data up to the first transaction for which `isBeyond` returns true. */
   scan(piece: ArchivedPiece, isBeyond: (transaction: Committed) => boolean): Promise<Scanned>;
 }
 
@@ -20,25 +20,25 @@ export interface Committed {
   readonly committed: Micros;
 }
 
-/** The beginning of a piece. */
+/** The part of a segment before the point at which a scan stopped. */
 export interface Scanned {
   readonly gtids: GtidSet;
-  /** Where it ends, in bytes of the unpacked data; absent = it is the whole piece. */
+  /** The offset in the uncompressed data at which the scan stopped. Absent if it read the whole segment. */
   readonly end?: number;
-  /** Of its last transaction; absent = it has none. */
+  /** The commit time of the last transaction, if there is one. */
   readonly lastCommit?: Micros;
 }
 
-/** Whether the history goes on at this place without anything between it and the piece before. */
+/** Checks that nothing is missing between the segment at this index and the one before it. */
 export const follows = ({ numbers }: History, place: number, { lost }: ArchivedPiece): boolean =>
   place > 0 && numbers[place - 1] === (numbers[place] ?? 0) - 1 && lost === undefined;
 
-/** Places from `from` on, below `to`. */
+/** Segment indexes from `from` (inclusive) to `to` (exclusive). */
 export type Stretch = readonly [from: number, to: number];
 
 /**
- * The parts of the history between its holes, the oldest first. Within one every piece knows more than the
- * one before; behind a hole the history may have begun anew.
+ * Splits the history at its gaps, oldest first. Within a range the GTID set only grows, whereas after a gap
+ * the history may have restarted.
  */
 export async function stretchesOf(history: History): Promise<readonly Stretch[]> {
   const { numbers } = history;
@@ -50,8 +50,8 @@ export async function stretchesOf(history: History): Promise<readonly Stretch[]>
 }
 
 /**
- * The first place of the stretch whose piece is so, where all after it are so, too; its end when none is. Of
- * thousands it reads a dozen.
+ * Finds the first matching segment by binary search, so all later segments must match too. Returns the end of
+ * the range if none matches.
  */
 export async function firstPlace(
   history: History,

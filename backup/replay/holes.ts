@@ -1,4 +1,4 @@
-/** Whether a backup and the pieces after it are one history. Pure. */
+/** Checks that a backup and the segments after it form an unbroken history. */
 import type { ArchivedPiece } from "../../api/wire/archive";
 import {
   countGtid,
@@ -16,11 +16,11 @@ export interface Chain {
   readonly history: Pick<History, "numbers" | "reached">;
   readonly base: FoundBackup;
   readonly target: GtidSet;
-  /** After the backup, in order. */
+  /** The segments after the backup, in order. */
   readonly pieces: readonly ArchivedPiece[];
 }
 
-/** @throws Error naming the first hole, and what can be restored all the same */
+/** @throws Error describing the first gap and what can still be restored */
 export function assertWhole(chain: Chain): void {
   const { base, pieces, target } = chain;
   let have = parseGtidSet(base.manifest.gtids);
@@ -37,9 +37,9 @@ export function assertWhole(chain: Chain): void {
 
 interface Hole {
   readonly hole: GtidSet;
-  /** The last moment before it. */
+  /** The last restorable time before the gap. */
   readonly until: string;
-  /** The piece behind it; absent = there is none. */
+  /** The segment after the gap, if there is one. */
   readonly next?: ArchivedPiece;
 }
 

@@ -1,4 +1,4 @@
-/** Moments to the microsecond, as binary logs have them: a Date ends at the millisecond. Pure. */
+/** Timestamps with the microsecond precision of binary logs. A Date has only milliseconds. */
 
 /** Microseconds since 1970; exact until the year 2255. */
 export type Micros = number;
@@ -7,7 +7,7 @@ const LATEST_MS = Date.UTC(2255, 0);
 
 const TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d)(?::(\d\d)(?:\.(\d+))?)?(Z|[+-]\d\d:\d\d)$/i;
 
-/** Of a time with its zone; what is finer than a microsecond is cut off. @throws Error when it is none */
+/** Parses a timestamp with a time zone, truncating it to microseconds. @throws Error if it is invalid */
 export function parseMoment(text: string): Micros {
   const found = TIME.exec(text);
   const [, minute = "", seconds = "00", fraction = "", zone = ""] = found ?? [];

@@ -1,6 +1,6 @@
 /**
- * Which backup and which pieces of the archive lead to a moment or a transaction, and what is said when none
- * do: by a table, and by generated histories against a second version that knows every transaction.
+ * Tests which backup and segments are chosen for a target, and the errors for unreachable targets. Generated
+ * histories are compared with a naive model that knows every transaction.
  */
 import { describe, expect, test } from "vitest";
 import type { ArchivedPiece } from "../../api/wire/archive";
@@ -26,18 +26,18 @@ const setOf = (all: readonly Committed[]): string =>
   formatGtidSet(parseGtidSet(all.map(({ gtid }) => gtid).join(",")));
 
 interface World {
-  /** All that the cluster has committed, in order. */
+  /** Every transaction that the cluster committed, in order. */
   readonly all: readonly Committed[];
-  /** Behind how many transactions each piece begins and ends; what is between two pieces was lost. */
+  /** The range of transactions in each segment. Transactions between two segments were lost. */
   readonly pieces: readonly (readonly [from: number, to: number])[];
-  /** So many transactions has each backup; it ended half a second after the last one. */
+  /** The number of transactions in each backup. A backup finishes half a second after its last one. */
   readonly backups: readonly number[];
   readonly reachedAt?: number;
-  /** Numbers of pieces that somebody deleted. */
+  /** The numbers of deleted segments. */
   readonly deleted?: readonly number[];
 }
 
-/** Piece 1 begins behind the first backup, or at 0. */
+/** Segment 1 starts after the first backup, or at 0. */
 function historyOf({ all, pieces, reachedAt, deleted = [] }: World): History & { reads: number } {
   const make = (at: number): ArchivedPiece => {
     const [from, to] = pieces[at] ?? [0, 0];
@@ -109,7 +109,7 @@ function shelfOf({ all, backups }: World): Shelf {
 const plan = (world: World, to: RestoreTarget, skip = ""): Promise<Plan> =>
   planRestore(historyOf(world), shelfOf(world), { to, skip: parseGtidSet(skip) });
 
-/** Committed at these seconds, by A up to the 10th and then by B. */
+/** Builds transactions committed at these seconds: the first ten by server A and the rest by B. */
 const at = (...seconds: readonly number[]): Committed[] =>
   seconds.map((second, each) => ({
     gtid: each < 10 ? `${A}:${each + 1}` : `${B}:${each - 9}`,
@@ -118,8 +118,8 @@ const at = (...seconds: readonly number[]): Committed[] =>
 const time = (second: number): RestoreTarget => ({ time: timeOf(START + second * SECOND) });
 
 /**
- * 15 transactions, one each second, a failover after the 10th; backups of the first 2 and the first 8; pieces
- * of 3.
+ * 15 transactions, one per second, with a failover after the tenth. The backups contain the first 2 and the
+ * first 8, and each segment contains 3.
  */
 const USUAL: World = {
   all: at(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15),
@@ -134,7 +134,7 @@ interface Case {
   readonly world?: World;
   readonly to: RestoreTarget;
   readonly skip?: string;
-  /** So many transactions, from the backup of so many, by these pieces, of which the last may end early. */
+  /** The expected number of transactions, size of the base backup, segment numbers and stop offset. */
   readonly is: readonly [count: number, base: number, pieces: readonly number[], end?: number];
 }
 
@@ -178,32 +178,35 @@ const CASES: readonly Case[] = [
   },
 ];
 
-test.each(CASES)("$name", async ({ world = USUAL, to, skip, is: [count, base, pieces, end] }) => {
-  // Of an empty archive `reached.json` knows what the cluster had.
-  const known =
-    world.pieces.length > 0 ? world : { ...world, pieces: [[world.all.length, world.all.length] as const] };
-  const history = historyOf(known);
-  const own =
-    world.pieces.length > 0
-      ? history
-      : { ...history, numbers: [], reached: { ...history.reached!, number: 0 } };
-  const found = await planRestore(own, shelfOf(world), { to, skip: parseGtidSet(skip ?? "") });
-  expect({
-    gtids: formatGtidSet(found.gtids),
-    base: found.base.path,
-    pieces: found.pieces.map(({ number }) => number),
-    end: found.end,
-    skipped: formatGtidSet(found.skipped),
-  }).toEqual({
-    gtids: setOf(world.all.slice(0, count)),
-    base: `id/base/${base}`,
-    pieces,
-    end,
-    skipped: skip ?? "",
-  });
-});
+test.each(CASES)(
+  "plans a recovery to $name",
+  async ({ world = USUAL, to, skip, is: [count, base, pieces, end] }) => {
+    // For an empty archive, `reached.json` records the cluster's GTID set.
+    const known =
+      world.pieces.length > 0 ? world : { ...world, pieces: [[world.all.length, world.all.length] as const] };
+    const history = historyOf(known);
+    const own =
+      world.pieces.length > 0
+        ? history
+        : { ...history, numbers: [], reached: { ...history.reached!, number: 0 } };
+    const found = await planRestore(own, shelfOf(world), { to, skip: parseGtidSet(skip ?? "") });
+    expect({
+      gtids: formatGtidSet(found.gtids),
+      base: found.base.path,
+      pieces: found.pieces.map(({ number }) => number),
+      end: found.end,
+      skipped: formatGtidSet(found.skipped),
+    }).toEqual({
+      gtids: setOf(world.all.slice(0, count)),
+      base: `id/base/${base}`,
+      pieces,
+      end,
+      skipped: skip ?? "",
+    });
+  },
+);
 
-test("the moment that was reached is that of the last commit", async () => {
+test("reports the time of the last replayed commit as restoredTo", async () => {
   expect((await plan(USUAL, time(9.5))).restoredTo).toBe("2026-11-21T00:00:09.000000Z");
   expect((await plan(USUAL, time(8.999_999))).restoredTo).toBe("2026-11-21T00:00:08.000000Z");
   expect((await plan(USUAL, { latest: true })).restoredTo).toBe("2026-11-21T00:00:14.000000Z");
@@ -249,18 +252,18 @@ const REFUSED: readonly (readonly [name: string, to: RestoreTarget, says: RegExp
   ["no backup at all", time(9), /has no backup of this cluster/, { ...USUAL, backups: [] }],
 ];
 
-test.each(REFUSED)("refused: %s", async (_, to, says, world = USUAL) => {
+test.each(REFUSED)("rejects a recovery when %s", async (_, to, says, world = USUAL) => {
   await expect(plan(world, to)).rejects.toThrow(says);
 });
 
-test("what is to be left out must be known, and not in the only backup", async () => {
+test("rejects skipping a transaction that is not archived or is in every backup", async () => {
   await expect(plan(USUAL, time(9), `${B}:99`)).rejects.toThrow(
     /does not know .*:99, which are to be left out/,
   );
   await expect(plan(USUAL, time(9), `${A}:1`)).rejects.toThrow(/holds transactions that are to be left out/);
 });
 
-test("of thousands of pieces a dozen are read", async () => {
+test("reads only a few dozen of 2,000 segments to plan a recovery", async () => {
   const all = Array.from({ length: 4_000 }, (_, each) => ({
     gtid: `${A}:${each + 1}`,
     committed: START + each * SECOND,
@@ -302,7 +305,10 @@ describe("generated histories", () => {
     };
   }
 
-  /** How many transactions the cluster had at that moment; undefined = nobody can restore that. */
+  /**
+   * Returns the number of transactions that the cluster had at that time, or undefined if it is not
+   * restorable.
+   */
   function expected({ all, pieces, backups, deleted = [] }: World, moment: number): number | undefined {
     const count = all.filter(({ committed }) => committed <= moment).length;
     const archived = new Set(
@@ -317,7 +323,7 @@ describe("generated histories", () => {
     return backups.some(leads) ? count : undefined;
   }
 
-  test(`what is planned is what the cluster had at that moment (${SEEDS} seeds)`, async () => {
+  test(`the plan contains exactly the transactions committed by the target time (${SEEDS} seeds)`, async () => {
     let [planned, refused] = [0, 0];
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const next = random(seed);
@@ -338,7 +344,7 @@ describe("generated histories", () => {
     expect([planned > SEEDS / 4, refused > SEEDS / 20]).toEqual([true, true]);
   });
 
-  /** Between two commits of which no piece says that they follow each other. */
+  /** Checks whether the time lies between two commits that no segment shows to be consecutive. */
   function isAtSeam({ all, pieces, deleted = [] }: World, moment: number): boolean {
     const count = all.filter(({ committed }) => committed <= moment).length;
     const there = pieces.filter((_, each) => !deleted.includes(each + 1));

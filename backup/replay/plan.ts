@@ -1,7 +1,7 @@
 /**
- * The plan of a restore to a moment: a backup, the pieces after it, and the proof that together they are the
- * target without a hole. The server's applier jumps over a missing piece and says nothing, so this is decided
- * by GTID sets before any data are moved.
+ * Plans a point-in-time recovery: it selects a backup and the segments after it, and checks that they reach
+ * the target without a gap. The server's applier skips a missing segment silently, so the check uses GTID
+ * sets before any data is downloaded.
  */
 import type { ArchivedPiece } from "../../api/wire/archive";
 import type { RestoreTarget } from "../../api/wire/backups";
@@ -26,25 +26,25 @@ import { describeFork, isOfTimeline, selectTimeline, timelinesOf, type TimelineH
 
 export interface Plan {
   readonly base: FoundBackup;
-  /** What the server must have executed in the end, exactly. */
+  /** The exact set that the server must have executed at the end. */
   readonly gtids: GtidSet;
-  /** In order; none where the target is the backup itself. */
+  /** The segments to replay, in order. Empty if the backup itself is the target. */
   readonly pieces: readonly ArchivedPiece[];
-  /** Where the last piece ends, in bytes of the unpacked data; absent = it is replayed whole. */
+  /** The offset in the last segment's uncompressed data at which to stop. Absent if all of it is replayed. */
   readonly end?: number;
-  /** Marked as executed before the replay, so that they never are. */
+  /** Transactions that are marked as executed before the replay, so that they are never applied. */
   readonly skipped: GtidSet;
-  /** When the last transaction was committed; absent where only the backup knows. */
+  /** The commit time of the last transaction. Absent if that transaction is only in the backup. */
   readonly restoredTo?: string;
 }
 
 export interface Wish {
   readonly to: RestoreTarget;
-  /** Transactions that are left out. */
+  /** The transactions to skip. */
   readonly skip: GtidSet;
 }
 
-/** The backups that may be the beginning. */
+/** The backups from which a recovery may start. */
 export interface Shelf {
   /** Oldest first. */
   readonly paths: readonly string[];
@@ -56,7 +56,7 @@ export interface Unusable {
   readonly problem: string;
 }
 
-/** @throws Error saying why it cannot be done, and what is possible */
+/** @throws Error explaining why the target is unreachable and what can be restored instead */
 export async function planRestore(history: History, shelf: Shelf, wish: Wish): Promise<Plan> {
   const timelines = await timelinesOf(history);
   try {
@@ -80,7 +80,7 @@ interface Aim extends Wish {
   readonly target: Target;
 }
 
-/** The newest that leads to the target: the least is replayed then. */
+/** Chooses the newest suitable backup, which leaves the least to replay. */
 async function chooseBase(timeline: TimelineHistory, { paths, read }: Shelf, aim: Aim): Promise<FoundBackup> {
   const refused: Unusable[] = [];
   for (const path of [...paths].reverse()) {
@@ -123,14 +123,14 @@ async function historyMismatch(
 const SHOWN = 3;
 const LATER = "holds later transactions";
 
-/** Why this backup cannot be the beginning; undefined = it can. */
+/** Returns why the recovery cannot start from this backup, or undefined if it can. */
 export function unfit({ manifest }: FoundBackup, { target, skip, to }: Aim): string | undefined {
   const { endedAt } = manifest;
   const held = parseGtidSet(manifest.gtids);
   if (countGtid(subtractGtid(skip, held)) < countGtid(skip))
     return `of ${endedAt} holds transactions that are to be left out`;
   const isReached = containsGtid(held, target.gtids);
-  if (to.latest === true && isReached) return undefined; // It is ahead of the archive.
+  if (to.latest === true && isReached) return undefined; // The backup is ahead of the archive.
   if (!containsGtid(target.gtids, held)) return `of ${endedAt} ${LATER}`;
   if (target.unprovenAt === undefined) return undefined;
   return isReached && parseMoment(endedAt) <= target.unprovenAt
@@ -138,7 +138,7 @@ export function unfit({ manifest }: FoundBackup, { target, skip, to }: Aim): str
     : `ended at ${endedAt}, and nobody knows what was committed between that and the moment`;
 }
 
-/** The pieces from this backup to the target. @throws Error naming the hole between them */
+/** Selects the segments from this backup to the target. @throws Error if there is a gap */
 async function planFrom(history: History, base: FoundBackup, { target, skip }: Aim): Promise<Plan> {
   const held = parseGtidSet(base.manifest.gtids);
   const { end, lastCommit } = target;
@@ -152,8 +152,8 @@ async function planFrom(history: History, base: FoundBackup, { target, skip }: A
 }
 
 /**
- * The place of the first piece with something that the backup lacks. It is behind every hole that the backup
- * leads across.
+ * Returns the index of the first segment with a transaction that the backup does not have. It comes after
+ * every gap that the backup covers.
  */
 async function firstAfter(history: History, held: GtidSet, { places }: Target): Promise<number> {
   let begin = 0;

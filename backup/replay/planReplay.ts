@@ -1,4 +1,4 @@
-/** A restore beyond a backup: finds what the store has of the cluster, and plans with it. */
+/** Reads a cluster's backups and archive from the store and plans a point-in-time recovery with them. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RestoreConfig, RestoreTarget } from "../../api/wire/backups";
 import { errorText } from "../../api/kinds/errorText";
@@ -22,11 +22,17 @@ interface Access {
   readonly signal: AbortSignal;
 }
 
-/** Somebody asks for a minute ago, and the archive is an interval behind: it is awaited for so long. */
+/**
+ * The archive lags by one interval, so a recent target may not be archived yet. The restore waits this long
+ * for it.
+ */
 const BEHIND_MS = 120_000;
 const LOOK_MS = 5_000;
 
-/** Only reads the store. @throws Error saying why the target cannot be reached, and what can */
+/**
+ * Only reads from the store. @throws Error explaining why the target is unreachable and what can be restored
+ * instead
+ */
 export async function findWay(config: RestoreConfig, access: Access): Promise<PlannedReplay> {
   const { path = config.clusterId ?? "", to, skipGtids = "" } = config;
   if (path === "") throw new Error("neither the path of a backup nor the id of a cluster was given");
@@ -45,13 +51,13 @@ export async function findWay(config: RestoreConfig, access: Access): Promise<Pl
   return { plan, archive };
 }
 
-/** Nothing else names an end: what is missing there would not be noticed. */
+/** Without an explicit target, missing segments at the end of the archive would go unnoticed. */
 const isToItsEnd = ({ time, gtid, beforeGtid }: RestoreTarget = {}): boolean =>
   [time, gtid, beforeGtid].every((one) => one === undefined);
 
 /**
- * As it is when it has reached this moment, or when that has taken too long: the plan then says how far it
- * is.
+ * Opens the archive once it has reached the target time or the wait has timed out. In the latter case,
+ * planning reports how far the archive reaches.
  */
 async function archiveUpTo(
   time: string | undefined,
@@ -68,19 +74,19 @@ async function archiveUpTo(
   }
 }
 
-/** The backup that is named, or all of the cluster. */
+/** Lists the named backup, or all of the cluster's backups. */
 async function shelfOf(path: string, folder: string, access: Access): Promise<Shelf> {
   if (isOfOne(path)) return { paths: [path], read: (one) => readBackup(one, access) };
   const read = async (one: string): Promise<FoundBackup | Unusable> => {
     const found = await readBackup(one, access);
-    // Its volume has to be there before this program runs.
+    // A snapshot cannot be chosen here, because its volume must be mounted before the Job starts.
     const isSnapshot = !("problem" in found) && found.manifest.snapshot !== undefined;
     return isSnapshot ? { path: one, problem: "is a snapshot: name its MySQLBackup" } : found;
   };
   return { paths: await basesIn(access.store, folder), read };
 }
 
-/** An older one may do where this one cannot be used. */
+/** Returns a problem instead of throwing, because an older backup may still be usable. */
 async function readBackup(path: string, { store, key }: Access): Promise<FoundBackup | Unusable> {
   try {
     const manifest = await readManifest(store, path);

@@ -1,7 +1,4 @@
-/**
- * The parts of a replay that need no mysqld: the heads of transactions, times, and what the applier's answers
- * mean.
- */
+/** Tests the parts of a replay that need no mysqld: transaction headers, timestamps and applier status. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -25,8 +22,8 @@ async function all(size: number): Promise<Placed[]> {
   return found;
 }
 
-describe("transactions of a piece", () => {
-  test("with and without tags, however the stream is cut", async () => {
+describe("segment scanning", () => {
+  test("finds tagged and untagged transactions however the stream is split", async () => {
     const whole = await all(FILE.length);
     expect(whole.map(({ gtid, offset, end }) => [gtid.replace(SERVER, "own"), offset, end])).toEqual([
       ["own:1", 158, 334],
@@ -38,7 +35,7 @@ describe("transactions of a piece", () => {
     for (const size of [1, 7, 100]) expect(await all(size)).toEqual(whole);
   });
 
-  test("up to the first that is not wanted", async () => {
+  test("stops at the first transaction beyond the target", async () => {
     const [first, second, third] = await all(FILE.length);
     const scan = (until?: Placed) =>
       scanPiece(inChunks(FILE, 64), ({ gtid }) => gtid === until?.gtid).then(({ gtids, ...more }) => ({
@@ -50,7 +47,7 @@ describe("transactions of a piece", () => {
     expect((await scan()).end).toBeUndefined();
   });
 
-  test("what is no binary log is told", async () => {
+  test("rejects data that is not a binary log", async () => {
     await expect(scanPiece(inChunks(Buffer.from("no log"), 4), () => false)).rejects.toThrow(/no binary log/);
   });
 });
@@ -60,14 +57,19 @@ test.each([
   ["2026-11-13T02:30:00.1234567+02:00", "2026-11-13T00:30:00.123456Z"],
   ["2026-11-13T02:30Z", "2026-11-13T02:30:00.000000Z"],
   ["2026-11-13t02:30:59.5z", "2026-11-13T02:30:59.500000Z"],
-])("the moment %s", (text, is) => expect(timeOf(parseMoment(text))).toBe(is));
+])("parses the timestamp %s", (text, is) => expect(timeOf(parseMoment(text))).toBe(is));
 
-test.each(["2026-11-13T02:30:00", "2026-13-13T02:30:00Z", "yesterday"])("%s is none", (text) => {
-  expect(() => parseMoment(text)).toThrow(/is no time with its zone\. Write it as/);
-});
+test.each(["2026-11-13T02:30:00", "2026-13-13T02:30:00Z", "yesterday"])(
+  "rejects %s as a timestamp",
+  (text) => {
+    expect(() => parseMoment(text)).toThrow(/is no time with its zone\. Write it as/);
+  },
+);
 
-test.each(["3026-11-21T00:00:00Z", "0001-11-21T00:00:00Z"])("%s cannot be told to the microsecond", (text) =>
-  expect(() => parseMoment(text)).toThrow("lies too far from today. Write a year from 1685 to 2254"),
+test.each(["3026-11-21T00:00:00Z", "0001-11-21T00:00:00Z"])(
+  "rejects %s, which cannot be represented in microseconds",
+  (text) =>
+    expect(() => parseMoment(text)).toThrow("lies too far from today. Write a year from 1685 to 2254"),
 );
 
 const RUNS = { Replica_SQL_Running: "Yes", Replica_SQL_Running_State: "Reading event from the relay log" };
@@ -96,4 +98,6 @@ test.each([
   ],
   ["the coordinator has", STOPPED, [], { isIdle: false, failure: "Coordinator stopped" }],
   ["nobody says why", { Replica_SQL_Running: "No" }, [], { isIdle: false, failure: "MySQL gives no reason" }],
-])("the applier: %s", (_, status, workers, is) => expect(judged(status, workers)).toEqual(is));
+])("evaluates the applier's status when %s", (_, status, workers, is) =>
+  expect(judged(status, workers)).toEqual(is),
+);

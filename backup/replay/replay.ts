@@ -1,6 +1,6 @@
 /**
- * Replays the archive after a backup, up to the target of the plan. The volume needs room for one batch of
- * binary logs besides the data.
+ * Replays the archive on top of a backup, up to the plan's target. The volume needs space for one batch of
+ * binary logs in addition to the data.
  */
 import { createWriteStream } from "node:fs";
 import { stat, truncate } from "node:fs/promises";
@@ -19,7 +19,7 @@ import type { Plan } from "./plan";
 import type { Archive } from "./stored";
 
 const MIB = 2 ** 20;
-/** Unpacked. A piece is taken as a whole, whatever its size. */
+/** The uncompressed size of a batch. A segment is never split, whatever its size. */
 export const BATCH_BYTES = 256 * MIB;
 
 export interface Replay {
@@ -28,17 +28,14 @@ export interface Replay {
   readonly program: Program;
   readonly around: Pick<Surroundings, "progress" | "signal">;
   readonly pace: Pace;
-  /** Default BATCH_BYTES. */
+  /** Defaults to REPLAY_BATCH_BYTES. */
   readonly batchBytes?: number;
 }
 
-/** Beside the data that are restored: the binary logs that are being replayed. */
+/** Returns the folder for the logs being replayed, next to the data directory. */
 export const relayOf = (datadir: string): string => `${datadir}.relay`;
 
-/**
- * Brings the data of the plan's backup to its target. @throws Error with the reason; the data are half of
- * something then
- */
+/** Rolls the restored backup forward to the target. After a failure the data is incomplete. */
 export async function replay(datadir: string, work: Replay): Promise<void> {
   const { plan, program, around } = work;
   if (plan.pieces.length === 0) return;
@@ -61,7 +58,7 @@ export async function replay(datadir: string, work: Replay): Promise<void> {
   }
 }
 
-/** @throws Error when a newer MySQL wrote the last of them: this one may not know what is in it */
+/** @throws Error if a newer MySQL series wrote any segment, since this mysqld may not understand it */
 async function assertReadable(pieces: readonly ArchivedPiece[], program: Program): Promise<void> {
   const own = await versionOf(program);
   const newer = pieces.find(({ version }) => compareSeries(seriesOf(version), seriesOf(own)) > 0);
@@ -71,13 +68,13 @@ async function assertReadable(pieces: readonly ArchivedPiece[], program: Program
     );
 }
 
-/** Half of the Job's memory, less what mysqld and this program need besides. */
+/** The buffer pool gets half of the Job's memory, minus what mysqld and this process need otherwise. */
 function memory({ [POD_ENV.memory]: limit }: Readonly<Record<string, string | undefined>>): Options {
   const pool = Math.floor((Number(limit ?? 0) / 2 - 256 * MIB) / MIB);
   return pool > 64 ? { innodb_buffer_pool_size: `${pool}M` } : {};
 }
 
-/** @returns how many pieces are done then */
+/** @returns the total number of segments replayed so far */
 async function replayBatch(applier: Applier, folder: string, from: number, work: Replay): Promise<number> {
   const { plan, batchBytes = BATCH_BYTES } = work;
   const { pieces } = plan;
@@ -97,13 +94,13 @@ async function replayBatch(applier: Applier, folder: string, from: number, work:
   return to;
 }
 
-/** Of the last piece only what belongs to the target. */
+/** Returns the segments' transactions, excluding any after the target. */
 function gtidsOf(pieces: readonly ArchivedPiece[], { gtids }: Plan): GtidSet {
   const all = pieces.map((piece) => parseGtidSet(piece.gtids)).reduce(unionGtid, EMPTY);
   return subtractGtid(all, subtractGtid(all, gtids));
 }
 
-/** @returns its size */
+/** @returns the size of the written file */
 async function fetchPiece(
   file: string,
   at: number,
