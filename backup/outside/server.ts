@@ -66,7 +66,7 @@ export class OutsideServer {
       return new OutsideServer(endpoint, connection, answerMs, String(said?.["version"]));
     } catch (cause) {
       const reason = errorText(cause) || String((cause as NodeJS.ErrnoException).code);
-      throw new Error(`${nameOf(endpoint)} cannot be read: ${reason}`, { cause });
+      throw new Error(`cannot connect to ${nameOf(endpoint)}: ${reason}`, { cause });
     }
   }
 

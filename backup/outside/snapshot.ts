@@ -33,12 +33,14 @@ export async function beginSnapshot(
   { tables, signal, isOnce }: Wanted,
 ): Promise<GtidSet> {
   if ((await reading.identify()) !== (await locking.identify()))
-    throw new Error("its address leads to several servers: name one of them");
+    throw new Error("the source address routes to more than one server. Use the address of a single server");
   await reading.rows("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
   await locking.rows(`SET SESSION lock_wait_timeout=${LOCK_S}`);
   for (let tries = 1; !(await lock(locking, tables)); tries += 1) {
     if (tries === TRIES)
-      throw new Error(`long statements or transactions there kept a short lock out ${TRIES} times`);
+      throw new Error(
+        `failed to acquire a brief read lock on the source in ${TRIES} attempts, because long-running statements or transactions blocked it`,
+      );
     await sleep(PAUSE_MS, undefined, { signal });
   }
   try {

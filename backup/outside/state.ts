@@ -71,8 +71,8 @@ async function ofMysql(server: OutsideServer): Promise<Role> {
   const closedTo = Number(everybody) === 1 ? "all" : Number(clients) === 1 ? "clients" : "nobody";
   const provider = providerOf(await server.variables(["version", ...PROVIDER_VARIABLES]));
   const closedBy = provider
-    ? `Set read_only=1 ${provider.options}`
-    : "Run there: SET GLOBAL super_read_only=ON";
+    ? provider.describeHowToSet("read_only=1")
+    : "Run on the source: SET GLOBAL super_read_only=ON";
   return { closedTo, isReplica: !channels.every(isOwn), closedBy };
 }
 
@@ -82,7 +82,7 @@ async function ofMariadb(server: OutsideServer): Promise<Role> {
   return {
     closedTo: Number(clients) === 1 ? "clients" : "nobody",
     isReplica: Number(channels) !== 0,
-    closedBy: "Run there: SET GLOBAL read_only=ON",
+    closedBy: "Run on the source: SET GLOBAL read_only=ON",
   };
 }
 
@@ -92,11 +92,11 @@ export function stateFrom(all: readonly Seen[]): OutsideState {
   const silent = all.flatMap((one) => ("silent" in one ? [one] : []))[0];
   const writable = answers.find(({ closedTo }) => closedTo === "nobody");
   const open = [
-    writable && `${writable.name} to take no more writes. ${writable.closedBy}`,
+    writable && `source server ${writable.name} to become read-only. ${writable.closedBy}`,
     // An unresponsive endpoint may have become the primary.
-    silent && `${silent.name} to answer, or to be removed from the endpoints: ${silent.silent}`,
+    silent && `source server ${silent.name} to respond or to be removed from the endpoints: ${silent.silent}`,
     answers.every(({ isReplica }) => isReplica)
-      ? "an endpoint that is no replica: add the primary, or stop the replication there"
+      ? "a source endpoint that is not a replica: add the source's primary to the endpoints, or stop replication on the source"
       : undefined,
   ].find((why) => why !== undefined);
   return {

@@ -111,7 +111,10 @@ function programOf(row: Told, told: Told): Program {
   const [kind, at] = [text(row, "kind"), named(row)];
   const field = Object.keys(told).find((name) => /^(Create |SQL Original)/.test(name));
   const definition = told[field ?? ""];
-  if (!definition) throw new Error(`the account may not read ${kind.toLowerCase()} ${sqlName(at)}`);
+  if (!definition)
+    throw new Error(
+      `the migration account is not allowed to read the definition of ${kind.toLowerCase()} ${sqlName(at)}`,
+    );
   const modes = text(told, "sql_mode")
     .split(",")
     .filter((mode) => !GONE_MODE.test(mode));

@@ -103,13 +103,13 @@ export class Applier {
       const left = subtractGtid(gtids, seen.executed);
       told(1 - countGtid(left) / Math.max(1, countGtid(gtids)));
       if (left.size === 0) return this.clear();
-      if (seen.failure !== undefined) throw new Error(`the replay has stopped: ${seen.failure}`);
+      if (seen.failure !== undefined) throw new Error(`binary log replay failed: ${seen.failure}`);
       idle = seen.isIdle ? idle + 1 : 0;
       await sleep(LOOK_MS);
     }
     const { executed } = await this.look();
     const left = subtractGtid(gtids, executed);
-    if (left.size > 0) throw new Error(`the replay has come to its end without ${formatGtidSet(left)}`);
+    if (left.size > 0) throw new Error(`binary log replay finished without applying ${formatGtidSet(left)}`);
     return this.clear();
   }
 
@@ -161,5 +161,5 @@ export function judged(status: Row, workers: readonly Row[]): Judged {
   if (String(status["Replica_SQL_Running"]) === "Yes") return { isIdle };
   const worker = workers.find(({ number }) => Number(number) !== 0);
   const failure = String(worker?.["message"] ?? status["Last_SQL_Error"] ?? "");
-  return { isIdle, failure: failure === "" ? "MySQL gives no reason" : failure };
+  return { isIdle, failure: failure === "" ? "the applier stopped without an error message" : failure };
 }

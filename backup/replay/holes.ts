@@ -46,18 +46,20 @@ interface Hole {
 function textOf({ history, base }: Chain, { hole, until, next }: Hole): string {
   const when = next === undefined ? `after ${until}` : `between ${until} and ${next.firstCommit}`;
   return (
-    `the archive has a gap after backup ${base.path}: it lacks ${countGtid(hole)} transactions committed ` +
+    `the binary log archive has a gap after backup ${base.path}: it is missing ${formatCount(countGtid(hole), "transaction")} committed ` +
     `${when} (${short(formatGtidSet(hole))}). ${whyOf(history, next)} ` +
-    `Restore to ${until} or earlier, or to a moment after the end of a later backup`
+    `Restore to ${until} or earlier, or to a time after a later backup finished`
   );
 }
 
 function whyOf({ numbers, reached }: Chain["history"], next: ArchivedPiece | undefined): string {
-  if (next?.lost !== undefined) return "MySQL had purged them before they were archived.";
+  if (next?.lost !== undefined) return "MySQL purged the binary logs before they were archived.";
   const to = next === undefined ? (reached?.number ?? 0) : next.number - 1;
   const from = (numbers.filter((number) => number <= to).at(-1) ?? to) + 1;
-  if (from > to) return "No piece has them.";
-  return from === to ? `Piece ${to} is not in the store.` : `Pieces ${from} to ${to} are not in the store.`;
+  if (from > to) return "No archived segment covers the gap.";
+  return from === to
+    ? `Segment ${to} is not in the store.`
+    : `Segments ${from} to ${to} are not in the store.`;
 }
 
 const TEXT_MAX = 200;

@@ -13,8 +13,7 @@ export function parseMoment(text: string): Micros {
   const [, minute = "", seconds = "00", fraction = "", zone = ""] = found ?? [];
   const ms = Date.parse(`${minute}:${seconds}${zone}`.toUpperCase());
   if (found === null || Number.isNaN(ms))
-    throw new Error(`${text} is no time with its zone. Write it as 2026-11-13T02:30:00Z`);
-  if (Math.abs(ms) > LATEST_MS)
-    throw new Error(`${text} lies too far from today. Write a year from 1685 to 2254`);
+    throw new Error(`${text} is not a valid timestamp with a time zone. Use the form 2026-11-13T02:30:00Z`);
+  if (Math.abs(ms) > LATEST_MS) throw new Error(`${text} is out of range. Use a year from 1685 to 2254`);
   return ms * 1_000 + Number(fraction.slice(0, 6).padEnd(6, "0"));
 }

@@ -139,19 +139,24 @@ interface Case {
 }
 
 const CASES: readonly Case[] = [
-  { name: "a moment between two commits", to: time(9.5), is: [9, 8, [3], 101] },
-  { name: "the very moment of a commit", to: time(9), is: [9, 8, [3], 101] },
-  { name: "a microsecond before it", to: time(8.999_999), is: [8, 8, []] },
-  { name: "the end of a piece", to: time(11.5), is: [11, 8, [3]] },
-  { name: "an older backup, where the newer one holds too much", to: time(7.2), is: [7, 2, [1, 2], 102] },
-  { name: "B3: any moment, not the latest alone", to: time(13), is: [13, 8, [3, 4], 102] },
-  { name: "B4: a quiet hour after the last commit", to: time(3_000), is: [14, 8, [3, 4]] },
-  { name: "everything", to: { latest: true }, is: [14, 8, [3, 4]] },
-  { name: "up to a transaction", to: { gtid: `${A}:10` }, is: [10, 8, [3], 102] },
-  { name: "up to the last of a set", to: { gtid: `${A}:1-9,${B}:1` }, is: [11, 8, [3]] },
-  { name: "before a transaction", to: { beforeGtid: `${B}:1` }, is: [10, 8, [3], 102] },
-  { name: "before the first one after the backup", to: { beforeGtid: `${A}:9` }, is: [8, 8, []] },
-  { name: "left out: by a backup from before", to: time(11.5), skip: `${A}:4`, is: [11, 2, [1, 2, 3]] },
+  { name: "a time between two commits", to: time(9.5), is: [9, 8, [3], 101] },
+  { name: "the exact time of a commit", to: time(9), is: [9, 8, [3], 101] },
+  { name: "one microsecond before a commit", to: time(8.999_999), is: [8, 8, []] },
+  { name: "the end of a segment", to: time(11.5), is: [11, 8, [3]] },
+  { name: "a time before the newest backup", to: time(7.2), is: [7, 2, [1, 2], 102] },
+  { name: "a time other than the latest (B3)", to: time(13), is: [13, 8, [3, 4], 102] },
+  { name: "an idle period after the last commit (B4)", to: time(3_000), is: [14, 8, [3, 4]] },
+  { name: "the end of the archive", to: { latest: true }, is: [14, 8, [3, 4]] },
+  { name: "a GTID", to: { gtid: `${A}:10` }, is: [10, 8, [3], 102] },
+  { name: "the last transaction of a GTID set", to: { gtid: `${A}:1-9,${B}:1` }, is: [11, 8, [3]] },
+  { name: "just before a GTID", to: { beforeGtid: `${B}:1` }, is: [10, 8, [3], 102] },
+  { name: "just before the first transaction after a backup", to: { beforeGtid: `${A}:9` }, is: [8, 8, []] },
+  {
+    name: "a time, using a backup from before a skipped transaction",
+    to: time(11.5),
+    skip: `${A}:4`,
+    is: [11, 2, [1, 2, 3]],
+  },
   {
     name: "a backup that is ahead of the archive",
     world: { ...USUAL, backups: [2, 15] },
@@ -159,19 +164,19 @@ const CASES: readonly Case[] = [
     is: [15, 15, []],
   },
   {
-    name: "after a gap that a backup leads across",
+    name: "a time after a gap that a backup covers",
     world: { ...GAP, backups: [2, 10] },
     to: time(13),
     is: [13, 10, [3, 4], 101],
   },
   {
-    name: "B4: just after a backup, and nobody has written since the archive began",
+    name: "a time just after a backup when nothing has been written since (B4)",
     world: { ...USUAL, pieces: [], all: at(1, 2), backups: [2] },
     to: time(2.7),
     is: [2, 2, []],
   },
   {
-    name: "just after a backup, before the first archived commit",
+    name: "a time between a backup and the first archived commit",
     world: { ...USUAL, all: at(1, 2, 30, 31, 32), pieces: [[2, 5]], backups: [2] },
     to: time(10),
     is: [2, 2, []],
@@ -214,42 +219,55 @@ test("reports the time of the last replayed commit as restoredTo", async () => {
 
 const REFUSED: readonly (readonly [name: string, to: RestoreTarget, says: RegExp, world?: World])[] = [
   [
-    "later than what was archived",
+    "the target is after the end of the archive",
     time(4_000),
-    /^2026-11-21T01:06:40.000000Z is later than what was archived: the latest moment is 2026-11-21T01:00:00.000000Z\. /,
+    /^2026-11-21T01:06:40.000000Z is after the end of the binary log archive: the latest restorable time is 2026-11-21T01:00:00.000000Z\. /,
   ],
   [
-    "before the first backup",
+    "the target is before the first backup",
     time(1),
-    /^no backup leads there: id\/base\/2 ended at 2026-11-21T00:00:02\.500000Z/,
+    /^no backup can be restored to the target: backup id\/base\/2 finished at 2026-11-21T00:00:02\.500000Z/,
   ],
-  ["before the first backup's last commit", { beforeGtid: `${A}:2` }, /only a backup can hold it/],
   [
-    "a transaction that the archive does not know",
+    "the target is before the first backup's last commit",
+    { beforeGtid: `${A}:2` },
+    /only a backup can contain it/,
+  ],
+  [
+    "the target GTID is not archived",
     { gtid: `${B}:99` },
-    new RegExp(`does not know ${B}:99\\. It has`),
+    new RegExp(`does not contain ${B}:99\\. It covers`),
   ],
-  ["before one of several", { beforeGtid: `${A}:4-5` }, /are several transactions\. Name the first/],
   [
-    "across a gap",
+    "beforeGtid names several transactions",
+    { beforeGtid: `${A}:4-5` },
+    /is more than one transaction\. Specify the first/,
+  ],
+  [
+    "the target is after a gap",
     time(13),
-    /it lacks 2 transactions committed between 2026-11-21T00:00:08.000000Z and 2026-11-21T00:00:11.000000Z \(.*:9-10\)\. MySQL had purged them .* Restore to 2026-11-21T00:00:08.000000Z or earlier/,
+    /it is missing 2 transactions committed between 2026-11-21T00:00:08.000000Z and 2026-11-21T00:00:11.000000Z \(.*:9-10\)\. MySQL purged the binary logs .* Restore to 2026-11-21T00:00:08.000000Z or earlier/,
     GAP,
   ],
-  ["within a gap", time(9.5), /nobody knows what was committed/, { ...GAP, backups: [2, 8] }],
   [
-    "B1: a piece in the middle is missing",
+    "the target is within a gap",
+    time(9.5),
+    /the archive does not cover the period/,
+    { ...GAP, backups: [2, 8] },
+  ],
+  [
+    "a segment in the middle is missing (B1)",
     time(13),
-    /it lacks 3 transactions committed between .*05.0+Z and .*09.0+Z .* Piece 2 is not in the store\./,
+    /it is missing 3 transactions committed between .*05.0+Z and .*09.0+Z .* Segment 2 is not in the store\./,
     { ...USUAL, backups: [2], deleted: [2] },
   ],
   [
-    "the last pieces are missing",
+    "the last segments are missing",
     { latest: true },
-    /lacks 6 transactions committed after .*08.0+Z .* Pieces 3 to 4 are not in the store\./,
+    /is missing 6 transactions committed after .*08.0+Z .* Segments 3 to 4 are not in the store\./,
     { ...USUAL, backups: [2], deleted: [3, 4] },
   ],
-  ["no backup at all", time(9), /has no backup of this cluster/, { ...USUAL, backups: [] }],
+  ["there is no backup", time(9), /has no backup of this cluster/, { ...USUAL, backups: [] }],
 ];
 
 test.each(REFUSED)("rejects a recovery when %s", async (_, to, says, world = USUAL) => {
@@ -258,9 +276,11 @@ test.each(REFUSED)("rejects a recovery when %s", async (_, to, says, world = USU
 
 test("rejects skipping a transaction that is not archived or is in every backup", async () => {
   await expect(plan(USUAL, time(9), `${B}:99`)).rejects.toThrow(
-    /does not know .*:99, which are to be left out/,
+    /cannot skip .*:99: not found in the binary log archive/,
   );
-  await expect(plan(USUAL, time(9), `${A}:1`)).rejects.toThrow(/holds transactions that are to be left out/);
+  await expect(plan(USUAL, time(9), `${A}:1`)).rejects.toThrow(
+    /contains transactions that should be skipped/,
+  );
 });
 
 test("reads only a few dozen of 2,000 segments to plan a recovery", async () => {

@@ -52,8 +52,10 @@ export interface Shelf {
 }
 
 export interface Unusable {
-  readonly path: string;
+  /** A complete clause that names the backup. */
   readonly problem: string;
+  /** Set if the backup is merely too new, which an error reports only for the oldest backup. */
+  readonly reason?: "afterTarget";
 }
 
 /** @throws Error explaining why the target is unreachable and what can be restored instead */
@@ -71,7 +73,7 @@ async function planWithin(history: TimelineHistory, shelf: Shelf, wish: Wish): P
   const target = await findTarget(history, wish.to);
   const unknown = subtractGtid(wish.skip, await knownTransactions(history));
   if (unknown.size > 0)
-    throw new Error(`the archive does not know ${formatGtidSet(unknown)}, which are to be left out`);
+    throw new Error(`cannot skip ${formatGtidSet(unknown)}: not found in the binary log archive`);
   const base = await chooseBase(history, shelf, { ...wish, target });
   return planFrom(history, base, { ...wish, target });
 }
@@ -85,19 +87,21 @@ async function chooseBase(timeline: TimelineHistory, { paths, read }: Shelf, aim
   const refused: Unusable[] = [];
   for (const path of [...paths].reverse()) {
     const found = await read(path);
-    const problem =
-      "problem" in found
-        ? found.problem
-        : (unfit(found, aim) ?? (await historyMismatch(timeline, found, aim)));
-    if (!("problem" in found) && problem === undefined) return found;
-    refused.push({ path, problem: problem ?? "" });
+    if ("problem" in found) {
+      refused.push(found);
+      continue;
+    }
+    const rejection = unfit(found, aim) ?? (await historyMismatch(timeline, found, aim));
+    if (rejection === undefined) return found;
+    refused.push(rejection);
   }
-  if (refused.length === 0) throw new Error("the store has no backup of this cluster to begin with");
-  const texts = refused.map(({ path, problem }) => `${path} ${problem}`);
-  const [oldest = ""] = texts.slice(-1);
-  const others = texts.slice(0, -1).filter((text) => !text.endsWith(LATER));
+  const oldest = refused.at(-1);
+  if (oldest === undefined)
+    throw new Error("the store has no backup of this cluster to start the recovery from");
+  const others = refused.slice(0, -1).filter(({ reason }) => reason !== "afterTarget");
+  const problems = [oldest, ...others.slice(0, SHOWN)].map(({ problem }) => problem);
   throw new Error(
-    `no backup leads there: ${[oldest, ...others.slice(0, SHOWN)].join("; ")}. Name a later moment or transaction${refused.length === 1 ? ", or another backup" : ""}`,
+    `no backup can be restored to the target: ${problems.join("; ")}. Choose a later time or transaction${refused.length === 1 ? ", or another backup" : ""}`,
   );
 }
 
@@ -106,7 +110,7 @@ async function historyMismatch(
   timeline: TimelineHistory,
   { path, manifest }: FoundBackup,
   { to, target }: Aim,
-): Promise<string | undefined> {
+): Promise<Unusable | undefined> {
   if (await isOfTimeline(timeline, manifest)) return undefined;
   const { lastTransaction, endedAt } = manifest;
   if (
@@ -115,27 +119,32 @@ async function historyMismatch(
     parseMoment(lastTransaction.committedAt) > (target.lastCommit ?? Infinity)
   )
     throw new Error(
-      `${path} is newer than the archive and belongs to a different history: the cluster was rolled back after the last archived transaction. Restore that backup without a target, or name a time`,
+      `${path} is newer than the archive and belongs to a different history: the cluster was rolled back after the last archived transaction. Restore that backup without a target, or specify a time`,
     );
-  return `of ${endedAt} does not belong to timeline ${timeline.id}`;
+  return { problem: `backup ${path} from ${endedAt} does not belong to timeline ${timeline.id}` };
 }
 
 const SHOWN = 3;
-const LATER = "holds later transactions";
 
 /** Returns why the recovery cannot start from this backup, or undefined if it can. */
-export function unfit({ manifest }: FoundBackup, { target, skip, to }: Aim): string | undefined {
+function unfit({ path, manifest }: FoundBackup, { target, skip, to }: Aim): Unusable | undefined {
   const { endedAt } = manifest;
   const held = parseGtidSet(manifest.gtids);
   if (countGtid(subtractGtid(skip, held)) < countGtid(skip))
-    return `of ${endedAt} holds transactions that are to be left out`;
+    return { problem: `backup ${path} from ${endedAt} already contains transactions that should be skipped` };
   const isReached = containsGtid(held, target.gtids);
   if (to.latest === true && isReached) return undefined; // The backup is ahead of the archive.
-  if (!containsGtid(target.gtids, held)) return `of ${endedAt} ${LATER}`;
+  if (!containsGtid(target.gtids, held))
+    return {
+      reason: "afterTarget",
+      problem: `backup ${path} from ${endedAt} contains transactions after the target`,
+    };
   if (target.unprovenAt === undefined) return undefined;
   return isReached && parseMoment(endedAt) <= target.unprovenAt
     ? undefined
-    : `ended at ${endedAt}, and nobody knows what was committed between that and the moment`;
+    : {
+        problem: `backup ${path} finished at ${endedAt}, and the archive does not cover the period between that time and the target`,
+      };
 }
 
 /** Selects the segments from this backup to the target. @throws Error if there is a gap */

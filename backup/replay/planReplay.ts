@@ -35,19 +35,20 @@ const LOOK_MS = 5_000;
  */
 export async function findWay(config: RestoreConfig, access: Access): Promise<PlannedReplay> {
   const { path = config.clusterId ?? "", to, skipGtids = "" } = config;
-  if (path === "") throw new Error("neither the path of a backup nor the id of a cluster was given");
+  if (path === "") throw new Error("a restore requires either a backup path or a cluster ID");
   const folder = clusterFolder(path);
   const archive = await archiveUpTo(to?.time, () => openArchive(access.store, folder, access.key), access);
   if (archive.numbers.length === 0 && archive.reached === undefined)
     throw new Error(
-      `the store has no archived binary logs of cluster ${folder}: only its backups can be restored. Leave out how far`,
+      `the store has no archived binary logs of cluster ${folder}, so point-in-time recovery is not possible. Remove "to" to restore only a backup`,
     );
   const shelf = await shelfOf(path, folder, access);
   const plan = await planRestore(archive, shelf, { to: to ?? {}, skip: parseGtidSet(skipGtids) });
   plan.pieces.forEach(archive.assertOpens);
   if (isToItsEnd(to)) archive.assertEnd();
   const missing = archive.missingOf(plan.pieces);
-  if (missing.length > 0) throw new Error(`the archive is not whole: ${missing.slice(0, 5).join("; ")}`);
+  if (missing.length > 0)
+    throw new Error(`the binary log archive is incomplete: ${missing.slice(0, 5).join("; ")}`);
   return { plan, archive };
 }
 
@@ -81,7 +82,11 @@ async function shelfOf(path: string, folder: string, access: Access): Promise<Sh
     const found = await readBackup(one, access);
     // A snapshot cannot be chosen here, because its volume must be mounted before the Job starts.
     const isSnapshot = !("problem" in found) && found.manifest.snapshot !== undefined;
-    return isSnapshot ? { path: one, problem: "is a snapshot: name its MySQLBackup" } : found;
+    return isSnapshot
+      ? {
+          problem: `backup ${one} is a volume snapshot, which must be restored by the name of its MySQLBackup`,
+        }
+      : found;
   };
   return { paths: await basesIn(access.store, folder), read };
 }
@@ -90,13 +95,15 @@ async function shelfOf(path: string, folder: string, access: Access): Promise<Sh
 async function readBackup(path: string, { store, key }: Access): Promise<FoundBackup | Unusable> {
   try {
     const manifest = await readManifest(store, path);
-    if (manifest === undefined) return { path, problem: "has no manifest: it is no backup" };
+    if (manifest === undefined) return { problem: `${path} has no manifest, so it is not a backup` };
     assertKey(path, manifest, key);
     const missing = missingOf(path, manifest, await objectsIn(store, path));
-    return missing.length > 0 ? { path, problem: `is not whole: ${missing.join("; ")}` } : { path, manifest };
+    return missing.length > 0
+      ? { problem: `backup ${path} is incomplete: ${missing.join("; ")}` }
+      : { path, manifest };
   } catch (error) {
     if (error instanceof BadManifest || error instanceof BadKey)
-      return { path, problem: `cannot be used: ${errorText(error)}` };
+      return { problem: `backup ${path} cannot be used: ${errorText(error)}` };
     throw error;
   }
 }

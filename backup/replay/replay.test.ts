@@ -48,7 +48,9 @@ describe("segment scanning", () => {
   });
 
   test("rejects data that is not a binary log", async () => {
-    await expect(scanPiece(inChunks(Buffer.from("no log"), 4), () => false)).rejects.toThrow(/no binary log/);
+    await expect(scanPiece(inChunks(Buffer.from("no log"), 4), () => false)).rejects.toThrow(
+      /not a binary log/,
+    );
   });
 });
 
@@ -62,14 +64,13 @@ test.each([
 test.each(["2026-11-13T02:30:00", "2026-13-13T02:30:00Z", "yesterday"])(
   "rejects %s as a timestamp",
   (text) => {
-    expect(() => parseMoment(text)).toThrow(/is no time with its zone\. Write it as/);
+    expect(() => parseMoment(text)).toThrow(/is not a valid timestamp with a time zone\. Use the form/);
   },
 );
 
 test.each(["3026-11-21T00:00:00Z", "0001-11-21T00:00:00Z"])(
   "rejects %s, which cannot be represented in microseconds",
-  (text) =>
-    expect(() => parseMoment(text)).toThrow("lies too far from today. Write a year from 1685 to 2254"),
+  (text) => expect(() => parseMoment(text)).toThrow("is out of range. Use a year from 1685 to 2254"),
 );
 
 const RUNS = { Replica_SQL_Running: "Yes", Replica_SQL_Running_State: "Reading event from the relay log" };
@@ -84,11 +85,11 @@ const STOPPED = {
 };
 
 test.each([
-  ["it reads", RUNS, [{ number: 0, applying: "" }], { isIdle: false }],
-  ["a worker is not done", READ, [{ number: 0, applying: `${SERVER}:5` }], { isIdle: false }],
-  ["all is done", READ, [{ number: 0, applying: "" }], { isIdle: true }],
+  ["it is reading the relay log", RUNS, [{ number: 0, applying: "" }], { isIdle: false }],
+  ["a worker is still applying", READ, [{ number: 0, applying: `${SERVER}:5` }], { isIdle: false }],
+  ["everything is applied", READ, [{ number: 0, applying: "" }], { isIdle: true }],
   [
-    "a worker has failed: its words name the transaction",
+    "a worker has failed",
     STOPPED,
     [
       { number: 0, message: "", applying: "" },
@@ -96,8 +97,13 @@ test.each([
     ],
     { isIdle: false, failure: "Worker 2 failed executing transaction" },
   ],
-  ["the coordinator has", STOPPED, [], { isIdle: false, failure: "Coordinator stopped" }],
-  ["nobody says why", { Replica_SQL_Running: "No" }, [], { isIdle: false, failure: "MySQL gives no reason" }],
+  ["the coordinator has failed", STOPPED, [], { isIdle: false, failure: "Coordinator stopped" }],
+  [
+    "it has stopped without an error",
+    { Replica_SQL_Running: "No" },
+    [],
+    { isIdle: false, failure: "the applier stopped without an error message" },
+  ],
 ])("evaluates the applier's status when %s", (_, status, workers, is) =>
   expect(judged(status, workers)).toEqual(is),
 );

@@ -64,7 +64,7 @@ async function assertReadable(pieces: readonly ArchivedPiece[], program: Program
   const newer = pieces.find(({ version }) => compareSeries(seriesOf(version), seriesOf(own)) > 0);
   if (newer)
     throw new Error(
-      `what was committed since ${newer.firstCommit} is of MySQL ${newer.version}, and this is ${own}: take that version, or an earlier moment`,
+      `the binary logs since ${newer.firstCommit} are from MySQL ${newer.version}, but the target runs ${own}. Restore with the newer version, or to an earlier time`,
     );
 }
 
