@@ -17,22 +17,22 @@ const A = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
 const B = "bbbbbbbb-bbbb-bbbb-bbbb-bbbbbbbbbbbb";
 const canonical = (text: string): string => formatGtidSet(parseGtidSet(text));
 
-describe("text", () => {
+describe("GTID set parsing", () => {
   test.each([
     ["", ""],
     [`${A}:1-5`, `${A}:1-5`],
     [`${A.toUpperCase()}:3:1-2,\n${B}:7`, `${A}:1-3,${B}:7`],
     [`${A}:5-9:1-4:11`, `${A}:1-9:11`],
     [`${A}:1-3:tag:1-2:5`, `${A}:1-3,${A}:tag:1-2:5`],
-  ])("%s is %s", (text, expected) => expect(canonical(text)).toBe(expected));
+  ])("canonicalises '%s' to '%s'", (text, expected) => expect(canonical(text)).toBe(expected));
 
   test.each([["nonsense"], [`${A}`], [`${A}:0`], [`${A}:1-x`], [`${A}:99999999999999999999`]])(
-    "refuses %s",
+    "rejects %s",
     (text) => expect(() => parseGtidSet(text)).toThrow(/not a GTID/),
   );
 });
 
-/** A dumb second version: a set of strings. */
+/** A naive second implementation, as a set of strings. */
 const members = (set: GtidSet): Set<string> => {
   const out = new Set<string>();
   for (const [source, list] of set)
@@ -43,7 +43,7 @@ const arbitrarySet = fc
   .array(fc.tuple(fc.constantFrom(A, B, `${A}:t`), fc.integer({ min: 1, max: 12 })), { maxLength: 15 })
   .map((list) => parseGtidSet(list.map(([source, n]) => `${source}:${n}`).join(",")));
 
-test("properties against sets of strings", () => {
+test("GTID set operations agree with a naive set of strings", () => {
   fc.assert(
     fc.property(arbitrarySet, arbitrarySet, (a, b) => {
       const [x, y] = [members(a), members(b)];
@@ -57,7 +57,7 @@ test("properties against sets of strings", () => {
   );
 });
 
-test("filter and last look at the source", () => {
+test("filters by source UUID and finds a source's last transaction number", () => {
   const set = parseGtidSet(`${A}:1-4:t:9,${B}:3`);
   expect(formatGtidSet(filterGtid(set, (uuid) => uuid === A))).toBe(`${A}:1-4,${A}:t:9`);
   expect(lastOf(set, A)).toBe(4);

@@ -1,7 +1,7 @@
 /**
- * What objects of other namespaces may do in a cluster that admits them (docs/security.md, Cross-namespace access):
- * nothing that opens, takes over or replaces what is not theirs, unless the cluster trusts their namespace.
- * Pure.
+ * Limits what objects in an allowed namespace may do in a cluster (docs/security.md, Cross-namespace access).
+ * They may not expose, take over or replace anything that is not theirs, unless the cluster trusts their
+ * namespace. Pure.
  */
 import { accessDenial, type Action } from "../kinds/access";
 import type { Admitting } from "../kinds/allowedNamespaces";
@@ -19,24 +19,24 @@ export interface Favour {
   readonly action: Action;
   readonly path: Path;
   readonly got: unknown;
-  /** All that is asked for, where `got` is a part of it. */
+  /** The complete request, if `got` shows only part of it. */
   readonly whole?: unknown;
-  /** What else would do: "Name databases of applications". */
+  /** An alternative that needs no trust, such as "Limit the scope to application databases". */
   readonly instead: string;
 }
 
 type AboutCluster = ApiObject<string, ClusterRef>;
 
 interface GuestFacts {
-  /** null = there is none, undefined = nobody could tell. */
+  /** Null if the cluster does not exist, undefined if it could not be read. */
   readonly cluster: Admitting | null | undefined;
-  /** What the object had is not asked about again. */
+  /** The object's previous requests, which are not checked again. */
   readonly had?: readonly Favour[];
-  /** Of a new object the controller asks again, when the cluster is known. */
+  /** For a new object, the controller repeats the check once the cluster is known. */
   readonly isNew: boolean;
 }
 
-/** What is too much for the object's namespace. */
+/** Returns an error for each request that the object's namespace may not make. */
 export function tooMuch(object: AboutCluster, asked: readonly Favour[], known: GuestFacts): Problem[] {
   const { cluster, had = [], isNew } = known;
   const own = object.metadata.namespace;
@@ -55,11 +55,11 @@ export function tooMuch(object: AboutCluster, asked: readonly Favour[], known: G
     );
 }
 
-/** Wherever it stands in a list. */
+/** The key ignores list positions. */
 const keyOf = ({ path, got, whole = got }: Favour): string =>
   JSON.stringify([path.filter((part) => typeof part === "string"), whole]);
 
-// ------------------------------------------------------------ what is one
+// The following functions list the privileged requests of each kind.
 
 type Grant = NonNullable<MySQLUserSpec["grants"]>[number];
 
@@ -88,7 +88,7 @@ export const favoursOfUser = ({ spec }: MySQLUser): Favour[] => [
 
 export const favoursOfDatabase = ({ spec }: MySQLDatabase): Favour[] => adoption(spec.adopt);
 
-/** It replaces data, whoever wrote them. */
+/** A restore replaces data regardless of who wrote it. */
 export const favoursOfRestore = ({ spec }: AboutCluster): Favour[] => [
   {
     action: "restore",
@@ -98,7 +98,7 @@ export const favoursOfRestore = ({ spec }: AboutCluster): Favour[] => [
   },
 ];
 
-/** What a cluster that admits the operation's namespace still refuses it. */
+/** Returns the errors for an operation whose namespace is allowed but may not be trusted. */
 export function operationDenials(operation: MySQLOperation, cluster: MySQLCluster): Problem[] {
   const { type, upgrade, failover, rebuild, promote } = operation.spec;
   const isCheck = type === "promote" && promote?.checkOnly === true && movesIn(cluster.spec);
@@ -127,10 +127,10 @@ export function operationDenials(operation: MySQLOperation, cluster: MySQLCluste
 const adoption = (adopt = false): Favour[] =>
   adopt ? [{ action: "adopt", path: ["spec", "adopt"], got: true, instead: "Remove it" }] : [];
 
-/** What exporters read (preset monitor). */
+/** The privileges of an exporter (the monitor preset). */
 const STATE = /^(USAGE|PROCESS|REPLICATION CLIENT|SHOW DATABASES)$/;
 const READING = /^(USAGE|SELECT|SHOW VIEW|EXECUTE)$/;
-/** Who writes in these has his views and routines run by administrators. */
+/** Anyone who can write to these databases can make administrators run their views and routines. */
 const DIAGNOSIS = ["sys", "performance_schema"];
 
 const namesOf = ({ privileges = [] }: Grant): string[] =>
@@ -141,13 +141,13 @@ const namesOf = ({ privileges = [] }: Grant): string[] =>
       .replace(/[\s_]+/g, " "),
   );
 
-/** On databases of applications, or no more than exporters have. */
+/** Returns true for a grant on application databases, or one that gives no more than an exporter has. */
 function isOrdinary(grant: Grant): boolean {
   const { scope, preset } = grant;
   const are = (allowed: RegExp): boolean =>
     preset === undefined && namesOf(grant).every((name) => allowed.test(name));
   if (scope === SERVER) return preset === "monitor" || are(STATE);
-  // Who reads accounts has their hashes.
+  // Reading the account tables reveals password hashes.
   if (OF_ACCOUNTS.some((name) => reaches(scope, name))) return false;
   return !DIAGNOSIS.some((name) => reaches(scope, name)) || preset === "readOnly" || are(READING);
 }

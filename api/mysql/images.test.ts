@@ -5,14 +5,14 @@ test.each([
   [{ version: "9.7" }, "registry.example/mysql:9.7"],
   [{ version: "9.7.4" }, "registry.example/mysql:9.7"],
   [{ version: "9.7.4", image: "corp/mysql:9" }, "corp/mysql:9"],
-])("the engine image of %o is %s", (spec, image) =>
+])("the MySQL image for %o is %s", (spec, image) =>
   expect(imageOf("engine", spec, { engine: "registry.example/mysql" })).toBe(image),
 );
 
-describe("what is set for the whole installation", () => {
+describe("installation images", () => {
   const environment = { PORPOISE_MYSQL_IMAGE: "registry.example/mysql", PORPOISE_OPENSHIFT: "true" };
 
-  test("is the environment's word, else what anybody can pull", () => {
+  test("come from the environment and default to public images", () => {
     expect(readImages(environment).engine).toBe("registry.example/mysql");
     expect(readImages({})).toEqual({
       porpoise: "",
@@ -25,7 +25,7 @@ describe("what is set for the whole installation", () => {
     });
   });
 
-  test("goes through the options of an installation and comes back", () => {
+  test("survive a round trip through the chart values", () => {
     const options = imageOptions(environment);
     expect(options).toEqual({ mysqlImage: "registry.example/mysql" });
     expect(readImages(imageVariables(options))).toEqual(readImages(environment));

@@ -1,6 +1,6 @@
 /**
- * The images that the parts of a cluster run on, one row each. Controller, admission, installation and chart
- * read this table, so a new part is a new row. Pure.
+ * The container image of each cluster component. The controller, admission, the installer and the chart all
+ * read this table, so a new component needs only a new row. Pure.
  */
 import { ANNOTATION } from "../kinds/labels";
 import type { ApiObject } from "../kinds/object";
@@ -8,30 +8,30 @@ import { seriesOf } from "./versions";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** What a cluster's spec says of images, with its defaults. */
+/** The image fields of a cluster's spec, with defaults applied. */
 interface ImageFields {
   readonly image?: string;
   readonly version: string | number;
 }
 
 interface ImageRow {
-  /** Environment variable that sets it for the whole installation. */
+  /** The environment variable that sets the image for the whole installation. */
   readonly variable: string;
-  /** Value of the chart that does the same. */
+  /** The equivalent chart value. */
   readonly value: string;
-  /** Where nobody says anything. */
+  /** The default image. */
   readonly standard: string;
-  /** What a cluster makes of it, where that has a say; `set`: for the whole installation. */
+  /** Resolves the image for a cluster whose spec can influence it. `set` is the installation's image. */
   readonly ofCluster?: (fields: ImageFields, set: string) => string;
 }
 
-/** Whether it names a tag or a digest; the port of a registry is none. */
+/** A registry port does not count as a tag. */
 const isWhole = (image: string): boolean => /[:@]/.test(image.split("/").at(-1) ?? "");
 
 export const PART_IMAGES = {
   /**
-   * Our programs, with their Node.js, for whoever has made such an image. The controller runs on it, too.
-   * Without one `node` runs them, and they come in ConfigMaps (api/wire/packages.ts).
+   * An optional image with Porpoise's bundles and Node.js, on which the controller also runs. Without it, the
+   * bundles are delivered in ConfigMaps and run on the `node` image (api/wire/packages.ts).
    */
   porpoise: { variable: "PORPOISE_IMAGE", value: "image", standard: "" },
   /** Runs our programs if there is no Porpoise image: Node.js 22 or 24, linked with glibc (nodeVersion.ts). */
@@ -41,15 +41,15 @@ export const PART_IMAGES = {
     standard: "docker.io/library/node:24-slim",
   },
   /**
-   * mysqld. The shipped patch is the same image, so there is one tag to publish, and nothing restarts for a
-   * version written more exactly. A release that ships another patch must give it a tag of its own here:
-   * nodes pull nothing under a tag that they have.
+   * The MySQL image. A series and its shipped patch resolve to the same tag, so there is one tag to publish
+   * and a more precise version restarts nothing. A release that ships another patch must give it a new tag
+   * here, because nodes do not pull a tag that they already have.
    */
   engine: {
     variable: "PORPOISE_MYSQL_IMAGE",
     value: "mysqlImage",
     standard: "docker.io/library/mysql",
-    // A whole one is from a catalog (catalog.ts).
+    // An image with a tag or digest comes from a catalog (catalog.ts).
     ofCluster: ({ image, version }, set) => image ?? (isWhole(set) ? set : `${set}:${seriesOf(version)}`),
   },
   /** mysqld_exporter, the version that the tests run. */
@@ -79,16 +79,14 @@ export const PART_IMAGES = {
 } as const satisfies Readonly<Record<string, ImageRow>>;
 
 export type ImagePart = keyof typeof PART_IMAGES;
-/** What is set for the whole installation. */
 export type Images = Readonly<Record<ImagePart, string>>;
-/** The same by the chart's values, as far as somebody has said it. */
+/** The images that the user has overridden, keyed by chart value. */
 export type ImageOptions = {
   readonly [Part in ImagePart as (typeof PART_IMAGES)[Part]["value"]]?: string;
 };
 
 const ROWS: readonly (readonly [part: string, row: ImageRow])[] = Object.entries(PART_IMAGES);
 
-/** From the environment. */
 export function readImages(environment: Environment): Images {
   return Object.fromEntries(
     ROWS.map(([part, { variable, standard }]) => [part, environment[variable] ?? standard]),
@@ -96,25 +94,23 @@ export function readImages(environment: Environment): Images {
 }
 
 /**
- * Of MySQL's images, that from which a cluster runs where nobody has set one
+ * Returns the MySQL image repository that a cluster keeps using if none is configured
  * (capabilities/run/keptEngine.ts).
  */
 export const keptEngine = ({ metadata }: { readonly metadata: Pick<ApiObject["metadata"], "annotations"> }) =>
   metadata.annotations?.[ANNOTATION.engine];
 
-/** What the environment says. */
 export function imageOptions(environment: Environment): ImageOptions {
   const said = ROWS.map(([, { variable, value }]) => [value, environment[variable]] as const);
   return Object.fromEntries(said.filter(([, image]) => image !== undefined));
 }
 
-/** The environment that says the same. */
+/** The inverse of `readImageOverrides`. */
 export function imageVariables(options: ImageOptions): Environment {
   const all: Environment = options;
   return Object.fromEntries(ROWS.map(([, { variable, value }]) => [variable, all[value]]));
 }
 
-/** The image that a part of this cluster runs on. */
 export function imageOf<Part extends ImagePart>(
   part: Part,
   fields: ImageFields,

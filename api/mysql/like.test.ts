@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { fits, fixedLength, includes } from "./like";
 
-/** The same, as slow as it is plain: each wildcard tries everything. */
+/** A naive second implementation, in which each wildcard tries every possibility. */
 function plainly(pattern: readonly string[], name: readonly string[]): boolean {
   const [first, ...rest] = pattern;
   if (first === undefined) return name.length === 0;
@@ -17,7 +17,7 @@ const text = (letters: readonly string[], maxLength: number) =>
 const PATTERN = text(["a", "b", "🐬", "%", "%", "_", "\\"], 8);
 const NAME = text(["a", "b", "🐬", "%", "_", "\\"], 8);
 
-test("it says what a plain version says", () => {
+test("LIKE matching agrees with a naive implementation", () => {
   fc.assert(
     fc.property(PATTERN, NAME, (pattern, name) => {
       expect(fits(pattern, name)).toBe(plainly([...pattern], [...name]));
@@ -26,7 +26,7 @@ test("it says what a plain version says", () => {
   );
 });
 
-test("where one pattern includes another, what fits the narrow one fits the wide one", () => {
+test("a pattern matches every name that a pattern it includes matches", () => {
   fc.assert(
     fc.property(PATTERN, PATTERN, NAME, (wide, narrow, name) => {
       if (includes(wide, narrow) && fits(narrow, name)) expect(fits(wide, name)).toBe(true);
@@ -48,16 +48,16 @@ test.each([
   ["tenant%", 6],
   ["a\\_b_", 3],
   ["a\\%", undefined],
-])("letters before the first wildcard of %s: %s", (pattern, expected) =>
+])("the literal prefix of %s has length %s", (pattern, expected) =>
   expect(fixedLength(pattern)).toBe(expected),
 );
 
-/** A regular expression would take minutes for the first of them. */
+/** A regular expression would take minutes on the first case. */
 test.each([
   ["%".repeat(63) + "x", "mysql"],
   ["%a".repeat(32) + "b", "a".repeat(64)],
   ["%_".repeat(30) + "b", "a".repeat(64)],
-])("many wildcards cost nothing: %s", (pattern, name) => {
+])("matches quickly despite many wildcards: %s", (pattern, name) => {
   expect(fits(pattern, name)).toBe(false);
   expect(includes(pattern, "%" + name)).toBe(false);
 });

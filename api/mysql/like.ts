@@ -1,29 +1,29 @@
 /**
- * Names with wildcards, as MySQL reads them in grants, in the hosts of accounts and after LIKE: % is any
- * text, _ any letter, and what follows a backslash is itself. Whoever writes such a name chooses how long it
- * is looked at, so a regular expression will not do: this takes at most as many steps as the lengths of both,
- * multiplied. Pure.
+ * Matches MySQL wildcard patterns, as used in grants, account hosts and LIKE: % matches any text, _ matches
+ * one character, and a backslash escapes the next character. Patterns come from users, so a backtracking
+ * regular expression is unsafe. This takes at most as many steps as the product of the two lengths. Pure.
  */
 
 const ANY = 0;
 const ONE = 1;
 type Token = string | typeof ANY | typeof ONE;
 
-/** Whether the name fits. Letters are compared as they are. */
+/** The comparison is case-sensitive. */
 export const fits = (pattern: string, name: string): boolean => covers(tokensOf(pattern), [...name]);
 
 /**
- * Whether all names that fit `narrow` also fit `wide`. Of patterns with _ beside % it may say no too often.
+ * Returns true if every name that matches `narrow` also matches `wide`. It can give a false negative if _ is
+ * next to %.
  */
 export const includes = (wide: string, narrow: string): boolean => covers(tokensOf(wide), tokensOf(narrow));
 
-/** How many letters stand before the first wildcard; undefined = there is none. */
+/** Returns the number of characters before the first wildcard, or undefined if there is no wildcard. */
 export function fixedLength(pattern: string): number | undefined {
   const at = tokensOf(pattern).findIndex((token) => typeof token !== "string");
   return at < 0 ? undefined : at;
 }
 
-/** Whoever compares grants with each other asks for the same few again and again. */
+/** Comparing grants tokenises the same few patterns repeatedly. */
 const known = new Map<string, readonly Token[]>();
 const KNOWN_MAX = 256;
 
@@ -36,7 +36,7 @@ function tokensOf(pattern: string): readonly Token[] {
   return tokens;
 }
 
-/** A backslash at the end is itself. */
+/** A trailing backslash is literal. */
 function parse(pattern: string): readonly Token[] {
   const tokens: Token[] = [];
   const letters = [...pattern];
@@ -54,7 +54,7 @@ function parse(pattern: string): readonly Token[] {
 const accepts = (one: Token | undefined, other: Token | undefined): boolean =>
   one === ONE ? other !== ANY : one === other;
 
-/** From the last % only its length is tried anew: what an earlier one took can stay as it is. */
+/** Backtracks only to the most recent %, because what an earlier % matched never needs to change. */
 function covers(wide: readonly Token[], narrow: readonly Token[]): boolean {
   let at = 0;
   let read = 0;

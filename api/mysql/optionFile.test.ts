@@ -1,4 +1,4 @@
-/** my.cnf as people have it: from Debian, from Windows, pasted, fragments. */
+/** Tests realistic my.cnf files: from Debian, from Windows, and pasted fragments. */
 import { describe, expect, test } from "vitest";
 import { textOf } from "./fileText";
 import { parseOptionFile } from "./optionFile";
@@ -7,7 +7,7 @@ const read = (...lines: readonly string[]) => parseOptionFile(lines.join("\n"), 
 const options = (...lines: readonly string[]): object =>
   Object.fromEntries(read(...lines).options.map(({ name, value }) => [name, value]));
 
-test("groups: those of the server count, the others are named", () => {
+test("reads the server's option groups and lists the other groups", () => {
   const file = read(
     ...["[client]", "port=3306", "[ MySQLd ]", "max_connections = 500", "[mysqld-8.0]", "expire_logs_days=3"],
     ...[
@@ -31,7 +31,7 @@ test("groups: those of the server count, the others are named", () => {
   });
 });
 
-describe("a line", () => {
+describe("option file lines", () => {
   test.each<[string, object]>([
     ["innodb-buffer-pool-size = 4G", { innodb_buffer_pool_size: "4G" }],
     ["  MAX_CONNECTIONS=500  # for the shop", { max_connections: "500" }],
@@ -44,27 +44,27 @@ describe("a line", () => {
     ["loose-no_such_thing = 1", { loose_no_such_thing: "1" }],
     ["ft_stopword_file = C:\\\\words", { ft_stopword_file: "C:\\words" }],
     ["; max_connections=1", {}],
-  ])("%s", (line, says) => expect(options("[mysqld]", line)).toEqual(says));
+  ])("parses %s", (line, says) => expect(options("[mysqld]", line)).toEqual(says));
 
   test.each<[string, string]>([
     ["max_connections 500", 'has no "=" behind its name'],
     ["max_connections", "has no value"],
     ["!includedir /etc/mysql/conf.d/", "other files are not read: name them in configFrom"],
     ["[mysqld", 'lacks a "]"'],
-  ])("%s: left out, and told", (line, why) => {
+  ])("ignores and reports %s", (line, why) => {
     const { left } = read("[mysqld]", line);
     expect(left).toEqual([expect.objectContaining({ line: 2, why })]);
   });
 });
 
-test("a fragment without any group is the server's; what stands before one is nobody's", () => {
+test("accepts a fragment without groups, but ignores options before the first group", () => {
   expect(options("max_connections=500")).toEqual({ max_connections: "500" });
   expect(read("max_connections=500", "[mysqld]").left).toEqual([
     { line: 1, name: "max_connections", why: "stands before any group: write [mysqld] above it" },
   ]);
 });
 
-test("a file is read by whatever it was saved", () => {
+test("reads option files in every common encoding and line ending", () => {
   const text = "[mysqld]\r\nmax_connections=500\r\n# ü\r\n";
   const utf16 = Buffer.from(text, "utf16le");
   const marked = (mark: number[], bytes: Buffer) => Buffer.concat([Buffer.from(mark), bytes]);

@@ -1,38 +1,37 @@
 /**
- * Option files (my.cnf) as people have them: what a mysqld would take of one, line by line, and what it would
- * pass over. By the rules of MySQL's own reader (my_default.cc). Pure.
+ * Parses option files (my.cnf) by the rules of MySQL's own reader (my_default.cc), and reports the lines that
+ * have no effect. Pure.
  */
 import { canonicalOption, optionInfo } from "./options";
 
 export interface FileOption {
-  /** From 1. */
+  /** Line numbers start at 1. */
   readonly line: number;
-  /** Canonical. */
+  /** The canonical option name. */
   readonly name: string;
-  /** true: it stands there without a value, and needs none. */
+  /** A boolean if the option is a flag written without a value. */
   readonly value: string | boolean;
 }
 
-/** A line that nobody carries out, and why. */
 export interface LeftLine {
   readonly line: number;
-  /** Its name, as it is written. */
+  /** The option name as written. */
   readonly name: string;
   readonly why: string;
 }
 
 export interface OptionFile {
-  /** In the order of the file: of two the last one counts. */
+  /** The options in file order. If an option is repeated, the last one wins. */
   readonly options: readonly FileOption[];
   readonly left: readonly LeftLine[];
-  /** With options for other programs, or other versions: "client", "mysqld-8.0". */
+  /** Groups with options for other programs or versions, such as "client" or "mysqld-8.0". */
   readonly others: readonly string[];
 }
 
-/** `series`: of the server, such as 9.7. */
+/** @param series the server's series, such as 9.7 */
 export function parseOptionFile(text: string, series: string): OptionFile {
   const lines = text.split(/\r\n|\n|\r/).map((line) => line.trim());
-  // Without any group it can be for nobody but the server.
+  // A file without any group header can only be meant for the server.
   let group = lines.some((line) => line.startsWith("[")) ? undefined : "mysqld";
   const ours = ["mysqld", "server", `mysqld-${series}`];
   const options: FileOption[] = [];
@@ -53,7 +52,7 @@ export function parseOptionFile(text: string, series: string): OptionFile {
   return { options, left, others: [...others] };
 }
 
-/** The option, or why it is none. */
+/** Returns the option, or the reason why the line is ignored. */
 function readLine(said: string, group: string | undefined): Option | string {
   if (said.startsWith("[")) return 'lacks a "]"';
   if (said.startsWith("!")) return "other files are not read: name them in configFrom";
@@ -65,7 +64,7 @@ type Option = Omit<FileOption, "line">;
 
 const nameIn = (text: string): string => (text.split("=")[0] ?? "").trim();
 
-/** Behind "#", unless that stands in quotes. */
+/** A comment starts at the first "#" outside quotes. */
 function withoutComment(text: string): string {
   let quote = "";
   for (let i = 0; i < text.length; i += 1) {
@@ -85,10 +84,12 @@ function optionIn(text: string): Option | string {
   return at < 0 ? alone(name) : { name, value: unquoted(text.slice(at + 1).trim()) };
 }
 
-/** A switch is on by its name alone; `skip_` and the like say what of it (Program Option Modifiers). */
+/**
+ * A bare name enables a boolean option. Prefixes such as `skip_` select the value (Program Option Modifiers).
+ */
 function alone(name: string): Option | string {
   const info = optionInfo(name);
-  // Whether MySQL knows it is told by whoever checks it.
+  // Unknown options are reported later, by validation.
   if (info?.type === "bool") return { name, value: true };
   const [, modifier, rest = ""] = /^(skip|disable|enable)_(.+)$/.exec(name) ?? [];
   if (optionInfo(rest)?.type === "bool") return { name: rest, value: modifier === "enable" };

@@ -12,12 +12,12 @@ test.each([
   ["clone_buffer_size", { online: true, type: "int" }],
   ["innodb_log_file_size", undefined],
   ["max_connection", undefined],
-])("%s is %j", (key, info) => {
+])("describes option %s as %j", (key, info) => {
   if (info === undefined) expect(optionInfo(key, "9.7")).toBeUndefined();
   else expect(optionInfo(key, "9.7")).toMatchObject(info);
 });
 
-/** Each by its own list, whether the version is a spec's or a server's. */
+/** Each series uses its own list, whether the version comes from a spec or from a server. */
 test.each<[string, readonly string[]]>([
   ["innodb_log_file_size", ["8.0", "8.4"]],
   ["default_authentication_plugin", ["8.0"]],
@@ -25,24 +25,24 @@ test.each<[string, readonly string[]]>([
   ["restrict_fk_on_non_standard_key", ["8.4", "9.7"]],
   ["container_aware", ["9.7"]],
   ["max_connections", ["8.0", "8.4", "9.7"]],
-])("%s is an option of %j", (key, series) => {
+])("option %s exists in series %j", (key, series) => {
   expect(SERIES.map(({ name }) => name).filter((name) => optionInfo(key, name))).toEqual(series);
   expect(optionInfo(key, "8.0.46-log") !== undefined).toBe(series.includes("8.0"));
   expect(optionInfo(key)).toBeDefined();
 });
 
-test("an option may have other values in another series", () => {
+test("an option's allowed values can differ between series", () => {
   const words = (version: string) => optionInfo("terminology_use_previous", version)?.words;
   expect(words("8.0")).toEqual(["NONE", "BEFORE_8_0_26"]);
   expect(words("9.7")).toEqual(["NONE", "BEFORE_8_0_26", "BEFORE_8_2_0"]);
 });
 
-test("what they may be", () => {
+test("reports an option's range or allowed values", () => {
   expect(optionInfo("max_connections")?.range).toEqual({ least: "1", most: "100000" });
   expect(optionInfo("binlog_row_image")?.words).toEqual(["MINIMAL", "NOBLOB", "FULL"]);
 });
 
-test("spellings of one option", () => {
+test("canonicalises option names with and without the loose_ prefix", () => {
   expect([canonicalOption("Loose-Offline-Mode"), bareOption("Loose-Offline-Mode")]).toEqual([
     "loose_offline_mode",
     "offline_mode",

@@ -1,6 +1,6 @@
 /**
- * The options of `[mysqld]` as real MySQLs know them. The lists are asked of the servers themselves, never
- * typed from the manual: scripts/mysql-variables.ts. Those of older series have what differs from the newest.
+ * The `[mysqld]` options of each series. scripts/mysql-variables.ts generates the lists from real servers,
+ * not from the manual. The lists for older series store only their differences from the newest.
  */
 import of80 from "../generated/variables-8.0.json";
 import of84 from "../generated/variables-8.4.json";
@@ -10,17 +10,17 @@ import { abilitiesOf } from "./series";
 export type OptionType = "bool" | "int" | "number" | "enum" | "set" | "text";
 
 export interface OptionInfo {
-  /** True when SET GLOBAL changes it; false when it waits for a restart. */
+  /** True if SET GLOBAL changes the option, false if it needs a restart. */
   readonly online: boolean;
   readonly type: OptionType;
-  /** Least and most of an int or a number, in digits: 2^64 - 1 is among them. */
+  /** The minimum and maximum of a numeric option. They are strings because they can reach 2^64 - 1. */
   readonly range?: { readonly least: string; readonly most: string };
-  /** What an enum or a set is made of, in MySQL's order. */
+  /** The allowed values of an enum or set, in MySQL's order. */
   readonly words?: readonly string[];
 }
 
 interface Known {
-  /** The patch release the list was asked of. */
+  /** The patch release from which the list was generated. */
   readonly version: string;
   readonly options: ReadonlyMap<string, OptionInfo>;
 }
@@ -29,7 +29,7 @@ const NEWEST: Known = { version: newest.version, options: parsed(newest.options)
 
 interface Difference {
   readonly version: string;
-  /** What the newest alone has. */
+  /** The options of the newest series that this series does not have. */
   readonly without: readonly string[];
   readonly options: Readonly<Record<string, string>>;
 }
@@ -42,10 +42,10 @@ function older({ version, without, options }: Difference): Known {
 
 const KNOWN: Readonly<Record<string, Known>> = { "8.0": older(of80), "8.4": older(of84), "9.7": NEWEST };
 
-/** Of a series that is not known, the newest. */
+/** An unknown series falls back to the newest. */
 const knownOf = (version: string | number): Known => KNOWN[abilitiesOf(version).name] ?? NEWEST;
 
-/** The patch release whose options are known, of the series of this version. */
+/** Returns the patch release from which the option list for this version's series was generated. */
 export const optionsVersion = (version: string | number): string => knownOf(version).version;
 
 export const OPTIONS_VERSION: string = NEWEST.version;
@@ -71,7 +71,10 @@ export const optionNames = (version: string | number): readonly string[] => [
   ...knownOf(version).options.keys(),
 ];
 
-/** mysqld reads "-" as "_"; names are in small letters. `loose_` (ignore me if unknown) stays. */
+/**
+ * Converts to lower case and replaces "-" with "_", as mysqld does. The `loose_` prefix (ignore if unknown)
+ * is kept.
+ */
 export function canonicalOption(key: string): string {
   return key.trim().toLowerCase().replaceAll("-", "_");
 }
@@ -82,8 +85,8 @@ export function bareOption(key: string): string {
 }
 
 /**
- * What a server of that version knows of the option, in any spelling; undefined when it does not know it.
- * Without a version: what the newest that knows it does.
+ * Looks up an option in any spelling, or returns undefined if that version does not have it. Without a
+ * version, it uses the newest series that has the option.
  */
 export function optionInfo(key: string, version?: string | number): OptionInfo | undefined {
   const name = bareOption(key);

@@ -1,19 +1,19 @@
 /**
- * Grants on databases whose names overlap. Of all patterns that fit a database MySQL takes one, the one with
- * the most letters before its first wildcard, and forgets the others. So each is given what the others would
- * add. Pure.
+ * Handles grants whose database patterns overlap. Of the patterns that match a database, MySQL uses only the
+ * one with the longest literal prefix. Each pattern is therefore also granted the privileges that the others
+ * would add. Pure.
  */
 import { fits, fixedLength, includes } from "./like";
 import { exactScope, patternIn } from "./scopes";
 
-/** Privileges in one place, by the place's text in GRANT and REVOKE. */
+/** The keys are scopes as written in GRANT and REVOKE. */
 export type Privileges = ReadonlyMap<string, ReadonlySet<string>>;
 
 interface Pattern {
   readonly place: string;
   readonly pattern: string;
   readonly names: ReadonlySet<string>;
-  /** Infinity: it is no pattern but a name. */
+  /** The length of the literal prefix, or Infinity for an exact name. */
   readonly fixed: number;
 }
 
@@ -29,13 +29,14 @@ const together = (all: readonly Pattern[]): ReadonlySet<string> =>
 const DIAGNOSIS = exactScope("performance_schema");
 const IN_DIAGNOSIS = /^(SELECT|INSERT|UPDATE|DELETE|DROP|LOCK TABLES|GRANT OPTION)$/;
 
-/** MySQL refuses to grant others in this database by its name. */
+/** MySQL rejects other privileges in a grant that names performance_schema exactly. */
 const possible = (place: string, names: ReadonlySet<string>): ReadonlySet<string> =>
   place === DIAGNOSIS ? new Set([...names].filter((name) => IN_DIAGNOSIS.test(name))) : names;
 
 /**
- * The same privileges, in places where MySQL finds them. `databases`: those that exist, where `needsNames`
- * says so: each that fits two patterns of which MySQL might take the wrong one has a place of its own.
+ * Returns equivalent grants that MySQL will apply in full. `databases` must list the existing databases if
+ * `hasAmbiguousGrantPatterns` is true: each one for which MySQL might choose the wrong pattern gets an exact
+ * grant.
  */
 export function addedUp(written: Privileges, databases: readonly string[]): Privileges {
   const patterns = patternsIn(written);
@@ -54,8 +55,8 @@ export function addedUp(written: Privileges, databases: readonly string[]): Priv
 }
 
 /**
- * Whether the names of the databases matter: two patterns fit the same name, and neither is a part of the
- * other that MySQL prefers.
+ * Returns true if two patterns can match the same name, and the one that MySQL prefers is not a subset of the
+ * other. The grants then depend on which databases exist.
  */
 export function needsNames(written: Privileges): boolean {
   const patterns = patternsIn(written).filter(({ fixed }) => fixed < Infinity);
@@ -65,10 +66,9 @@ export function needsNames(written: Privileges): boolean {
 function areClear(one: Pattern, other: Pattern): boolean {
   const [wide, narrow] = one.fixed <= other.fixed ? [one, other] : [other, one];
   const beginning = beginningOf(narrow).slice(0, wide.fixed);
-  if (beginning.join("") !== beginningOf(wide).join("")) return true; // No name fits both.
+  if (beginning.join("") !== beginningOf(wide).join("")) return true; // No name matches both.
   return wide.fixed < narrow.fixed && includes(wide.pattern, narrow.pattern);
 }
 
-/** Its letters before the first wildcard. */
 const beginningOf = ({ pattern, fixed }: Pattern): readonly string[] =>
   [...pattern.replace(/\\([^])/gu, "$1")].slice(0, fixed);

@@ -1,16 +1,16 @@
 /**
- * What MySQL stores of a password (caching_sha2_password), computed here.
+ * Computes caching_sha2_password hashes.
  *
- * MySQL checks passwords against the administrators' policies (validate_password), but not hashes. The
- * agents' own passwords are random and never typed; if one were refused, its member could not log in at the
+ * MySQL checks passwords against the administrator's policy (validate_password), but does not check hashes.
+ * The agents' passwords are random, and if the policy rejected one, its member could not log in after the
  * next start.
  *
- * The algorithm is SHA-crypt (https://www.akkadia.org/drepper/SHA-crypt.txt) with a salt of 20 characters,
- * more than libraries take.
+ * The algorithm is SHA-crypt (https://www.akkadia.org/drepper/SHA-crypt.txt) with a 20-character salt, which
+ * is longer than libraries accept.
  */
 import { hash, randomInt } from "node:crypto";
 
-/** The kind, and the rounds in thousands. */
+/** The digest type and the number of rounds in thousands. */
 const PREFIX = "$A$005$";
 const ROUNDS = 5_000;
 const SALT_LENGTH = 20;
@@ -27,7 +27,7 @@ export function isHashOf(hash: string, password: string): boolean {
   return hash === `${PREFIX}${salt}${shaCrypt(password, salt)}`;
 }
 
-/** The digest alone, 43 characters. */
+/** Returns the 43-character digest without the prefix and salt. */
 export function shaCrypt(password: string, salt: string): string {
   const [p, s] = [Buffer.from(password), Buffer.from(salt)];
   const both = sha256(p, s, p);
@@ -51,7 +51,7 @@ interface Round {
   readonly at: number;
 }
 
-/** What is hashed in a round, with room for the digest of the one before: they come again every 42 rounds. */
+/** Builds a round's input with a slot for the previous digest. The inputs repeat every 42 rounds. */
 function roundOf(round: number, p: Buffer, s: Buffer): Round {
   const room = Buffer.alloc(32);
   const middle = [...(round % 3 === 0 ? [] : [s]), ...(round % 7 === 0 ? [] : [p])];
@@ -65,10 +65,10 @@ function sha256(...parts: readonly Buffer[]): Buffer {
 
 const repeat = (part: Buffer, times: number): Buffer[] => Array.from({ length: times }, () => part);
 
-/** So many bytes of it, over and over. */
+/** Repeats `part` to fill `length` bytes. */
 const stretch = (part: Buffer, length: number): Buffer => Buffer.alloc(length, part);
 
-/** Three bytes are four characters, the lowest bits first, in an order of its own. */
+/** Encodes three bytes as four characters, lowest bits first, in SHA-crypt's permuted byte order. */
 function encode(digest: Buffer): string {
   const byte = (at: number): number => digest[at] ?? 0;
   const four = (a: number, b: number, c: number, length = 4): string => {

@@ -1,4 +1,4 @@
-/** Names of MySQL's privileges, by where they can be granted. */
+/** MySQL's privileges, grouped by the level at which they can be granted. */
 
 export const GRANT_OPTION = "GRANT OPTION";
 
@@ -9,14 +9,14 @@ export const DATABASE_LEVEL = [
   ...TABLE_LEVEL,
   ...list("CREATE TEMPORARY TABLES, LOCK TABLES, EXECUTE, CREATE ROUTINE, ALTER ROUTINE, EVENT"),
 ];
-/** All others are dynamic: components and releases bring more of them. */
+/** Every other privilege is dynamic. Components and new releases add dynamic privileges. */
 export const STATIC = new Set([
   ...DATABASE_LEVEL,
   ...list("RELOAD, SHUTDOWN, PROCESS, FILE, SHOW DATABASES, SUPER, REPLICATION SLAVE, REPLICATION CLIENT"),
   ...list("CREATE USER, CREATE TABLESPACE, CREATE ROLE, DROP ROLE"),
 ]);
 
-/** "SELECT, CREATE VIEW" */
+/** Splits a list such as "SELECT, CREATE VIEW". */
 export function list(text: string): string[] {
   return text.split(", ");
 }

@@ -1,16 +1,15 @@
-/** Options that are Porpoise's, by each of their names. */
 import { expect, test } from "vitest";
 import { restartNeeded } from "../plan/effectiveOptions";
 import { OPTION_NAMES } from "./options";
 import { isLeftOut, isReserved, reservation } from "./reserved";
 
-/** Pairs of names that MySQL has for one option: its list of variables names both. */
+/** The options that MySQL lists under both their former and their current name. */
 const ALIASES = OPTION_NAMES.flatMap((former) => {
   const name = former.replaceAll("slave", "replica").replaceAll("master", "source");
   return name !== former && OPTION_NAMES.includes(name) ? [{ former, name }] : [];
 });
 
-test("who may not set an option may not set it by its other name", () => {
+test("a reserved option is also reserved under its former name", () => {
   expect(ALIASES).toContainEqual({ former: "slave_net_timeout", name: "replica_net_timeout" });
   expect(ALIASES.length).toBeGreaterThan(20);
   expect(ALIASES.filter(({ former, name }) => isReserved(former) !== isReserved(name))).toEqual([]);
@@ -22,12 +21,12 @@ test.each([
   ["loose_replica_exec_mode", /must not pass over rows that differ/],
   ["slave_exec_mode", /must not pass over rows that differ/],
   ["slave_net_timeout", /for now: replicas notice a silent primary by it/],
-])("%s belongs to Porpoise, and where a cluster has it mysqld gets ours", (name, why) => {
+])("%s is reserved, and is ignored in an existing spec", (name, why) => {
   expect(reservation(name)).toMatch(why);
   expect(isLeftOut(name)).toBe(true);
 });
 
-test("what mysqld does not get needs no restart when it goes", () => {
+test("removing an ignored option needs no restart", () => {
   expect(isLeftOut("sync_binlog")).toBe(false);
   expect(isLeftOut("max_connections")).toBe(false);
   const started = {

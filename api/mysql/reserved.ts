@@ -1,10 +1,10 @@
 /**
- * Options that belong to Porpoise: with one of them changed an acknowledged commit could be lost, the fence
- * passed, or the server not found (I1, I5).
+ * The MySQL options that Porpoise manages. Changing one could lose an acknowledged commit, bypass fencing or
+ * make the server unreachable (I1, I5).
  */
 import { canonicalOption } from "./options";
 
-/** What the protocol rests on. */
+/** Options on which the replication protocol depends. */
 const API = [
   /^server_id$/,
   /^report_/,
@@ -29,8 +29,8 @@ const API = [
 ];
 
 /**
- * Of the same nature: transactions left out of the log or skipped by a replica, and the frame the agent
- * starts mysqld in.
+ * Options that omit transactions from the log, make a replica skip them, or change how the agent starts
+ * mysqld.
  */
 const KIN = [
   /^server_id_bits$/,
@@ -43,10 +43,10 @@ const KIN = [
   /^tc_heuristic_recover$/,
   /^(basedir|user|chroot|daemonize|pid_file|plugin_dir|log_error|bind_address|persisted_globals_load|upgrade)$/,
   /^initialize/,
-  // Of 8.0: replication would break or lose its place, and members not be reached.
+  // These 8.0 options could break replication, lose its position or make members unreachable.
   /^(abort|disconnect)_replica_event_count$/,
   /^(source_info_(file|repository)|replica_parallel_type|log_bin_use_v1_row_events|no_dd_upgrade|ssl)$/,
-  // Off the volume, or past its checks.
+  // These move data off the volume or bypass InnoDB's checks.
   /^innodb_(data_home_dir|data_file_path|log_group_home_dir|undo_directory|doublewrite_dir|force_recovery)$/,
   /^skip_(networking|grant_tables)$/,
   /^networking$/,
@@ -55,24 +55,26 @@ const KIN = [
 
 interface Reserved {
   readonly name: RegExp;
-  /** Where the name does not tell; it is told behind "belongs to Porpoise: ". */
+  /** The reason shown to the user, if the option's name does not make it obvious. */
   readonly why?: string;
   /**
-   * A user may have a use for it, which no code carries out yet: the agent would write its own value over
-   * his.
+   * Users may have a valid use for the option, but it is not supported yet: the agent would overwrite their
+   * value.
    */
   readonly forNow?: true;
-  /** 23bafbb took it. A cluster that has it keeps it in its spec, and mysqld gets ours. */
+  /**
+   * Release 0.1.0 accepted the option. A cluster may keep it in its spec, but mysqld uses Porpoise's value.
+   */
   readonly wasTaken?: true;
 }
 
 /**
- * What else stands in the agent's own part of my.cnf (agent/mysqld/config.ts; test/reserved.test.ts
- * compares).
+ * The other options in the agent's part of my.cnf (agent/mysqld/config.ts). test/reserved.test.ts compares
+ * the two lists.
  */
 const EXPLAINED: readonly Reserved[] = [
-  // The primary has 1 and 1, or it is not armed; the agents relax replicas, whose acknowledgement is the
-  // receipt.
+  // A primary accepts writes only with both set to 1. The agents relax them on replicas, which acknowledge a
+  // transaction on receipt.
   { name: /^(sync_binlog|innodb_flush_log_at_trx_commit)$/, why: "acknowledged commits depend on it" },
   { name: /^innodb_doublewrite$/, why: "a page half written at a power cut is mended by it" },
   { name: /^binlog_checksum$/, why: "a damaged event must not be replicated" },
@@ -80,13 +82,13 @@ const EXPLAINED: readonly Reserved[] = [
   { name: /^disabled_storage_engines$/, why: "a rewind needs transactional tables", forNow: true },
   {
     ...{ name: /^replica_net_timeout$/, why: "replicas notice a silent primary by it" },
-    ...{ forNow: true, wasTaken: true }, // As slave_net_timeout.
+    ...{ forNow: true, wasTaken: true }, // It was accepted as slave_net_timeout.
   },
-  // Statements of the applier, which no privilege and no super_read_only holds back.
+  // The applier runs these statements regardless of privileges and super_read_only.
   { name: /^init_replica$/, why: "each replica would run it with all rights", wasTaken: true },
-  // IDEMPOTENT: wrong data would be served, and nobody told.
+  // With IDEMPOTENT, a replica would silently serve wrong data.
   { name: /^replica_exec_mode$/, why: "a replica must not pass over rows that differ", wasTaken: true },
-  // No fence cuts its clients (mysql.md, Waiting commits).
+  // Fencing cannot disconnect X Protocol clients (mysql.md, Waiting commits).
   { name: /^mysqlx(_|$)/, why: "the X Protocol is off, since its clients cannot be cut off in a failover" },
 ];
 
@@ -98,17 +100,17 @@ const RESERVED: readonly Reserved[] = [...EXPLAINED, ...[...API, ...KIN].map((na
  */
 const MODIFIER = /^(loose|skip|enable|disable|maximum)_/;
 
-/** Whether the option, in any spelling and behind any prefix, is Porpoise's. */
+/** Recognises the option in any spelling and with any prefix. */
 export const isReserved = (key: string): boolean => reservation(key) !== undefined;
 
-/** What is said of an option of Porpoise's: "belongs to Porpoise", and why where the name does not tell. */
+/** Returns the validation message for a reserved option, or undefined if the option is not reserved. */
 export function reservation(key: string): string | undefined {
   const found = find(key);
   if (found?.why === undefined) return found && "belongs to Porpoise";
   return `belongs to Porpoise${found.forNow ? " for now" : ""}: ${found.why}`;
 }
 
-/** Whether a cluster may have it in its spec from 23bafbb, and mysqld does not get it. */
+/** Returns true for an option that a spec may have kept from 0.1.0, but that is not passed to mysqld. */
 export const isLeftOut = (key: string): boolean => find(key)?.wasTaken === true;
 
 function find(key: string): Reserved | undefined {
@@ -120,6 +122,6 @@ function find(key: string): Reserved | undefined {
   }
 }
 
-/** MySQL knows many options by their former name, too (slave_net_timeout). */
+/** MySQL also accepts the former names of many options, such as slave_net_timeout. */
 const currentWords = (name: string): string =>
   name.replaceAll("slave", "replica").replaceAll("master", "source");

@@ -1,22 +1,23 @@
-/** Where a privilege holds, as people write it and as MySQL takes it. Pure. */
+/** Converts privilege scopes from the spec's notation to MySQL's, and compares them. Pure. */
 import { fits, includes } from "./like";
 
 export const SERVER = "*.*";
 
-/** Databases whose rows are accounts and Porpoise's own state. */
+/** The databases that store accounts and Porpoise's own state. */
 export const OF_ACCOUNTS: readonly string[] = ["mysql", "porpoise"];
 
 export interface Scope {
   readonly level: "server" | "database" | "table";
-  /** As GRANT and REVOKE take it. */
+  /** The scope in GRANT and REVOKE syntax. */
   readonly text: string;
 }
 
 export const identifier = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
 
 /**
- * In a grant on a database MySQL reads its name as a pattern. People who write shop_eu.* mean that one, so an
- * underscore is one here; % stays a pattern. `literal`: with partial_revokes MySQL knows no patterns.
+ * MySQL treats the name in a database-level grant as a pattern. A user who writes shop_eu.* means exactly
+ * that database, so underscores are escaped, while % remains a wildcard.
+ * @param literal true with partial_revokes, which disables patterns
  */
 export function scopeOf(written: string, literal = false): Scope {
   if (written === SERVER) return { level: "server", text: SERVER };
@@ -29,17 +30,17 @@ export function scopeOf(written: string, literal = false): Scope {
   return { level: "database", text: databaseScope(pattern) };
 }
 
-/** `pattern`: as mysql.db has it. */
+/** @param pattern the database pattern as stored in mysql.db */
 export const databaseScope = (pattern: string): string => `${identifier(pattern)}.*`;
 
-/** Of one database, where names are patterns. */
+/** Escapes wildcards, so that the scope matches only this database. */
 export const exactScope = (name: string): string => databaseScope(name.replace(/[_%\\]/g, "\\$&"));
 
-/** As mysql.db has it; undefined where the place is a table or the server. */
+/** Returns the pattern as stored in mysql.db, or undefined for a table or global scope. */
 export const patternIn = (place: string): string | undefined =>
   place.endsWith("`.*") ? place.slice(1, -3).replaceAll("``", "`") : undefined;
 
-/** Whether a grant in this place is also one on that database. */
+/** Returns true if a grant at this scope applies to the whole database. */
 export function covers(place: string, database: string): boolean {
   if (place === SERVER) return true;
   const pattern = patternIn(place);
@@ -47,15 +48,15 @@ export function covers(place: string, database: string): boolean {
 }
 
 /**
- * Whether what is written holds in the database, or in one of its tables. `database`: in small letters, as
- * those of the server are.
+ * Returns true if a declared scope applies to the database or to any of its tables. `database` must be in
+ * lower case, as the system databases are.
  */
 export function reaches(written: string, database: string): boolean {
   const { level, text } = scopeOf(written.toLowerCase());
   return level === "table" ? text.startsWith(`${identifier(database)}.`) : covers(text, database);
 }
 
-/** Whether a grant in one place holds in all of the other. */
+/** Returns true if a grant at the first scope applies to everything in the second. */
 export function contains(place: string, other: string): boolean {
   if (place === SERVER || place === other) return true;
   const [wide, narrow] = [patternIn(place), patternIn(other)];

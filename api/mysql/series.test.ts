@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { SERIES, seriesBetween, successorOf, supportOf, type Series } from "./series";
 import { compareSeries } from "./versions";
 
-test("stand in their order", () => {
+test("the MySQL series are listed oldest first", () => {
   const names = SERIES.map(({ name }) => name);
   expect([...names].sort(compareSeries)).toEqual(names);
 });
 
-/** As it may be when MySQL is numbered by the year. */
+/** Includes a hypothetical series that is numbered by year. */
 const LATER: readonly Series[] = [...SERIES, { name: "28.4", supported: true, ends: "2036-04-30" }];
 
 test.each<[string, string, string, readonly string[]]>([
@@ -19,11 +19,11 @@ test.each<[string, string, string, readonly string[]]>([
   ["back", "9.7", "8.0", []],
   ["from one that is not known", "5.7", "9.7", []],
   ["to one that is not known", "8.0", "9.6", []],
-])("between two series: %s", (_, before, after, between) =>
+])("lists the intermediate series for %s", (_, before, after, between) =>
   expect(seriesBetween(before, after, LATER)).toEqual(between),
 );
 
-test("the next series", () => {
+test("finds the next series, except after the newest or an unknown one", () => {
   expect(["8.0", "8.4", "9.7", "28.4", "5.7"].map((name) => successorOf(name, LATER))).toEqual([
     ...["8.4", "9.7", "28.4"],
     ...[undefined, undefined],
@@ -36,4 +36,6 @@ test.each([
   ["8.0", "2026-04-30T23:59:59Z", "ending"],
   ["8.0", "2026-05-01", "ended"],
   ["5.7", "2030-01-01", "lasting"],
-])("support of %s on %s is %s", (name, day, state) => expect(supportOf(name, new Date(day))).toBe(state));
+])("the support status of %s on %s is %s", (name, day, state) =>
+  expect(supportOf(name, new Date(day))).toBe(state),
+);

@@ -1,34 +1,43 @@
 /**
- * MySQL's long-term series, oldest first: which follows which, which Porpoise runs, and what differs between
- * them. A new series is a row here, whatever its number: what follows 9.7 is numbered by the year. Who builds
- * a statement or a my.cnf reads the row; no code compares versions to find out what a server can. Pure.
+ * MySQL's long-term support series, oldest first, with the differences between them. A new series is a new
+ * row, whatever its number (series after 9.7 are numbered by year). Code that builds a statement or a my.cnf
+ * reads the row instead of comparing versions. Pure.
  */
 export interface Series {
   /** "9.7" */
   readonly name: string;
-  /** Admission takes it. The others stand here for the way of an upgrade. */
+  /** Whether admission accepts the series. Unsupported series are listed only to define upgrade paths. */
   readonly supported: boolean;
-  /** The one patch that this release of Porpoise publishes an image of; none of the series without. */
+  /** The patch version for which this release of Porpoise publishes an image, if any. */
   readonly shipped?: string;
-  /** Its makers' last day of support, the extended one included. */
+  /** The last day of Oracle's support, including extended support. */
   readonly ends: string;
-  /** The privileges to write views and programs of any definer, also of one that does not exist. */
+  /**
+   * The privileges needed to create views and stored programs with any definer, including a nonexistent one.
+   */
   readonly anyDefiner: readonly string[];
-  /** Who may name any definer may also name one that does not exist, and gets a warning at most. */
+  /** Whether an account that may set any definer may also set a nonexistent one, with at most a warning. */
   readonly takesLostDefiners?: boolean;
-  /** Ways to log in that later series lack, each with the option that switches it on, or with none. */
+  /**
+   * Authentication plugins that later series removed. `by` is the option that enables one, if that is needed.
+   */
   readonly formerLogins?: Readonly<Record<string, { readonly by?: string }>>;
-  /** The statement by which a server forgets its binary logs and all GTIDs. */
+  /** The statement that deletes the server's binary logs and GTID history. */
   readonly resetLogs: string;
-  /** Types of columns that only later series have. */
+  /** Column types that only later series have. */
   readonly lacksTypes?: readonly string[];
-  /** A TIME of more hours becomes a shorter one when it is put into a JSON document; absent = none does. */
+  /**
+   * A TIME value with more hours than this is altered when stored in JSON. Absent if the series has no such
+   * limit.
+   */
   readonly jsonHoursMax?: number;
-  /** What a running server is told where the user says nothing of it. */
+  /** Variables that are set on the running server unless the user configures them. */
   readonly online?: Readonly<Record<string, string>>;
 }
 
-/** MySQL 8.2 made two privileges of one. `since`: as a comment in a statement names that version. */
+/**
+ * MySQL 8.2 split one privilege into two. `since` is that version in the format of a versioned SQL comment.
+ */
 export const DEFINER_PRIVILEGES = {
   before: "SET_USER_ID",
   since: 80_200,
@@ -38,13 +47,12 @@ export const DEFINER_PRIVILEGES = {
 const BEFORE_9 = { lacksTypes: ["vector"], jsonHoursMax: 31 };
 const SINCE_8_4 = { anyDefiner: DEFINER_PRIVILEGES.now, resetLogs: "RESET BINARY LOGS AND GTIDS" };
 
-/** The last days are those of Oracle's extended support. */
 export const SERIES: readonly Series[] = [
   {
     ...{ name: "8.0", supported: true, ends: "2026-04-30", ...BEFORE_9 },
     ...{ anyDefiner: [DEFINER_PRIVILEGES.before], takesLostDefiners: true, resetLogs: "RESET MASTER" },
     formerLogins: { mysql_native_password: {} },
-    // As 8.4 and later always do: else replicas apply together only what was committed together.
+    // 8.4 and later always do this. Otherwise replicas parallelise only transactions that committed together.
     online: { binlog_transaction_dependency_tracking: "WRITESET" },
   },
   {
@@ -57,24 +65,24 @@ export const SERIES: readonly Series[] = [
 export const seriesNamed = (name: string, table = SERIES): Series | undefined =>
   table.find((series) => series.name === name);
 
-/**
- * What a server of that version can, whether a spec has it or the server says it of itself: of a series that
- * is not known, what the newest can.
- */
+/** Accepts a version from a spec or as a server reports it. An unknown series is treated as the newest. */
 export const abilitiesOf = (version: string | number): Series => {
   const [name = ""] = /^\d+\.\d+/.exec(String(version)) ?? [];
   return seriesNamed(name) ?? (SERIES.at(-1) as Series);
 };
 
-/** The only one that may open its data next; undefined of the last, and of one that is not known. */
+/**
+ * Returns the only series to which this one can be upgraded, or undefined for the newest or an unknown
+ * series.
+ */
 export function successorOf(name: string, table = SERIES): string | undefined {
   const at = table.findIndex((series) => series.name === name);
   return at < 0 ? undefined : table[at + 1]?.name;
 }
 
 /**
- * The series that must come between, in order: MySQL is upgraded from one long-term series to the next, not
- * over one. Empty where there is none, on the way back, and from or to a series that is not known.
+ * Returns the series through which an upgrade must pass, in order, because MySQL cannot skip a long-term
+ * series. The list is empty for a direct upgrade, a downgrade or an unknown series.
  */
 export function seriesBetween(before: string, after: string, table = SERIES): readonly string[] {
   const [from, to] = [before, after].map((name) => table.findIndex((series) => series.name === name));
@@ -82,10 +90,9 @@ export function seriesBetween(before: string, after: string, table = SERIES): re
   return table.slice(from + 1, Math.max(to, from + 1)).map(({ name }) => name);
 }
 
-/** How long before the end it is told. */
 const ENDING_DAYS = 180;
 
-/** Whether its makers still mend it on that day. */
+/** Returns whether the series is supported, close to its end of life, or past it. */
 export function supportOf(name: string, now: Date, table = SERIES): "lasting" | "ending" | "ended" {
   const ends = seriesNamed(name, table)?.ends;
   if (ends === undefined) return "lasting";

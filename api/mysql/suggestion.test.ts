@@ -8,9 +8,9 @@ test.each([
   ["innodb_bufer_pool_size", "Use innodb_buffer_pool_size."],
   ["disable_storage_engines", "Use disabled_storage_engines."],
   ["query_cache_size", "Remove it."],
-])("%s: %s", (name, remedy) => expect(suggestion(name)).toBe(remedy));
+])("the suggestion for %s is: %s", (name, remedy) => expect(suggestion(name)).toBe(remedy));
 
-test("what is suggested exists", () => {
+test("the suggestion for a typo is an existing option", () => {
   fc.assert(
     fc.property(fc.constantFrom(...OPTION_NAMES), fc.nat(40), (name, at) => {
       const typo = name.slice(0, at) + name.slice(at + 1);
@@ -22,7 +22,7 @@ test("what is suggested exists", () => {
   );
 });
 
-test("the distance is symmetric and zero only for equal words", () => {
+test("the edit distance is symmetric and zero only for equal words", () => {
   expect(editDistance("kitten", "sitting")).toBe(3);
   fc.assert(
     fc.property(fc.string({ maxLength: 8 }), fc.string({ maxLength: 8 }), (a, b) => {

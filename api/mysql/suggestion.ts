@@ -1,8 +1,8 @@
-/** The remedy for an option MySQL does not know. */
+/** Suggests a remedy for an unknown MySQL option. */
 import { OPTION_NAMES } from "./options";
 
 /**
- * Options that are gone, by what took their place (MySQL 8.0 to 9.7 release notes; mysql.md, Removed from MySQL 9.7).
+ * Removed options and their replacements (MySQL 8.0 to 9.7 release notes; mysql.md, Removed from MySQL 9.7).
  */
 const REPLACED: Readonly<Record<string, string>> = {
   innodb_log_file_size: "innodb_redo_log_capacity",
@@ -16,18 +16,18 @@ const REPLACED: Readonly<Record<string, string>> = {
   innodb_file_format: "innodb_default_row_format",
 };
 
-/** More letters apart than this is another word. */
+/** A larger distance is not treated as a typo. */
 const DISTANCE_MAX = 3;
 
-/** "Use x." for what replaced the option or is spelled nearly so; else "Remove it." */
+/** Returns "Use x." for a replacement or a close spelling, and otherwise "Remove it." */
 export function suggestion(name: string): string {
   const meant = name.replace(/^(skip|enable|disable|maximum)_/, "");
-  // A name may begin so by itself: disable_storage_engines lacks a letter, and is no prefix.
+  // The prefix may be part of the name: disable_storage_engines is a typo for disabled_storage_engines.
   const replacement = REPLACED[name] ?? nearestOf(meant, OPTION_NAMES) ?? nearestOf(name, OPTION_NAMES);
   return replacement === undefined ? "Remove it." : `Use ${replacement}.`;
 }
 
-/** The word that is at most three letters away, the nearest of them. */
+/** Returns the closest word within MAX_EDIT_DISTANCE. */
 export function nearestOf(name: string, words: readonly string[]): string | undefined {
   let [best, least] = [undefined as string | undefined, DISTANCE_MAX + 1];
   for (const candidate of words) {

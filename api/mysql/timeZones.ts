@@ -1,25 +1,25 @@
 /**
- * MySQL's tables of time zones. They are empty in new data: CONVERT_TZ answers NULL, and mysqld ends at a
- * `default_time_zone` that is a name.
+ * Populates MySQL's time zone tables. While they are empty, CONVERT_TZ returns NULL and mysqld exits if
+ * `default_time_zone` is a named zone.
  *
- * The data are our own, the same on every member whatever its image brings: the IANA zones as moment-timezone
- * packs them (https://momentjs.com/timezone/docs/#/data-formats/packed-format/), from 1970 to 2037
- * (scripts/generate/timeZones.ts). Pure.
+ * Porpoise ships the data, so it is the same on every member regardless of the image. It covers the IANA
+ * zones from 1970 to 2037 (scripts/generate/timeZones.ts), in moment-timezone's packed format
+ * (https://momentjs.com/timezone/docs/#/data-formats/packed-format/). Pure.
  */
 import data from "../generated/time-zones.json";
 
-/** Names of zones have neither quotes nor backslashes. */
+/** Zone names contain no quotes or backslashes. */
 const quoted = (name: string): string => `'${name}'`;
 
-/**
- * Rows in one statement: mysqld reads statements of at most 44 kB from a file, and some users set lower
- * limits.
- */
+/** mysqld reads statements of at most 44 kB from a file, and some users set lower limits. */
 const ROWS_MAX = 1_000;
 
 export const ANY_TIME_ZONE = "SELECT 1 FROM mysql.time_zone_name LIMIT 1";
 
-/** Fills the tables, whatever is in them. Names come last: if there are any, everything else is there. */
+/**
+ * Replaces the tables' contents. Names are inserted last, so their presence shows that the other tables are
+ * complete.
+ */
 export function timeZoneStatements(): string[] {
   const zones = data.zones.map(unpack);
   const idOf = new Map(zones.map(({ name }, at) => [name, at + 1]));
@@ -70,9 +70,9 @@ interface Type {
 
 interface Zone {
   readonly name: string;
-  /** The first is the one of 1970. */
+  /** The first type is the one in effect in 1970. */
   readonly types: readonly Type[];
-  /** From these Unix seconds on it is that type. */
+  /** The Unix time at which each type takes effect. */
   readonly transitions: readonly (readonly [seconds: number, type: number])[];
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import known from "../generated/variables-9.7.json";
 import { KNOWN_SERIES, parseVersion, patchOf, seriesOf, shippedPatch } from "./versions";
 
-test("a shipped patch is of its series", () => {
+test("a shipped patch version belongs to its series", () => {
   const shipped = KNOWN_SERIES.flatMap((series) => {
     const patch = shippedPatch(series);
     return patch === undefined ? [] : [[series, parseVersion(patch)?.series]];
@@ -11,7 +11,7 @@ test("a shipped patch is of its series", () => {
   expect(shippedPatch("9.8")).toBeUndefined();
 });
 
-test("the shipped patch is the server whose options we know", () => {
+test("the option list was generated from the shipped patch version", () => {
   expect(shippedPatch("9.7")).toBe(known.version);
 });
 
@@ -21,10 +21,10 @@ test.each([
   ["9.7.4", "9.7.4"],
   ["9.7", undefined],
   [undefined, undefined],
-])("a server that says %s is patch %s", (said, patch) => expect(patchOf(said)).toBe(patch));
+])("server version %s has patch version %s", (said, patch) => expect(patchOf(said)).toBe(patch));
 
 test.each([
   ["9.7", "9.7"],
   ["9.7.4", "9.7"],
   ["latest", "latest"],
-])("%s is of series %s", (version, series) => expect(seriesOf(version)).toBe(series));
+])("version %s belongs to series %s", (version, series) => expect(seriesOf(version)).toBe(series));

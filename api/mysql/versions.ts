@@ -1,34 +1,37 @@
-/** The numbers of MySQL's versions; what a series is, and which follows which: series.ts. */
+/** Parses and compares MySQL version numbers. series.ts defines the series and their order. */
 import { SERIES, seriesNamed } from "./series";
 
-/** Those that Porpoise runs, oldest first. */
+/** Oldest first. */
 export const KNOWN_SERIES: readonly string[] = SERIES.filter(({ supported }) => supported).map(
   ({ name }) => name,
 );
 
-/** "9.7.4" of "9.7"; undefined of a series of which this release has no image of its own. */
+/** Returns "9.7.4" for "9.7", or undefined if this release ships no image for the series. */
 export const shippedPatch = (series: string): string | undefined => seriesNamed(series)?.shipped;
 
 export interface Version {
   /** "9.7" */
   readonly series: string;
-  /** 4 of "9.7.4"; undefined when the user named the series only. */
+  /** The 4 in "9.7.4". Undefined if only the series was given. */
   readonly patch?: number;
 }
 
-/** Reads "9.7" or "9.7.4", the former also without quotes; undefined for anything else. */
+/** Parses "9.7", the number 9.7, or "9.7.4". Returns undefined for anything else. */
 export function parseVersion(text: string | number): Version | undefined {
   const match = /^(\d+\.\d+)(?:\.(\d+))?$/.exec(String(text));
   if (match?.[1] === undefined) return undefined;
   return { series: match[1], ...(match[2] !== undefined && { patch: Number(match[2]) }) };
 }
 
-/** "9.7.4" of what a mysqld says of itself: "9.7.4-2", "9.7.4-log"; undefined where that names no patch. */
+/**
+ * Returns "9.7.4" for a server version such as "9.7.4-2" or "9.7.4-log", or undefined if it has no patch
+ * number.
+ */
 export function patchOf(said: string | undefined): string | undefined {
   return /^\d+\.\d+\.\d+/.exec(said ?? "")?.[0];
 }
 
-/** "9.7" of "9.7" and "9.7.4"; any other text as it is. */
+/** Returns "9.7" for "9.7" and "9.7.4". Any other text is returned unchanged. */
 export function seriesOf(version: string | number): string {
   return parseVersion(version)?.series ?? String(version);
 }

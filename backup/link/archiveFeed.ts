@@ -1,6 +1,6 @@
 /**
- * What one receiver gets of the other site's archive: the pieces that it lacks, and each new one as it is
- * stored. An archive has only what was committed.
+ * Streams the source cluster's archive to one replica: first the segments that it is missing, then each new
+ * segment as it is stored. An archive contains only committed transactions.
  */
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -31,22 +31,22 @@ import { HEARTBEAT_MS, type Sender } from "./sender";
 
 export interface ArchiveFeedOptions {
   readonly archive: NonNullable<FromCluster["archive"]>;
-  /** What the receiver has. */
+  /** The transactions that the replica already has. */
   readonly known: GtidSet;
   readonly agents: OwnAccounts;
   readonly out: Sender;
   readonly signal: AbortSignal;
-  /** Whether one who has these is served better elsewhere. */
+  /** Returns true once a replica with these transactions can switch to the live source. */
   isOver(known: GtidSet): boolean;
-  /** All that was committed by then has been passed on. */
+  /** Reports that everything committed up to this time has been sent. */
   reached(at: string): void;
 }
 
-/** Between two looks for the next piece; each is a request to the store. */
+/** Each poll for the next segment is a request to the store. */
 const LOOK_MS = 1_000;
-/** So many of them find none before the store is asked how far the archive is. */
+/** The archive's progress marker is read once per this many empty polls. */
 const QUIET_LOOKS = 5;
-/** A larger piece is fetched twice: nothing is passed on before its digest is checked. */
+/** A larger segment is fetched twice, because nothing is sent before its digest is verified. */
 const HELD_BYTES = 32 * 2 ** 20;
 const CHUNK_BYTES = 2 ** 20;
 
@@ -57,18 +57,21 @@ const forkError = (timeline: number): Error =>
 
 export class ArchiveFeed {
   private known: GtidSet;
-  /** Within a transaction its bytes are the sign of life. */
+  /** No heartbeat is sent during a transaction, whose own bytes keep the connection alive. */
   private isSending = false;
 
   private constructor(private readonly options: ArchiveFeedOptions) {
     this.known = options.known;
   }
 
-  /** @returns what the receiver has when it is over @throws the store's error, or the signal's */
+  /**
+   * @returns the replica's transactions when it can switch to the live source
+   * @throws the store's error or the abort reason
+   */
   static async run(options: ArchiveFeedOptions): Promise<GtidSet> {
     const feed = new ArchiveFeed(options);
     await options.out.beginLog();
-    // A store may take longer to answer than a receiver waits.
+    // A store request can take longer than the replica's timeout.
     const beat = (): unknown => feed.isSending || options.out.beat().catch(() => undefined);
     const beating = setInterval(beat, HEARTBEAT_MS / 2);
     await feed.pass().finally(() => clearInterval(beating));
@@ -102,14 +105,14 @@ export class ArchiveFeed {
     }
   }
 
-  /** The last piece of which the receiver has everything; undefined = none. */
+  /** Returns the last segment that the replica has in full, if any. */
   private async lastKnown(archive: History): Promise<ArchivedPiece | undefined> {
     const lacks = (piece: ArchivedPiece): boolean => !containsGtid(this.known, knownAfter(piece));
     const place = await firstPlace(archive, [0, archive.numbers.length], lacks);
     return place === 0 ? undefined : archive.piece(place - 1);
   }
 
-  /** While nothing is committed it alone tells that the archive is alive. */
+  /** While nothing is committed, only the marker shows that archiving is still running. */
   private async lookAtMark(pieces: Pieces, last: ArchivedPiece | undefined, number: number): Promise<void> {
     const mark = await pieces.reached(last);
     if (mark === undefined) return;
@@ -132,7 +135,7 @@ export class ArchiveFeed {
     this.known = unionGtid(this.known, knownAfter(piece));
   }
 
-  /** One transaction, or an event between two. @returns false at the end */
+  /** Handles one transaction, or one event between transactions. @returns false at the end of the segment */
   private async next(bytes: ByteReader): Promise<boolean> {
     const { out } = this.options;
     const { offset } = bytes;
@@ -175,7 +178,7 @@ async function needed(bytes: ByteReader, count: number): Promise<Buffer> {
   return taken;
 }
 
-/** @throws Error when it is not as it was stored */
+/** @throws Error if the segment fails its integrity check. */
 async function checked(archive: Archive, piece: ArchivedPiece): Promise<AsyncIterable<Buffer>> {
   const held: Buffer[] = [];
   let bytes = 0;
