@@ -48,7 +48,7 @@ export function tooMuch(object: AboutCluster, asked: readonly Favour[], known: G
     .filter((one) => !before.has(keyOf(one)))
     .filter(({ action }) => !cluster || accessDenial(object, action, cluster) !== undefined)
     .map(({ path, got, instead }) =>
-      refuse(path, "not for other namespaces", {
+      refuse(path, "requires a namespace that the cluster trusts", {
         got,
         remedy: `${instead}, or add ${own} to trustedNamespaces of ${name}.`,
       }),
@@ -73,7 +73,7 @@ export const favoursOfUser = ({ spec }: MySQLUser): Favour[] => [
             path: ["spec", "grants", i, "scope"],
             got: grant.scope,
             whole: [grant.scope, grant.preset, namesOf(grant).sort(), grant.grantOption === true],
-            instead: "Name databases of applications",
+            instead: "Limit the scope to application databases",
           },
         ],
   ),
@@ -81,7 +81,7 @@ export const favoursOfUser = ({ spec }: MySQLUser): Favour[] => [
     action: "grantRole" as const,
     path: ["spec", "roles", i],
     got,
-    instead: "Write its grants here",
+    instead: "List the role's privileges in spec.grants",
   })),
   ...adoption(spec.adopt),
 ];
@@ -94,7 +94,7 @@ export const favoursOfRestore = ({ spec }: AboutCluster): Favour[] => [
     action: "restore",
     path: ["spec", "clusterNamespace"],
     got: spec.clusterNamespace,
-    instead: "Make it there",
+    instead: "Create the restore in the cluster's namespace",
   },
 ];
 

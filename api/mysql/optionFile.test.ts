@@ -47,10 +47,10 @@ describe("option file lines", () => {
   ])("parses %s", (line, says) => expect(options("[mysqld]", line)).toEqual(says));
 
   test.each<[string, string]>([
-    ["max_connections 500", 'has no "=" behind its name'],
+    ["max_connections 500", 'has no "=" after its name'],
     ["max_connections", "has no value"],
-    ["!includedir /etc/mysql/conf.d/", "other files are not read: name them in configFrom"],
-    ["[mysqld", 'lacks a "]"'],
+    ["!includedir /etc/mysql/conf.d/", "included files are not read: list them in configFrom"],
+    ["[mysqld", 'is missing the closing "]"'],
   ])("ignores and reports %s", (line, why) => {
     const { left } = read("[mysqld]", line);
     expect(left).toEqual([expect.objectContaining({ line: 2, why })]);
@@ -60,7 +60,7 @@ describe("option file lines", () => {
 test("accepts a fragment without groups, but ignores options before the first group", () => {
   expect(options("max_connections=500")).toEqual({ max_connections: "500" });
   expect(read("max_connections=500", "[mysqld]").left).toEqual([
-    { line: 1, name: "max_connections", why: "stands before any group: write [mysqld] above it" },
+    { line: 1, name: "max_connections", why: "appears before any group: add [mysqld] above it" },
   ]);
 });
 

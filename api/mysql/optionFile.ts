@@ -54,9 +54,9 @@ export function parseOptionFile(text: string, series: string): OptionFile {
 
 /** Returns the option, or the reason why the line is ignored. */
 function readLine(said: string, group: string | undefined): Option | string {
-  if (said.startsWith("[")) return 'lacks a "]"';
-  if (said.startsWith("!")) return "other files are not read: name them in configFrom";
-  if (group === undefined) return "stands before any group: write [mysqld] above it";
+  if (said.startsWith("[")) return 'is missing the closing "]"';
+  if (said.startsWith("!")) return "included files are not read: list them in configFrom";
+  if (group === undefined) return "appears before any group: add [mysqld] above it";
   return optionIn(withoutComment(said));
 }
 
@@ -80,7 +80,7 @@ function withoutComment(text: string): string {
 function optionIn(text: string): Option | string {
   const at = text.indexOf("=");
   const name = canonicalOption(at < 0 ? text : text.slice(0, at));
-  if (/\s/.test(name)) return 'has no "=" behind its name';
+  if (/\s/.test(name)) return 'has no "=" after its name';
   return at < 0 ? alone(name) : { name, value: unquoted(text.slice(at + 1).trim()) };
 }
 

@@ -16,11 +16,11 @@ test("a reserved option is also reserved under its former name", () => {
 });
 
 test.each([
-  ["init_replica", /each replica would run it with all rights/],
-  ["init-slave", /each replica would run it with all rights/],
-  ["loose_replica_exec_mode", /must not pass over rows that differ/],
-  ["slave_exec_mode", /must not pass over rows that differ/],
-  ["slave_net_timeout", /for now: replicas notice a silent primary by it/],
+  ["init_replica", /each replica would run it with all privileges/],
+  ["init-slave", /each replica would run it with all privileges/],
+  ["loose_replica_exec_mode", /must not skip rows that differ/],
+  ["slave_exec_mode", /must not skip rows that differ/],
+  ["slave_net_timeout", /in this release: replicas use it to detect an unresponsive primary/],
 ])("%s is reserved, and is ignored in an existing spec", (name, why) => {
   expect(reservation(name)).toMatch(why);
   expect(isLeftOut(name)).toBe(true);

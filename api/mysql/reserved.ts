@@ -76,20 +76,27 @@ const EXPLAINED: readonly Reserved[] = [
   // A primary accepts writes only with both set to 1. The agents relax them on replicas, which acknowledge a
   // transaction on receipt.
   { name: /^(sync_binlog|innodb_flush_log_at_trx_commit)$/, why: "acknowledged commits depend on it" },
-  { name: /^innodb_doublewrite$/, why: "a page half written at a power cut is mended by it" },
-  { name: /^binlog_checksum$/, why: "a damaged event must not be replicated" },
-  { name: /^clone$/, why: "members are copied by it" },
-  { name: /^disabled_storage_engines$/, why: "a rewind needs transactional tables", forNow: true },
+  { name: /^innodb_doublewrite$/, why: "it repairs partially written pages after a power failure" },
+  { name: /^binlog_checksum$/, why: "it prevents corrupt events from being replicated" },
+  { name: /^clone$/, why: "it is needed to clone members" },
   {
-    ...{ name: /^replica_net_timeout$/, why: "replicas notice a silent primary by it" },
+    name: /^disabled_storage_engines$/,
+    why: "discarding unacknowledged transactions requires transactional tables",
+    forNow: true,
+  },
+  {
+    ...{ name: /^replica_net_timeout$/, why: "replicas use it to detect an unresponsive primary" },
     ...{ forNow: true, wasTaken: true }, // It was accepted as slave_net_timeout.
   },
   // The applier runs these statements regardless of privileges and super_read_only.
-  { name: /^init_replica$/, why: "each replica would run it with all rights", wasTaken: true },
+  { name: /^init_replica$/, why: "each replica would run it with all privileges", wasTaken: true },
   // With IDEMPOTENT, a replica would silently serve wrong data.
-  { name: /^replica_exec_mode$/, why: "a replica must not pass over rows that differ", wasTaken: true },
+  { name: /^replica_exec_mode$/, why: "a replica must not skip rows that differ", wasTaken: true },
   // Fencing cannot disconnect X Protocol clients (mysql.md, Waiting commits).
-  { name: /^mysqlx(_|$)/, why: "the X Protocol is off, since its clients cannot be cut off in a failover" },
+  {
+    name: /^mysqlx(_|$)/,
+    why: "the X Protocol is disabled because its clients cannot be disconnected during a failover",
+  },
 ];
 
 const RESERVED: readonly Reserved[] = [...EXPLAINED, ...[...API, ...KIN].map((name) => ({ name }))];
@@ -106,8 +113,8 @@ export const isReserved = (key: string): boolean => reservation(key) !== undefin
 /** Returns the validation message for a reserved option, or undefined if the option is not reserved. */
 export function reservation(key: string): string | undefined {
   const found = find(key);
-  if (found?.why === undefined) return found && "belongs to Porpoise";
-  return `belongs to Porpoise${found.forNow ? " for now" : ""}: ${found.why}`;
+  if (found?.why === undefined) return found && "is managed by Porpoise";
+  return `is managed by Porpoise${found.forNow ? " in this release" : ""}: ${found.why}`;
 }
 
 /** Returns true for an option that a spec may have kept from 0.1.0, but that is not passed to mysqld. */

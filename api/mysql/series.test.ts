@@ -11,14 +11,14 @@ test("the MySQL series are listed oldest first", () => {
 const LATER: readonly Series[] = [...SERIES, { name: "28.4", supported: true, ends: "2036-04-30" }];
 
 test.each<[string, string, string, readonly string[]]>([
-  ["the next", "8.0", "8.4", []],
-  ["over one", "8.0", "9.7", ["8.4"]],
-  ["over two", "8.0", "28.4", ["8.4", "9.7"]],
-  ["to the year's number", "9.7", "28.4", []],
-  ["the same", "9.7", "9.7", []],
-  ["back", "9.7", "8.0", []],
-  ["from one that is not known", "5.7", "9.7", []],
-  ["to one that is not known", "8.0", "9.6", []],
+  ["a direct upgrade", "8.0", "8.4", []],
+  ["an upgrade that skips one series", "8.0", "9.7", ["8.4"]],
+  ["an upgrade that skips two series", "8.0", "28.4", ["8.4", "9.7"]],
+  ["an upgrade to a year-numbered series", "9.7", "28.4", []],
+  ["an unchanged series", "9.7", "9.7", []],
+  ["a downgrade", "9.7", "8.0", []],
+  ["an upgrade from an unknown series", "5.7", "9.7", []],
+  ["an upgrade to an unknown series", "8.0", "9.6", []],
 ])("lists the intermediate series for %s", (_, before, after, between) =>
   expect(seriesBetween(before, after, LATER)).toEqual(between),
 );

@@ -118,13 +118,15 @@ export class ArchiveFeed {
     if (mark === undefined) return;
     if (containsGtid(this.known, parseGtidSet(mark.gtids))) this.options.reached(mark.at);
     else if (mark.number > number && (await pieces.read(number + 1)) === undefined)
-      throw new Error(`piece ${number + 1} of the archive is gone`);
+      throw new Error(`segment ${number + 1} is missing from the archive`);
   }
 
   private async take(archive: Archive, piece: ArchivedPiece): Promise<void> {
     const hole = subtractGtid(parseGtidSet(`${piece.before},${piece.lost ?? ""}`), this.known);
     if (hole.size > 0)
-      throw new Error(`the archive lacks ${countGtid(hole)} transactions before its piece ${piece.number}`);
+      throw new Error(
+        `the archive is missing ${formatCount(countGtid(hole), "transaction")} before segment ${piece.number}`,
+      );
     const bytes = new ByteReader(await checked(archive, piece));
     try {
       await bytes.skipTo(MAGIC.length);
@@ -174,7 +176,7 @@ export class ArchiveFeed {
 
 async function needed(bytes: ByteReader, count: number): Promise<Buffer> {
   const taken = await bytes.take(count);
-  if (taken === undefined) throw new Error("a piece of the archive ends within a transaction");
+  if (taken === undefined) throw new Error("an archive segment ends in the middle of a transaction");
   return taken;
 }
 
