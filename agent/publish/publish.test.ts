@@ -24,7 +24,7 @@ const request = (term: number, ip = self.ip): PublishRequest => ({
 });
 const tuning = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
 const voters = ["shop-0.a", "shop-1.b", "shop-2.c"];
-/** Tells broken from slow. */
+/** Long enough for a slow machine. */
 const PATIENT = { timeout: 10_000 };
 
 const peer = (id: string, change: Partial<Peer["health"]> = {}, answeredAt = 1000): Peer =>
@@ -68,8 +68,8 @@ afterEach(async () => {
   await rm(directory, { recursive: true });
 });
 
-describe("the conditional rule", () => {
-  test("the first slice is created whole", async () => {
+describe("conditional EndpointSlice writes", () => {
+  test("creates the first slice with its labels, owner, port and endpoint", async () => {
     const writer = new ConditionalWriter(target.slices);
     expect(await writer.write(request(3))).toEqual({ result: "written" });
     expect(api.slices.get("shop-primary")).toMatchObject({
@@ -90,7 +90,7 @@ describe("the conditional rule", () => {
     });
   });
 
-  test("with a recent read a failover costs one request", async () => {
+  test("needs one request for a failover after a recent read", async () => {
     api.touch("shop-primary", 2, "10.0.0.9");
     const writer = new ConditionalWriter(target.slices);
     await writer.refresh("primary");
@@ -99,7 +99,7 @@ describe("the conditional rule", () => {
     expect(api.requests).toEqual(["PUT shop-primary"]);
   });
 
-  test("after a conflict it reads again and still wins over a lower term", async () => {
+  test("rereads after a conflict and overwrites a lower term", async () => {
     api.touch("shop-primary", 1, "10.0.0.9");
     const writer = new ConditionalWriter(target.slices);
     await writer.refresh("primary");
@@ -109,7 +109,7 @@ describe("the conditional rule", () => {
     expect(api.requests).toEqual(["PUT shop-primary", "GET shop-primary", "PUT shop-primary"]);
   });
 
-  test("a higher term is never overwritten, also when it came after the read", async () => {
+  test("never overwrites a higher term, even one written after the read", async () => {
     api.touch("shop-primary", 2, "10.0.0.9");
     const writer = new ConditionalWriter(target.slices);
     await writer.refresh("primary");
@@ -118,16 +118,16 @@ describe("the conditional rule", () => {
     expect(api.slices.get("shop-primary")?.endpoints).toEqual([{ addresses: ["10.0.0.2"] }]);
   });
 
-  test("a memory of what is stored ends nothing: it is read again first", async () => {
+  test("rereads the slice before skipping a write", async () => {
     const writer = new ConditionalWriter(target.slices);
     await writer.write(request(3));
-    api.touch("shop-primary", 3, "10.0.0.7"); // A stranger's edit under our term.
+    api.touch("shop-primary", 3, "10.0.0.7"); // A third party edits the slice but keeps the term.
     expect(await writer.write(request(3))).toEqual({ result: "written" });
     expect(api.slices.get("shop-primary")?.endpoints).toMatchObject([{ addresses: ["10.0.0.1"] }]);
     expect(await writer.write(request(3))).toEqual({ result: "same" });
   });
 
-  test("a slice deleted under us is created again", async () => {
+  test("recreates a deleted slice", async () => {
     const writer = new ConditionalWriter(target.slices);
     await writer.write(request(3));
     api.slices.delete("shop-primary");
@@ -135,7 +135,7 @@ describe("the conditional rule", () => {
     expect(api.slices.get("shop-primary")).toBeDefined();
   });
 
-  test.each([0, 500, 403])("an API server that answers %d is unreachable, not superseding", async (fault) => {
+  test.each([0, 500, 403])("reports the API server as unreachable on status %d", async (fault) => {
     api.fault = fault;
     expect(await new ConditionalWriter(target.slices).write(request(3))).toMatchObject({
       result: "unreachable",
@@ -145,7 +145,7 @@ describe("the conditional rule", () => {
 
 interface Setting {
   state: State;
-  /** How far the publisher's clock is ahead of the machine's, ms. */
+  /** How many milliseconds the publisher's clock is ahead of the real one. */
   ahead: number;
   readonly logged: string[];
   readonly asked: string[];
@@ -185,7 +185,7 @@ function publisher(
 const noPeer = (): Promise<PublishOutcome> => Promise.reject(new Error("no route"));
 
 describe("the publisher", () => {
-  test("for a second after a change the nodes' proxies would let the next one wait", async () => {
+  test("reports kube-proxy as busy for a second after a change", async () => {
     const setting = publisher(leading(3), noPeer);
     expect(setting.publisher.busyMs()).toBe(0);
     setting.publisher.publishPrimary(3);
@@ -195,7 +195,7 @@ describe("the publisher", () => {
     expect(setting.publisher.busyMs()).toBe(0);
   });
 
-  test("a leader without the API has another member write", async () => {
+  test("writes through another member if the leader cannot reach the API server", async () => {
     api.fault = 0;
     const { publisher: one, asked } = publisher(leading(3), async (instance) =>
       instance === "shop-1" ? { result: "unreachable", reason: "no" } : { result: "written" },
@@ -204,7 +204,7 @@ describe("the publisher", () => {
     await vi.waitFor(() => expect(asked).toEqual(["shop-1", "shop-2"]), PATIENT);
   });
 
-  test("it keeps trying while it leads, and the slice follows when the API is back", async () => {
+  test("keeps retrying as leader until the API server is available", async () => {
     api.fault = 503;
     const { publisher: one } = publisher(leading(3), noPeer);
     one.publishPrimary(3);
@@ -220,7 +220,7 @@ describe("the publisher", () => {
     );
   });
 
-  test("it gives up when its term is over", async () => {
+  test("stops retrying when its term has ended", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     try {
       api.fault = 503;
@@ -229,7 +229,7 @@ describe("the publisher", () => {
       await vi.waitFor(() => expect(api.requests.length).toBeGreaterThan(3), PATIENT);
       setting.state = leading(4, { role: "follower", answeredAt: 0, patienceMs: 0, follow: "no" });
       api.fault = undefined;
-      // Each pause ends, and what it begins has round trips to come to its end.
+      // Let each backoff expire, and give the request that follows time to complete.
       for (let trip = 0; trip < 40; trip += 1) {
         await vi.advanceTimersByTimeAsync(300);
         await target.slices.read("primary");
@@ -240,16 +240,16 @@ describe("the publisher", () => {
     expect(api.slices.get("shop-primary")).toBeUndefined();
   });
 
-  test("a deposed leader does not take the Service back when the API returns", async () => {
+  test("does not reclaim the Service for a deposed leader", async () => {
     api.touch("shop-primary", 5, "10.0.0.2");
-    const { publisher: one, logged } = publisher(leading(3), noPeer); // It does not know yet.
+    const { publisher: one, logged } = publisher(leading(3), noPeer); // It does not yet know that it was deposed.
     one.publishPrimary(3);
     const given = "the primary's slice is a higher term's, or another cluster's; not published";
     await vi.waitFor(() => expect(logged).toContain(given), PATIENT);
     expect(api.slices.get("shop-primary")?.endpoints).toEqual([{ addresses: ["10.0.0.2"] }]);
   });
 
-  test("the role label is set, corrected and removed, also over failures", async () => {
+  test("sets, updates and removes the role label despite API errors", async () => {
     const setting = publisher(leading(3), noPeer);
     const follow = (state: State): void => {
       setting.state = state;
@@ -268,12 +268,12 @@ describe("the publisher", () => {
     follow(leading(5));
     follow(leading(6, { role: "follower", answeredAt: 0, patienceMs: 0, follow: "no" }));
     await labelled("replica");
-    expect(patched() - before).toBe(1); // Amid an election nothing is written.
+    expect(patched() - before).toBe(1); // Nothing is written during an election.
     follow({ ...leading(4), durable: { ...leading(4).durable, quarantined: "u:1" } });
     await labelled(null);
   });
 
-  test("replicas enter and leave by their health, at most one write a second", async () => {
+  test("adds and removes replicas by health, with at most one write per second", async () => {
     const members = ["shop-0", "shop-1", "shop-2"].map((name) => ({ name, role: "voter" }));
     const intent = { members, maxLagMs: 1000, usePrimary: "fallback" } as unknown as Intent;
     const at = (): number => performance.now() + 1_050;
@@ -285,7 +285,7 @@ describe("the publisher", () => {
       setting.publisher.follow();
     };
     follow(both());
-    setting.ahead = 1_050; // Replicas have had their time to turn to the new leader.
+    setting.ahead = 1_050; // The replicas have had time to repoint to the new leader.
     const ips = () => api.slices.get("shop-replicas")?.endpoints.flatMap(({ addresses }) => addresses);
     follow(both());
     await vi.waitFor(() => expect(ips()).toEqual(["10.0.0.3", "10.0.0.4"]), PATIENT);
@@ -304,7 +304,7 @@ describe("the publisher", () => {
     expect(api.requests.filter((line) => line.startsWith("PUT"))).toEqual(["PUT shop-replicas"]);
   });
 
-  test("events name the cluster's object", async () => {
+  test("attaches events to the MySQLCluster", async () => {
     const { publisher: one } = publisher(leading(3), noPeer);
     const message = "shop-0 took over as primary in term 3 (the leader was silent)";
     one.announce({ type: "Warning", reason: "FailedOver", message });
@@ -318,7 +318,7 @@ describe("the publisher", () => {
   });
 });
 
-test("a keeper applies the newest value, one at a time, and repeats a failure", async () => {
+test("a reconciler applies only the latest value, one at a time, and retries failures", async () => {
   vi.useFakeTimers();
   const applied: number[] = [];
   let fail = true;
@@ -346,7 +346,7 @@ test("a keeper applies the newest value, one at a time, and repeats a failure", 
   vi.useRealTimers();
 });
 
-test("the file board keeps the rule between agents that share it", async () => {
+test("the file target enforces conditional writes between agents that share it", async () => {
   const shared = path.join(directory, "board");
   const [a, b] = await Promise.all([createFileTarget(shared, "shop-0"), createFileTarget(shared, "shop-1")]);
   const [first, second] = [new ConditionalWriter(a.slices), new ConditionalWriter(b.slices)];
@@ -364,6 +364,6 @@ test("the file board keeps the rule between agents that share it", async () => {
 
 test("an IPv6 pod gets an IPv6 slice", () => {
   const place = { cluster: "shop", namespace: "retail", podIp: "fd00::1" };
-  const none = { ...request(1), endpoints: [] }; // An endpoint that is added later could not enter it, if it were IPv4.
+  const none = { ...request(1), endpoints: [] }; // An IPv4 slice could not take IPv6 endpoints later.
   expect(endpointSlice(none, place, undefined)).toMatchObject({ addressType: "IPv6" });
 });

@@ -1,9 +1,9 @@
 /**
- * What a member publishes: as leader the two slices, always its role label, and events. Nobody waits for it,
- * and nothing here decides which member is primary.
+ * Publishes a member's role label and events and, on the leader, the EndpointSlices. It runs in the
+ * background and never decides which member is the primary.
  *
- * The primary's slice is on the critical path of a failover: it is read while this member asks for votes, so
- * that the publication itself, during the promotion, is one conditional PUT on a warm connection.
+ * The primary's slice is on the critical path of a failover. It is read while this member requests votes, so
+ * that publishing during the promotion takes one conditional PUT on an open connection.
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { Intent } from "../../api/wire/intent";
@@ -32,7 +32,7 @@ export interface PublisherOptions {
   readonly self: PublishedEndpoint;
   readonly target: PublishTarget;
   readonly log: Log;
-  /** A publication ends with the leadership it is for. */
+  /** Publishing stops when the leadership that it is for ends. */
   readonly topology: Pick<Topology, "member" | "readers">;
   readonly intent: () => Intent | undefined;
   /** Monotonic ms. */
@@ -40,57 +40,57 @@ export interface PublisherOptions {
   /** Asks another member's agent to write (POST /v1/publish). @throws when it cannot be reached. */
   readonly askPeer: (instance: string, request: PublishRequest) => Promise<PublishOutcome>;
   /**
-   * Milliseconds between two looks at the slice; they keep the connection warm and undo changes by others.
+   * The interval between reads of the slices, which keep the connection alive and revert changes by others.
    */
   readonly refreshEveryMs?: number;
 }
 
 export interface Publisher extends Publications {
-  /** Writes for a leader that does not reach the API server, by the same rule. */
+  /** Performs a conditional write for a leader that cannot reach the API server. */
   writeFor(request: PublishRequest): Promise<PublishOutcome>;
   /**
-   * Why the primary's Service does not lead to this member, which leads; undefined = it does, or is about to.
+   * On the leader, returns the reason why the primary Service does not route to it. Returns undefined if the
+   * Service routes to it or is about to.
    */
   unpublished(): string | undefined;
   /**
-   * The pod of a member that led ends: no client may be sent to its address, which another pod may get. Never
+   * Removes a terminating former leader from the Services, because another pod may reuse its address. Never
    * throws.
    */
   withdraw(): Promise<void>;
   close(): void;
 }
 
-/** Pauses between attempts at the primary's slice: clients wait for it. */
+/** Starts short because clients are waiting for the primary's slice. */
 const PRIMARY_RETRY_MS = { first: 100, max: 5_000 };
 /**
- * Replicas follow a new leader within a second; if the slice were written earlier, they would leave it only
- * to come back.
+ * Replicas repoint to a new leader within a second. Writing their slice earlier would remove them only to add
+ * them again.
  */
 const REPLICAS_SETTLE_MS = 1_000;
-/** A slice that leads here already gets its term when the clients have logged in. */
+/** If the slice already routes here, its term is updated only after the clients have had time to log in. */
 const TERM_SETTLE_MS = 200;
 const REPLICAS_EVERY_MS = 1_000;
 /** The controller deletes a pool's slice before the agents learn that the pool is gone. */
 const POOL_GONE_MS = 5_000;
 /**
- * The label is for people. Each change of a pod gives the API server, the kubelets and every controller work;
- * during an election, on a small machine, that takes CPU from the election itself and from the clients'
- * logins.
+ * The role label is informational, so it can wait. Each pod update creates work for the API server, the
+ * kubelet and every controller, which on a small machine takes CPU from the election and from client logins.
  */
 const ROLE_SETTLE_MS = 1_000;
 /**
- * After that the controller removes the endpoint: the pod's end does not wait for an unreachable API server.
+ * Pod termination does not wait longer for an unreachable API server. The controller then removes the
+ * endpoint.
  */
 const WITHDRAW_MS = 1_000;
 
-/** The publisher of one member. */
 export function createPublisher(options: PublisherOptions): Publisher {
   return new TargetPublisher(options);
 }
 
 class TargetPublisher implements Publisher {
   private readonly writer: ConditionalWriter;
-  /** For the replicas and for each pool: a slice that cannot be written delays no other. */
+  /** One reconciler for the replicas and one per pool, so that a failing slice does not delay the others. */
   private readonly slices = new Map<string, Reconciler<PublishRequest>>();
   private readonly role: Reconciler<MemberRole>;
   private readonly second: SecondAddresses;
@@ -98,18 +98,18 @@ class TargetPublisher implements Publisher {
   private publishing: Epoch | undefined;
   /** The last term that the primary's slice was written for. */
   private written: Epoch | undefined;
-  /** The addresses that it was last to have. */
+  /** The addresses most recently requested for the primary's slice. */
   private writers: readonly string[] = [];
-  /** Why the last attempt at it failed. */
+  /** The reason why the last write of the primary's slice failed. */
   private fault: { readonly term: Epoch; readonly reason: string } | undefined;
   private writtenAhead: Epoch | undefined;
   private publications = 0;
-  /** The last term that was open; since when. */
+  /** The last term in which this member became writable, and when. */
   private opened: { readonly term: Epoch; readonly at: number } | undefined;
   private stoodFor: Epoch | undefined;
-  /** Slices of someone else that were reported: an event once, the log at each attempt. */
+  /** An ownership conflict is logged on every attempt, but recorded as an event only once. */
   private readonly foreign = new Set<string>();
-  /** Of this member's last change of a Service. */
+  /** When this member last changed a Service's endpoints. */
   private changedAt = -Infinity;
   private closed = false;
 
@@ -130,8 +130,8 @@ class TargetPublisher implements Publisher {
   }
 
   publishPrimary(term: Epoch): void {
-    // It is asked for twice before the leader opens; once open the slice is checked again, whatever was
-    // written.
+    // This is called twice before the leader becomes writable. After that, the slice is checked again
+    // regardless of earlier writes.
     const { leadership } = this.options.topology.member();
     const isWritten = this.written === term || this.writtenAhead === term - 1;
     if (this.publishing === term || (isWritten && leadership !== "open")) return;
@@ -151,7 +151,7 @@ class TargetPublisher implements Publisher {
     void this.writer
       .write({ service: "primary", ...signed(member), term, endpoints: [self] })
       .then(({ result }) => {
-        // The other family's slice is written when it is elected.
+        // The slice of the second IP family is written only after the election.
         if (result === "written" && !this.options.intent()?.bothFamilies) this.writtenAhead = term;
         log.info({ term, result, ms: Math.round(now() - since) }, "published as the next primary");
       });
@@ -167,14 +167,14 @@ class TargetPublisher implements Publisher {
     this.role.want(role);
     if (leadership === "stands" && this.stoodFor !== epoch && this.writtenAhead !== epoch - 1) {
       this.stoodFor = epoch;
-      // What the publication will be conditional on. What fails here is read again there.
+      // Prefetch the versions for the conditional write, which rereads them if this fails.
       const services = this.options.intent()?.bothFamilies ? ["primary", secondOf("primary")] : ["primary"];
       for (const service of services) void this.writer.refresh(service).catch(() => undefined);
     }
     if (leadership !== "open") return;
     if (this.opened?.term !== epoch) this.opened = { term: epoch, at: this.options.now() };
-    // A replica that turns to the successor does not serve for a moment; and a change now would hold up the
-    // next.
+    // During a switchover, replicas briefly stop serving while they repoint, and an endpoint change now would
+    // delay the next one in kube-proxy.
     if (member.handsOver === true) return;
     this.followWriters(epoch);
     this.followReplicas(member);
@@ -218,7 +218,7 @@ class TargetPublisher implements Publisher {
     return primaryEndpoints(self, intent(), () => topology.readers());
   }
 
-  /** Where several members take writes, they come and go within a term. */
+  /** In multi-primary mode, the set of writers changes within a term. */
   private followWriters(term: Epoch): void {
     if (this.written !== term || this.busyMs() > 0) return;
     if (!sameIps(this.writers, this.primaryEndpoints())) this.publishPrimary(term);
@@ -244,7 +244,7 @@ class TargetPublisher implements Publisher {
     for (const service of this.slices.keys()) if (!kept.includes(service)) this.forget(service);
   }
 
-  /** The same Services for the other family of addresses, where one of them wants it. */
+  /** Publishes the same Services for the second IP family, if any Service is dual-stack. */
   private followSecond(services: ReadonlyMap<string, readonly PublishedEndpoint[]>, term: Epoch): void {
     if (!this.options.intent()?.bothFamilies) return;
     const by = { ...signed(this.options.topology.member()), term };
@@ -261,7 +261,7 @@ class TargetPublisher implements Publisher {
     return reconciler;
   }
 
-  /** The pool was removed: its slice goes with its Service, and must not come back. */
+  /** Stops reconciling a removed pool, so that its deleted slice is not recreated. */
   private forget(pool: string): void {
     this.slices.get(pool)?.close();
     this.slices.delete(pool);
@@ -281,7 +281,9 @@ class TargetPublisher implements Publisher {
     });
   }
 
-  /** From its election on: mysqld refuses clients that come before it is open, and they try again. */
+  /**
+   * True from the election onwards. mysqld rejects clients that arrive before it is writable, and they retry.
+   */
   private leads(term: Epoch): boolean {
     const { epoch, leadership } = this.options.topology.member();
     return !this.closed && epoch === term && (leadership === "won" || leadership === "open");
@@ -307,7 +309,7 @@ class TargetPublisher implements Publisher {
           { term, by: outcome.term, of: outcome.clusterId },
           "the primary's slice is a higher term's, or another cluster's; not published",
         );
-      // Tried again at the next look, in case the name is free by then.
+      // The next periodic check retries, in case the name is free by then.
       if (outcome.result === "foreign")
         return log.warn(
           { term, reason: outcome.reason },
@@ -331,7 +333,7 @@ class TargetPublisher implements Publisher {
     this.options.log.info({ service, term, instances, result: outcome.result }, "replicas published");
   }
 
-  /** Writes by itself; when that fails or takes long, by whichever member reaches the API server first. */
+  /** Writes directly or, if that fails or is slow, through whichever member reaches the API server first. */
   private async writeOrAsk(request: PublishRequest): Promise<PublishOutcome> {
     const { askPeer, intent, self, now } = this.options;
     const outcome = await writeWithPeers({
@@ -347,17 +349,17 @@ class TargetPublisher implements Publisher {
     return outcome;
   }
 
-  /** Reads the slices, and writes again what someone took away from their leader. */
+  /** Reads the slices and, on the leader, rewrites those that were changed or deleted. */
   private async look(): Promise<void> {
     try {
       const before = this.publications;
       const primary = await this.writer.refresh("primary");
       const { epoch: term } = this.options.topology.member();
-      if (this.options.intent()?.bothFamilies) this.second.of([this.options.self]); // Known when it is elected.
-      // So the next leader has read what its write will be conditional on.
+      if (this.options.intent()?.bothFamilies) this.second.of([this.options.self]); // Prefetch for an election.
+      // A follower only caches the versions that it would need as the next leader.
       if (this.opened?.term !== term || !this.leads(term))
         return void (await this.writer.refresh("replicas"));
-      // What was read while a publication ran is older than it.
+      // A read that overlapped a write may be stale.
       const isOld = this.publishing !== undefined || this.publications !== before;
       const isIntact = primary?.term === term && sameIps(primary.ips, this.primaryEndpoints());
       if (isIntact) this.fault = undefined;
@@ -369,7 +371,7 @@ class TargetPublisher implements Publisher {
     }
   }
 
-  /** Whether the slice is as it was written, or a newer leader's. */
+  /** True if the slice is as requested or belongs to a later leader. */
   private async isStored(request: PublishRequest): Promise<boolean> {
     const decided = decideWrite(await this.writer.refresh(request.service), request);
     return decided !== "write" && decided.result !== "foreign";
@@ -382,7 +384,7 @@ class TargetPublisher implements Publisher {
   }
 }
 
-/** Why a slice is not the leader's; undefined = it is. */
+/** Returns the reason why the slice was not published, or undefined on success. */
 function faultOf(outcome: PublishOutcome): string | undefined {
   if ("reason" in outcome) return outcome.reason;
   if (outcome.result !== "superseded") return undefined;
@@ -390,7 +392,7 @@ function faultOf(outcome: PublishOutcome): string | undefined {
   return `its EndpointSlice is that of term ${outcome.term}${whose}`;
 }
 
-/** Which leader writes, for which cluster. */
+/** Returns the request fields that identify the leader and its cluster. */
 const signed = ({ epoch, id, clusterId, formerClusterIds }: Member) => ({
   term: epoch,
   leader: id,

@@ -1,6 +1,5 @@
 /**
- * What the leader wrote is restored: after a slice was deleted or changed, or the API server's data came back
- * from a backup.
+ * The leader repairs its slices after they are deleted or changed, or after etcd is restored from a backup.
  */
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { Intent } from "../../api/wire/intent";
@@ -24,7 +23,7 @@ let stored: Map<string, StoredSlice>;
 let written: string[];
 let wanted: object[];
 let publisher: Publisher;
-/** A heartbeat is answered. */
+/** Simulates a heartbeat response. */
 let follow: () => void;
 
 beforeEach(async () => {
@@ -87,14 +86,14 @@ const changes: { what: string; change: (slice: StoredSlice) => StoredSlice | und
   { what: "changed", change: (slice) => ({ ...slice, version: "90", ips: ["10.9.9.9"] }) },
   { what: "as it was before this leader", change: (slice) => ({ ...slice, version: "0", term: 1 }) },
 ];
-describe.each(["primary", "replicas", "eu"])("the slice %s", (service) => {
-  test.each(changes)("$what: it is written again", async ({ change }) => {
+describe.each(["primary", "replicas", "eu"])("the %s EndpointSlice", (service) => {
+  test.each(changes)("is rewritten after it was $what", async ({ change }) => {
     const before = ipsOf(service);
     const found = change(stored.get(service) as StoredSlice);
     if (found) stored.set(service, found);
     else stored.delete(service);
     await look();
-    follow(); // Wants what it wanted.
+    follow(); // The desired endpoints are unchanged.
     await vi.advanceTimersByTimeAsync(6_000);
     expect(written).toEqual([service]);
     expect(ipsOf(service)).toEqual(before);
@@ -104,7 +103,7 @@ describe.each(["primary", "replicas", "eu"])("the slice %s", (service) => {
   });
 });
 
-test("a pool that is no more keeps no slice: the controller deletes it, then tells the agents", async () => {
+test("does not recreate the slice of a removed pool, which is deleted before the agents are notified", async () => {
   stored.delete("eu");
   await look();
   wanted = members.slice(0, 2);
@@ -114,7 +113,7 @@ test("a pool that is no more keeps no slice: the controller deletes it, then tel
   expect(written).not.toContain("eu");
 });
 
-test("a newer leader's slice is left alone", async () => {
+test("does not overwrite the slice of a later leader", async () => {
   const theirs = { term: 99, version: "90", ips: ["10.0.0.2"] };
   stored.set("replicas", theirs);
   await look();

@@ -22,7 +22,7 @@ const heardBy = (peers: readonly Peer[], term = TERM): readonly Reader[] =>
     1000,
   );
 
-describe("replicas", () => {
+describe("the replicas Service", () => {
   type Case = Partial<ReplicasInput> & { name: string; peers: Peer[]; serve: string[] };
   const cases: Case[] = [
     {
@@ -56,7 +56,7 @@ describe("replicas", () => {
   });
 });
 
-describe("pools of read replicas", () => {
+describe("a read replica pool's Service", () => {
   const cases: { name: string; members: WantedMember[]; peers: Peer[]; serve: Record<string, string[]> }[] = [
     {
       name: "each by its own members; voters are in none",
@@ -104,14 +104,17 @@ test.each([
   [undefined, ["shop-0"]],
   ["one", ["shop-0"]],
   ["all", ["shop-0", "shop-1"]],
-])("writers: %s; those that are late, closed to writes or unwanted are left out", (writers, led) => {
-  const reader = { serving: true, follows: true, writes: true, lagMs: 0, ip: "10.0.0.9" };
-  const readers = [{}, { lagMs: 2_000 }, { writes: false }, {}].map((more, at) => ({
-    ...reader,
-    instance: `shop-${at + 1}`,
-    ...more,
-  }));
-  const members = [0, 1, 2, 3].map((at) => ({ name: `shop-${at}` }));
-  const found = primaryEndpoints(self, { writers, members, maxLagMs: 1_000 } as Intent, () => readers);
-  expect(found.map(({ instance }) => instance)).toEqual(led);
-});
+])(
+  "with writers: %s, the primary Service excludes lagging, read-only and removed members",
+  (writers, led) => {
+    const reader = { serving: true, follows: true, writes: true, lagMs: 0, ip: "10.0.0.9" };
+    const readers = [{}, { lagMs: 2_000 }, { writes: false }, {}].map((more, at) => ({
+      ...reader,
+      instance: `shop-${at + 1}`,
+      ...more,
+    }));
+    const members = [0, 1, 2, 3].map((at) => ({ name: `shop-${at}` }));
+    const found = primaryEndpoints(self, { writers, members, maxLagMs: 1_000 } as Intent, () => readers);
+    expect(found.map(({ instance }) => instance)).toEqual(led);
+  },
+);

@@ -1,24 +1,21 @@
-/**
- * Which members serve reads behind `<c>-replicas` and the pools' Services, by what the leader hears of them.
- * Pure.
- */
+/** Selects the members behind each Service, from the health that they report to the leader. */
 import type { Intent, WantedMember } from "../../api/wire/intent";
 import type { PublishedEndpoint } from "../../api/wire/publish";
 import { names } from "../../api/kinds/names";
 import type { Reader } from "../topology/member";
 
 export interface ReplicasInput {
-  /** Those that were heard lately. */
+  /** The members that have responded recently. */
   readonly readers: readonly Reader[];
   /** The leader's own endpoint. */
   readonly self: PublishedEndpoint;
   readonly maxLagMs: number;
   readonly usePrimary: Intent["usePrimary"];
-  /** Instances that the intent no longer wants leave before they stop; undefined = all are wanted. */
+  /** The desired instances, by default all. Others leave the Service before they are stopped. */
   readonly wanted?: readonly string[];
 }
 
-/** The endpoints, sorted by instance. */
+/** Returns the endpoints of `<cluster>-replicas`, sorted by instance. */
 export function replicasEndpoints(input: ReplicasInput): readonly PublishedEndpoint[] {
   const { readers, self, usePrimary, wanted, maxLagMs } = input;
   const serving = readers
@@ -30,7 +27,9 @@ export function replicasEndpoints(input: ReplicasInput): readonly PublishedEndpo
   return [...all].sort((a, b) => (a.instance < b.instance ? -1 : 1));
 }
 
-/** Behind `<c>-primary`: the leader, and where `group.writers` says so all others that take writes. */
+/**
+ * Returns the endpoints of `<cluster>-primary`: the leader and, with `group.writers: all`, the other writers.
+ */
 export function primaryEndpoints(
   self: PublishedEndpoint,
   intent: Intent | undefined,
@@ -48,8 +47,8 @@ export interface PoolsInput extends Pick<ReplicasInput, "readers" | "maxLagMs"> 
 }
 
 /**
- * The endpoints of each pool of read replicas, by its name; a pool without a serving member has none. A
- * delayed replica is late on purpose: it only has to replicate from this leader.
+ * Returns the endpoints of each read replica pool by pool name, with an empty list if no member is serving. A
+ * delayed replica lags on purpose, so it only has to replicate from this leader.
  */
 export function poolsEndpoints({
   readers,

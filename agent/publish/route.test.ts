@@ -31,20 +31,19 @@ beforeEach(() => {
   });
 });
 
-/** The agent's state has changed. */
 const then = (change: Partial<typeof world>): void => {
   Object.assign(world, change);
   proxies.follow();
 };
 
-test("a replica says that it may be read, and where the others are", async () => {
+test("a replica reports that it serves reads, and the addresses of the other members", async () => {
   const route = await proxies.answer(undefined);
   expect(messageIn(ROUTE, route)).toEqual(route);
   expect(route).toMatchObject({ leads: false, serves: true, term: 3, others: ["10.0.0.2", "10.0.0.3"] });
   expect(route.readers).toBeUndefined();
 });
 
-test("whoever asks with the last tag is answered in the moment of the election", async () => {
+test("a pending route poll resolves as soon as the member is elected", async () => {
   const { tag } = await proxies.answer(undefined);
   const next = proxies.answer(tag, { holdMs: 60_000 });
   then({}); // Nothing is new.
@@ -52,7 +51,7 @@ test("whoever asks with the last tag is answered in the moment of the election",
   expect(await next).toMatchObject({ leads: true, term: 4, ip: "10.0.0.1" });
 });
 
-test("as leader it names those behind the replicas' Service, once they follow it", async () => {
+test("the leader lists the replicas only after they have had time to repoint", async () => {
   then({ leads: true });
   const first = await proxies.answer(undefined);
   expect(first.readers).toBeUndefined();
@@ -61,14 +60,14 @@ test("as leader it names those behind the replicas' Service, once they follow it
   expect((await next).readers).toEqual([{ instance: "shop-2", ip: "10.0.0.3" }]);
 });
 
-test("a member that ends says so before its leader knows", async () => {
+test("a terminating member reports that it no longer serves reads", async () => {
   const { tag } = await proxies.answer(undefined);
   const next = proxies.answer(tag, { holdMs: 60_000 });
   then({ isEnding: true });
   expect((await next).serves).toBe(false);
 });
 
-test("where nothing changes it answers after a while: a silent agent is found out", async () => {
+test("a route poll resolves after a timeout, so that proxies can detect an unresponsive agent", async () => {
   const { tag } = await proxies.answer(undefined);
   expect((await proxies.answer(tag, { holdMs: 1 })).tag).toBe(tag);
 });

@@ -1,6 +1,6 @@
 /**
- * What this member tells proxies: whether it leads, whether it may be read and, while it leads, who else may
- * (api/wire/route.ts). It says so in the moment in which it changes, and decides nothing.
+ * Reports to proxies whether this member is the primary, whether it serves reads and, on the primary, which
+ * other members do (api/wire/route.ts). Changes are reported immediately. This module makes no decisions.
  */
 import { createHash } from "node:crypto";
 import type { Intent } from "../../api/wire/intent";
@@ -15,9 +15,9 @@ export interface RouteOptions {
   readonly self: PublishedEndpoint;
   readonly topology: Pick<Topology, "member" | "canCommit" | "readers">;
   readonly intent: () => Intent | undefined;
-  /** Whether clients may read here: it replicates, and is not too late. */
+  /** True if clients may read from this member: it is replicating and within the lag limit. */
   readonly serves: () => boolean;
-  /** Where the other agents are. */
+  /** Returns the addresses of the other agents. */
   readonly others: () => readonly string[];
   /** Monotonic ms. */
   readonly now: () => number;
@@ -25,25 +25,27 @@ export interface RouteOptions {
 }
 
 export interface Asking {
-  /** The name of a proxy that lets its clients wait (holders.ts). */
+  /** The name of a proxy that can pause its clients (pauseProxies.ts). */
   readonly holder?: string | undefined;
   readonly holdMs?: number;
 }
 
-/** Replicas follow a new leader within a second: until then those who were read before are read on. */
+/**
+ * Replicas repoint to a new leader within a second. Until then, proxies keep their previous list of readers.
+ */
 const SETTLE_MS = 1_000;
 
 const tagOf = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
 
 export class RouteTeller {
-  /** The term that is open here; since when. */
+  /** The term in which this member is writable, and since when. */
   private opened: { readonly term: number; readonly at: number } | undefined;
   private readonly waiting = new Set<(route: Route) => void>();
   private last: { readonly text: string; readonly tag: string } | undefined;
 
   constructor(private readonly options: RouteOptions) {}
 
-  /** The member may have changed. Cheap while no proxy asks. */
+  /** Call this whenever the member's state may have changed. It is cheap while no proxy is polling. */
   follow(): void {
     const leads = this.options.topology.canCommit();
     const { epoch: term } = this.options.topology.member();
@@ -54,7 +56,10 @@ export class RouteTeller {
     for (const tell of this.waiting) tell(route);
   }
 
-  /** The answer, as soon as it is another than `after`; at the latest after so long: we live. */
+  /**
+   * Resolves as soon as the route's tag differs from `after`, or after `holdMs` to show that the agent is
+   * alive.
+   */
   async answer(after: string | undefined, { holder, holdMs = ROUTE_HOLD_MS }: Asking = {}): Promise<Route> {
     const { holders } = this.options;
     if (holder === undefined || !holders) return this.next(after, holdMs);
@@ -95,7 +100,7 @@ export class RouteTeller {
     return { tag: this.last.tag, ...told };
   }
 
-  /** Those behind `<c>-replicas`. */
+  /** Returns the members behind `<cluster>-replicas`. */
   private readers(): Route["readers"] {
     const { intent, self, topology, now } = this.options;
     const policy = intent();
@@ -107,7 +112,7 @@ export class RouteTeller {
   }
 }
 
-/** The same publications; proxies are told first, before the slices. */
+/** Wraps `publications` so that proxies are notified before the slices are updated. */
 export const tellingProxies = (publications: Publications, proxies: RouteTeller): Publications => ({
   publishPrimary: (epoch) => publications.publishPrimary(epoch),
   publishAhead: (epoch) => publications.publishAhead(epoch),

@@ -1,4 +1,4 @@
-/** Services with IPv4 and IPv6: a slice for each, that lead to the same pods by the same rules. */
+/** A dual-stack Service has one slice per IP family, and both route to the same pods. */
 import { rm } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Intent } from "../../api/wire/intent";
@@ -28,11 +28,11 @@ test.each([
   };
   const metadata = { name, labels: { "kubernetes.io/service-name": of } };
   expect(slice(["fd00::1"])).toMatchObject({ metadata, addressType: "IPv6" });
-  // A slice's family is fixed: also that of one which leads to nobody yet.
+  // A slice's family is immutable, so it must be right even without endpoints.
   expect(slice([])).toMatchObject({ metadata, addressType: "IPv6" });
 });
 
-test("a pod whose addresses nobody can say holds up the others for one question alone", async () => {
+test("a pod whose addresses cannot be read delays the others for only one request", async () => {
   let now = 0;
   const asked: string[] = [];
   const addresses = new SecondAddresses(
@@ -75,7 +75,7 @@ afterEach(async () => {
 const addressesOf = (slice: string): string[] | undefined =>
   api.slices.get(slice)?.endpoints.flatMap(({ addresses }) => addresses);
 
-test("a new leader takes both slices of the primary, and gives both up when its pod ends", async () => {
+test("a new leader publishes both primary slices and empties both when its pod terminates", async () => {
   api.podIPs = { "shop-0-0": ["10.0.0.1", "fd00::1"], "shop-1-0": ["10.0.0.2", "fd00::2"] };
   const tuning = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
   const other = peer("shop-1.b", {

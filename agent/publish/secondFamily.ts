@@ -1,14 +1,13 @@
 /**
- * Where a Service has two families of addresses, IPv4 and IPv6, Kubernetes wants an EndpointSlice for each.
- * The first is that of the pods' own address (status.podIP); the second leads to the same pods, by the same
- * rules.
+ * A dual-stack Service needs one EndpointSlice per IP family. The first uses the pods' main addresses
+ * (status.podIP), and the second routes to the same pods by the same rules.
  */
 import type { PublishedEndpoint } from "../../api/wire/publish";
 import type { Service } from "./conditionalWrite";
 
 const SECOND = ".second";
 
-/** What the second slice of a Service is published as: no name of a Service has a dot. */
+/** Returns the key of a Service's second slice. It cannot collide, because Service names contain no dots. */
 export const secondOf = (service: Service): Service => `${service}${SECOND}`;
 
 /** The Service that a slice is for, and whether it is the second one. */
@@ -17,31 +16,35 @@ export function sliceOf(service: Service): { readonly of: Service; readonly isSe
   return { of: isSecond ? service.slice(0, -SECOND.length) : service, isSecond };
 }
 
-/** How soon a pod is asked about again whose addresses could not be had. */
+/** The delay before retrying a pod whose addresses could not be read. */
 const RETRY_MS = 1_000;
 
 interface KnownAddress {
   readonly ip: string;
-  /** undefined = it has none, or nobody could say. */
+  /** Undefined if the pod has no second address or it could not be read. */
   readonly second?: string;
-  /** The first answer is still to come. */
+  /** True until the first response arrives. */
   readonly isAsked?: true;
-  /** Monotonic ms; Infinity = for good: a pod's addresses stay. */
+  /**
+   * Expiry in monotonic milliseconds. It is Infinity after a successful read, since pod addresses never
+   * change.
+   */
   readonly until: number;
 }
 
-/** The second address of each pod, as the API server has it. */
+/** Caches each pod's address in the second IP family, as read from the API server. */
 export class SecondAddresses {
   private readonly known = new Map<string, KnownAddress>();
 
   constructor(
-    /** undefined = the pod has none. @throws while that is not known */
+    /** Returns undefined if the pod has no second address. @throws if that is not known yet. */
     private readonly read: (endpoint: PublishedEndpoint) => Promise<string | undefined>,
     private readonly now: () => number,
   ) {}
 
   /**
-   * Those that have one, by it; undefined = soon: a slice is not emptied because its pods are not known yet.
+   * Maps endpoints to their second addresses, omitting those without one. Returns undefined while a first
+   * lookup is pending, so that a slice is not emptied merely because its pods are not known yet.
    */
   of(endpoints: readonly PublishedEndpoint[]): PublishedEndpoint[] | undefined {
     const all = endpoints.map((endpoint) => ({ endpoint, known: this.look(endpoint) }));

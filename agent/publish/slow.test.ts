@@ -1,5 +1,5 @@
 /**
- * An API server that is slow, or that the leader alone does not reach: clients wait for each second of it.
+ * Publishing when the API server is slow or unreachable from the leader. Every second of delay is downtime.
  */
 import { rm } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -35,7 +35,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true });
 });
 
-test("one that needs longer than the limit gets it: the slice is written after some attempts", async () => {
+test("raises the timeout for a slow API server until the slice is written", async () => {
   api.delayMs = 3 * TIMEOUT_MS;
   const request: PublishRequest = { service: "primary", term: 3, leader: "shop-0.a", endpoints: [self] };
   const writer = new ConditionalWriter(target.slices);
@@ -47,7 +47,7 @@ test("one that needs longer than the limit gets it: the slice is written after s
   expect(api.slices.get("shop-primary")).toBeDefined();
 });
 
-test("an event whose answer came too late is told again, and is one event", async () => {
+test("does not duplicate an event that is retried after a timeout", async () => {
   const note = { type: "Warning", reason: "FailedOver", message: "shop-0 took over" } as const;
   await target.recordEvent(note, "a0");
   api.delayMs = 1.5 * TIMEOUT_MS;
@@ -75,12 +75,12 @@ async function publish(askPeer: (instance: string) => Promise<PublishOutcome>): 
 }
 const never = new Promise<PublishOutcome>(() => undefined);
 
-test("one that the leader does not reach is written to by whoever does, whatever the dead members say", async () => {
+test("publishes through a peer that reaches the API server, without waiting for dead members", async () => {
   api.fault = 0;
   await publish((instance) => (instance === "shop-1" ? never : Promise.resolve({ result: "written" })));
 });
 
-test("one that fails once is written to again at once, though a dead member has not answered", async () => {
+test("retries a failed write without waiting for a dead member's response", async () => {
   api.fault = 503;
   const asked: string[] = [];
   await publish((instance) => {
@@ -89,5 +89,5 @@ test("one that fails once is written to again at once, though a dead member has 
     return instance === "shop-1" ? never : Promise.reject(new Error("no route"));
   });
   expect(api.slices.get("shop-primary")).toBeDefined();
-  expect(asked).toEqual(["shop-1", "shop-2"]); // Once: requests do not pile up.
+  expect(asked).toEqual(["shop-1", "shop-2"]); // Each peer gets only one request.
 });

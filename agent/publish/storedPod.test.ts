@@ -21,6 +21,6 @@ test.each([
   ["preempted", pod("PreemptionByScheduler"), 0],
   ["deleted", { ...evicted, status: {} }, 0],
   ["not deleted", { ...evicted, metadata: {} }, 0],
-])("a pod that is %s", (_what, stored, expected) => {
+])("computes the drain grace period of a pod that is %s", (_what, stored, expected) => {
   expect(drainGraceMs(stored)).toBe(expected);
 });

@@ -1,4 +1,4 @@
-/** What an agent reads of a pod. Pure. */
+/** The pod fields that the agent reads. */
 
 export interface StoredPod {
   readonly metadata?: { readonly deletionGracePeriodSeconds?: number };
@@ -10,9 +10,9 @@ export interface StoredPod {
 }
 
 /**
- * The grace period, in ms, of a pod that is evicted through the API, as in a drain; else 0. A node that is
- * shut down or short of memory gives another reason, and no time. Side-cars have been told to end already,
- * and clients may come through one of them.
+ * Returns the grace period of a pod that is evicted through the API, as in a drain, and 0 otherwise. A node
+ * shutdown or memory pressure has a different reason and leaves no time. It is also 0 for a pod with
+ * sidecars, which are already terminating and may be carrying client connections.
  */
 export function drainGraceMs({ metadata, spec, status }: StoredPod): number {
   const disruption = status?.conditions?.find(({ type }) => type === "DisruptionTarget");

@@ -5,24 +5,21 @@ import type { EventText } from "../topology/surroundings";
 import type { SlicePort } from "./conditionalWrite";
 
 export interface PublishTarget {
-  /**
-   * For how long, in ms, a change of a Service may wait for the nodes' proxies after the one before:
-   * kube-proxy's `minSyncPeriod`.
-   */
+  /** How long kube-proxy may delay a Service change that closely follows another (`minSyncPeriod`). */
   readonly syncMs: number;
   /** For how long, in ms, clients may still reach the previous leader after a Service has changed. */
   readonly lateMs: number;
   readonly slices: SlicePort;
-  /** Its pod's address of the other family; undefined = it has none. @throws while that is not known */
+  /** Returns the pod's address in the second IP family, if it has one. @throws if that is not known yet. */
   secondAddress(endpoint: PublishedEndpoint): Promise<string | undefined>;
-  /** Of the own pod (storedPod.ts); undefined = not known at once. Never throws. */
-  drainGraceMs(): Promise<number | undefined>;
-  /** Labels the own pod; "unknown" takes the label away. @throws when it could not. */
-  setRole(role: MemberRole): Promise<void>;
   /**
-   * `id`, of a-z and 0-9, belongs to this event: recorded again under it, it stays one event. @throws when it
-   * could not.
+   * Returns this pod's eviction grace period (storedPod.ts), or undefined if it cannot be read quickly. Never
+   * throws.
    */
+  drainGraceMs(): Promise<number | undefined>;
+  /** Sets this pod's role label; "unknown" removes it. @throws on failure. */
+  setRole(role: MemberRole): Promise<void>;
+  /** `id` (a-z and 0-9) identifies the event, so that a retry does not duplicate it. @throws on failure. */
   recordEvent(note: EventText, id: string): Promise<void>;
   close(): void;
 }

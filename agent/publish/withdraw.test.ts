@@ -1,4 +1,4 @@
-/** A Service that no longer leads anywhere, or not yet: what its leader does about it, and reports. */
+/** How a leader withdraws from its Services, and how it reports that it cannot publish them. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Intent } from "../../api/wire/intent";
 import type { PublishRequest } from "../../api/wire/publish";
@@ -13,7 +13,6 @@ const self = { instance: "x-0", pod: "x-0-0", ip: "10.0.0.1" };
 const PATIENT = { timeout: 10_000 };
 
 let stored: Map<string, StoredSlice>;
-/** What the API server says to a write. */
 let refusal: string | undefined;
 let publisher: Publisher;
 const state = leader({ peers: { [a]: peer(a), [b]: peer(b) } });
@@ -57,7 +56,7 @@ afterEach(() => publisher.close());
 const ipsOf = (service: string): readonly string[] | undefined => stored.get(service)?.ips;
 const published = (): Promise<void> => vi.waitFor(() => expect(ipsOf("primary")).toEqual([self.ip]), PATIENT);
 
-test("the pod of a leader without a successor ends: its Services lead to nobody, under the term they had", async () => {
+test("a leader that terminates without a replacement empties its slices and keeps their term", async () => {
   publisher.publishPrimary(term);
   await published();
   await vi.waitFor(() => expect(publisher.unpublished()).toBeUndefined(), PATIENT);
@@ -67,7 +66,7 @@ test("the pod of a leader without a successor ends: its Services lead to nobody,
   expect(stored.get("replicas")).toMatchObject({ term, ips: [] });
 });
 
-test("what leads to a successor, or to others as well, stays", async () => {
+test("withdrawing leaves slices that list other members unchanged", async () => {
   publisher.publishPrimary(term);
   await published();
   stored.set("primary", { term: term + 1, version: "90", ips: ["10.0.0.2"] });
@@ -77,13 +76,13 @@ test("what leads to a successor, or to others as well, stays", async () => {
   expect(ipsOf("replicas")).toEqual([self.ip, "10.0.0.3"]);
 });
 
-test("a member that never led leaves all to its leader", async () => {
+test("a member that was never the leader withdraws nothing", async () => {
   stored.set("replicas", { term, version: "91", ips: [self.ip] });
   await publisher.withdraw();
   expect(ipsOf("replicas")).toEqual([self.ip]);
 });
 
-test("an API server that is away holds up no pod's end", async () => {
+test("an unavailable API server does not block pod termination", async () => {
   publisher.publishPrimary(term);
   await published();
   refusal = "no answer";
@@ -91,7 +90,7 @@ test("an API server that is away holds up no pod's end", async () => {
   expect(ipsOf("primary")).toEqual([self.ip]);
 });
 
-test("a leader whose Service cannot lead to it says why, in the API server's words, until it does", async () => {
+test("a leader reports the API server's error until its slice is published", async () => {
   refusal = "403: endpoint address 10.0.0.1 is not allowed";
   publisher.publishPrimary(term);
   await vi.waitFor(() => expect(publisher.unpublished()).toBe(refusal), PATIENT);

@@ -1,28 +1,29 @@
 /**
- * One write of a slice, by the member that reaches the API server first, because clients wait. Several
- * writers do no harm: the rule (conditionalWrite.ts) makes one write of them.
+ * Writes a slice through whichever member reaches the API server first, because clients are waiting.
+ * Concurrent writers are harmless, since only one conditional write (conditionalWrite.ts) succeeds.
  */
 import { sleep } from "../sleep";
 import type { PublishOutcome } from "./conditionalWrite";
 
 export interface WriteOptions {
-  /** Writes by itself. */
+  /** Writes directly. */
   readonly own: () => Promise<PublishOutcome>;
-  /** Asks the others, all at once, so that a dead one delays nothing. They may reject. */
+  /**
+   * Sends the request to all peers concurrently, so that a dead one causes no delay. The promises may reject.
+   */
   readonly others: () => readonly Promise<PublishOutcome>[];
-  /** Whether it is still to be written. */
+  /** Returns false once the write is no longer needed. */
   readonly isWanted: () => boolean;
 }
 
-/** For the own write, before others are asked to help. */
+/** How long the direct write may take before the peers are used. */
 const OWN_WRITE_MS = 500;
-/** Before the own write is tried again; twice as long each time, up to the second. */
 const AGAIN_MS = { first: 100, max: 500 };
 
 /**
- * The first outcome that came from the API server; "unreachable" when no member reached it. Others are asked
- * once, when the own write fails or takes long. While one of them has not answered, the own write is tried
- * again, one attempt at a time.
+ * Returns the first outcome from the API server, or "unreachable" if no member reached it. Peers are
+ * contacted once, when the direct write fails or is slow. While a peer's response is pending, the direct
+ * write is retried, one attempt at a time.
  */
 export async function writeWithPeers({ own, others, isWanted }: WriteOptions): Promise<PublishOutcome> {
   const first = own();
@@ -47,7 +48,6 @@ export async function writeWithPeers({ own, others, isWanted }: WriteOptions): P
   return Promise.any([reached(ours), theirs]).catch(() => ours);
 }
 
-/** @throws unless the answer came from the API server. */
 async function reached(answer: Promise<PublishOutcome>): Promise<PublishOutcome> {
   const outcome = await answer;
   if (outcome.result === "unreachable") throw new Error(outcome.reason);

@@ -1,4 +1,7 @@
-/** Questions to the cluster's link (api/wire/link.ts): only it reaches the other side. */
+/**
+ * A client for the cluster's replication link (api/wire/link.ts), the only component that can reach the
+ * source.
+ */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
@@ -17,7 +20,7 @@ type Asking = Pick<Server, "followedSite" | "options">;
 export class LinkSession {
   private constructor(private readonly connection: Connection) {}
 
-  /** @throws Error when the link does not answer */
+  /** @throws if the link does not respond. */
   static async open({ followedSite, options }: Asking): Promise<LinkSession> {
     const { host, port } = followedSite ?? {};
     if (host === undefined) throw new Error("it has no link");
@@ -29,7 +32,7 @@ export class LinkSession {
     return new LinkSession(connection);
   }
 
-  /** @throws the other side's error; Error when the link does not answer: then the session is over */
+  /** @throws the source's error, or an error that also closes the session if the link does not respond. */
   async ask<Schema extends GenericSchema>(
     question: LinkQuestion,
     schema: Schema,
@@ -51,7 +54,7 @@ export class LinkSession {
   }
 }
 
-/** One question. @throws as `LinkSession.ask` */
+/** Sends one request on a new connection. @throws as `ReplicationLinkSession.query` does. */
 export async function askLink<Schema extends GenericSchema>(
   server: Asking,
   question: LinkQuestion,

@@ -1,4 +1,4 @@
-/** Waits for transactions of the other site. */
+/** Waits until transactions from the other cluster have been applied. */
 import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import { clean } from "../mysqld/server";
 import type { Session } from "../mysqld/session";
@@ -6,7 +6,7 @@ import { untilExecuted } from "../mysqld/sql";
 
 const LIMIT_MS = 10_000;
 
-/** @returns how many are missing when the time is up */
+/** Returns the number of transactions that are still missing after `forMs`. */
 export async function awaitExecuted(
   session: Session,
   { gtids, forMs }: { readonly gtids: string; readonly forMs: number },

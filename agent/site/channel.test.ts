@@ -3,7 +3,7 @@ import { channelOf, type Channel } from "./channel";
 
 const UUID = "aaaaaaaa-0000-4000-8000-000000000001";
 
-test("a follower that stays three seconds behind is never said to be further", () => {
+test("the reported lag does not grow on a replica cluster that stays three seconds behind", () => {
   let channel: Channel | undefined;
   for (let second = 4; second < 100; second++) {
     const row = {

@@ -1,37 +1,39 @@
-/** How far the leader is with what its link brings. Pure. */
+/** Derives the state of the replication channel from the leader to its replication link. */
 import { containsGtid, countGtid, parseGtidSet, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
 import { clean, isPurged, withoutValues } from "../mysqld/server";
 import type { Row } from "../mysqld/session";
 import { SITE_CHANNEL } from "./sql";
 
 export interface Channel {
-  /** Connected, and what came a moment ago is executed. */
+  /** True if the channel is connected and recently received transactions have been applied. */
   readonly isCurrent: boolean;
   readonly lagMs?: number;
-  /** A thread has ended, and does not try again by itself. */
+  /** True if a replication thread has stopped and will not restart automatically. */
   readonly isEnded: boolean;
   readonly problem?: string;
   /** A transaction has failed and is not executed yet (progress.ts). */
   readonly hasApplierError?: true;
   /** Transactions that the source is known to have and that are not executed here (progress.ts). */
   readonly missing?: GtidSet;
-  /** The other's logs do not have what is missing here. */
+  /** The source has purged binary logs that this cluster needs. */
   readonly isPurged?: true;
-  /** What had come by this look. */
+  /** Retrieved_Gtid_Set at this poll. */
   readonly came: GtidSet;
-  /** What had come by an earlier one, at that time (monotonic ms), and is not all executed yet. */
+  /**
+   * Retrieved_Gtid_Set at an earlier poll (at `behindSince`, in monotonic ms) that is not yet fully applied.
+   */
   readonly awaited?: GtidSet;
   readonly behindSince?: number;
-  /** Of that, so many are not executed yet, and will be. */
+  /** The number of received transactions that the running applier has yet to apply. */
   readonly backlog: number;
   readonly executed: GtidSet;
   readonly delayMs: number;
 }
 
-/** Between two looks something is always on its way. */
+/** Some lag is tolerated because transactions are always in flight between two polls. */
 export const CURRENT_MS = 2_000;
 
-/** The row of that channel among all; undefined = there is none. */
+/** Finds the site channel in the result of SHOW REPLICA STATUS. */
 export const siteIn = (status: readonly Row[]): Row | undefined =>
   status.find((row) => row["Channel_Name"] === SITE_CHANNEL);
 
@@ -52,22 +54,24 @@ export function channelOf(
   const seen = { isEnded, came, executed, backlog, delayMs, ...behindAfter({ came, executed }, before, now) };
   if (!isConnected)
     return { ...seen, isCurrent: false, ...problemIn(row), ...(isPurged(row) && { isPurged: true }) };
-  // Of a delayed one something waits at all times.
+  // A delayed replica always has a backlog.
   const lagMs = lagOf(row, seen.behindSince && (delayMs > 0 ? now : seen.behindSince), now);
   return { ...seen, isCurrent: lagMs <= CURRENT_MS + delayMs, lagMs };
 }
 
-/** What a leader has heard of the other site, over all its channels. Times of commits: ms since 1970. */
+/** What a leader has received from the source, across channel resets. Commit times are Unix milliseconds. */
 export interface Heard {
-  /** When something new came last, or it began to listen: monotonic ms. */
+  /** When a new transaction last arrived, or when replication started, in monotonic milliseconds. */
   readonly at: number;
-  /** The newest commit that has come, and all that had with it. */
+  /** The time of the newest received commit, and the GTIDs received up to it. */
   readonly newest?: { readonly committedAt: number; readonly came: GtidSet };
-  /** The newest commit up to which everything is executed. */
+  /** The commit time up to which everything has been applied. */
   readonly hasUntil?: number;
 }
 
-/** `committedAt`: of the last that has come, read before the channel; 0 = nothing has. */
+/**
+ * `committedAt` is the time of the last received commit, or 0 if there is none. Read it before the channel.
+ */
 export function heardAfter(
   before: Heard,
   { came, executed }: Channel,
@@ -87,7 +91,7 @@ function behindAfter(
 ): Pick<Channel, "awaited" | "behindSince"> {
   if (containsGtid(executed, came)) return {};
   const { awaited, behindSince } = before ?? {};
-  // Once that is done, only what came since waits.
+  // Once the awaited set is applied, only later transactions are waiting.
   return awaited === undefined || containsGtid(executed, awaited)
     ? { awaited: came, behindSince: now }
     : { awaited, behindSince };
