@@ -244,7 +244,7 @@ describe("the publisher", () => {
     api.touch("shop-primary", 5, "10.0.0.2");
     const { publisher: one, logged } = publisher(leading(3), noPeer); // It does not yet know that it was deposed.
     one.publishPrimary(3);
-    const given = "the primary's slice is a higher term's, or another cluster's; not published";
+    const given = "not publishing as primary: the EndpointSlice belongs to a later term or another cluster";
     await vi.waitFor(() => expect(logged).toContain(given), PATIENT);
     expect(api.slices.get("shop-primary")?.endpoints).toEqual([{ addresses: ["10.0.0.2"] }]);
   });

@@ -62,7 +62,7 @@ export interface Publisher extends Publications {
 }
 
 /** Starts short because clients are waiting for the primary's slice. */
-const PRIMARY_RETRY_MS = { first: 100, max: 5_000 };
+const PRIMARY_RETRY_MS = { initialMs: 100, maxMs: 5_000 };
 /**
  * Replicas repoint to a new leader within a second. Writing their slice earlier would remove them only to add
  * them again.
@@ -123,7 +123,7 @@ class TargetPublisher implements Publisher {
       everyMs: 100,
       settleMs: ROLE_SETTLE_MS,
       onError: (error, tries) =>
-        log.warn({ tries, reason: errorText(error) }, "role label not set; trying again"),
+        log.warn({ tries, reason: errorText(error) }, "failed to set the pod's role label; retrying"),
     });
     this.refreshing = setInterval(() => void this.look(), options.refreshEveryMs ?? 15_000).unref();
     void this.look();
@@ -197,7 +197,8 @@ class TargetPublisher implements Publisher {
     if (this.publications === 0) return;
     const { self, log, intent } = this.options;
     const empty = async (service: Service, ip: string): Promise<void> => {
-      if (await this.writer.withdraw(service, ip)) log.info({ service }, "leads to nobody now");
+      if (await this.writer.withdraw(service, ip))
+        log.info({ service }, "removed this pod from the Service, which now has no endpoints");
     };
     const [second] = (intent()?.bothFamilies && this.second.of([self])) || [];
     const others = ["primary", "replicas"].map((service) => second && empty(secondOf(service), second.ip));
@@ -277,7 +278,10 @@ class TargetPublisher implements Publisher {
       everyMs: REPLICAS_EVERY_MS,
       missingMs: ["primary", "replicas"].includes(sliceOf(service).of) ? 0 : POOL_GONE_MS,
       onError: (error) =>
-        this.options.log.warn({ service, reason: errorText(error) }, "slice not written; trying again"),
+        this.options.log.warn(
+          { service, reason: errorText(error) },
+          "failed to write the EndpointSlice; retrying",
+        ),
     });
   }
 
@@ -295,11 +299,7 @@ class TargetPublisher implements Publisher {
     const endpoints = this.primaryEndpoints();
     this.writers = endpoints.map(({ ip }) => ip);
     const request: PublishRequest = { service: "primary", ...signed(topology.member()), term, endpoints };
-    for (
-      let waitMs = PRIMARY_RETRY_MS.first;
-      this.leads(term);
-      waitMs = Math.min(2 * waitMs, PRIMARY_RETRY_MS.max)
-    ) {
+    for (let retries = 0; this.leads(term); retries += 1) {
       const outcome = await this.writeOrAsk(request);
       const ms = Math.round(now() - since);
       const reason = faultOf(outcome);
@@ -307,20 +307,20 @@ class TargetPublisher implements Publisher {
       if (outcome.result === "superseded")
         return log.warn(
           { term, by: outcome.term, of: outcome.clusterId },
-          "the primary's slice is a higher term's, or another cluster's; not published",
+          "not publishing as primary: the EndpointSlice belongs to a later term or another cluster",
         );
       // The next periodic check retries, in case the name is free by then.
       if (outcome.result === "foreign")
         return log.warn(
           { term, reason: outcome.reason },
-          "the primary's slice is somebody else's; not published",
+          "not publishing as primary: the EndpointSlice is not managed by this cluster",
         );
       if (outcome.result !== "unreachable") {
         this.written = term;
         return log.info({ term, ms }, "published as primary");
       }
-      log.warn({ term, ms, reason: outcome.reason }, "primary's slice not written; trying again");
-      await sleep(waitMs);
+      log.warn({ term, ms, reason: outcome.reason }, "failed to write the primary's EndpointSlice; retrying");
+      await sleep(computeBackoffMs(PRIMARY_RETRY_MS, retries));
     }
   }
 
@@ -330,7 +330,10 @@ class TargetPublisher implements Publisher {
     if ("reason" in outcome) throw new Error(outcome.reason);
     const instances = request.endpoints.map(({ instance }) => instance);
     const { service, term } = request;
-    this.options.log.info({ service, term, instances, result: outcome.result }, "replicas published");
+    this.options.log.info(
+      { service, term, instances, result: outcome.result },
+      "published the replica endpoints",
+    );
   }
 
   /** Writes directly or, if that fails or is slow, through whichever member reaches the API server first. */
@@ -367,7 +370,7 @@ class TargetPublisher implements Publisher {
       for (const reconciler of this.slices.values())
         await reconciler.check((request) => this.isStored(request));
     } catch (error) {
-      this.options.log.debug({ reason: errorText(error) }, "slices not read");
+      this.options.log.debug({ reason: errorText(error) }, "failed to read the EndpointSlices");
     }
   }
 
@@ -389,7 +392,7 @@ function faultOf(outcome: PublishOutcome): string | undefined {
   if ("reason" in outcome) return outcome.reason;
   if (outcome.result !== "superseded") return undefined;
   const whose = outcome.clusterId === undefined ? "" : ` of cluster ${outcome.clusterId}`;
-  return `its EndpointSlice is that of term ${outcome.term}${whose}`;
+  return `the EndpointSlice was written by the primary of term ${outcome.term}${whose}`;
 }
 
 /** Returns the request fields that identify the leader and its cluster. */

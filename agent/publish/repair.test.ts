@@ -84,7 +84,7 @@ const ipsOf = (service: string): readonly string[] | undefined => stored.get(ser
 const changes: { what: string; change: (slice: StoredSlice) => StoredSlice | undefined }[] = [
   { what: "deleted", change: () => undefined },
   { what: "changed", change: (slice) => ({ ...slice, version: "90", ips: ["10.9.9.9"] }) },
-  { what: "as it was before this leader", change: (slice) => ({ ...slice, version: "0", term: 1 }) },
+  { what: "reverted to an earlier term", change: (slice) => ({ ...slice, version: "0", term: 1 }) },
 ];
 describe.each(["primary", "replicas", "eu"])("the %s EndpointSlice", (service) => {
   test.each(changes)("is rewritten after it was $what", async ({ change }) => {

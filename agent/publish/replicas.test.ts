@@ -26,29 +26,63 @@ describe("the replicas Service", () => {
   type Case = Partial<ReplicasInput> & { name: string; peers: Peer[]; serve: string[] };
   const cases: Case[] = [
     {
-      name: "wanted no more",
+      name: "excludes an instance that is being removed",
       peers: [peer("shop-1.b"), peer("shop-2.c")],
       wanted: ["shop-0", "shop-1"],
       serve: ["shop-1"],
     },
-    { name: "both", peers: [peer("shop-2.c"), peer("shop-1.b")], serve: ["shop-1", "shop-2"] },
     {
-      name: "lag above the limit",
+      name: "includes all healthy replicas",
+      peers: [peer("shop-2.c"), peer("shop-1.b")],
+      serve: ["shop-1", "shop-2"],
+    },
+    {
+      name: "excludes a replica above the lag limit",
       peers: [peer("shop-1.b", { lagMs: 10_001 }), peer("shop-2.c", { lagMs: 10_000 })],
       serve: ["shop-2"],
     },
-    { name: "lag unknown", peers: [peer("shop-1.b", { lagMs: Infinity })], usePrimary: "never", serve: [] },
     {
-      name: "I9: not serving",
+      name: "excludes a replica with unknown lag",
+      peers: [peer("shop-1.b", { lagMs: Infinity })],
+      usePrimary: "never",
+      serve: [],
+    },
+    {
+      name: "excludes a replica that is not serving (I9)",
       peers: [peer("shop-1.b", { serving: false })],
       usePrimary: "never",
       serve: [],
     },
-    { name: "silent", peers: [peer("shop-1.b", {}, -1500)], usePrimary: "never", serve: [] },
-    { name: "no address", peers: [peer("shop-1.b", { address: "" })], usePrimary: "never", serve: [] },
-    { name: "fallback, unneeded", peers: [peer("shop-1.b")], usePrimary: "fallback", serve: ["shop-1"] },
-    { name: "fallback", peers: [], usePrimary: "fallback", serve: ["shop-0"] },
-    { name: "always", peers: [peer("shop-1.b")], usePrimary: "always", serve: ["shop-0", "shop-1"] },
+    {
+      name: "excludes an unresponsive replica",
+      peers: [peer("shop-1.b", {}, -1500)],
+      usePrimary: "never",
+      serve: [],
+    },
+    {
+      name: "excludes a replica without an address",
+      peers: [peer("shop-1.b", { address: "" })],
+      usePrimary: "never",
+      serve: [],
+    },
+    {
+      name: "does not fall back to the primary while a replica is serving",
+      peers: [peer("shop-1.b")],
+      usePrimary: "fallback",
+      serve: ["shop-1"],
+    },
+    {
+      name: "falls back to the primary if no replica is serving",
+      peers: [],
+      usePrimary: "fallback",
+      serve: ["shop-0"],
+    },
+    {
+      name: "includes the primary with usePrimary: always",
+      peers: [peer("shop-1.b")],
+      usePrimary: "always",
+      serve: ["shop-0", "shop-1"],
+    },
   ];
   test.each(cases)("$name", ({ peers, usePrimary = "fallback", wanted, serve }) => {
     const input = { readers: heardBy(peers), self, maxLagMs: 10_000, usePrimary };
@@ -59,7 +93,7 @@ describe("the replicas Service", () => {
 describe("a read replica pool's Service", () => {
   const cases: { name: string; members: WantedMember[]; peers: Peer[]; serve: Record<string, string[]> }[] = [
     {
-      name: "each by its own members; voters are in none",
+      name: "includes only the pool's own healthy members",
       members: [
         { name: "shop-0", role: "voter" },
         { name: "shop-eu-0", role: "learner", pool: "eu" },
@@ -69,13 +103,13 @@ describe("a read replica pool's Service", () => {
       serve: { eu: ["shop-eu-0"], us: [] },
     },
     {
-      name: "a delayed one serves as long as it replicates from this leader",
+      name: "includes a delayed replica as long as it replicates from this leader",
       members: [{ name: "shop-old-0", role: "learner", pool: "old", delayMs: 3_600_000 }],
       peers: [peer("shop-old-0.x", { serving: false, lagMs: 3_600_000 })],
       serve: { old: ["shop-old-0"] },
     },
     {
-      name: "silent",
+      name: "excludes an unresponsive member",
       members: [{ name: "shop-eu-0", role: "learner", pool: "eu" }],
       peers: [peer("shop-eu-0.x", {}, -1500)],
       serve: { eu: [] },

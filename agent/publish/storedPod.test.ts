@@ -15,9 +15,9 @@ const evicted = pod("EvictionByEvictionAPI");
 
 test.each([
   ["evicted", evicted, 120_000],
-  ["evicted with a side-car", { ...evicted, spec: { containers: [{ name: "mysql" }, { name: "mesh" }] } }, 0],
-  ["once to be evicted, and now deleted", pod("EvictionByEvictionAPI", "False"), 0],
-  ["ended by a node that shuts down", pod("TerminationByKubelet"), 0],
+  ["evicted with a sidecar", { ...evicted, spec: { containers: [{ name: "mysql" }, { name: "mesh" }] } }, 0],
+  ["deleted after a cancelled eviction", pod("EvictionByEvictionAPI", "False"), 0],
+  ["terminated by a node shutdown", pod("TerminationByKubelet"), 0],
   ["preempted", pod("PreemptionByScheduler"), 0],
   ["deleted", { ...evicted, status: {} }, 0],
   ["not deleted", { ...evicted, metadata: {} }, 0],

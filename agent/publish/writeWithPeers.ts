@@ -18,7 +18,7 @@ export interface WriteOptions {
 
 /** How long the direct write may take before the peers are used. */
 const OWN_WRITE_MS = 500;
-const AGAIN_MS = { first: 100, max: 500 };
+const AGAIN_MS = { initialMs: 100, maxMs: 500 };
 
 /**
  * Returns the first outcome from the API server, or "unreachable" if no member reached it. Peers are
@@ -36,10 +36,8 @@ export async function writeWithPeers({ own, others, isWanted }: WriteOptions): P
   const goesOn = (): boolean => isAwaited && isWanted();
   const again = async (): Promise<PublishOutcome> => {
     let outcome = await first;
-    let waitMs = AGAIN_MS.first;
-    while (outcome.result === "unreachable" && goesOn()) {
-      await sleep(waitMs);
-      waitMs = Math.min(2 * waitMs, AGAIN_MS.max);
+    for (let retries = 0; outcome.result === "unreachable" && goesOn(); retries += 1) {
+      await sleep(computeBackoffMs(AGAIN_MS, retries));
       if (goesOn()) outcome = await own();
     }
     return outcome;

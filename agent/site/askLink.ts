@@ -23,7 +23,7 @@ export class LinkSession {
   /** @throws if the link does not respond. */
   static async open({ followedSite, options }: Asking): Promise<LinkSession> {
     const { host, port } = followedSite ?? {};
-    if (host === undefined) throw new Error("it has no link");
+    if (host === undefined) throw new Error("the cluster has no replication link");
     const { username: user, password } = replicationAccount(await options.secrets());
     const [ca, cert, key] = await Promise.all(
       ["ca.crt", "tls.crt", "tls.key"].map((name) => readFile(join(options.paths.agentTls ?? "", name))),
@@ -39,13 +39,13 @@ export class LinkSession {
     limitMs = ANSWER_MS,
   ): Promise<MessageOf<Schema>> {
     const asked = this.connection.query(`${ASK}${JSON.stringify(question)}`);
-    const late = (): Error => new Error(`the link does not answer in ${limitMs} ms`);
+    const late = (): Error => new Error(`the replication link did not respond within ${limitMs / 1_000} s`);
     const [rows] = await withTimeout(asked, limitMs, late).catch((error: unknown) => {
       if (errorNumber(error) === undefined) this.connection.destroy();
       throw error;
     });
     const answer = messageInText(schema, String((rows as { answer: string }[])[0]?.answer));
-    if (typeof answer === "string") throw new Error(`the link's answer: ${answer}`);
+    if (typeof answer === "string") throw new Error(`invalid response from the replication link: ${answer}`);
     return answer;
   }
 
