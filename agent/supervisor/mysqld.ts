@@ -1,4 +1,6 @@
-/** The mysqld child: at most one, its end reported at once, killed by the watchdog when its lease ends. */
+/**
+ * Manages the single mysqld child process: reports its exit immediately, and kills it when its lease expires.
+ */
 import { spawn, type ChildProcess } from "node:child_process";
 import type { EventEmitter } from "node:events";
 import { rmSync } from "node:fs";
@@ -19,38 +21,36 @@ import {
 import { DISARMED, msLeft, onArm, onBeat, type Watchdog } from "./watchdog";
 
 /**
- * mysqld yields to the agent when their container is short of CPU: if a heartbeat waits for a hundred server
- * threads, the lease is lost, and a failover follows without need. Between containers their shares decide, so
- * mysqld loses nothing by it.
+ * mysqld yields to the agent when the container is short of CPU. A heartbeat queued behind a hundred server
+ * threads would lose the lease and cause a needless failover. CPU shares decide between containers, so mysqld
+ * loses nothing to other pods.
  */
 const MYSQLD_NICE = 5;
 
 /**
- * How often an armed mysqld is looked at. The end of one that has a holder is reported at once, unless the
- * kernel has killed both, or refused the holder.
+ * How often an armed mysqld is checked for an exit. With a memory holder the exit is reported immediately
+ * anyway, unless the kernel killed both processes or refused to create the holder.
  */
 const LOOK_MS = { held: 100, alone: 10 } as const;
-/** How long a dead mysqld may take to free its memory: about 0.2 s a GB. */
+/** How long a dead mysqld may take to free its memory, which takes about 0.2 s per GB. */
 const LEAVE_LIMIT_MS = 60_000;
 
 /** The first messages usually name the cause; the rest are consequences. */
 const COMPLAINTS_MAX = 10;
 const COMPLAINT = /\[ERROR\]|Assertion failure|got signal/;
 
-/**
- * Each mysqld that had a holder leaves a zombie, a few KB in the kernel: one that keeps ending must not fill
- * the process table.
- */
+/** Each mysqld with a holder leaves a zombie of a few KB. A crash loop must not fill the process table. */
 const HOLDERS_MAX = 100;
 
 /**
- * The last is file 3, which mysqld and its holder have open until both have ended; nothing is written to it.
+ * mysqld and its holder keep file descriptor 3 (`held`) open until both have exited. Nothing is written to
+ * it.
  */
 type Pipes = readonly [null, stdout: Readable, stderr: Readable, held: Readable];
 
 interface Running {
   readonly child: ChildProcess;
-  /** Resolves when it is reaped and its memory is free. */
+  /** Resolves when the process has been reaped and its memory is free. */
   readonly left: Promise<void>;
   readonly pid: number;
   readonly kind: MysqldKind;
@@ -71,13 +71,13 @@ export class Mysqld {
 
   constructor(
     private readonly options: Pick<SupervisorOptions, "graceMs"> & {
-      /** The library that makes a holder of its memory (holder.c); absent = it gets none. */
+      /** The path of the memory holder library (holder.c). If it is undefined, mysqld gets no holder. */
       readonly holder?: string;
       readonly printed: Printed;
       readonly lastWords: LastWords;
     },
     private readonly onExit: (exit: Exit) => void,
-    /** A mysqld that was reported dead is gone completely. */
+    /** Called when a mysqld that was reported dead has released all its resources. */
     private readonly onLeft: () => void,
     private readonly log: (text: string) => void,
   ) {}
@@ -92,15 +92,12 @@ export class Mysqld {
     };
   }
 
-  /** Whether a process of mysqld exists, even a dying one. */
+  /** Whether a mysqld process exists, even a dying one. */
   get present(): boolean {
     return this.running !== undefined || this.leaving.size > 0;
   }
 
-  /**
-   * Resolves when what was reported dead no longer holds a lock on its files or memory. @throws Error after
-   * 60 s.
-   */
+  /** Resolves when no dead mysqld holds file locks or memory any longer. @throws Error after 60 s */
   async gone(): Promise<void> {
     if (this.leaving.size === 0) return;
     let timer: NodeJS.Timeout | undefined;
@@ -112,9 +109,9 @@ export class Mysqld {
   }
 
   /**
-   * Waits for the end of the last one, which may take as long as several agents live: an agent that is no
-   * longer current gets none.
-   * @throws Error then, when one runs already, or when the program cannot be started.
+   * Starts mysqld once the previous process has fully exited. The requesting agent may be replaced during
+   * that wait.
+   * @throws Error if the agent was replaced, or if mysqld is already running or cannot be executed
    */
   async start(request: StartRequest, isCurrent: () => boolean): Promise<void> {
     await this.gone();
@@ -122,7 +119,8 @@ export class Mysqld {
     if (this.running !== undefined) throw new Error(`mysqld runs already (pid ${this.running.pid})`);
     for (const file of request.remove) rmSync(file, { force: true });
     const child = spawn(request.command, request.args, {
-      // With this variable CLONE and RESTART end mysqld with code 16 instead of failing (mysql.md, Clone).
+      // With MYSQLD_PARENT_PID, CLONE and RESTART make mysqld exit with code 16 instead of failing (mysql.md,
+      // Clone).
       env: {
         ...process.env,
         ...request.env,
@@ -135,8 +133,8 @@ export class Mysqld {
     const left = gone(child, held);
     const { pid } = child;
     if (pid !== undefined) {
-      // At once: others that waited for the same end are next, and there must be no second mysqld that no
-      // agent can fence.
+      // Record the process synchronously. Other requests that waited for the same exit run next, and must not
+      // start a second mysqld that no agent can fence.
       this.running = { child, left, pid, kind: request.kind, wanted: false, watchdog: false };
       yieldToAgent(pid);
     }
@@ -151,7 +149,7 @@ export class Mysqld {
     };
     passOn(stdout, printerOf(printed, "mysqld", process.stdout));
     passOn(stderr, printerOf(printed, "mysqld", process.stderr), note);
-    // Registered before the first await: the end of a process that lives a moment must not be missed.
+    // Register before the next await, so that the exit of a short-lived process is not missed.
     child.once("exit", (code, signal) => this.ended(child, code, signal));
     await new Promise<void>((resolve, reject) => {
       child.once("error", reject);
@@ -160,7 +158,10 @@ export class Mysqld {
     this.log(`mysqld started, pid ${pid} (${request.kind})`);
   }
 
-  /** After the libraries that the pod's own environment preloads: some of them must be first. */
+  /**
+   * The holder goes after the libraries that the pod's environment preloads, because some of those must be
+   * first.
+   */
   private preload(kind: MysqldKind): NodeJS.ProcessEnv {
     const { holder } = this.options;
     if (holder === undefined || kind !== "serve") return {};
@@ -175,7 +176,7 @@ export class Mysqld {
     return { LD_PRELOAD: others ? `${others}:${holder}` : holder };
   }
 
-  /** False when nothing runs. */
+  /** Returns false if mysqld is not running. */
   signal(signal: NodeJS.Signals): boolean {
     if (this.running === undefined) return false;
     this.running.wanted = true;
@@ -198,9 +199,9 @@ export class Mysqld {
   }
 
   /**
-   * Without a holder, a killed mysqld of 5 GB is reaped, and its sockets close, only after a second: the
-   * kernel frees its memory first. The failover need not wait for that. The second kill makes sure that what
-   * is reported dead is dead.
+   * Without a holder, a killed mysqld of 5 GB is reaped, and its sockets close, only after a second, because
+   * the kernel frees its memory first. The failover need not wait for that. The extra SIGKILL guarantees that
+   * a process reported as dead is dead.
    */
   private lookForDeath(): void {
     const { running } = this;
@@ -210,7 +211,7 @@ export class Mysqld {
     this.ended(child, null, running.watchdog ? "SIGKILL" : "dying");
   }
 
-  /** One timer, set again only when it fires: a beat costs no timer. */
+  /** The timer is reset only when it fires, so a heartbeat does not cost a timer. */
   private schedule(): void {
     const left = msLeft(this.watchdog, performance.now());
     if (left === undefined) {
@@ -251,7 +252,7 @@ export class Mysqld {
   }
 }
 
-/** A watchdog's kill is told by the agent, whose silence was its cause. */
+/** Returns text that follows the word "mysqld". A kill by the watchdog (I7) is attributed to the agent. */
 const howOf = ({ code, signal, watchdog }: Exit): string =>
   watchdog ? "was ended because its agent was silent" : `ended by itself: ${signal ?? `code ${code}`}`;
 
@@ -259,7 +260,7 @@ function yieldToAgent(pid: number): void {
   try {
     setPriority(pid, MYSQLD_NICE);
   } catch {
-    // This pod itself yields more than that, and may not take it back.
+    // The pod already runs at a higher nice value and is not permitted to lower it.
   }
 }
 

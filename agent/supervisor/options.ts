@@ -1,4 +1,4 @@
-/** How the agent is started: its words, then the bundle where it runs from one. */
+/** The agent's command line: `words`, followed by the bundle if it runs from one. */
 export interface AgentCommand {
   readonly words: readonly string[];
   readonly bundle?: string;
@@ -10,21 +10,20 @@ export interface SupervisorOptions {
   readonly agent: AgentCommand;
   /** How long a shutdown may take before mysqld is killed. Below the pod's terminationGracePeriodSeconds. */
   readonly shutdownLimitMs: number;
-  /** The lease an arming without a beat gives. */
+  /** The length of the lease when the watchdog is armed before the first heartbeat. */
   readonly graceMs: number;
-  /** Whether mysqld has a holder of its memory (holder.c). */
+  /** Whether mysqld gets a memory holder (holder.c). */
   readonly isHeld: boolean;
 }
 
 /**
- * The agent runs on a small heap: with V8's own sizes it grows to 135-175 MB resident within a minute, with
- * these it stays at about 100 MB, 52 MB of which are Node.js itself (Node 24, idle). Without its optimising
- * compilers it needs 10 MB less, and a sixth more CPU; with --optimize-for-size 3 MB less, and failovers were
- * slower.
+ * A small heap keeps the agent at about 100 MB resident, of which Node.js itself is 52 MB (Node 24, idle).
+ * With V8's defaults it grows to 135-175 MB within a minute. Disabling the optimising compilers would save 10
+ * MB but cost a sixth more CPU; --optimize-for-size would save 3 MB but slow down failovers.
  */
 const AGENT_HEAP = ["--max-semi-space-size=1", "--max-old-space-size=96"];
 
-/** @throws Error naming the variable that is not a whole number. */
+/** @throws Error that names the malformed variable */
 export function readOptions(env: NodeJS.ProcessEnv, execPath: string, directory: string): SupervisorOptions {
   return {
     socket: env["PORPOISE_SUPERVISOR_SOCKET"] ?? "/run/mysqld/supervisor.sock",

@@ -1,10 +1,10 @@
-/** Passes a child's output on, each line as the pod's log has it (printed.ts). */
+/** Forwards a child process's output to the pod's log, formatting each line (logFormat.ts). */
 import type { Readable } from "node:stream";
 import type { Printed } from "./printed";
 
 const LINE_MAX = 64 * 1024;
 
-/** Reads `from` to its end; a line that never ends is cut into pieces. `onLine` hears each. */
+/** Reads `from` to its end and passes each line to `onLine` and `print`. Overlong lines are split. */
 export function passOn(
   from: Readable,
   print: (line: string) => void,
@@ -30,7 +30,6 @@ export function passOn(
   from.on("error", () => undefined);
 }
 
-/** Writes the lines of one program. */
 export const printerOf =
   (printed: Printed, name: Parameters<Printed["line"]>[0], to: NodeJS.WritableStream) =>
   (line: string): void => {

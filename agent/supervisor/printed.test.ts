@@ -12,14 +12,14 @@ const file = join(folder, "output.json");
 const ERROR =
   "2026-11-21T09:41:07.512340Z 0 [ERROR] [MY-010131] [Server] TCP/IP, --shared-memory, or --named-pipe should be configured";
 
-test("text: each line begins with the name of its program or log", () => {
+test("the text format prefixes each line with the name of its process or log", () => {
   const printed = new Printed(names, file);
   expect(printed.line("mysqld", ERROR)).toBe(`mysqld | ${ERROR}`);
   expect(printed.line("agent", '{"level":"info"}')).toBe('agent | {"level":"info"}');
   expect(printed.line("agent", '{"log":"slow","seconds":2}')).toBe('slow | {"log":"slow","seconds":2}');
 });
 
-test("JSON, also after the next start", async () => {
+test("the JSON format applies to every process and survives a restart", async () => {
   const first = new Printed(names, file);
   first.set({ json: true, errorsOff: false });
   await first.saved();
@@ -43,7 +43,7 @@ test("JSON, also after the next start", async () => {
   expect(parsed("agent", "TypeError: x")).toMatchObject({ log: "agent", msg: "TypeError: x" });
 });
 
-test("the error log alone can be left out, and all is as before when nothing is asked for", async () => {
+test("suppresses only the MySQL error log, and returns to the defaults when the settings are cleared", async () => {
   const printed = new Printed(names, file);
   printed.set({ json: false, errorsOff: true });
   expect(printed.line("mysqld", ERROR)).toBeUndefined();

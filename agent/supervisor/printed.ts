@@ -1,6 +1,6 @@
 /**
- * How a line looks in the pod's log: the program's name and the line as it came, or an object of JSON. What
- * is asked for lies in a file, so that a pod that starts anew begins with it.
+ * Formats lines for the pod's log, either prefixed with the process name or as JSON objects. The settings are
+ * saved in a file, so that a restarted pod uses them from its first line.
  */
 import { readFileSync } from "node:fs";
 import { SavedFile } from "./savedFile";
@@ -13,7 +13,7 @@ export interface OutputSettings {
 
 export const AS_TEXT: OutputSettings = { json: false, errorsOff: false };
 
-/** The names that each line of JSON has. */
+/** The labels that every JSON line carries. */
 export interface Names {
   readonly cluster?: string;
   readonly instance?: string;
@@ -29,7 +29,7 @@ const LEVELS: Readonly<Record<string, string>> = {
   Note: "info",
   System: "info",
 };
-/** What the agent prints of MySQL's other logs says which it is. */
+/** Matches the slow, general and audit lines that the agent prints, which name their own log. */
 const OTHER_LOG = /^\{"log":"(\w+)"/;
 
 export class Printed {
@@ -48,19 +48,19 @@ export class Printed {
     return this.settings;
   }
 
-  /** Resolves when what is asked for is written, or cannot be. */
+  /** Resolves when the settings have been written or the write has failed. */
   saved(): Promise<void> {
     return this.kept.saved();
   }
 
-  /** From now on, and after a new start. */
+  /** Applies the settings immediately and saves them for the next start. */
   set(settings: OutputSettings): void {
     this.settings = settings;
-    // Where it cannot be written, the agent says it again when it starts.
+    // A failed write is harmless, because the agent sends the settings again when it starts.
     this.kept.save(settings.json || settings.errorsOff ? settings : undefined);
   }
 
-  /** undefined = it is not printed. */
+  /** Formats a line. Returns undefined if the line is suppressed. */
   line(program: Program, line: string): string | undefined {
     if (program === "mysqld" && this.settings.errorsOff) return undefined;
     if (!this.settings.json) return `${OTHER_LOG.exec(line)?.[1] ?? program} | ${line}`;
@@ -68,7 +68,7 @@ export class Printed {
     return JSON.stringify(program === "mysqld" ? this.ofMysqld(line) : this.of(program, line));
   }
 
-  /** An object already. */
+  /** The agent's lines are already JSON objects. */
   private ofAgent(line: string): string {
     if (OTHER_LOG.test(line)) return line;
     const { cluster } = this.names;

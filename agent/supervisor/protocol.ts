@@ -1,8 +1,8 @@
 /**
- * What the agent and the supervisor say to each other: one JSON object a line over a unix socket.
+ * The protocol between the agent and the supervisor: one JSON object per line over a Unix socket.
  *
- * The agent sends requests with an id and gets one answer for each, in order; beats have no answer. The
- * supervisor sends notices at any time. One agent at a time: a new connection replaces the older one.
+ * The agent sends requests with an id and gets one response to each; heartbeats get none. The supervisor can
+ * send notices at any time. A new connection replaces the previous one, so only one agent is connected.
  * Durations are relative to their receipt, so the two processes need no common clock.
  */
 import type { LastEnd } from "./lastWords";
@@ -10,24 +10,24 @@ import type { OutputSettings } from "./printed";
 
 export interface StartRequest {
   readonly do: "start";
-  /** What runs: the server itself, or a helper run that makes a data directory. */
+  /** Whether mysqld runs as the server or only initialises a data directory. */
   readonly kind: MysqldKind;
   readonly command: string;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   /**
-   * Files removed before the start: a stale `SOCKET.lock` that names a living pid stops mysqld (mysql.md,
-   * Killed servers).
+   * Files to remove first. A stale `SOCKET.lock` that names a live pid prevents mysqld from starting
+   * (mysql.md, Killed servers).
    */
   readonly remove: readonly string[];
 }
 export type MysqldKind = "serve" | "initialise";
-/** Answered with `ok: false` when nothing runs. */
+/** Fails with `ok: false` if mysqld is not running. */
 export interface SignalRequest {
   readonly do: "signal";
   readonly signal: "SIGTERM" | "SIGKILL";
 }
-/** Armed: mysqld is or may be writable; it is killed when `leaseMs` pass without a beat (I7). */
+/** While the watchdog is armed, mysqld may be writable, and is killed if its lease expires (I7). */
 export interface ArmRequest {
   readonly do: "arm";
   readonly armed: boolean;
@@ -36,26 +36,21 @@ export interface StateRequest {
   readonly do: "state";
 }
 /**
- * Answered when a mysqld that was reported dead is reaped too: it has written for the last time, and its
- * files are free.
+ * The response is sent once a mysqld that was reported dead has been reaped, so that it can no longer write
+ * and its files are unlocked.
  */
 export interface GoneRequest {
   readonly do: "gone";
 }
-/**
- * Where a new bundle is kept during its trial, next to the proven one. It is there only until it is proven or
- * given up.
- */
+/** A new bundle is stored next to the stable one until it is promoted or rejected. */
 export const nextBundle = (proven: string): string => proven.replace(/[^/]*$/, "agent.next.js");
 
-/**
- * The agent's next start is from this bundle, on trial. Refused when the agent does not run from a bundle.
- */
+/** Starts the next agent from this bundle, as a canary. Fails if the agent does not run from a bundle. */
 export interface BundleRequest {
   readonly do: "bundle";
   readonly path: string;
 }
-/** How lines are printed from now on. A supervisor that knows this says `output` in its state. */
+/** A supervisor that supports this request reports `output` in its state. */
 export interface OutputRequest {
   readonly do: "output";
   readonly settings: OutputSettings;
@@ -73,18 +68,21 @@ export type ToSupervisor =
   | (Request & { readonly id: number })
   | { readonly do: "beat"; readonly forMs: number };
 
-/** With which mysqld ends when it wants to be started again: it has taken a copy of all data. */
+/** mysqld exits with this code when it needs to be restarted, as it does after a clone. */
 export const STARTS_AGAIN = 16;
 
 export interface Exit {
   readonly pid: number;
   readonly kind: MysqldKind;
   readonly code: number | null;
-  /** "dying": all its threads are ending, the cause is not known yet (dying.ts). */
+  /**
+   * The value "dying" means that all threads are exiting but the cause is not known yet
+   * (earlyExitDetection.ts).
+   */
   readonly signal: string | null;
-  /** The agent asked for it by a signal. */
+  /** The exit was requested with a signal. */
   readonly wanted: boolean;
-  /** The watchdog did it. */
+  /** The watchdog killed the process. */
   readonly watchdog: boolean;
 }
 
@@ -93,15 +91,15 @@ export interface SupervisorState {
   readonly kind?: MysqldKind;
   readonly armed: boolean;
   readonly lastExit?: Exit;
-  /** Errors that the last mysqld logged. Absent: the supervisor is older than the agent. */
+  /** The errors that the last mysqld logged. Older supervisors omit this. */
   readonly complaints?: readonly string[];
   readonly shuttingDown: boolean;
   readonly rssBytes: number;
   /** Why the last bundle that was sent is not in use. */
   readonly refusedBundle?: string;
-  /** The last end of a mysqld that nobody had asked for, also in a container before this one. */
+  /** The last unexpected exit of mysqld, including one in a previous container. */
   readonly lastEnd?: LastEnd;
-  /** How lines are printed. Absent: the supervisor is older than the agent, and prints text. */
+  /** The log settings in effect. Older supervisors omit this and always print text. */
   readonly output?: OutputSettings;
 }
 
@@ -110,14 +108,11 @@ export type Answer =
   | { readonly id: number; readonly ok: false; readonly error: string };
 export type Notice =
   | { readonly notice: "exit"; readonly exit: Exit }
-  /** The pod will end: hand over, stop mysqld, exit. */
+  /** The pod is terminating. The agent should switch over, stop mysqld and exit. */
   | { readonly notice: "shutdown"; readonly limitMs: number };
 export type FromSupervisor = Answer | Notice;
 
-/**
- * Splits a byte stream into lines; `push` returns the whole lines that have come. A line too long is an
- * error.
- */
+/** Returns a function that takes a chunk and returns the lines that it completes. An overlong line throws. */
 export function lineSplitter(maxLength = 1_000_000): (chunk: string) => string[] {
   let rest = "";
   return (chunk) => {

@@ -1,6 +1,6 @@
 /**
- * A small file that follows what the supervisor knows. Its writes are in order, and nobody has to wait for
- * them: a disk may hang, be full, or not be there yet.
+ * A small JSON file that is written in the background, in order. Callers need not wait, because the volume
+ * may be unresponsive, full or not mounted yet.
  */
 import { rename, rm, writeFile } from "node:fs/promises";
 
@@ -9,7 +9,7 @@ export class SavedFile {
 
   constructor(private readonly path: string) {}
 
-  /** `undefined`: the file goes. */
+  /** `undefined` deletes the file. */
   save(content: object | undefined): void {
     const text = content && JSON.stringify(content);
     this.saving = this.saving
@@ -17,7 +17,7 @@ export class SavedFile {
       .catch(() => undefined);
   }
 
-  /** Resolves when all of it is written, or cannot be. */
+  /** Resolves when all pending writes have finished or failed. */
   saved(): Promise<void> {
     return this.saving;
   }

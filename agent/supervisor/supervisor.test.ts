@@ -6,7 +6,7 @@ import { readOptions } from "./options";
 import { lineSplitter } from "./protocol";
 import { DISARMED, msLeft, onArm, onBeat } from "./watchdog";
 
-test("I7: an armed mysqld must die when its lease ends, not before", () => {
+test("I7: the watchdog kills an armed mysqld when its lease expires, and not before", () => {
   const armed = onArm(onBeat(DISARMED, 1_000, 600), 1_100, 200);
   expect(msLeft(armed, 1_100)).toBe(500);
   expect(msLeft(armed, 1_599)).toBe(1);
@@ -14,24 +14,24 @@ test("I7: an armed mysqld must die when its lease ends, not before", () => {
   expect(msLeft(armed, 9_999)).toBe(0);
 });
 
-test("a beat prolongs the lease and never shortens it", () => {
+test("a heartbeat extends the lease and never shortens it", () => {
   const armed = onArm(DISARMED, 0, 300);
   expect(msLeft(onBeat(armed, 200, 600), 200)).toBe(600);
   expect(msLeft(onBeat(armed, 0, 10), 0)).toBe(300);
 });
 
-test("arming without a beat gives the grace, arming twice gives none anew", () => {
+test("arming without a heartbeat grants the grace period, and arming again does not renew it", () => {
   const armed = onArm(DISARMED, 1_000, 300);
   expect(msLeft(armed, 1_000)).toBe(300);
   expect(msLeft(onArm(armed, 1_250, 300), 1_250)).toBe(50);
 });
 
-test("a mysqld that is not armed is left alone however old the beat", () => {
+test("a disarmed watchdog never fires, however old the last heartbeat is", () => {
   expect(msLeft(DISARMED, 1e9)).toBeUndefined();
   expect(msLeft(onBeat(DISARMED, 0, 1), 1e9)).toBeUndefined();
 });
 
-test("a crashed agent is back at once the first time, then later and later, at most 5 s", () => {
+test("restarts a crashed agent immediately the first time, then with a backoff of up to 5 s", () => {
   let backOff = FIRST;
   const waits: number[] = [];
   for (let crash = 0; crash < 9; crash += 1) {
@@ -43,8 +43,8 @@ test("a crashed agent is back at once the first time, then later and later, at m
   expect(onAgentExit(backOff, 10_000).waitMs).toBe(0);
 });
 
-test("a bundle on trial runs until it has ended three times; then the proven one is back, and why is kept", () => {
-  // The one that runs ends for its successor: that is no failure of the trial.
+test("reverts to the stable bundle and records why after a canary bundle exits three times", () => {
+  // The running agent exits to make way for the canary. That does not count as a failure.
   let bundles = onEnd(onTrial(onStart(onlyProven("agent.js")), "next.js"), "code 0");
   for (const end of [1, 2]) {
     bundles = onEnd(onStart(bundles), `code ${end}`);
@@ -59,22 +59,22 @@ test("a bundle on trial runs until it has ended three times; then the proven one
   expect(onTrial(bundles, "other.js").refused).toBeUndefined();
 });
 
-test("a bundle that holds takes the proven one's place", () => {
+test("a canary bundle that keeps running replaces the stable one", () => {
   const bundles = onProven(onStart(onTrial(onlyProven("agent.js"), "next.js")));
   expect(bundleToRun(onEnd(bundles, "code 1"))).toBe("agent.js");
-  // It runs from where the next one will lie.
+  // The running agent was started from the path that the next canary will use.
   const next = onTrial(bundles, "next.js");
   expect(onEnd(next, "code 0")).toBe(next);
 });
 
-test("lines are put together from pieces", () => {
+test("reassembles protocol lines from chunks", () => {
   const split = lineSplitter();
   expect(split('{"a":')).toEqual([]);
   expect(split('1}\n{"b":2}\n{"c"')).toEqual(['{"a":1}', '{"b":2}']);
   expect(split(":3}\n")).toEqual(['{"c":3}']);
 });
 
-test("options come from the environment and are refused when malformed", () => {
+test("reads the supervisor's options from the environment and rejects malformed values", () => {
   const { words, bundle } = readOptions({}, "/porpoise/node", "/porpoise").agent;
   expect([words[0], bundle]).toEqual(["/porpoise/node", "/porpoise/agent.js"]);
   const given = readOptions({ PORPOISE_AGENT_COMMAND: '["a","b"]' }, "n", "d").agent;
@@ -90,11 +90,11 @@ test.each([
   ["one that runs", "7 (mysqld) S 1 7 7 0 -1 4194304 0", false],
   ["one with a strange name", "7 (a) Z (b) S 1 7 7 0 -1 4194304 0", false],
   ["none", "", false],
-])("death is seen early: %s", (_what, stat, ending) => {
+])("early exit detection %s", (_what, stat, ending) => {
   expect(isEnding(stat)).toBe(ending);
 });
 
-test("who runs is not dying, nor who never was", () => {
+test("neither a running process nor a missing one is reported as dying", () => {
   expect(isDying(process.pid)).toBe(false);
   expect(isDying(0)).toBe(false);
 });

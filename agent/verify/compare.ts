@@ -1,7 +1,7 @@
 /**
- * One part of a table on all members. First without any lock: the leader reads it, the others once they have
- * executed what the leader had. Equal is equal. Where clients write into that very part it may differ for
- * that reason alone; then it is read once more under a lock that keeps it as it is until all have answered.
+ * Compares one chunk of a table across all members. The primary first reads it without locks, and the
+ * replicas read it once they have caught up. Equal checksums are conclusive, but concurrent writes can cause
+ * a difference. The chunk is then read again under a lock that is held until every replica has responded.
  */
 import { READ_EXECUTED } from "../../api/wire/outside";
 import type { ChecksumAnswer, ChecksumRequest } from "../../api/wire/verification";
@@ -14,27 +14,28 @@ import type { TableShape } from "./shape";
 
 export interface Others {
   readonly names: readonly string[];
-  /** @throws when it does not answer; OldMember */
+  /** @throws if the member does not respond; ChecksumUnsupportedError */
   ask(instance: string, request: ChecksumRequest): Promise<ChecksumAnswer>;
 }
 
-/** Its agent does not know the question. */
+/** The member's agent is too old to compute checksums. */
 export class OldMember extends Error {}
 
 export type Verdict =
   | { readonly is: "equal"; readonly rows: number }
-  /** What is wrong, as the end of a sentence. */
+  /** `what` describes the problem in a complete clause. */
   | { readonly is: "different"; readonly rows: number; readonly what: string }
   | { readonly is: "unknown"; readonly rows: number; readonly what: string };
 
 const TRIES = 8;
-/** Of these, at least so many come before a lock. */
+/** The number of attempts before the first one that takes a lock. */
 const FREE_TRIES = 2;
-/** Between two of them writers go on. */
+/** The pause between attempts, which lets blocked writers continue. */
 const PAUSE_MS = 500;
 /**
- * For replicas to catch up, while nobody waits for them, and while writers do. One that lags by seconds gets
- * there: to read the part anew instead would only name a later moment.
+ * How long replicas may take to catch up while no lock is held. A replica that lags by seconds gets there,
+ * whereas reading the chunk again would only move the target. With a lock the wait is short, because writers
+ * are blocked.
  */
 const FREE_WAIT_MS = 20_000;
 const LOCKED_WAIT_MS = 1_000;
@@ -60,7 +61,9 @@ interface Asked {
   readonly part: Part;
 }
 
-/** Of READ_EXECUTED: what the others must have, read after the part itself in the same round trip. */
+/**
+ * Returns the GTIDs that replicas must have applied. They are read after the chunk, in the same round trip.
+ */
 const gtidsIn = (rows: readonly Row[] | undefined): string =>
   String(rows?.[0]?.["gtids"] ?? "").replaceAll("\n", "");
 
@@ -84,7 +87,7 @@ async function compareLocked(reader: TableReader, others: Others, asked: Asked):
       return judge(others, { ...asked, own, gtids: gtidsIn(executed), waitMs: LOCKED_WAIT_MS });
     };
     const first = await judgeNow();
-    // The last commit before the lock may have got its place in gtid_executed a moment later.
+    // The last commit before the lock may have entered gtid_executed slightly later.
     return first.is === "different" ? await judgeNow() : first;
   } catch (error) {
     if (!isLockTimeout(error)) throw error;
@@ -115,13 +118,12 @@ async function judge(
   return verdictOf(shape, own, answers);
 }
 
-/** Who is away for a moment is asked again. @throws OldMember */
+/** A member that is briefly unavailable is queried again. @throws ChecksumUnsupportedError */
 function asLate(error: unknown): ChecksumAnswer {
   if (error instanceof OldMember) throw error;
   return { late: true };
 }
 
-/** Pure. */
 export function verdictOf(
   { digest }: Pick<TableShape, "digest">,
   own: Sum,

@@ -1,4 +1,4 @@
-/** A comparison of all tables, from its first question to its report. */
+/** Runs a verification job from its first query to its report. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { VerifyReport } from "../../api/wire/verification";
 import type { Row } from "../mysqld/session";
@@ -9,7 +9,7 @@ const ID = { type: "bigint", whole: "bigint", extra: "", position: 1, prefix: nu
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-test("a table to which clients add all the time comes to an end", async () => {
+test("finishes verifying a table into which clients keep inserting", async () => {
   let rows = 5_000;
   const answer = (sql: string): Row[] => {
     if (sql.includes("information_schema.COLUMNS")) return [{ name: "id", ...ID }];

@@ -1,6 +1,6 @@
 /**
- * Compares all tables, part by part, on the leader's initiative. It reads for half of the time at most, and
- * ends when nobody has asked how far it is for a minute: whoever wanted to know has gone.
+ * Compares all tables chunk by chunk, driven by the primary. The job reads for at most half of the time, and
+ * stops if its progress has not been polled for a minute.
  */
 import { escape } from "mysql2";
 import { VERIFY_REQUEST, type VerifyReport, type VerifyRequest } from "../../api/wire/verification";
@@ -19,12 +19,12 @@ import { errorNumber } from "../mysqld/session";
 export interface VerificationPorts {
   readonly self: string;
   readonly reader: TableReader;
-  /** Members with data that are to have all that the leader has. */
+  /** Returns the members that are expected to have all of the primary's data. */
   readonly others: () => Others;
-  /** To the link, by which a server outside is read. */
+  /** Connects to the replication link, through which an external server is read. */
   readonly link?: () => Promise<LinkSession>;
   readonly leads: () => boolean;
-  /** Monotonic ms. */
+  /** Returns monotonic milliseconds. */
   readonly now: () => number;
 }
 
@@ -38,23 +38,24 @@ export interface Verification {
 }
 
 /**
- * The agent's own clock would count how long it waits for a CPU, and on a machine that is short of them that
- * is more than all reading.
+ * Reads are timed by mysqld. The agent's clock would include waiting for a CPU, which can exceed the read
+ * time on a busy machine.
  */
 const BEGIN_CLOCK = "SET @porpoise_from = NOW(6)";
 const READ_CLOCK = "SELECT TIMESTAMPDIFF(MICROSECOND, @porpoise_from, NOW(6)) us";
 
 const SILENT_MS = 60_000;
 /**
- * How long the leader's mysqld reads a part, about; its rows follow from that. What else it takes is the same
- * for ten rows and for ten thousand: the way to the others, and their waiting for the last commits. Were that
- * counted, parts would be smallest where each costs most.
+ * Chunks are sized so that the primary reads each for about this long. Fixed costs, namely network latency
+ * and waiting for replicas, are excluded: counting them would make chunks smallest where each one costs most.
  */
 const READING_MS = 250;
 const ROWS = { first: 1_000, least: 1_000, most: 50_000 };
-/** A table that cannot be read in parts is compared whole, and locked whole if clients write to it. */
+/**
+ * A table that cannot be split into chunks is compared in one read, and fully locked if clients write to it.
+ */
 const WHOLE_MAX_BYTES = 32 * 1024 ** 2;
-/** Of one table: more say nothing new. */
+/** Further findings in the same table add no information. */
 const FINDINGS_MAX = 5;
 const LOOK_LIMIT_MS = 10_000;
 
@@ -87,9 +88,9 @@ class Job {
   private state: VerifyReport;
   private askedAt: number;
   private isEnded = false;
-  /** It led no more for a while: what was compared since is not known. */
+  /** This member stopped being the primary at some point, so the job has to start again. */
   isInterrupted = false;
-  /** How long the own mysqld has worked for this, in all, by its own clock. */
+  /** The total time that mysqld has spent reading for this job, by its own clock. */
   private readMs = 0;
   private sides: Sides;
   private reader: Reader = {
@@ -153,7 +154,7 @@ class Job {
     this.note({ at: undefined });
   }
 
-  /** One that is dropped or changed meanwhile keeps nobody from the others. */
+  /** A table that is dropped or altered during the job does not stop the comparison of the others. */
   private async compareTable(database: string, table: string): Promise<void> {
     try {
       const shape = await readShape(this.reader, database, table);
@@ -173,8 +174,8 @@ class Job {
   }
 
   /**
-   * Up to the row that is last now, however many clients add meanwhile. What is behind it is a part of its
-   * own: the lock that it may need is short.
+   * Splits the table only up to its current last row, so the loop ends however many rows clients add. Later
+   * rows form a final chunk of their own, which needs at most a short lock.
    */
   private async compareParts(shape: TableShape): Promise<void> {
     const before = this.findings();
@@ -218,7 +219,7 @@ class Job {
       const list = verdict.is === "different" ? "different" : "skipped";
       this.note({ [list]: [...this.state[list], finding] });
     }
-    // It has rested while the others read.
+    // The time in which the replicas were reading counts towards the pause.
     const readMs = this.readMs - readBefore;
     await sleep(Math.max(0, 2 * readMs - (now() - startedAt)));
     return verdict;
@@ -228,7 +229,6 @@ class Job {
     return this.state.different.length + this.state.skipped.length;
   }
 
-  /** @throws Error when it is to end */
   private assertWanted(): void {
     const { leads, now, self } = this.ports;
     this.isInterrupted ||= !leads();
@@ -237,7 +237,7 @@ class Job {
   }
 }
 
-/** Pure. Rows of the next part, after one of `rows` that was read for so long. */
+/** Returns the row count of the next chunk, given that `rows` rows took `readMs` to read. */
 export function nextRows(rows: number, readMs: number): number {
   const fit = (rows * READING_MS) / Math.max(1, readMs);
   return Math.round(Math.min(ROWS.most, Math.max(ROWS.least, fit)));
@@ -246,10 +246,10 @@ export function nextRows(rows: number, readMs: number): number {
 const nameOf = ({ database, table }: TableShape): string => `${database}.${table}`;
 
 const NO_SUCH_TABLE = 1146;
-/** Of the link: it has lost the server outside. */
+/** The replication link returns this error when it loses the external server. */
 const NOT_REACHED = 2013;
 
-/** MySQL's own words could quote a row. */
+/** MySQL's error text is omitted because it could quote a row. */
 function reasonOf(error: unknown): string {
   const number = errorNumber(error);
   return number === undefined || number === NOT_REACHED

@@ -1,6 +1,6 @@
 /**
- * A comparison with the server outside that this cluster follows: that one reads each part first, through the
- * link, and this one once it has executed what that had.
+ * Compares this cluster with the external server that it replicates from. The external server reads each
+ * chunk first, through the replication link, and this member reads it after catching up.
  */
 import { OUTSIDE_ROWS } from "../../api/wire/link";
 import type { TableReader } from "../replication/control";
@@ -10,7 +10,7 @@ import { answerChecksum, type Reader } from "./reader";
 
 export interface Sides {
   readonly name: string;
-  /** Reads first. */
+  /** The reference side, which reads each chunk first. */
   readonly reader: Reader;
   readonly others: () => Others;
   close(): void;
@@ -18,7 +18,7 @@ export interface Sides {
 
 export async function withOutside(link: LinkSession, self: string, own: TableReader): Promise<Sides> {
   const ask: TableReader["ask"] = async (asked, limitMs) => {
-    // MySQL 5.7 and MariaDB know only these words.
+    // MySQL 5.7 and MariaDB do not support FOR SHARE.
     const statements = asked.map((one) => one.replace(/ FOR SHARE$/, " LOCK IN SHARE MODE"));
     return (await link.ask({ about: "rows", statements }, OUTSIDE_ROWS, limitMs)).answers;
   };

@@ -1,4 +1,4 @@
-/** Tables in parts: what is asked of MySQL, and how a part is called. */
+/** Tests the queries that read table chunks, and how chunks are described, compared and sized. */
 import { expect, test } from "vitest";
 import { endOf, inWords, sumOf } from "./parts";
 import { shapeOf, type TableShape } from "./shape";
@@ -17,7 +17,7 @@ const shape = (...columns: ReturnType<typeof column>[]): TableShape => shapeOf("
 const BY_ID = shape(column("id", "bigint", 1), column("f", "float"));
 const BY_TWO = shape(column("a", "varchar", 1), column("b", "binary", 2));
 
-test("a part by one column, and by two: a range that MySQL finds", () => {
+test("builds indexable range conditions for single-column and composite keys", () => {
   expect(sumOf(BY_ID, { after: ["5"], upTo: ["9007199254740993"] }, true)).toMatch(
     /FORCE INDEX \(PRIMARY\) WHERE `id` > 5 AND `id` <= 9007199254740993 FOR SHARE$/,
   );
@@ -31,9 +31,9 @@ test.each([
   ["none", shape(column("id", "int"))],
   ["one that is ordered otherwise than it is written", shape(column("e", "enum", 1))],
   ["the beginning of a text", shape(column("t", "varchar", 1, 10))],
-])("no key to read by: %s", (_, { key }) => expect(key).toEqual([]));
+])("a table cannot be split into chunks if it has %s", (_, { key }) => expect(key).toEqual([]));
 
-test("a part is named without the text of a row", () => {
+test("describes a chunk without revealing text from its rows", () => {
   expect(inWords(BY_ID, { after: ["5"], upTo: ["9"] }, 0, 4)).toBe("id above 5 up to 9");
   expect(inWords(BY_TWO, { upTo: ["Smith", "00"] }, 100, 50)).toBe("about rows 101 to 150 by primary key");
 });
@@ -45,7 +45,7 @@ test.each([
   [{ shape: "another", rows: "2", sum: "7" }, "different", "shop-1 has other columns"],
   [{}, "different", "shop-1 has no such table"],
   [{ late: true }, "unknown", "shop-1 did not catch up in time"],
-])("%j: %s", (answer, is, what) => {
+])("evaluates the checksum response %j as %s", (answer, is, what) => {
   const verdict = verdictOf(BY_ID, { rows: "2", sum: "7" }, [{ name: "shop-1", answer }]);
   expect(verdict).toEqual({ is, rows: 2, ...(what !== undefined && { what }) });
 });
@@ -55,4 +55,4 @@ test.each([
   ["no larger than a lock may be", 25_000, 50, 50_000],
   ["slowly read: smaller", 50_000, 1_000, 12_500],
   ["no smaller than is worth a question", 2_000, 5_000, 1_000],
-])("%s", (_, rows, readMs, next) => expect(nextRows(rows, readMs)).toBe(next));
+])("the chunk size %s", (_, rows, readMs, next) => expect(nextRows(rows, readMs)).toBe(next));

@@ -1,9 +1,11 @@
-/** Statements that read a table in parts, by its primary key. Pure. */
+/** Builds the statements that read a table in chunks by primary key. */
 import { escape } from "mysql2";
 import { identifier } from "../../api/mysql/scopes";
 import type { KeyColumn, TableShape } from "./shape";
 
-/** Behind one row of the table, up to and with another; absent = no end there. */
+/**
+ * A primary key range: `after` is exclusive and `upTo` is inclusive. A missing bound leaves that end open.
+ */
 export interface Part {
   readonly after?: readonly string[];
   readonly upTo?: readonly string[];
@@ -11,7 +13,7 @@ export interface Part {
 
 const nameOf = ({ database, table }: TableShape): string => `${identifier(database)}.${identifier(table)}`;
 
-/** Sums, since equal rows of a table without a key would cancel each other out in an XOR. */
+/** Row hashes are summed, because duplicate rows in a table without a key would cancel out in an XOR. */
 export function sumOf(shape: TableShape, part: Part, locks = false): string {
   const hash = `CAST(CONV(LEFT(SHA2(${shape.rowText}, 256), 15), 16, 10) AS UNSIGNED)`;
   const order = shape.key.length > 0 ? " FORCE INDEX (PRIMARY)" : "";
@@ -19,20 +21,19 @@ export function sumOf(shape: TableShape, part: Part, locks = false): string {
   return `${sums} WHERE ${within(shape.key, part)}${locks ? " FOR SHARE" : ""}`;
 }
 
-/** The last of the first so many rows of a part; none = it has fewer. */
+/** Selects the key of row number `rows` in the range. The result is empty if the range has fewer rows. */
 export function endOf(shape: TableShape, part: Part, rows: number): string {
   const columns = shape.key.map(({ name }) => identifier(name)).join(", ");
   const where = within(shape.key, part);
   return `SELECT ${valuesOf(shape.key)} FROM ${nameOf(shape)} FORCE INDEX (PRIMARY) WHERE ${where} ORDER BY ${columns} LIMIT ${rows - 1}, 1`;
 }
 
-/** The last row of all. */
 export function lastOf(shape: TableShape): string {
   const columns = shape.key.map(({ name }) => `${identifier(name)} DESC`).join(", ");
   return `SELECT ${valuesOf(shape.key)} FROM ${nameOf(shape)} FORCE INDEX (PRIMARY) ORDER BY ${columns} LIMIT 1`;
 }
 
-/** As texts, whatever the type: nothing is rounded on the way. */
+/** Key values are read as text so that none is rounded. */
 const valuesOf = (key: readonly KeyColumn[]): string =>
   key
     .map(({ name, kind }, at) => {
@@ -49,7 +50,7 @@ function within(key: readonly KeyColumn[], { after, upTo }: Part): string {
   return conditions.length === 0 ? "TRUE" : conditions.join(" AND ");
 }
 
-/** Column by column: MySQL finds no range in `(a, b) > (1, 2)`. */
+/** Compares column by column, because MySQL does not use a range scan for `(a, b) > (1, 2)`. */
 function beyond(
   [first, ...others]: readonly KeyColumn[],
   [value = "", ...values]: readonly string[],
@@ -63,7 +64,7 @@ function beyond(
   return `${column} ${sign}= ${literal} AND (${column} ${sign} ${literal} OR (${rest}))`;
 }
 
-/** @throws Error for what no column of the kind has */
+/** @throws Error if the value is invalid for the column's type */
 function literalOf({ kind }: KeyColumn, value: string): string {
   if (kind === "text") return escape(value);
   const pattern = kind === "binary" ? /^[0-9A-F]*$/ : /^-?\d+(\.\d+)?$/;
@@ -71,7 +72,7 @@ function literalOf({ kind }: KeyColumn, value: string): string {
   return kind === "binary" ? `X'${value}'` : value;
 }
 
-/** For people. A number says where it is; a text could be somebody's name. */
+/** Only integer keys are shown, because a text key could contain personal data. */
 export function inWords(
   { key }: TableShape,
   { after, upTo }: Part,

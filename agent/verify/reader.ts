@@ -1,4 +1,4 @@
-/** Reads parts of tables from the own mysqld, in a session of its own. */
+/** Reads table chunks from the local mysqld in a dedicated session. */
 import { CHECKSUM_REQUEST, type ChecksumAnswer, type ChecksumRequest } from "../../api/wire/verification";
 import { messageIn } from "../../api/wire/schema";
 import type { Row } from "../mysqld/session";
@@ -7,7 +7,7 @@ import type { TableReader } from "../replication/control";
 import { sumOf, type Part } from "./parts";
 import { columnsOf, shapeOf, type Across, type TableShape } from "./shape";
 
-/** For one part; the next ones are smaller when it takes long. */
+/** If a chunk is slow to read, the following ones are smaller. */
 export const PART_LIMIT_MS = 20_000;
 const LOOK_LIMIT_MS = 10_000;
 
@@ -33,12 +33,12 @@ export const sumIn = (row: Row | undefined): Sum => ({
 });
 
 /**
- * The table whose parts were asked for last. Reading what columns it has takes mysqld longer than reading a
- * thousand rows, and a table has many parts.
+ * The shape of the table that each reader read last. Reading a table's columns takes longer than reading a
+ * thousand rows, and a table has many chunks.
  */
 const LAST = new WeakMap<TableReader, TableShape>();
 
-/** Read anew for the first part: what is wrong with the whole table shows there. */
+/** The first chunk bypasses the cache, so that it reveals any difference in the table's definition. */
 async function shapeFor(
   reader: TableReader,
   { database, table, after }: Pick<ChecksumRequest, "database" | "table" | "after">,
@@ -50,7 +50,7 @@ async function shapeFor(
   return shape;
 }
 
-/** POST /v1/checksum. @returns what is wrong with the request, as a text */
+/** Handles POST /v1/checksum. Returns an error message if the request is invalid. */
 export async function answerChecksum(reader: TableReader, body: unknown): Promise<ChecksumAnswer | string> {
   const wanted = messageIn(CHECKSUM_REQUEST, body);
   if (typeof wanted === "string") return wanted;

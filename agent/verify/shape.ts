@@ -1,4 +1,4 @@
-/** What a table's rows are made of, as far as a checksum needs to know. Pure. */
+/** The parts of a table's definition that a checksum needs. */
 import { createHash } from "node:crypto";
 import { escape } from "mysql2";
 import { identifier } from "../../api/mysql/scopes";
@@ -7,13 +7,13 @@ import type { Row } from "../mysqld/session";
 export interface TableShape {
   readonly database: string;
   readonly table: string;
-  /** An SQL text of each row, which differs when the row does. */
+  /** An SQL expression that serialises a row. */
   readonly rowText: string;
-  /** Columns of the primary key; empty = there is none in whose order it can be read in parts. */
+  /** The primary key columns. Empty if the table has no key by which it can be split into chunks. */
   readonly key: readonly KeyColumn[];
-  /** The same on all members. */
+  /** A hash of the column definitions, which should be equal on all members. */
   readonly digest: string;
-  /** Of its data, by InnoDB's estimate. */
+  /** InnoDB's estimate of the data size. */
   readonly bytes: number;
 }
 
@@ -32,13 +32,13 @@ export const columnsOf = (database: string, table: string): string =>
   WHERE c.TABLE_SCHEMA = ${escape(database)} AND c.TABLE_NAME = ${escape(table)}
   ORDER BY c.ORDINAL_POSITION`;
 
-/** The servers that are compared are of different kinds or series. */
+/** Settings for comparing servers of different vendors or release series. */
 export interface Across {
-  /** MySQL 5.7 writes documents otherwise. */
+  /** Skips JSON columns, which MySQL 5.7 serialises differently. */
   readonly withoutJson: boolean;
 }
 
-/** Undefined: there is no such table. */
+/** Returns undefined if the table does not exist. */
 export function shapeOf(
   database: string,
   table: string,
@@ -47,7 +47,7 @@ export function shapeOf(
 ): TableShape | undefined {
   const [first] = columns;
   if (!first) return undefined;
-  // What is not stored is computed by each server for itself.
+  // Each server computes virtual columns itself.
   const stored = columns.filter((column) => !String(column["extra"]).includes("VIRTUAL"));
   const told = across?.withoutJson === true ? stored.filter(({ type }) => type !== "json") : stored;
   const texts = told.map((column) => textOf(identifier(String(column["name"])), String(column["type"])));
@@ -63,7 +63,7 @@ export function shapeOf(
   };
 }
 
-/** Widths of integers and names of collations have changed between them. */
+/** Integer display widths and collation names differ between versions. */
 const inAnySeries = ({ name, type, collation, position }: Row): readonly unknown[] => [
   name,
   String(type).replace("geometrycollection", "geomcollection"),
@@ -71,7 +71,7 @@ const inAnySeries = ({ name, type, collation, position }: Row): readonly unknown
   Number(position ?? 0),
 ];
 
-/** As text a FLOAT loses digits. Texts are compared as they are stored, whatever their collation. */
+/** A FLOAT would lose digits as text. Strings are compared by their bytes, whatever their collation. */
 function textOf(column: string, type: string): string {
   if (type === "float") return `${column} + 0e0`;
   if (type === "bit") return `${column} + 0`;
@@ -87,7 +87,7 @@ const KINDS: readonly (readonly [RegExp, KeyColumn["kind"]])[] = [
   [/^(var)?binary$/, "binary"],
 ];
 
-/** One in which a column is ordered otherwise than it is written (ENUM) is none for us. */
+/** A key is unusable if it has a prefix column, or one that does not sort by its text, such as an ENUM. */
 function keyOf(columns: readonly Row[]): readonly KeyColumn[] {
   const inKey = columns
     .filter(({ position }) => Number(position) > 0)

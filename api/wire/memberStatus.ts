@@ -1,4 +1,4 @@
-/** GET /v1/status: one instance, as its own agent sees it. */
+/** The response to GET /v1/status: a member's state as its own agent sees it. */
 import { fallback } from "valibot";
 import type { WantedRole } from "./intent";
 import { SITE_STATUS } from "./site";
@@ -28,15 +28,17 @@ const TABLESPACE_ENCRYPTION = fields({
 });
 export type TablespaceEncryption = MessageOf<typeof TABLESPACE_ENCRYPTION>;
 
-/** The master keys of a member's data, which the user's key closes. */
+/** The state of a member's master keys, which are encrypted with the user's key. */
 const KEYRING_STATUS = fields({
-  /** Short name of that key, the same on every member; absent = the keyring was not opened yet. */
+  /** The fingerprint of the user's key, equal on every member. Absent until the keyring has been opened. */
   closedBy: maybe(text),
-  /** The last request for new master keys that it has heard of; each is named by its time (RFC 3339). */
+  /**
+   * The last request for a master key rotation that the member received, identified by its time (RFC 3339).
+   */
   asked: maybe(text),
-  /** The one that was carried out last. */
+  /** The last rotation request that was completed. */
   rotation: maybe(text),
-  /** Why this member would not start again, though it runs. */
+  /** Why this running member would fail to restart. */
   problem: maybe(text),
   /** Absent until the agent has checked them. Agents up to 0.3.0 never do. */
   tablespaces: maybe(TABLESPACE_ENCRYPTION),
@@ -44,18 +46,16 @@ const KEYRING_STATUS = fields({
 export type KeyringStatus = MessageOf<typeof KEYRING_STATUS>;
 
 const ONLINE_OPTIONS = fields({
-  /** They are being set. */
+  /** The options are being applied. */
   pending: maybe(flag),
-  /** By option: why mysqld does not take the value now, in its own words. */
+  /** MySQL's error for each option whose value it rejected. */
   refused: maybe(mapOf(text)),
-  /**
-   * Options that nobody asks for any more went back to their defaults (earlierReleases.ts).
-   */
+  /** The agent resets removed options to their defaults (earlierReleases.ts). */
   takesBack: mark,
 });
 export type OnlineOptions = MessageOf<typeof ONLINE_OPTIONS>;
 
-/** One voter on its way in or out. */
+/** A voter that is being added or removed. */
 const MEMBERSHIP_CHANGE = fields({
   kind: wordOf<"add" | "remove">(),
   /** Member id. */
@@ -63,7 +63,7 @@ const MEMBERSHIP_CHANGE = fields({
   stage: text,
   /** RFC 3339. */
   since: text,
-  /** What the change waits for, in one clear sentence. */
+  /** What the change is waiting for. */
   waitsFor: text,
 });
 export type MembershipChange = MessageOf<typeof MEMBERSHIP_CHANGE>;
@@ -73,19 +73,22 @@ const PEER_STATUS = fields({
   memberId: text,
   name: text,
   role: wordOf<WantedRole>(),
-  /** Since its last answer in this term; undefined = it has not answered in this term. */
+  /** The time since the member's last response. Absent if it has not responded in this term. */
   answeredMsAgo: maybe(number),
-  /** It replicates from this leader. */
+  /** The member replicates from this leader. */
   receiving: flag,
   lagMs: maybe(number),
 });
 export type PeerStatus = MessageOf<typeof PEER_STATUS>;
 
-/** How the primary keeps `spec.failover.zones`. */
+/** Whether the primary currently satisfies `spec.failover.zones`. */
 const SECOND_ZONE = fields({
   /**
-   * kept: each commit is held in two zones. begins: these members may still acknowledge. waits: writes wait
-   * for one of these. suspended: they go on without them. impossible: no voter is known to be elsewhere.
+   * - kept: every commit is stored in two zones.
+   * - begins: enforcement is starting, and `members` can still acknowledge.
+   * - waits: writes are waiting for one of `members`.
+   * - suspended: writes continue without `members`.
+   * - impossible: no voter is known to be in another zone.
    */
   is: wordOf<"kept" | "begins" | "waits" | "suspended" | "impossible">(),
   /** Instance names. */
@@ -93,14 +96,14 @@ const SECOND_ZONE = fields({
 });
 export type SecondZone = MessageOf<typeof SECOND_ZONE>;
 
-/** Kept by the leader that came to power; times are RFC 3339. */
+/** Recorded by the newly elected leader. Times are RFC 3339. */
 const FAILOVER_RECORD = fields({
   at: text,
   term: number,
   from: maybe(text),
   to: text,
   reason: wordOf<"bootstrap" | "mysqld-died" | "stalled" | "leader-silent" | "transfer" | "restart">(),
-  /** Milliseconds from the start of the election to open for writes, by phase. */
+  /** The duration of each phase, from the start of the election until the primary accepted writes. */
   phasesMs: mapOf(number),
 });
 export type FailoverRecord = MessageOf<typeof FAILOVER_RECORD>;
@@ -109,23 +112,24 @@ export type FailoverRecord = MessageOf<typeof FAILOVER_RECORD>;
 const EXTERNAL_ACKNOWLEDGER = fields({ user: text, host: text, at: text });
 export type ExternalAcknowledger = MessageOf<typeof EXTERNAL_ACKNOWLEDGER>;
 
-/** One instance, as its own agent sees it. */
 export const MEMBER_STATUS = fields({
   /** Instance name, e.g. "shop-0". */
   name: text,
   memberId: text,
   agentVersion: maybe(text),
-  /** Of the intent held; 0 = none yet. */
+  /** The generation of the agent's current intent, or 0 if it has none yet. */
   generation: number,
-  /** Of the intent held; absent before there is one. */
+  /** The epoch of the agent's current intent, if it has one. */
   epoch: maybe(number),
-  /** Whether the intent held lets nobody lead. 23bafbb does not say. */
+  /** Whether the current intent forbids electing a primary. 0.1.0 omits this. */
   closed: maybe(flag),
-  /** The cluster that the volume belongs to; absent = to none yet. */
+  /** The cluster that the volume belongs to. Absent until the member has joined one. */
   clusterId: maybe(text),
-  /** Ids that cluster had before recoveries from the loss of a majority, oldest first; absent = none. */
+  /**
+   * The ids that the cluster had before recoveries from quorum loss, oldest first. Absent if there are none.
+   */
   formerClusterIds: maybe(listOf(text)),
-  /** What a later release may call otherwise is unknown here. */
+  /** A role that a later release adds is read as "unknown". */
   role: fallback(oneOf("primary", "replica", "learner", "witness", "unknown"), "unknown"),
   term: number,
   /** Member id of the leader this member knows in its term. */
@@ -140,73 +144,73 @@ export const MEMBER_STATUS = fields({
       k: number,
     }),
   ),
-  /** On the leader: the change of the configuration that is under way. */
+  /** On the leader: the membership change that is in progress. */
   membership: maybe(MEMBERSHIP_CHANGE),
   /**
-   * On the leader: why the configuration is not yet what the intent wants, in one sentence; absent = it is.
+   * On the leader: what it is waiting for before the membership can match the intent. Absent if it matches.
    */
   waitsFor: maybe(text),
-  /** On the leader, where `failover.zones` asks for it. Agents of before do not say. */
+  /** On the leader, if `failover.zones` is set. Older agents omit this. */
   secondZone: maybe(SECOND_ZONE),
-  /** On the leader: commits wait for no replica. Agents of before do not say. */
+  /** On the leader: commits do not wait for any replica. Older agents omit this. */
   lossy: maybe(flag),
-  /** In a group of Group Replication. */
+  /** Set with the Group Replication topology. */
   group: maybe(
     fields({
-      /** Instances that take writes, as this member hears of them. */
+      /** The instances that accept writes, as far as this member knows. */
       writers: listOf(text),
-      /** Commits that wait here to be certified. */
+      /** The number of transactions queued for certification on this member. */
       certifying: number,
-      /** Commits that were refused for another one's sake since it joined. */
+      /** The number of certification conflicts since this member joined. */
       conflicts: number,
     }),
   ),
-  /** On the leader: everyone it talks to, whether they answer or not. */
+  /** On the leader: all its peers, including unresponsive ones. */
   peers: maybe(listOf(PEER_STATUS)),
-  /** True when the member serves: the primary open for writes under its lease, a replica that follows. */
+  /**
+   * Whether the member is serving: a primary that accepts writes under its lease, or a replicating replica.
+   */
   ready: flag,
   /** What the member is doing or waiting for, in one clear sentence. */
   phase: text,
-  /** What keeps it from serving, in MySQL's words; absent = nothing that MySQL has said. */
+  /** The error that prevents the member from starting or being promoted. It usually quotes MySQL. */
   cause: maybe(text),
   /** Which startup step failed, and why. The member stays closed until a retry succeeds. */
   startupFailure: maybe(text),
   /**
-   * On the leader: why the primary's Service does not lead to it, in the API server's words; absent = it
-   * does, or is about to.
+   * On the leader: the API server's error that prevents the primary Service from routing to this member.
+   * Absent if the Service routes to it or is about to.
    */
   unpublished: maybe(text),
-  /** Its connections are used up, in words for people; absent = there is room. */
+  /** A complete clause that is set while a connection limit is reached. */
   crowd: maybe(text),
   mysqld: wordOf<MysqldState>(),
   mysqlVersion: maybe(text),
   /**
-   * Port at which its mysqld lets other members in, and the one by which it replicates. 23bafbb does
-   * not say.
+   * The port on which other members connect to this mysqld, and the port that it replicates from. 0.1.0 omits
+   * this.
    */
   ports: maybe(fields({ members: number, source: maybe(number) })),
   /**
-   * Digests (inForce.ts) of what its agent, its mysqld, and the members' entrance of that have taken up of
-   * their Secrets. 23bafbb does not say.
+   * Digests (activeCertificate.ts) of the certificates loaded by the agent, by mysqld and by mysqld's
+   * replication port (`entrance`). 0.1.0 omits this.
    */
   certificates: maybe(fields({ agent: text, mysqld: maybe(text), entrance: maybe(text) })),
   serverUuid: maybe(text),
   executed: maybe(text),
   received: maybe(text),
-  /** What its binary logs no longer have. 23bafbb does not say. */
+  /** The GTIDs that are no longer in the binary logs. 0.1.0 omits this. */
   purged: maybe(text),
-  /** It was primary, and its mysqld stays down until it hears from the others: nobody knows what it holds. */
+  /** A former primary keeps mysqld stopped until it reaches the other members, so its GTIDs are unknown. */
   waitsForOthers: mark,
-  /** Replication delay; undefined on a primary or when unknown. */
+  /** The replication lag. Absent on a primary or if it is unknown. */
   lagMs: maybe(number),
   /**
-   * Why it is behind, and who can end that, as the end of a sentence that begins with its name; absent =
-   * nobody knows, or it is not.
+   * The cause of the lag and its remedy, as text that follows the member's name. Absent if the member is not
+   * lagging or the cause is unknown.
    */
   lagsFor: maybe(text),
-  /**
-   * On a primary that is well: since when (RFC 3339) all writers wait, and for whom; absent = they do not.
-   */
+  /** On an otherwise healthy primary: since when (RFC 3339) all writes have been blocked, and by what. */
   writesBlocked: maybe(fields({ since: text, by: text })),
   /** Semi-synchronous clients that this instance disconnected in the last hour, newest first. */
   externalAcknowledgers: maybe(listOf(EXTERNAL_ACKNOWLEDGER)),
@@ -216,55 +220,60 @@ export const MEMBER_STATUS = fields({
   errant: text,
   quorum: maybe(fields({ voters: number, needed: number, alive: number })),
   lastFailover: maybe(FAILOVER_RECORD),
-  /** The last tail this member discarded. */
+  /** The transactions that this member last discarded. */
   discarded: maybe(fields({ at: text, gtids: text, how: wordOf<"rewind" | "clone">(), file: maybe(text) })),
   /**
-   * Free and total bytes of the data volume's file system; what the member's own files take of it, at most;
-   * and of these the data from before a restore that is not concluded.
+   * The free and total size of the data volume's file system. `ownBytes` is an upper bound for the member's
+   * own files, of which `formerBytes` is the data kept from before a restore that is not concluded.
    */
   disk: maybe(
     fields({ freeBytes: number, totalBytes: number, ownBytes: maybe(number), formerBytes: maybe(number) }),
   ),
-  /** The last end of its mysqld that nobody had asked for, with its last errors. Released versions do not say. */
+  /** The last unexpected exit of mysqld, with its last errors. Older releases omit this. */
   lastEnd: maybe(fields({ at: text, how: text, errors: listOf(text) })),
   pid: maybe(fields({ mysqld: maybe(number), agent: number })),
   rssBytes: maybe(fields({ agent: number, supervisor: maybe(number) })),
-  /** Memory that its mysqld has for itself. Releases before do not say. */
+  /** mysqld's private memory. Older agents omit this. */
   mysqldBytes: maybe(number),
-  /** Of its buffer pool, what is not on disk yet: a stop has to write it. Released versions do not say. */
+  /**
+   * The size of the dirty pages in the buffer pool, which a shutdown has to flush. Older agents omit this.
+   */
   dirtyBytes: maybe(number),
-  /** Of a delayed learner: how far behind it is to apply, ms. */
+  /** The configured replication delay of a delayed read replica. */
   delayMs: maybe(number),
-  /** How mysqld took the options that go online; absent = it was not asked yet. */
+  /** The result of applying the dynamic MySQL options. Absent until the agent has tried. */
   options: maybe(ONLINE_OPTIONS),
   /**
-   * On the primary: "app/database", a key of a Secret and a name in it of which nothing is made; absent =
-   * there is none.
+   * On the primary: the Secret keys, such as "app/database", that hold a reserved name and are therefore not
+   * provisioned. Absent if there are none.
    */
   reservedNames: maybe(listOf(text)),
-  /** On the primary: the accounts of the Secrets are still to be made, or looked at. */
+  /** On the primary: the accounts from the Secrets have not been created or checked yet. */
   accountsDue: mark,
   /**
-   * On the primary: root is to log in from the network, and an account that somebody else has made is in the
-   * place of the one for that. Absent = it is not.
+   * On the primary: remote root access is requested, but an unmanaged account already has that name and host.
    */
   isRootTaken: mark,
   /**
-   * On the primary: whether clients may not write, by the intent's word when it took over. Absent on agents
-   * that do not know the word.
+   * On the primary: whether client writes are rejected, as the intent specified at its promotion. Agents that
+   * do not support the setting omit this.
    */
   refusesWrites: maybe(flag),
-  /** On the leader of one of two clusters with the same data (site.ts). Released agents do not say. */
+  /** On the primary of a cluster that is paired with another (site.ts). Older agents omit this. */
   site: maybe(SITE_STATUS),
-  /** Of an encrypted member. */
+  /** Set on an encrypted member. */
   keyring: maybe(KEYRING_STATUS),
-  /** It knows accounts again by digests of scrypt (earlierReleases.ts). */
+  /** The agent can read scrypt account digests (earlierReleases.ts). */
   readsScrypt: mark,
-  /** It stops its mysqld, and leaves it off, when the intent says so. Agents of released versions do not. */
+  /**
+   * The agent supports manual fencing: it keeps mysqld stopped while the intent says so. Older agents do not.
+   */
   fences: mark,
-  /** Its mysqld is off for that reason. */
+  /** mysqld is stopped because the member was fenced manually. */
   fenced: maybe(fields({ by: text, since: text })),
-  /** The agent's bundle that runs, by its SHA-256 in hex, and why the last one that was sent does not. */
+  /**
+   * The hexadecimal SHA-256 of the running agent bundle, and why the last bundle that was sent was rejected.
+   */
   bundle: maybe(fields({ sha256: text, refused: maybe(text) })),
 });
 export type MemberStatus = MessageOf<typeof MEMBER_STATUS>;
