@@ -102,7 +102,7 @@ export class Mysqld {
     if (this.leaving.size === 0) return;
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
-      const why = `the mysqld that died is not gone after ${LEAVE_LIMIT_MS / 1000} s: its disk may hang`;
+      const why = `the previous mysqld process has not finished exiting after ${LEAVE_LIMIT_MS / 1000} s; check whether its volume is unresponsive`;
       timer = setTimeout(() => reject(new Error(why)), LEAVE_LIMIT_MS);
     });
     await Promise.race([Promise.all(this.leaving), late]).finally(() => clearTimeout(timer));
@@ -115,8 +115,8 @@ export class Mysqld {
    */
   async start(request: StartRequest, isCurrent: () => boolean): Promise<void> {
     await this.gone();
-    if (!isCurrent()) throw new Error("the agent that asked for mysqld is gone");
-    if (this.running !== undefined) throw new Error(`mysqld runs already (pid ${this.running.pid})`);
+    if (!isCurrent()) throw new Error("the agent that requested the start of mysqld has disconnected");
+    if (this.running !== undefined) throw new Error(`mysqld is already running (pid ${this.running.pid})`);
     for (const file of request.remove) rmSync(file, { force: true });
     const child = spawn(request.command, request.args, {
       // With MYSQLD_PARENT_PID, CLONE and RESTART make mysqld exit with code 16 instead of failing (mysql.md,
@@ -168,7 +168,7 @@ export class Mysqld {
     this.holders += 1;
     if (this.holders > HOLDERS_MAX) {
       this.log(
-        `mysqld was started ${HOLDERS_MAX} times: from here on clients of one that dies hear of it later`,
+        `mysqld has been started more than ${HOLDERS_MAX} times in this container; until the pod is restarted, clients will take longer to notice a crash`,
       );
       return {};
     }
@@ -228,7 +228,9 @@ export class Mysqld {
     this.watchdog = DISARMED;
     if (this.running === undefined) return;
     this.running.watchdog = true;
-    this.log(`watchdog: no beat within the lease, killing mysqld ${this.running.pid} (I7)`);
+    this.log(
+      `watchdog: killing mysqld ${this.running.pid} because the agent did not renew its lease in time`,
+    );
     this.running.child.kill("SIGKILL");
   }
 
@@ -247,14 +249,16 @@ export class Mysqld {
     this.lastExit = { pid, kind, code, signal, wanted, watchdog };
     const isPlanned = wanted || code === STARTS_AGAIN;
     if (kind === "serve") this.options.lastWords.ends(isPlanned ? undefined : howOf(this.lastExit));
-    this.log(`mysqld ${pid} ended: ${signal ?? `code ${code}`}${wanted ? " (wanted)" : ""}`);
+    this.log(`mysqld ${pid} exited: ${signal ?? `code ${code}`}${wanted ? " (requested)" : ""}`);
     this.onExit(this.lastExit);
   }
 }
 
 /** Returns text that follows the word "mysqld". A kill by the watchdog (I7) is attributed to the agent. */
 const howOf = ({ code, signal, watchdog }: Exit): string =>
-  watchdog ? "was ended because its agent was silent" : `ended by itself: ${signal ?? `code ${code}`}`;
+  watchdog
+    ? "was killed because its agent was unresponsive"
+    : `exited unexpectedly: ${signal ?? `code ${code}`}`;
 
 function yieldToAgent(pid: number): void {
   try {

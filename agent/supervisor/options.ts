@@ -44,13 +44,13 @@ function agentCommand(text: string | undefined): AgentCommand | undefined {
   const words = Array.isArray(parsed)
     ? parsed.filter((word): word is string => typeof word === "string")
     : [];
-  if (words.length === 0) throw new Error("PORPOISE_AGENT_COMMAND is not a JSON array of strings");
+  if (words.length === 0) throw new Error("PORPOISE_AGENT_COMMAND must be a JSON array of strings");
   return { words };
 }
 
 function milliseconds(env: NodeJS.ProcessEnv, name: string, fallback: number): number {
   const text = env[name];
   if (text === undefined) return fallback;
-  if (!/^\d+$/.test(text)) throw new Error(`${name} is not a whole number of milliseconds: "${text}"`);
+  if (!/^\d+$/.test(text)) throw new Error(`${name} must be a whole number of milliseconds; got "${text}"`);
   return Number(text);
 }

@@ -119,7 +119,7 @@ export function lineSplitter(maxLength = 1_000_000): (chunk: string) => string[]
     const lines = chunk.split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";
-    if (rest.length > maxLength) throw new Error(`a line of more than ${maxLength} characters`);
+    if (rest.length > maxLength) throw new Error(`received a line longer than ${maxLength} characters`);
     return lines.filter((line) => line !== "");
   };
 }

@@ -53,7 +53,7 @@ test("reverts to the stable bundle and records why after a canary bundle exits t
   bundles = onEnd(onStart(bundles), "code 3");
   expect([bundleToRun(bundles), bundles.refused]).toEqual([
     "agent.js",
-    "the bundle was started 3 times and never held; last: code 3",
+    "the new agent exited shortly after starting on all 3 attempts; last exit: code 3",
   ]);
   expect(onEnd(bundles, "SIGTERM")).toBe(bundles);
   expect(onTrial(bundles, "other.js").refused).toBeUndefined();
@@ -85,11 +85,11 @@ test("reads the supervisor's options from the environment and rejects malformed 
 });
 
 test.each([
-  ["a zombie", "7 (mysqld) Z 1 7 7 0 -1 4194304 0", true],
-  ["a first thread that frees the memory itself", "7 (mysqld) R 1 7 7 0 -1 4194308 0", true],
-  ["one that runs", "7 (mysqld) S 1 7 7 0 -1 4194304 0", false],
-  ["one with a strange name", "7 (a) Z (b) S 1 7 7 0 -1 4194304 0", false],
-  ["none", "", false],
+  ["reports a zombie", "7 (mysqld) Z 1 7 7 0 -1 4194304 0", true],
+  ["reports a main thread that is freeing the memory", "7 (mysqld) R 1 7 7 0 -1 4194308 0", true],
+  ["ignores a running process", "7 (mysqld) S 1 7 7 0 -1 4194304 0", false],
+  ["ignores a running process with parentheses in its name", "7 (a) Z (b) S 1 7 7 0 -1 4194304 0", false],
+  ["ignores an empty stat file", "", false],
 ])("early exit detection %s", (_what, stat, ending) => {
   expect(isEnding(stat)).toBe(ending);
 });

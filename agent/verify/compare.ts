@@ -53,7 +53,9 @@ export async function compare(
     last = await (isLocked ? compareLocked : compareFree)(reader, others, { shape, part });
     if (isLocked && last.is === "different") return last;
   }
-  return last.is === "different" ? { ...last, is: "unknown", what: "changes all the time" } : last;
+  return last.is === "different"
+    ? { ...last, is: "unknown", what: "the rows kept changing during the comparison" }
+    : last;
 }
 
 interface Asked {
@@ -91,7 +93,7 @@ async function compareLocked(reader: TableReader, others: Others, asked: Asked):
     return first.is === "different" ? await judgeNow() : first;
   } catch (error) {
     if (!isLockTimeout(error)) throw error;
-    return { is: "unknown", rows: 0, what: "is locked by a client's transaction" };
+    return { is: "unknown", rows: 0, what: "the rows are locked by a client transaction" };
   } finally {
     await reader.ask(["ROLLBACK"], LOOK_LIMIT_MS);
   }
@@ -132,10 +134,11 @@ export function verdictOf(
   const rows = Number(own.rows);
   const wrong = answers.flatMap(({ name, answer }) => {
     if (answer.late) return [];
-    if (answer.shape === undefined) return [`${name} has no such table`];
-    if (answer.shape !== digest) return [`${name} has other columns`];
-    if (answer.rows !== own.rows) return [`${name} has ${answer.rows} rows instead of ${own.rows}`];
-    return answer.sum === own.sum ? [] : [`${name} has other values`];
+    if (answer.shape === undefined) return [`the table is missing on ${name}`];
+    if (answer.shape !== digest) return [`${name} has different columns`];
+    if (answer.rows !== own.rows)
+      return [`${name} has ${formatCount(Number(answer.rows), "row")} instead of ${own.rows}`];
+    return answer.sum === own.sum ? [] : [`${name} has different values`];
   });
   if (wrong.length > 0) return { is: "different", rows, what: wrong.join("; ") };
   const late = answers.filter(({ answer }) => answer.late).map(({ name }) => name);

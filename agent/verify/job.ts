@@ -74,7 +74,7 @@ export function createVerification(ports: VerificationPorts): Verification {
     handle(body) {
       const wanted = messageIn(VERIFY_REQUEST, body);
       if (typeof wanted === "string") return { status: 400, reason: wanted };
-      if (!ports.leads()) return { status: 409, reason: `${ports.self} does not lead` };
+      if (!ports.leads()) return { status: 409, reason: `${ports.self} is not the primary` };
       if (job?.id !== wanted.id || job.isInterrupted) {
         job?.end();
         job = new Job(ports, wanted);
@@ -136,7 +136,7 @@ class Job {
 
   private async turnOutside(): Promise<void> {
     const { link, self, reader } = this.ports;
-    if (link === undefined) throw new Error(`${self} has no link`);
+    if (link === undefined) throw new Error(`${self} has no replication link to an external server`);
     this.sides = await withOutside(await link(), self, reader);
     this.reader = { ...this.reader, across: this.sides.reader.across };
     this.note({ instances: [self, this.sides.name] });
@@ -166,8 +166,8 @@ class Job {
       if (number === NO_SUCH_TABLE) return;
       const finding = {
         table: `${database}.${table}`,
-        part: "the rest",
-        what: `mysqld answers with error ${number}`,
+        part: "the remaining rows",
+        what: `mysqld returned error ${number}`,
       };
       this.note({ skipped: [...this.state.skipped, finding] });
     }
@@ -203,7 +203,7 @@ class Job {
   private async compareWhole(shape: TableShape): Promise<void> {
     if (shape.bytes <= WHOLE_MAX_BYTES) return void (await this.comparePart(shape, {}, 0));
     const mib = Math.round(shape.bytes / 1024 ** 2);
-    const what = `has no primary key to read it by, and ${mib} MiB: only up to ${WHOLE_MAX_BYTES / 1024 ** 2} MiB are compared at once`;
+    const what = `the table has no usable primary key and is ${mib} MiB; such tables are compared only up to ${WHOLE_MAX_BYTES / 1024 ** 2} MiB`;
     this.note({ skipped: [...this.state.skipped, { table: nameOf(shape), part: "the whole table", what }] });
   }
 
@@ -232,8 +232,9 @@ class Job {
   private assertWanted(): void {
     const { leads, now, self } = this.ports;
     this.isInterrupted ||= !leads();
-    if (this.isInterrupted) throw new Error(`${self} does not lead any more`);
-    if (this.isEnded || now() - this.askedAt > SILENT_MS) throw new Error("nobody asks for it any more");
+    if (this.isInterrupted) throw new Error(`${self} is no longer the primary`);
+    if (this.isEnded || now() - this.askedAt > SILENT_MS)
+      throw new Error("the verification was cancelled, or its progress was no longer being polled");
   }
 }
 
@@ -254,5 +255,5 @@ function reasonOf(error: unknown): string {
   const number = errorNumber(error);
   return number === undefined || number === NOT_REACHED
     ? errorText(error)
-    : `mysqld answers with error ${number}`;
+    : `mysqld returned error ${number}`;
 }

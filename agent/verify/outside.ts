@@ -35,7 +35,7 @@ export async function withOutside(link: LinkSession, self: string, own: TableRea
       },
     };
     return {
-      name: "the old server",
+      name: "the source server",
       reader: { ask, across },
       others: () => others,
       close: () => link.close(),

@@ -28,9 +28,9 @@ test("builds indexable range conditions for single-column and composite keys", (
 });
 
 test.each([
-  ["none", shape(column("id", "int"))],
-  ["one that is ordered otherwise than it is written", shape(column("e", "enum", 1))],
-  ["the beginning of a text", shape(column("t", "varchar", 1, 10))],
+  ["no primary key", shape(column("id", "int"))],
+  ["an ENUM key, which does not sort by its text", shape(column("e", "enum", 1))],
+  ["a prefix key", shape(column("t", "varchar", 1, 10))],
 ])("a table cannot be split into chunks if it has %s", (_, { key }) => expect(key).toEqual([]));
 
 test("describes a chunk without revealing text from its rows", () => {
@@ -41,9 +41,9 @@ test("describes a chunk without revealing text from its rows", () => {
 test.each([
   [{ shape: BY_ID.digest, rows: "2", sum: "7" }, "equal", undefined],
   [{ shape: BY_ID.digest, rows: "3", sum: "7" }, "different", "shop-1 has 3 rows instead of 2"],
-  [{ shape: BY_ID.digest, rows: "2", sum: "8" }, "different", "shop-1 has other values"],
-  [{ shape: "another", rows: "2", sum: "7" }, "different", "shop-1 has other columns"],
-  [{}, "different", "shop-1 has no such table"],
+  [{ shape: BY_ID.digest, rows: "2", sum: "8" }, "different", "shop-1 has different values"],
+  [{ shape: "another", rows: "2", sum: "7" }, "different", "shop-1 has different columns"],
+  [{}, "different", "the table is missing on shop-1"],
   [{ late: true }, "unknown", "shop-1 did not catch up in time"],
 ])("evaluates the checksum response %j as %s", (answer, is, what) => {
   const verdict = verdictOf(BY_ID, { rows: "2", sum: "7" }, [{ name: "shop-1", answer }]);
@@ -51,8 +51,8 @@ test.each([
 });
 
 test.each([
-  ["quickly read: larger", 1_000, 10, 25_000],
-  ["no larger than a lock may be", 25_000, 50, 50_000],
-  ["slowly read: smaller", 50_000, 1_000, 12_500],
-  ["no smaller than is worth a question", 2_000, 5_000, 1_000],
+  ["grows after a fast read", 1_000, 10, 25_000],
+  ["is capped to keep locks small", 25_000, 50, 50_000],
+  ["shrinks after a slow read", 50_000, 1_000, 12_500],
+  ["never falls below the minimum", 2_000, 5_000, 1_000],
 ])("the chunk size %s", (_, rows, readMs, next) => expect(nextRows(rows, readMs)).toBe(next));

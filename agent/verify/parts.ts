@@ -68,7 +68,8 @@ function beyond(
 function literalOf({ kind }: KeyColumn, value: string): string {
   if (kind === "text") return escape(value);
   const pattern = kind === "binary" ? /^[0-9A-F]*$/ : /^-?\d+(\.\d+)?$/;
-  if (!pattern.test(value)) throw new Error("a bound is not of the column's type");
+  if (!pattern.test(value))
+    throw new Error("a chunk boundary does not match the type of its primary key column");
   return kind === "binary" ? `X'${value}'` : value;
 }
 

@@ -175,6 +175,11 @@ export const MEMBER_STATUS = fields({
   phase: text,
   /** The error that prevents the member from starting or being promoted. It usually quotes MySQL. */
   cause: maybe(text),
+  /**
+   * Classifies `cause`. With "KeyringUnavailable", the encryption keys cannot be read, and no MySQL option
+   * is at fault. Agents up to 0.3.0 send only the text.
+   */
+  causeReason: maybe(wordOf<"KeyringUnavailable" | "Other">()),
   /** Which startup step failed, and why. The member stays closed until a retry succeeds. */
   startupFailure: maybe(text),
   /**
