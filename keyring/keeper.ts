@@ -1,6 +1,6 @@
 /**
- * The master keys of an encrypted member (docs/adr/0016). They lie sealed in the data directory, and in clear
- * in a folder in memory, for mysqld. Whatever mysqld may use has been sealed before.
+ * Manages an encrypted member's master keys (docs/adr/0016). They are stored sealed in the data directory,
+ * and in plaintext in a memory-backed folder for mysqld. Every key is sealed before mysqld can use it.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -23,9 +23,9 @@ import { digestOf, fingerprintOf, KeyringClosed, seal, unseal, userKey, type Sea
 import { identityOf, isEncrypted, readSealed, SEALED, writeSealed } from "./volume";
 
 export interface Encryption extends JobEncryption {
-  /** When new master keys were last asked for; undefined = never. */
+  /** Returns when a master key rotation was last requested, if ever. */
   rotation?(): string | undefined;
-  /** Other data directories of the volume; none need be there. */
+  /** Other data directories on the volume, which need not exist. */
   readonly beside?: readonly string[];
 }
 
@@ -40,18 +40,18 @@ export interface KeeperOptions {
 interface Opened {
   readonly keyring: Keyring;
   readonly sealed?: SealedKeyring;
-  /** By the user's present key. */
+  /** Whether the keyring is sealed with the user's current key. */
   readonly isCurrent: boolean;
-  /** The user's key that has opened it; absent = it was still in memory. */
+  /** The user key that unsealed the keyring. Absent if the keyring was still in memory. */
   readonly by?: Buffer;
 }
 
 export class KeyringKeeper {
   private program: KeyedProgram | undefined;
-  /** One after the other: each replaces the file as a whole. */
+  /** Operations run one at a time, because each replaces the whole file. */
   private working: Promise<unknown> = Promise.resolve();
   private known: KeyringStatus = {};
-  /** The user's key that the keyring is closed by. */
+  /** The user key with which the keyring is sealed. */
   private closedBy: Buffer | undefined;
 
   constructor(private readonly options: KeeperOptions) {}
@@ -62,8 +62,9 @@ export class KeyringKeeper {
   }
 
   /**
-   * Before mysqld starts on the data directory. @returns what to start. @throws KeyringClosed when the keys
-   * of the data cannot be had: then nothing was changed
+   * Prepares the keys before mysqld starts.
+   * @returns the command to start
+   * @throws KeyringUnavailableError if the keys cannot be obtained, in which case nothing has changed
    */
   prepare(): Promise<KeyedProgram> {
     return this.alone(async () => {
@@ -79,7 +80,7 @@ export class KeyringKeeper {
     });
   }
 
-  /** The master keys of binary logs, by their names. @throws KeyringClosed, as `prepare` */
+  /** Returns a lookup for binary log master keys. @throws KeyringUnavailableError */
   logKeys(): Promise<(name: string) => Buffer | undefined> {
     return this.alone(async () => {
       const { keyring } = await this.open();
@@ -88,8 +89,8 @@ export class KeyringKeeper {
   }
 
   /**
-   * Data that were used before are given up: logs that were kept of them stay readable. Never rejects, for
-   * nothing else depends on it.
+   * Imports the binary log keys of a data directory that is being discarded, so that its saved logs stay
+   * readable. Never rejects, because nothing else depends on it.
    */
   keepLogKeysOf(datadir: string): Promise<void> {
     return this.alone(async () => {
@@ -102,7 +103,7 @@ export class KeyringKeeper {
     );
   }
 
-  /** mysqld uses the keys that were asked for. */
+  /** Records that mysqld now uses the requested keys. */
   rotated(): Promise<void> {
     return this.alone(async () => {
       const { datadir, encryption } = this.options;
@@ -115,26 +116,26 @@ export class KeyringKeeper {
   }
 
   /**
-   * Whether new keys were asked for that mysqld does not use yet. @throws KeyringClosed when the file is
-   * damaged
+   * Returns true if mysqld does not yet use the requested new keys. @throws KeyringUnavailableError if the
+   * file is corrupt.
    */
   async isToRotate(): Promise<boolean> {
     return this.isAsked(await readSealed(this.options.datadir));
   }
 
-  /** Data of a backup may know a later request than their new cluster. */
+  /** Restored data may record a later rotation request than its new cluster. */
   private isAsked(sealed: SealedKeyring | undefined): boolean {
     const asked = this.options.encryption.rotation?.() ?? "";
     return sealed !== undefined && asked > (sealed.rotation ?? "");
   }
 
   /**
-   * Seals the keyring of a mysqld that runs anew when the user has replaced his key. Never rejects: what is
-   * wrong is in `state`.
+   * Reseals a running mysqld's keyring after the user replaces the key. Never rejects: problems are reported
+   * in `state`.
    */
   followSecret(): Promise<void> {
     return this.alone(async () => {
-      if (this.closedBy === undefined) return; // It was not opened yet.
+      if (this.closedBy === undefined) return; // The keyring has not been opened yet.
       if (!this.closedBy.equals(await this.current())) {
         const opened = await this.open();
         if (!opened.isCurrent) await this.store(opened.keyring, opened);
@@ -158,7 +159,7 @@ export class KeyringKeeper {
     return done;
   }
 
-  /** @throws KeyringClosed; Error when a file cannot be read */
+  /** @throws KeyringUnavailableError, or Error if a file cannot be read. */
   private async open(datadir = this.options.datadir): Promise<Opened> {
     const { encryption } = this.options;
     const { secretName, key } = encryption;
@@ -179,7 +180,7 @@ export class KeyringKeeper {
       if (name === "current") await this.isClosedBy(given, sealed.rotation);
       return { keyring: parseKeyring(text), sealed, isCurrent: name === "current", by: given };
     }
-    // A container that restarts still has it in memory.
+    // After a container restart, the keyring is still in the memory-backed folder.
     const held = await readFile(keysIn(encryption.folder), "utf8").catch(() => "");
     if (digestOf(held) === sealed.sha256) return { keyring: parseKeyring(held), sealed, isCurrent: false };
     const why = problems[0] ?? `${key} of Secret ${secretName} is not the key that these data were closed by`;
@@ -187,7 +188,8 @@ export class KeyringKeeper {
   }
 
   /**
-   * The user's key as it is mounted; undefined = there is none. @throws KeyringClosed when it is too short
+   * Returns the mounted key, or undefined if there is none. @throws KeyringUnavailableError if it is too
+   * short.
    */
   private async given(name: "current" | "former"): Promise<Buffer | undefined> {
     const { secret, secretName, key } = this.options.encryption;
@@ -195,7 +197,7 @@ export class KeyringKeeper {
     return file && userKey(file, `${key} of Secret ${secretName}`);
   }
 
-  /** @throws KeyringClosed */
+  /** @throws KeyringUnavailableError */
   private async current(): Promise<Buffer> {
     const { secretName, key } = this.options.encryption;
     const given = await this.given("current");
@@ -209,9 +211,9 @@ export class KeyringKeeper {
   ): Promise<void> {
     const { datadir, encryption } = this.options;
     const given = await this.current();
-    // Before its own: then it is done again after a crash.
+    // Reseal the other keyrings first, so that this step is repeated after a crash.
     if (!isCurrent && by !== undefined) await closeAnew(encryption.beside ?? [], by, given);
-    // New data have new keys.
+    // A new data directory has new keys, which satisfies any pending rotation.
     const rotation = before === undefined ? encryption.rotation?.() : before.rotation;
     const sealed = await seal(formatKeyring(keyring), given);
     await writeSealed(datadir, { ...sealed, ...(rotation !== undefined && { rotation }) });

@@ -1,16 +1,16 @@
-/** Events that the link makes itself. Pure. */
+/** Builds the binary log events that the link generates. Pure. */
 import { crc32 } from "node:zlib";
 import { HEADER_BYTES, MAGIC } from "../../api/mysql/binlog";
 
 const CHECKSUM_BYTES = 4;
 const TYPE = { query: 2, rotate: 4, heartbeat: 27 } as const;
-/** Of no log: it tells where the next events come from. */
+/** The flag for an event that is not part of any log, and only announces where the next events come from. */
 const ARTIFICIAL = 0x20;
 
 interface Head {
   readonly type: number;
   readonly serverId: number;
-  /** Where the next event begins, in the log of the source. */
+  /** The position of the next event in the source's log. */
   readonly position: number;
   readonly flags?: number;
   readonly seconds?: number;
@@ -35,14 +35,14 @@ export const headOf = (of: Buffer): Head => ({
   ...{ position: of.readUInt32LE(13), flags: of.readUInt16LE(17) },
 });
 
-/** The same event with another end, from this byte on. */
+/** Returns the event with everything from byte `from` replaced by `end`. */
 export const withEnd = (original: Buffer, from: number, end: Buffer): Buffer =>
   event(headOf(original), Buffer.concat([original.subarray(HEADER_BYTES, from), end]));
 
-/** Each log of the source has a name of its own here, since positions begin anew in it. */
+/** Each source log gets its own name, because positions restart in every log. */
 export const logName = (number: number): string => `site.${String(number).padStart(6, "0")}`;
 
-/** What follows is from the beginning of this log. */
+/** Announces that the following events come from the start of `log`. */
 export function rotation(serverId: number, log: string): Buffer {
   const position = Buffer.alloc(8);
   position.writeUInt32LE(MAGIC.length, 0);
@@ -50,15 +50,18 @@ export function rotation(serverId: number, log: string): Buffer {
   return event(head, Buffer.concat([position, Buffer.from(log)]));
 }
 
-/** "I am there": a receiver gives up one that says nothing. `position`: not before that of the last event. */
+/**
+ * A replica disconnects from a source that sends nothing. `position` must not precede that of the last event.
+ */
 export const heartbeat = (
   serverId: number,
   at: { readonly log: string; readonly position: number },
 ): Buffer => event({ type: TYPE.heartbeat, serverId, position: at.position }, Buffer.from(at.log));
 
-/** A statement without a database, and with the settings of any session. */
+/** The statement has no default database and uses default session settings. */
 export function statement(head: Omit<Head, "type" | "flags">, sql: string): Buffer {
-  // Session, seconds, length of the database's name, error, length of the settings; the name's end.
+  // All zero: thread ID, execution time, database name length, error code, status variable length, name
+  // terminator.
   return event(
     { ...head, type: TYPE.query, flags: 0 },
     Buffer.concat([Buffer.alloc(13 + 1), Buffer.from(sql)]),

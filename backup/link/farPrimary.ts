@@ -1,13 +1,19 @@
-/** What the primary of a cluster in another Kubernetes tells: no controller reaches both. It is only read. */
+/**
+ * Reads the state of a primary in another Kubernetes cluster, since no controller can reach both. It never
+ * writes.
+ */
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import type { FarPrimary, LinkQuestion } from "../../api/wire/link";
 import { connect, errnoIn, type Session, type Where } from "../binlogs/source";
 
-/** The other's controller waits. */
+/** The timeout is short because a controller is waiting for the result. */
 const CONNECT_MS = 3_000;
-/** It has never been one of two, or does not name this site yet. */
+/** These errors mean that the remote cluster has never been paired, or does not refer to this cluster yet. */
 const HIDDEN: ReadonlySet<number | undefined> = new Set([1044, 1142, 1146]);
-/** A wish that was granted is over: else the writes would go there again after a quick return. */
+/**
+ * Excludes requests that were already granted, which would otherwise repeat the switchover after a quick
+ * failback.
+ */
 const ASKS =
   "SELECT cluster FROM porpoise.ask WHERE until > NOW(3) AND epoch >= (SELECT MAX(epoch) FROM porpoise.site)";
 

@@ -1,9 +1,9 @@
 /**
- * What one receiver gets: all that the source has committed and the receiver lacks, in the order of the log,
- * without end. A transaction that no majority of the source's members has yet is held back: the source may
- * give it up, and nobody could take it back from here (docs/design/protocol.md, Standby clusters).
+ * Continuously streams to one replica the committed transactions that it is missing, in log order. A
+ * transaction is held back until a majority of the source's members has it, because the source could still
+ * discard it and it could not be undone here (docs/design/protocol.md, Standby clusters).
  *
- * Nothing is kept. When either side fails, the receiver asks anew with what it has then.
+ * The feed stores nothing. After a failure on either side, the replica reconnects with its current GTID set.
  */
 import { EVENT, HEADER_BYTES, transactionHead } from "../../api/mysql/binlog";
 import type { OwnAccounts } from "../../api/mysql/events";
@@ -16,18 +16,18 @@ import { HEARTBEAT_MS, untilCommitted, type Sender } from "./sender";
 
 export interface FeedOptions {
   readonly where: Where;
-  /** What the receiver has. */
+  /** The transactions that the replica already has. */
   readonly known: GtidSet;
   readonly agents: OwnAccounts;
   readonly out: Sender;
-  /** The receiver is gone. */
+  /** Aborted when the replica disconnects. */
   readonly signal: AbortSignal;
 }
 
 interface Coming {
-  /** Bytes of it that have not come yet. */
+  /** The number of bytes still to arrive. */
   left: number;
-  /** Of a small one: what has come of it. */
+  /** The bytes received so far. Only small transactions are buffered. */
   readonly gathered?: Buffer[];
 }
 
@@ -43,7 +43,7 @@ export class Feed {
     this.out = options.out;
   }
 
-  /** Ends only with an error: the source's, or the signal's. */
+  /** Runs until the source fails or the signal is aborted, and then rejects. */
   static async run(options: FeedOptions): Promise<never> {
     const committed = await Committed.open(options.where);
     try {
@@ -68,7 +68,7 @@ export class Feed {
     }
   }
 
-  /** Only between transactions: within one its bytes are the sign of life. */
+  /** No heartbeat is sent during a transaction, whose own bytes keep the connection alive. */
   private async beat(): Promise<void> {
     if (this.coming === undefined) await this.out.beat();
   }
@@ -84,7 +84,7 @@ export class Feed {
       throw new Error("the source sends a transaction that has no GTID, or begins inside another one");
     const { gtid, bytes } = transactionHead(type, event.subarray(HEADER_BYTES));
     await untilCommitted(this.committed, gtid, { signal: this.options.signal, beat: () => this.beat() });
-    // A header has four bytes for it, and a log may be longer.
+    // The position field has four bytes, but a log can be longer than 4 GiB.
     this.out.position = (event.readUInt32LE(13) - event.length + bytes) % 2 ** 32;
     this.coming = { left: bytes, ...(bytes <= LOOKED_AT_BYTES && { gathered: [] }) };
     await this.goOn(event);

@@ -1,4 +1,4 @@
-/** What a client can make the link hold before it has logged in. */
+/** Tests the limits on resources that an unauthenticated client can use. */
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";

@@ -1,4 +1,7 @@
-/** What a receiver gets, without a mysqld on either side: by files that mysqld 9.7.4 has written. */
+/**
+ * Tests what a replica receives from the link, using files written by mysqld 9.7.4 instead of running
+ * servers.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { tmpdir } from "node:os";
@@ -25,7 +28,7 @@ const events = ((): readonly Buffer[] => {
 })();
 const HEAD = { serverId: 7, position: 400, seconds: 1_700_000_000 };
 
-/** Flags and number of a table, then its names: as much as is read of it. */
+/** Builds the part of a table map event that the link reads: table ID, flags and names. */
 function tableMap(database: string, table: string): Buffer {
   const name = (text: string): Buffer => Buffer.concat([Buffer.of(text.length), Buffer.from(`${text}\0`)]);
   const event = Buffer.from(statement(HEAD, "x".repeat(80)));
@@ -37,12 +40,12 @@ function tableMap(database: string, table: string): Buffer {
 const gtid = events.find((event) => eventHeader(event).type === EVENT.taggedGtid) ?? Buffer.alloc(0);
 const transaction = (...others: readonly Buffer[]): Buffer => Buffer.concat([gtid, ...others]);
 
-describe("what concerns one cluster alone comes without content", () => {
+describe("emptying cluster-local transactions", () => {
   const accounts = ["porpoise", "porpoise_repl"];
   const isEmptied = (of: Buffer): boolean => {
     const passed = forOthers(of, accounts);
     if (passed.equals(of)) return false;
-    // The GTID stays: both sites have to name the same ones.
+    // The GTID is kept, because both clusters must have the same GTID set.
     expect(gtidOf(EVENT.taggedGtid, passed.subarray(HEADER_BYTES))).toBe(
       gtidOf(EVENT.taggedGtid, gtid.subarray(HEADER_BYTES)),
     );
@@ -57,7 +60,7 @@ describe("what concerns one cluster alone comes without content", () => {
     ["which events ran", transaction(tableMap("porpoise", "event")), false],
     ["rows of people", transaction(tableMap("app", "term")), false],
     ["both in one", transaction(tableMap("porpoise", "term"), tableMap("app", "t")), false],
-  ])("rows: %s", (_, of, emptied) => expect(isEmptied(of)).toBe(emptied));
+  ])("%s", (_, of, emptied) => expect(isEmptied(of)).toBe(emptied));
 
   test.each<[string, boolean]>([
     ["ALTER USER 'porpoise_repl'@'%' IDENTIFIED WITH 'caching_sha2_password' AS 'x'", true],
@@ -67,13 +70,13 @@ describe("what concerns one cluster alone comes without content", () => {
     ["CREATE DEFINER=`porpoise`@`localhost` PROCEDURE `kill_connection`(IN id BIGINT) SELECT 1", false],
     ["GRANT EXECUTE ON PROCEDURE porpoise.kill_connection TO 'root'@'localhost'", false],
     ["CREATE TABLE app.t (id INT)", false],
-  ])("statements: %s", (sql, emptied) => {
+  ])("%s is emptied: %s", (sql, emptied) => {
     expect(isEmptied(transaction(statement(HEAD, sql)))).toBe(emptied);
   });
 });
 
-test("events in packets, however they were cut, are what a receiver reads", async () => {
-  // One that is longer than a packet, and one that fills it to the last byte.
+test("a replica reads the same events however the stream was split into chunks", async () => {
+  // One event is longer than a packet, and the other fills a packet exactly.
   const large = [PACKET_MAX + 5_000, PACKET_MAX - 1].map((length) => {
     const event = Buffer.alloc(length, 7);
     event.writeUInt8(2, 4);
@@ -91,20 +94,20 @@ test("events in packets, however they were cut, are what a receiver reads", asyn
   }
   const read = new EventReader().read(to.read() as Buffer);
   const got = Buffer.concat(read.map((one) => (one.type === undefined ? one.bytes : one.event)));
-  // The reader leaves out what belongs to no transaction.
+  // The reader omits events that are not part of a transaction.
   const [, previous, ...others] = events.filter((event) => eventHeader(event).type !== 4);
   expect(previous && eventHeader(previous).type).toBe(EVENT.previousGtids);
   expect(got.equals(Buffer.concat([events[0] ?? Buffer.alloc(0), ...others, ...large]))).toBe(true);
 });
 
-test("a sign of life names the log and a place in it", () => {
+test("a heartbeat carries the position, and a rotate event carries the log name", () => {
   expect(heartbeat(7, { log: "site.000002", position: 300 }).readUInt32LE(13)).toBe(300);
   expect(rotation(7, "site.000002").toString("latin1", HEADER_BYTES + 8, HEADER_BYTES + 19)).toBe(
     "site.000002",
   );
 });
 
-describe("a login", () => {
+describe("logging in to the link", () => {
   const folder = mkdtempSync(join(tmpdir(), "porpoise-link-"));
   const said: string[] = [];
   let server: Server;
@@ -136,7 +139,7 @@ describe("a login", () => {
     rmSync(folder, { recursive: true });
   });
 
-  test("of a member of the cluster, who asks what a receiver asks", async () => {
+  test("accepts a member, answers its handshake queries and rejects a wrong password", async () => {
     const ssl = { ca: read("ca.crt"), cert: read("tls.crt"), key: read("tls.key") };
     const connection = await logIn("p'w", ssl);
     const [rows] = await connection.query("SELECT @@GLOBAL.SERVER_UUID");
@@ -147,7 +150,7 @@ describe("a login", () => {
     await expect(logIn("other", ssl)).rejects.toThrow("not the account of this cluster");
   });
 
-  test("of nobody without the cluster's certificate, or without TLS", async () => {
+  test("rejects a client without the cluster's certificate or without TLS", async () => {
     await expect(logIn("p'w", { ca: read("ca.crt") })).rejects.toThrow();
     await expect(logIn("p'w")).rejects.toThrow("a link is reached by TLS alone");
     expect(said.join()).toMatch(/without a certificate of this cluster.*without TLS/s);

@@ -1,6 +1,6 @@
 /**
- * The program between two sites: it follows the other one's log, and the leader of its own cluster follows it
- * by MySQL's ordinary receiver. Only here are the other site's address, account and authority known.
+ * The replication link reads the source's binary log and serves it to this cluster's primary, which connects
+ * as an ordinary MySQL replica. Only the link knows the source's address, account and CA.
  */
 import { randomUUID } from "node:crypto";
 import { createServer, type Socket } from "node:net";
@@ -16,9 +16,9 @@ import { receive } from "./receiver";
 import { Sender } from "./sender";
 import { SiteFeed } from "./siteFeed";
 
-/** Below the one with which the log is read (source.ts): no member has either. */
+/** One less than the ID with which the source's log is read (source.ts). No member uses either ID. */
 const SERVER_ID = 4_294_967_294;
-/** The receiver tries again by itself after any other error; after this one it would not. */
+/** A replica does not retry after this error. It retries automatically after any other. */
 const PURGED = 1236;
 /** Beyond this the oldest is closed. Refusing the newest would let idle connections lock the replica out. */
 const UNAUTHENTICATED_MAX = 64;
@@ -30,14 +30,14 @@ export interface Around {
 
 interface Link {
   readonly uuid: string;
-  /** Of another cluster. */
+  /** Set if the source is another Porpoise cluster. */
   readonly feed: SiteFeed | undefined;
   readonly log: OutsideLog;
   /** Connections that have not logged in yet, oldest first. */
   readonly unauthenticated: Set<Socket>;
 }
 
-/** Resolves with the signal. */
+/** Resolves when the signal is aborted. */
 export async function runLink(config: LinkConfig, { signal, log }: Around): Promise<void> {
   const feed = "outside" in config ? undefined : new SiteFeed(config);
   const link = { uuid: randomUUID(), feed, log: new OutsideLog(), unauthenticated: new Set<Socket>() };
@@ -50,7 +50,7 @@ export async function runLink(config: LinkConfig, { signal, log }: Around): Prom
     socket.on("close", () => sockets.delete(socket));
     void serve(socket, config, link)
       .catch((error: unknown) => {
-        // A probe of Kubernetes' says nothing.
+        // Kubernetes probes send no data and are not logged.
         if (socket.bytesRead > 0) log(errorText(error));
       })
       .finally(() => socket.destroy());
@@ -87,13 +87,13 @@ async function serve(
   if (asked === undefined) return;
   const { socket: to, known } = asked;
   to.on("close", () => gone.abort(new Error("the receiver has left")));
-  to.resume(); // It says nothing more, and its end must be seen.
+  to.resume(); // The replica sends nothing more, but its disconnect must be noticed.
   const options = { known, serverId: SERVER_ID, to, signal: gone.signal };
   try {
     if ("outside" in config) await OutsideFeed.run({ ...options, ...config, log, out: new Sender(options) });
     else await feed?.run(options);
   } catch (error) {
-    // In the midst of an event the receiver takes this for a part of it, and begins anew.
+    // In the middle of an event, the replica reads this packet as event data and reconnects.
     const errno = error instanceof ReplicationRefused && error.errno === PURGED ? PURGED : GONE;
     if (!to.destroyed) to.end(packets(1, [refusal(errno, errorText(error))]));
     throw error;

@@ -1,8 +1,8 @@
 /**
- * MariaDB's binary log as MySQL 5.7 would have written it: no MySQL reads its GTIDs or its row events. It
- * keeps nothing beyond one connection. Pure.
+ * Translates MariaDB's binary log into the MySQL 5.7 format, because MySQL cannot read MariaDB's GTID or row
+ * events. The state lasts for one connection. Pure.
  *
- * Source: MariaDB's "Replication Protocol", and logs of MariaDB 10.11.
+ * Sources: MariaDB's "Replication Protocol", and logs written by MariaDB 10.11.
  */
 import { EVENT, HEADER_BYTES } from "../../api/mysql/binlog";
 import { CHECKSUM_BYTES, textOf, TYPE } from "../../api/mysql/events";
@@ -10,18 +10,18 @@ import { gtidText, uuidOf, type MariaGtid } from "../outside/mariadb";
 import { event, headOf, statement } from "./events";
 
 const GTID = 162;
-/** Annotations, checkpoints, lists of GTIDs, the beginning of encryption. */
+/** Row annotations, checkpoints, GTID lists and start-encryption events. */
 const LEFT_OUT: ReadonlySet<number> = new Set([160, 161, 163, 164]);
-/** What statements depend on, commits, table maps, incidents. */
+/** Statement context (INTVAR, RAND, USER_VAR), commits, table maps and incidents. */
 const ALIKE: ReadonlySet<number> = new Set([5, 13, 14, TYPE.commit, TYPE.tableMap, 26]);
 const ROWS: Readonly<Record<number, number>> = { 23: TYPE.insert, 24: TYPE.update, 25: TYPE.delete };
 const FLAG = { standalone: 1, inGroup: 2, ddl: 32, xa: 64 | 128 } as const;
 
-/** MySQL could not even read some of them. */
+/** Account statements are dropped. MySQL cannot even parse some of them. */
 const OF_ACCOUNTS =
   /^\s*(\/\*.*?\*\/\s*)*((CREATE(\s+OR\s+REPLACE)?|ALTER|DROP|RENAME)\s+(USER|ROLE)|GRANT|REVOKE|SET\s+(PASSWORD|DEFAULT\s+ROLE)|FLUSH)\b/is;
 
-/** Of each type of event, as MySQL 5.7 has them. */
+/** The post-header length of each event type in MySQL 5.7. */
 const POST_HEADERS = [
   ...[56, 13, 0, 8, 0, 18, 0, 4, 4, 4, 4, 18, 0, 0, 95, 0, 4, 26, 8, 0, 0, 0, 8, 8, 8, 2, 0, 0, 0],
   ...[10, 10, 10, 42, 42, 0, 18, 52, 0],
@@ -29,16 +29,16 @@ const POST_HEADERS = [
 
 export class FromMariadb {
   private readonly last: Map<number, number>;
-  /** Its GTID is not sent yet: that takes its first event. */
+  /** A transaction whose GTID has not been sent yet, because that depends on its first event. */
   private begun: { readonly gtid: MariaGtid; readonly flags: number; readonly group: string } | undefined;
-  /** What was committed together may be applied together. */
+  /** The logical clock. Transactions that committed together may be applied in parallel. */
   private clock = { sequence: 0, parent: 0, group: "" };
 
   constructor(position: readonly MariaGtid[]) {
     this.last = new Map(position.map(({ domain, number }) => [domain, number]));
   }
 
-  /** In place of its own. It never says that the server has just started. */
+  /** The replacement never indicates that the server has just started. */
   description(own: Buffer): Buffer {
     this.clock = { sequence: 0, parent: 0, group: "" };
     const version = Buffer.alloc(50 + 4);
@@ -47,7 +47,7 @@ export class FromMariadb {
     return event({ ...headOf(own), flags: 0 }, Buffer.concat(body));
   }
 
-  /** @throws Error for what MySQL has no events for */
+  /** @throws Error for an event that has no MySQL equivalent. */
   take(own: Buffer): readonly Buffer[] {
     const type = own.readUInt8(4);
     if (LEFT_OUT.has(type)) return [];
@@ -56,7 +56,7 @@ export class FromMariadb {
     const rows = ROWS[type];
     if (rows === undefined && !ALIKE.has(type))
       throw new Error(`MariaDB sends an event of type ${type}: log_bin_compress must stay OFF`);
-    // What a single statement depends on comes before it.
+    // A standalone statement's context events precede it, so they can open the transaction.
     return [...this.open(own, { isAlone: this.isAlone }), rows === undefined ? own : asRows(own, rows)];
   }
 
@@ -74,7 +74,7 @@ export class FromMariadb {
     const flags = body.readUInt8(12);
     if ((flags & FLAG.xa) !== 0)
       throw new Error(`${gtidText(gtid)} is an XA transaction, which cannot be followed`);
-    // Or the highest number would not say where to go on.
+    // Resuming from the highest number works only if the numbers increase.
     if (gtid.number <= (this.last.get(gtid.domain) ?? 0))
       throw new Error(`${gtidText(gtid)} comes out of order: gtid_strict_mode prevents that`);
     this.last.set(gtid.domain, gtid.number);
@@ -91,7 +91,7 @@ export class FromMariadb {
     return [...this.open(own, { isAlone }), asStatement(own)];
   }
 
-  /** What MySQL begins a transaction with; nothing where that was sent. */
+  /** Returns the events that start a MySQL transaction, unless they were already sent. */
   private open(first: Buffer, { isAlone }: { readonly isAlone: boolean }): readonly Buffer[] {
     const { begun } = this;
     if (begun === undefined) return [];
@@ -114,7 +114,7 @@ export class FromMariadb {
     };
     const numbers = Buffer.alloc(25);
     numbers.writeBigUInt64LE(BigInt(gtid.number), 0);
-    numbers.writeUInt8(2, 8); // The two that follow are a logical clock.
+    numbers.writeUInt8(2, 8); // The next two numbers are a logical clock.
     numbers.writeBigUInt64LE(BigInt(this.clock.parent), 9);
     numbers.writeBigUInt64LE(BigInt(this.clock.sequence), 17);
     const head = { ...headOf(first), type: EVENT.gtid, flags: 0 };
@@ -122,7 +122,9 @@ export class FromMariadb {
   }
 }
 
-/** Version 2 has the length of extra data behind table and flags; only four flags mean the same. */
+/**
+ * Version 2 row events add an extra-data length after the table ID and flags. Only four flags are compatible.
+ */
 function asRows(own: Buffer, type: number): Buffer {
   const flagsAt = HEADER_BYTES + 6;
   const middle = Buffer.of(own.readUInt8(flagsAt) & 0xf, 0, 2, 0);
@@ -132,7 +134,10 @@ function asRows(own: Buffer, type: number): Buffer {
 
 const SETTINGS_AT = HEADER_BYTES + 13;
 const SETTING = { options: 0, mode: 1, explicitTimestamps: 16 } as const;
-/** Bytes of those that both know; "counted": by their first. They come before MariaDB's own. */
+/**
+ * The sizes of the status variables that both servers know, which precede MariaDB's own. "counted" means
+ * length-prefixed.
+ */
 const SETTINGS: Readonly<Record<number, number | "counted">> = {
   0: 4,
   1: 8,
@@ -143,10 +148,10 @@ const SETTINGS: Readonly<Record<number, number | "counted">> = {
   7: 2,
   8: 2,
 };
-/** Checks of foreign keys and of unique ones. */
+/** The bits for foreign key checks and unique checks. */
 const OPTIONS = (1 << 26) | (1 << 27);
 const EXPLICIT_TIMESTAMPS = 1 << 24;
-/** Modes that MySQL still has, but for NO_ENGINE_SUBSTITUTION. */
+/** The SQL modes that MySQL still supports, except NO_ENGINE_SUBSTITUTION. */
 const MODES = 0xaffc00efn;
 
 function asStatement(own: Buffer): Buffer {

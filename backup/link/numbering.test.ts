@@ -1,4 +1,4 @@
-/** The GTIDs that a log without any gets. */
+/** Tests the synthetic GTIDs of a binary log that has none. */
 import { expect, test } from "vitest";
 import { EVENT, gtidOf, HEADER_BYTES } from "../../api/mysql/binlog";
 import { EMPTY, formatGtidSet, parseGtidSet, unionGtid, type GtidSet } from "../../api/mysql/gtid";
@@ -15,20 +15,20 @@ const gtidsIn = (events: readonly Buffer[]) =>
   events.flatMap((one) => (one[4] === EVENT.gtid ? [gtidOf(EVENT.gtid, one.subarray(HEADER_BYTES))] : []));
 const named = (set: GtidSet, number: number) => formatGtidSet(set).replace(/:.+/, `:${number}`);
 
-test("one that comes again in the midst of a file gets what it lacks, under the same numbers", () => {
+test("a replica that reconnects mid-file receives the missing transactions with the same GTIDs", () => {
   const known = unionGtid(numberedFrom({ ...COPIED, file: 6 }, 5), numberedFrom(COPIED, 2));
   expect([lastAnchor(known), lastAnchor(EMPTY)]).toEqual([COPIED, undefined]);
   const numbering = new Numbering(COPIED, known);
   numbering.rotate(rotation(1, "old.000007"));
   expect(numbering.begin(made(EVENT.formatDescription))).toEqual([]);
   expect(gtidsIn(numbering.next(made(EVENT.anonymous)))).toEqual([]);
-  // GTIDs were switched on there meanwhile.
+  // GTIDs have since been enabled on the source.
   expect(gtidsIn(numbering.next(made(EVENT.gtid)))).toEqual([named(numberedFrom(COPIED), 3)]);
   numbering.rotate(rotation(1, "old.000008"));
   expect(gtidsIn(numbering.begin(made(EVENT.formatDescription)))).toEqual([named(numberedFrom(NEXT), 1)]);
 });
 
-test("nothing stands for a place before it is read, or for one of another server", () => {
+test("returns no GTIDs for a position that is unread or belongs to another server", () => {
   const numbering = new Numbering(COPIED, numberedFrom(COPIED));
   const end = { ...COPIED, position: 1_200 };
   numbering.next(made(EVENT.anonymous));
@@ -38,12 +38,15 @@ test("nothing stands for a place before it is read, or for one of another server
   expect(numbering.upTo({ ...end, server: serverMark("another") })).toBeUndefined();
 });
 
-test("a server whose own UUID begins as an anchor does is not followed by positions", () => {
+test("does not mistake a real server UUID with the anchor prefix for an anchor", () => {
   expect(lastAnchor(parseGtidSet("706f7392-00d1-11f2-9f2c-aabc3a432a75:1-9"))).toBeUndefined();
 });
 
-test.each(["old.000008", "old.000001"])("a file that ends too early, before %s, is not the one", (next) => {
-  const numbering = new Numbering(COPIED, numberedFrom(COPIED, 3));
-  numbering.next(made(EVENT.anonymous));
-  expect(() => numbering.rotate(rotation(1, next))).toThrow("not the one that was followed");
-});
+test.each(["old.000008", "old.000001"])(
+  "rejects a log that rotates to %s before all replicated transactions were read",
+  (next) => {
+    const numbering = new Numbering(COPIED, numberedFrom(COPIED, 3));
+    numbering.next(made(EVENT.anonymous));
+    expect(() => numbering.rotate(rotation(1, next))).toThrow("not the one that was followed");
+  },
+);

@@ -1,18 +1,21 @@
-/** Gives the transactions of a log the GTIDs of outside/positions.ts, as it is read from an anchor on. Pure. */
+/**
+ * Assigns synthetic GTIDs (outside/positions.ts) to the transactions of a log, starting from an anchor
+ * position. Pure.
+ */
 import { EVENT, HEADER_BYTES, MAGIC } from "../../api/mysql/binlog";
 import { CHECKSUM_BYTES } from "../../api/mysql/events";
 import { containsGtid, type GtidSet } from "../../api/mysql/gtid";
 import { isBefore, logNameParts, numberedFrom, uuidAt, type Place } from "../outside/positions";
 import { event, headOf, statement } from "./events";
 
-/** In a GTID event's body: flags, UUID, number. */
+/** A GTID event's body starts with the flags, the UUID and the number. */
 const NUMBER_AT = 1 + 16;
 const REST_AT = NUMBER_AT + 8;
-/** A logical clock of 0 and 0: nothing is applied beside it. */
+/** A logical clock of (0, 0) prevents parallel application. */
 const ALONE = Buffer.concat([Buffer.of(2), Buffer.alloc(16)]);
 
 export class Numbering {
-  /** The receiver has the transaction that is being read. */
+  /** Whether the replica already has the current transaction. */
   isKnown = false;
   private last = 1;
   private position: number;
@@ -24,18 +27,23 @@ export class Numbering {
     this.position = anchor.position;
   }
 
-  /** What stands for the log up to there; undefined = it has not been read so far. */
+  /**
+   * Returns the GTIDs that represent the log up to a position, or undefined if it has not been read that far.
+   */
   upTo(place: Place): GtidSet | undefined {
     const isRead = !isBefore({ ...this.anchor, position: this.position }, place);
     return isRead && place.server === this.anchor.server ? numberedFrom(this.anchor, this.last) : undefined;
   }
 
-  /** Of every event that is in the file. */
+  /** Must be called for every event in the file. */
   passed(header: Buffer): void {
     this.position = Math.max(this.position, headOf(header).position);
   }
 
-  /** A server says it twice, and also of the file that was asked for. @throws Error */
+  /**
+   * A server sends each rotation twice, and also sends one for the requested file. @throws Error if the log
+   * has changed.
+   */
   rotate(own: Buffer): void {
     const { file } = logNameParts(own.toString("utf8", HEADER_BYTES + 8, own.length - CHECKSUM_BYTES));
     if (file === this.anchor.file) return;
@@ -45,7 +53,10 @@ export class Numbering {
     [this.last, this.position] = [1, MAGIC.length];
   }
 
-  /** Number 1, empty: so the receiver goes on from this file, also where that has no transaction. */
+  /**
+   * Emits an empty transaction number 1, so that the replica resumes from this file even if it has no
+   * transactions.
+   */
   begin(description: Buffer): readonly Buffer[] {
     if (containsGtid(this.known, numberedFrom(this.anchor))) return [];
     const head = headOf(description);
@@ -53,12 +64,12 @@ export class Numbering {
     return [gtid, statement(head, "BEGIN"), statement(head, "COMMIT")];
   }
 
-  /** In place of the event with which a transaction begins. @throws Error */
+  /** Returns the replacement for a transaction's first event. @throws Error for a tagged GTID. */
   next(own: Buffer): readonly Buffer[] {
     if (own.readUInt8(4) === EVENT.taggedGtid)
       throw new Error("a GTID with a tag cannot be followed in a server that was copied without GTIDs");
     this.last += 1;
-    // Who lacks one lacks all after it.
+    // A replica that is missing one transaction is also missing all later ones.
     if (this.isKnown || this.last === 2)
       this.isKnown = containsGtid(this.known, numberedFrom(this.anchor, this.last));
     if (this.isKnown) return [];

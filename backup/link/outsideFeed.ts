@@ -1,8 +1,8 @@
 /**
- * What one receiver gets of a server that Porpoise does not run: its events one by one, since MySQL 5.7 does
- * not say how long a transaction is. As in feed.ts, only what is committed; MariaDB, and MySQL without GTIDs,
- * do not tell that from what is in the log. Its accounts are kept out by the receiver's own filter
- * (agent/site/sql.ts).
+ * Streams an external server's binary log to one replica, event by event, because MySQL 5.7 does not record
+ * transaction lengths. As in liveFeed.ts, only committed transactions are sent, although MariaDB and MySQL
+ * without GTIDs do not distinguish committed from logged. The replica's own filter excludes the source's
+ * accounts (agent/site/sql.ts).
  */
 import { EVENT, eventHeader, gtidOf, hasChecksum, HEADER_BYTES, MAGIC } from "../../api/mysql/binlog";
 import { CHECKSUM_BYTES, databaseOf, textAt, TYPE } from "../../api/mysql/events";
@@ -26,18 +26,19 @@ import { HEARTBEAT_MS, untilCommitted, type Sender } from "./sender";
 type Options = Pick<FeedOptions, "known" | "out" | "signal"> & FromOutside & { readonly log: OutsideLog };
 
 const ANSWER_MS = 15_000;
-/** Of an event that is looked at: a statement, or any of MariaDB's. It is in memory several times. */
+/** The link inspects statements and all MariaDB events, and holds several copies of each in memory. */
 const READ_MAX = 32 * 2 ** 20;
-/** By the names that they had until MySQL 8.0.26; the period is in nanoseconds. */
+/** Uses the variable names from before MySQL 8.0.26. The period is in nanoseconds. */
 const OLD_NAMES = "SET @master_binlog_checksum = 'CRC32', @master_heartbeat_period = 5000000000";
 
 /**
- * The event that is on its way: bytes that have not come yet, and of one that is looked at those that have.
+ * An event that is being received. `left` counts the bytes still to arrive, and `gathered` buffers an
+ * inspected event.
  */
 interface Coming {
   left: number;
   readonly gathered?: Buffer[];
-  /** The receiver has it. */
+  /** Whether the replica already has the event. */
   readonly isDropped?: boolean;
 }
 
@@ -57,7 +58,7 @@ export class OutsideFeed {
     if (asked.isMariadb) this.mariadb = new FromMariadb(positionOf(options.known));
   }
 
-  /** Ends only with an error: the source's, or the signal's. */
+  /** Runs until the source fails or the signal is aborted, and then rejects. */
   static async run(options: Options): Promise<never> {
     const asked = await OutsideServer.first(options.outside, ANSWER_MS);
     try {
@@ -85,7 +86,7 @@ export class OutsideFeed {
     throw new Error("its address leads to several servers: name one of them");
   }
 
-  /** For all that the receiver lacks. */
+  /** Builds the request for everything that the replica is missing. */
   private async request(): Promise<{ readonly settings: string; readonly command: Buffer }> {
     const { known } = this.options;
     const anchor = lastAnchor(known);
@@ -94,15 +95,15 @@ export class OutsideFeed {
     if (this.mariadb) {
       const position = positionOf(known).map(gtidText).join(",");
       const settings = `${OLD_NAMES}, @mariadb_slave_capability = 4, @slave_connect_state = '${position}'`;
-      // The old command, from the beginning of no file: the position is in the session.
+      // MariaDB uses COM_BINLOG_DUMP without a file name, and takes the position from the session.
       return { settings, command: dumpCommandAt("", MAGIC.length, SERVER_ID) };
     }
-    // A server that has no tags does not understand a set with them.
+    // A server without GTID tag support cannot parse a set that contains tags.
     const plain = new Map([...known].filter(([source]) => !source.includes(":") || this.known.has(source)));
     return { settings: OLD_NAMES, command: dumpCommand(plain, SERVER_ID) };
   }
 
-  /** @returns the command for the log from there on */
+  /** @returns the command that requests the log from the anchor onwards */
   private async numberFrom(anchor: Place): Promise<Buffer> {
     const { base, server } = await this.asked.logEnd();
     if (server !== anchor.server)
@@ -165,7 +166,7 @@ export class OutsideFeed {
     return { left: length };
   }
 
-  /** An event's header comes by itself. */
+  /** An event's header always arrives as a separate chunk. */
   private async goOn(bytes: Buffer): Promise<void> {
     const coming = (this.coming ??= this.begin(bytes));
     coming.left -= bytes.length;

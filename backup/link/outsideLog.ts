@@ -1,19 +1,25 @@
-/** What the server outside has committed, in the GTIDs that this cluster has for it. One for a link. */
+/**
+ * Reports what an external server has committed, using this cluster's GTIDs for it. Each link has one
+ * tracker.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { GtidSet } from "../../api/mysql/gtid";
 import { numberedFrom } from "../outside/positions";
 import type { OutsideServer } from "../outside/server";
 import type { Numbering } from "./numbering";
 
-/** For the feed to read what was logged a moment ago. */
+/** How long to wait for the feed to read the most recently logged events. */
 const WAIT_MS = 1_500;
 const LOOK_MS = 2;
 
 export class OutsideLog {
-  /** Of the last receiver, if that follows by positions. */
+  /** The GTID assigner of the most recent replica, if it replicates by position. */
   numbering: Numbering | undefined;
 
-  /** While the feed is not that far: a GTID that nobody has, unless the copy was taken just there. */
+  /**
+   * If the feed is still behind, returns a GTID that no member has unless the data was copied at exactly that
+   * position.
+   */
   readonly committed = async (server: OutsideServer): Promise<GtidSet> => {
     if (this.numbering === undefined && (await server.hasGtids())) return server.committed();
     const end = await server.logEnd();

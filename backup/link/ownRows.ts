@@ -1,7 +1,7 @@
 /**
- * What of a cluster's history concerns that cluster alone: the rows in which its agents note terms, accounts
- * and that the log moves, and the accounts of the agents. Another site has its own. It gets such a
- * transaction without content, so that both name the same ones. Pure.
+ * Some transactions apply only to the cluster that wrote them: the agents' bookkeeping rows and changes to
+ * their accounts. A replica cluster has its own, so it receives these as empty transactions, which keeps the
+ * GTID sets equal. Pure.
  */
 import { eventHeader, EVENT } from "../../api/mysql/binlog";
 import {
@@ -14,10 +14,10 @@ import {
 } from "../../api/mysql/events";
 import { statement } from "./events";
 
-/** Small enough to be looked at as a whole; the agents write nothing larger. */
+/** The agents never write a larger transaction. */
 export const LOOKED_AT_BYTES = 65_536;
 
-/** `transaction`: all its events. @returns what another site is to get */
+/** Takes all events of a transaction and returns what a replica cluster should receive. */
 export function forOthers(transaction: Buffer, accounts: OwnAccounts): Buffer {
   const events = eventsOf(transaction);
   return isOwn(events, accounts) ? withoutContent(events) : transaction;
@@ -42,7 +42,7 @@ function isOwn(events: readonly Buffer[], accounts: OwnAccounts): boolean {
   return statements.some((text) => isAboutOwnAccounts(text, accounts));
 }
 
-/** The GTID, and nothing under it. */
+/** The empty transaction keeps the original GTID. */
 function withoutContent(events: readonly Buffer[]): Buffer {
   const [gtid = Buffer.alloc(0)] = events;
   if (![EVENT.gtid, EVENT.taggedGtid].some((type) => type === typeOf(gtid)))

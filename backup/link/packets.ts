@@ -1,12 +1,12 @@
 /**
- * As much of MySQL's protocol as a server needs that only passes on a binary log: packets, the login of a
- * replica, and tables of one row. Pure.
+ * The part of the MySQL protocol that a binary log relay needs: packets, a replica's login, and single-row
+ * results. Pure.
  *
- * Sources: MySQL internals, "Client/Server Protocol", and what the receiver of MySQL 9.7.4 sends.
+ * Sources: MySQL internals, "Client/Server Protocol", and the traffic of a MySQL 9.7.4 replica.
  */
 import { randomBytes } from "node:crypto";
 
-/** One that is longer continues in the next. */
+/** A longer payload continues in the next packet. */
 export const PACKET_MAX = 0xffffff;
 const HEAD_BYTES = 4;
 
@@ -41,7 +41,7 @@ export const COMMAND = {
 const text0 = (text: string): Buffer => Buffer.from(`${text}\0`, "utf8");
 const short = (value: number): Buffer => Buffer.of(value & 0xff, (value >> 8) & 0xff);
 
-/** Packets of one answer; `first`: the number of the first. */
+/** Frames the payloads of one response. `first` is the first sequence number. */
 export function packets(first: number, payloads: readonly Buffer[]): Buffer {
   return Buffer.concat(payloads.flatMap((payload, at) => [packetHead(payload.length, first + at), payload]));
 }
@@ -53,14 +53,13 @@ export function packetHead(length: number, number: number): Buffer {
   return head;
 }
 
-/** The first word of the server. */
 export function greeting(version: string): Buffer {
-  // No byte of it may be 0.
+  // The scramble must not contain a zero byte.
   const scramble = Buffer.from(randomBytes(SCRAMBLE_BYTES).map((byte) => (byte % 127) + 1));
   return Buffer.concat([
     Buffer.of(10),
     text0(version),
-    Buffer.from([1, 0, 0, 0]), // The connection's number.
+    Buffer.from([1, 0, 0, 0]), // The connection ID.
     scramble.subarray(0, 8),
     Buffer.of(0),
     short(OFFERED & 0xffff),
@@ -75,21 +74,23 @@ export function greeting(version: string): Buffer {
   ]);
 }
 
-/** The first word of a client: whether it goes on in TLS. */
+/** Inspects the client's first packet. */
 export const wantsTls = (payload: Buffer): boolean =>
   payload.length >= 4 && (payload.readUInt32LE(0) & CAPABILITIES.tls) !== 0;
 
-/** Behind capabilities, size, character set and 23 empty bytes. */
+/**
+ * The username follows the capabilities, the maximum packet size, the character set and 23 reserved bytes.
+ */
 const NAME_AT = 32;
 
-/** Who logs in. @throws Error when it is no login */
+/** @throws Error if the payload is not a login packet. */
 export function userOf(payload: Buffer): string {
   const end = payload.indexOf(0, NAME_AT);
   if (end < 0) throw new Error("the client does not say who it is");
   return payload.toString("utf8", NAME_AT, end);
 }
 
-/** "Send the password itself": in TLS, which hides it. */
+/** Asks the client for its cleartext password, which TLS protects. */
 export const ASK_PASSWORD = Buffer.of(0x01, 0x04);
 
 export const passwordOf = (payload: Buffer): string => payload.toString("utf8", 0, payload.length - 1);
@@ -100,7 +101,7 @@ const END = Buffer.concat([Buffer.of(0xfe), short(0), short(AUTOCOMMIT)]);
 export const refusal = (errno: number, reason: string): Buffer =>
   Buffer.concat([Buffer.of(0xff), short(errno), Buffer.from(`#HY000${reason}`, "utf8")]);
 
-/** Up to 16 MB. */
+/** Supports strings of up to 16 MB. */
 const counted = (text: string): Buffer => {
   const bytes = Buffer.from(text, "utf8");
   const { length } = bytes;
@@ -110,7 +111,7 @@ const counted = (text: string): Buffer => {
 
 const TEXT_TYPE = 0xfd;
 
-/** One row with one value, as packets without their heads. */
+/** Returns the packet payloads of a result with one row and one column. */
 export function oneValue(name: string, value: string): readonly Buffer[] {
   const column = Buffer.concat([
     ...["def", "", "", "", name, ""].map(counted),
@@ -125,5 +126,5 @@ export function oneValue(name: string, value: string): readonly Buffer[] {
   return [Buffer.of(1), column, END, counted(value), END];
 }
 
-/** MySQL's own number for a source that is not there: a receiver comes again. */
+/** MySQL's error number for a lost connection, after which a replica reconnects. */
 export const GONE = 2013;

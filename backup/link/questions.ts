@@ -1,4 +1,4 @@
-/** What the leader's agent asks over one connection: only the link reaches the other side. */
+/** Answers the queries of the primary's agent on one connection. Only the link can reach the source. */
 import { errorText } from "../../api/kinds/errorText";
 import { formatGtidSet, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { ASK, LINK_QUESTION, type Feed, type LinkConfig, type LinkQuestion } from "../../api/wire/link";
@@ -22,7 +22,7 @@ export class Questions {
     private readonly committed: ReadCommitted,
   ) {}
 
-  /** As JSON; undefined = that is no question. */
+  /** Returns the response as JSON, or undefined if the statement is not an agent query. */
   answer(statement: string): Promise<string> | undefined {
     if (!statement.startsWith(ASK)) return undefined;
     const question = messageInText(LINK_QUESTION, statement.slice(ASK.length));

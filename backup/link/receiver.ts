@@ -1,4 +1,4 @@
-/** One mysqld that logs in, as a replica does, and asks for the log. */
+/** Handles a replica's connection from its login until it requests the binary log. */
 import { readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
 import { join } from "node:path";
@@ -25,11 +25,11 @@ import {
 } from "./packets";
 import { answerTo, type Server } from "./statements";
 
-/** MySQL's own of a login that fails. */
+/** MySQL's error number for a failed login. */
 const ACCESS_DENIED = 1045;
 /** A TLS request has 32 bytes. This also fits a plain-text login, which is refused with a reason. */
 const FIRST_PACKET_MAX = 4_096;
-/** For each word of a receiver, until it has asked for the log. */
+/** The timeout for each read until the replica requests the log. */
 const SILENT_MS = 60_000;
 
 interface Packet {
@@ -39,11 +39,14 @@ interface Packet {
 
 export interface Asked {
   readonly socket: TLSSocket;
-  /** What it has. */
+  /** The transactions that the replica already has. */
   readonly known: GtidSet;
 }
 
-/** Until it wants the log; undefined = it had only questions. @throws Error when it does not, or may not */
+/**
+ * Resolves when the client requests the log, or with undefined if it quits after only sending queries.
+ * @throws Error if the login fails or the connection is lost.
+ */
 export async function receive(
   socket: Socket,
   own: LinkConfig["own"],
@@ -63,7 +66,10 @@ export async function receive(
   return known && { socket: secured, known };
 }
 
-/** Certificates are read anew each time. @throws Error when the client has none of this authority */
+/**
+ * Reloads the certificates for each connection. @throws Error if the client has no certificate from the
+ * cluster's CA.
+ */
 async function secure(socket: Socket, folder: string): Promise<TLSSocket> {
   const [ca, cert, key] = await Promise.all(
     ["ca.crt", "tls.crt", "tls.key"].map((file) => readFile(join(folder, file))),
@@ -114,17 +120,19 @@ async function answerUntilDump(socket: TLSSocket, server: Server): Promise<GtidS
   }
 }
 
-/** The number of a server's error stays: the one who asks acts on it. */
+/** Preserves the source's error number, because the agent acts on it. */
 const unanswered = (error: unknown): readonly Buffer[] => [refusal(errnoOf(error) ?? GONE, errorText(error))];
 
-/** Flags, number, name of a file with its length, position, then the set with its length. */
+/**
+ * The payload holds the flags, server ID, length-prefixed file name, position and length-prefixed GTID set.
+ */
 function setIn(payload: Buffer): GtidSet {
   const name = payload.readUInt32LE(7);
   const at = 11 + name + 8;
   return previousGtids(payload.subarray(at + 4, at + 4 + payload.readUInt32LE(at)));
 }
 
-/** A packet of PACKET_MAX bytes continues in the next one, and no replica sends that much. */
+/** A packet of MAX_PACKET_BYTES continues in the next one, and no replica sends that much. */
 async function readPacket(socket: Socket, maxBytes = PACKET_MAX - 1): Promise<Packet> {
   const head = await readBytes(socket, 4);
   const length = head.readUIntLE(0, 3);
@@ -146,7 +154,7 @@ async function readBytes(socket: Socket, count: number): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** Until something has come, or nothing will. @throws Error when the client says nothing */
+/** Resolves when data arrives or the connection closes. @throws Error on timeout. */
 function moreFrom(socket: Socket): Promise<void> {
   return new Promise((resolve, reject) => {
     const events = ["readable", "end", "close"] as const;

@@ -1,4 +1,4 @@
-/** What all feeds do alike: logs, signs of life, and holding back what is not committed. */
+/** The logic that all feeds share: log rotation, heartbeats, and holding back uncommitted transactions. */
 import type { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MAGIC } from "../../api/mysql/binlog";
@@ -6,13 +6,15 @@ import { hasGtid, type GtidSet } from "../../api/mysql/gtid";
 import { heartbeat, logName, rotation } from "./events";
 import { PacketWriter } from "./writer";
 
-/** The receiver gives up after four times its period, which is a second (sql.ts, changeSource). */
+/**
+ * The replica's heartbeat period is one second, and it disconnects after four periods (sql.ts, changeSource).
+ */
 export const HEARTBEAT_MS = 1_000;
-/** Between two questions what is committed: the first wait is short, since most commits take as long. */
+/** The delay between polls for a commit. It starts at about the duration of a typical commit. */
 const ASK_MS = { first: 5, most: 50 };
 
 export class Sender {
-  /** Not before the end of what was sent of this log. */
+  /** A position at or after the end of what has been sent from the current log. */
   position: number = MAGIC.length;
   private log = 0;
   private sentAt = performance.now();
@@ -22,13 +24,13 @@ export class Sender {
     this.out = new PacketWriter(options.to);
   }
 
-  /** The next bytes of events, however they are cut. */
+  /** Sends event bytes, which may be split at any point. */
   async stream(bytes: Buffer): Promise<void> {
     await this.out.stream(bytes);
     this.sentAt = performance.now();
   }
 
-  /** The source begins another of its logs, in which positions begin anew. */
+  /** Starts a new log, in which positions restart. */
   async beginLog(description?: Buffer): Promise<void> {
     this.log += 1;
     this.position = MAGIC.length;
@@ -37,14 +39,14 @@ export class Sender {
   }
 
   /**
-   * So many bytes are sent, and end there in the source's log. The receiver adds up lengths, and ends at a
-   * sign of life that is behind its sum.
+   * Records that `bytes` were sent, ending at `end` in the source's log. The replica sums event lengths, and
+   * stops if a heartbeat's position is lower than that sum.
    */
   count(bytes: number, end: number): void {
     this.position = Math.max(this.position + bytes, end) % 2 ** 32;
   }
 
-  /** Where nothing was sent for a while. Never within an event. */
+  /** Sends a heartbeat if the connection has been idle. It must not be called in the middle of an event. */
   async beat(): Promise<void> {
     if (this.log === 0 || performance.now() - this.sentAt < HEARTBEAT_MS) return;
     await this.stream(heartbeat(this.options.serverId, { log: logName(this.log), position: this.position }));

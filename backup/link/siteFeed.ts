@@ -1,4 +1,4 @@
-/** Where the transactions of another cluster come from: its primary where that can give them, else its archive. */
+/** Streams another cluster's transactions from its primary if possible, and otherwise from its archive. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { errorText } from "../../api/kinds/errorText";
 import { containsGtid, type GtidSet } from "../../api/mysql/gtid";
@@ -8,19 +8,19 @@ import { ArchiveFeed } from "./archiveFeed";
 import { Feed, type FeedOptions } from "./feed";
 import { Sender } from "./sender";
 
-/** A receiver gives up after 4 s. */
+/** A replica disconnects after 4 s. */
 const CONNECT_MS = 2_000;
 const AGAIN_MS = 2_000;
 
 type Receiver = Pick<FeedOptions, "known" | "signal"> & ConstructorParameters<typeof Sender>[0];
 
 export class SiteFeed {
-  /** Of the receiver that came last. */
+  /** The state of the most recent replica's feed. */
   state: FeedState = {};
 
   constructor(private readonly config: FromCluster) {}
 
-  /** Ends only with an error: the source's, or the signal's. */
+  /** Runs until the source fails or the signal is aborted, and then rejects. */
   async run(receiver: Receiver): Promise<never> {
     const { live, agents } = this.config;
     const out = new Sender(receiver);
@@ -30,7 +30,7 @@ export class SiteFeed {
     return Feed.run({ where: live, known, agents, out, signal: receiver.signal });
   }
 
-  /** @returns what the receiver has then */
+  /** @returns the transactions that the replica has afterwards */
   private async untilLive({ known, signal }: Receiver, out: Sender): Promise<GtidSet> {
     const { live, archive, agents } = this.config;
     if (archive === undefined) return known;
@@ -55,9 +55,9 @@ export class SiteFeed {
 }
 
 class Primary {
-  /** It does not serve. */
+  /** Why the primary cannot serve the replica. */
   why = "";
-  /** undefined = it does not answer. */
+  /** Undefined while the primary is unreachable. */
   private purged: GtidSet | undefined;
 
   constructor(private readonly where: Where) {}

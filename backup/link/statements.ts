@@ -1,19 +1,19 @@
-/** What a receiver asks before it wants the log, and the answers. Pure. */
+/** Answers the queries that a replica sends before it requests the binary log. Pure. */
 import { oneValue, OK, refusal } from "./packets";
 
 export interface Server {
   readonly uuid: string;
-  /** No member has this number. */
+  /** A server ID that no member uses. */
   readonly id: number;
   readonly seconds: number;
-  /** The answer to a question of the leader's agent; undefined = that is none. */
+  /** Answers a query from the primary's agent, or returns undefined for any other statement. */
   readonly ask?: (statement: string) => Promise<string> | undefined;
 }
 
 /** ER_NOT_SUPPORTED_YET. */
 const NOT_SUPPORTED = 1235;
 
-/** As packets without their heads. */
+/** Returns packet payloads without headers. */
 export function answerTo(statement: string, { uuid, id, seconds }: Server): readonly Buffer[] {
   const asked = statement.trim();
   if (/^SET\b/i.test(asked)) return [OK];

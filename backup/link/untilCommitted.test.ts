@@ -28,7 +28,7 @@ test("does not ask about a transaction that is known to be committed", async () 
   expect(calls).toEqual([]);
 });
 
-test("waits for this very transaction, and sends heartbeats meanwhile", async () => {
+test("waits for the exact transaction and sends heartbeats meanwhile", async () => {
   const { calls, done } = wait(`${A}:1-4`, [`${A}:1-4:6`, `${A}:1-4:6,${B}:5`, `${A}:1-6`]);
   await done;
   expect(calls).toEqual(["ask", "beat", "ask", "beat", "ask"]);
@@ -40,6 +40,6 @@ test("rejects when the source is deposed before the commit", async () => {
   );
 });
 
-test("rejects when the receiver has gone", async () => {
+test("rejects when the replica has disconnected", async () => {
   await expect(wait("", [`${A}:1-4`, `${A}:1-5`], AbortSignal.abort()).done).rejects.toThrow(/aborted/);
 });

@@ -1,6 +1,6 @@
 /**
- * Events in MySQL's packets: each is an answer of its own, and one above 16 MB continues in the next packet.
- * Large ones are passed on as they come.
+ * Frames events as MySQL packets. Each event is a separate response, and one above 16 MB continues in the
+ * next packet. Large events are forwarded as they arrive.
  */
 import { once } from "node:events";
 import type { Writable } from "node:stream";
@@ -11,9 +11,9 @@ const OK = Buffer.of(0);
 
 export class PacketWriter {
   private number = 1;
-  /** Of a header that came in parts. */
+  /** The part of an event header that has arrived so far. */
   private head: Buffer = Buffer.alloc(0);
-  /** Of the event that is on its way, and of its present packet. */
+  /** The bytes remaining in the current event and in its current packet. */
   private eventLeft = 0;
   private packetLeft = 0;
 
@@ -23,12 +23,12 @@ export class PacketWriter {
     return this.stream(event);
   }
 
-  /** Some whole ones, one after the other. */
+  /** Writes consecutive complete events. */
   events(events: Buffer): Promise<void> {
     return this.stream(events);
   }
 
-  /** The next bytes of events, however they are cut. Resolves when the receiver can take more. */
+  /** Writes event bytes, which may be split at any point. Resolves when the replica can accept more. */
   async stream(bytes: Buffer): Promise<void> {
     const out: Buffer[] = [];
     for (let rest = bytes; rest.length > 0;) {
