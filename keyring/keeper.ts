@@ -99,7 +99,10 @@ export class KeyringKeeper {
       const wanted = withLogKeysOf(opened.keyring, former.keyring);
       if (wanted !== opened.keyring) await this.store(wanted, opened);
     }).catch((error: unknown) =>
-      this.options.log?.("kept logs cannot be read any more", { error: errorText(error) }),
+      this.options.log?.(
+        "failed to import the previous binary log keys; logs saved from the previous data cannot be decrypted",
+        { error: errorText(error) },
+      ),
     );
   }
 
@@ -139,7 +142,7 @@ export class KeyringKeeper {
       if (!this.closedBy.equals(await this.current())) {
         const opened = await this.open();
         if (!opened.isCurrent) await this.store(opened.keyring, opened);
-        this.options.log?.("the keyring is closed by the new key of the secret", { ...this.known });
+        this.options.log?.("re-encrypted the keyring with the new key from the Secret", { ...this.known });
       }
       const { problem: _, ...known } = this.known;
       this.known = known;
@@ -149,7 +152,7 @@ export class KeyringKeeper {
   private note(error: unknown): void {
     const problem = errorText(error);
     if (this.known.problem !== problem)
-      this.options.log?.("the key of the secret cannot be used", { problem });
+      this.options.log?.("cannot use the encryption key from the Secret", { problem });
     this.known = { ...this.known, problem };
   }
 
@@ -166,7 +169,9 @@ export class KeyringKeeper {
     const sealed = await readSealed(datadir);
     if (sealed === undefined) {
       if (await isEncrypted(datadir))
-        throw new KeyringClosed(`${join(datadir, SEALED)} is gone: nothing else opens the data beside it`);
+        throw new KeyringClosed(
+          `keyring ${join(datadir, SEALED)} is missing, and the data cannot be decrypted without it`,
+        );
       return { keyring: NO_KEYS, isCurrent: false };
     }
     const problems: string[] = [];
@@ -183,8 +188,9 @@ export class KeyringKeeper {
     // After a container restart, the keyring is still in the memory-backed folder.
     const held = await readFile(keysIn(encryption.folder), "utf8").catch(() => "");
     if (digestOf(held) === sealed.sha256) return { keyring: parseKeyring(held), sealed, isCurrent: false };
-    const why = problems[0] ?? `${key} of Secret ${secretName} is not the key that these data were closed by`;
-    throw new KeyringClosed(`${why}. Put that key back, or beside the new one as ${key}.former`);
+    const why =
+      problems[0] ?? `${key} of Secret ${secretName} is not the key that this data was encrypted with`;
+    throw new KeyringClosed(`${why}. Restore the original key, or add it to the Secret as ${key}.former`);
   }
 
   /**
@@ -201,7 +207,8 @@ export class KeyringKeeper {
   private async current(): Promise<Buffer> {
     const { secretName, key } = this.options.encryption;
     const given = await this.given("current");
-    if (given === undefined) throw new KeyringClosed(`Secret ${secretName} is missing, or has no ${key}`);
+    if (given === undefined)
+      throw new KeyringClosed(`Secret ${secretName} is missing or has no entry named ${key}`);
     return given;
   }
 

@@ -30,7 +30,7 @@ export async function readFarPrimary(
     const { closed, refuses } = await session.ask(
       "SELECT @@GLOBAL.super_read_only closed, @@GLOBAL.read_only refuses",
     );
-    if (Number(closed) !== 0) throw new Error(`${where.source.host} leads to a server that is no primary`);
+    if (Number(closed) !== 0) throw new Error(`the server at ${where.source.host} is not a primary`);
     const [gtids = "", purged = ""] = [sets["gtids"], sets["purged"]].map((set) =>
       formatGtidSet(parseGtidSet(String(set))),
     );

@@ -81,7 +81,7 @@ export class Feed {
 
   private async begin(type: number, event: Buffer): Promise<void> {
     if (type === EVENT.anonymous || this.coming !== undefined)
-      throw new Error("the source sends a transaction that has no GTID, or begins inside another one");
+      throw new Error("the source sent a transaction that has no GTID or starts inside another transaction");
     const { gtid, bytes } = transactionHead(type, event.subarray(HEADER_BYTES));
     await untilCommitted(this.committed, gtid, { signal: this.options.signal, beat: () => this.beat() });
     // The position field has four bytes, but a log can be longer than 4 GiB.
@@ -93,7 +93,7 @@ export class Feed {
   private async goOn(bytes: Buffer): Promise<void> {
     const { coming } = this;
     if (coming === undefined || bytes.length > coming.left)
-      throw new Error("the source sends events that belong to no transaction");
+      throw new Error("the source sent events outside a transaction");
     coming.left -= bytes.length;
     if (coming.gathered === undefined) await this.out.stream(bytes);
     else coming.gathered.push(bytes);

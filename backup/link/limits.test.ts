@@ -65,5 +65,5 @@ test("keeps serving while a packet arrives in parts", async () => {
   socket.write(Buffer.concat([packetHead(32, 1), Buffer.alloc(1)]));
   (await logIn()).destroy();
   socket.write(Buffer.alloc(31));
-  expect(String(await once(socket, "data"))).toContain("by TLS alone");
+  expect(String(await once(socket, "data"))).toContain("requires TLS");
 });

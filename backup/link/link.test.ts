@@ -54,12 +54,16 @@ describe("emptying cluster-local transactions", () => {
   };
 
   test.each<[string, Buffer, boolean]>([
-    ["the row of a term", transaction(tableMap("porpoise", "term")), true],
-    ["a nudge", transaction(tableMap("porpoise", "nudge")), true],
-    ["who takes writes", transaction(tableMap("porpoise", "site")), false],
-    ["which events ran", transaction(tableMap("porpoise", "event")), false],
-    ["rows of people", transaction(tableMap("app", "term")), false],
-    ["both in one", transaction(tableMap("porpoise", "term"), tableMap("app", "t")), false],
+    ["empties a write to porpoise.term", transaction(tableMap("porpoise", "term")), true],
+    ["empties a write to porpoise.nudge", transaction(tableMap("porpoise", "nudge")), true],
+    ["keeps a write to porpoise.site", transaction(tableMap("porpoise", "site")), false],
+    ["keeps a write to porpoise.event", transaction(tableMap("porpoise", "event")), false],
+    ["keeps application rows", transaction(tableMap("app", "term")), false],
+    [
+      "keeps a transaction with both internal and application rows",
+      transaction(tableMap("porpoise", "term"), tableMap("app", "t")),
+      false,
+    ],
   ])("%s", (_, of, emptied) => expect(isEmptied(of)).toBe(emptied));
 
   test.each<[string, boolean]>([
@@ -145,14 +149,16 @@ describe("logging in to the link", () => {
     const [rows] = await connection.query("SELECT @@GLOBAL.SERVER_UUID");
     expect(rows).toEqual([{ "@@GLOBAL.SERVER_UUID": "u" }]);
     await connection.query("SET @source_heartbeat_period = 1000000000");
-    await expect(connection.query("SHOW TABLES")).rejects.toThrow("a link does not know: SHOW TABLES");
+    await expect(connection.query("SHOW TABLES")).rejects.toThrow(
+      "the replication link does not support this statement: SHOW TABLES",
+    );
     connection.destroy();
-    await expect(logIn("other", ssl)).rejects.toThrow("not the account of this cluster");
+    await expect(logIn("other", ssl)).rejects.toThrow("use this cluster's replication account");
   });
 
   test("rejects a client without the cluster's certificate or without TLS", async () => {
     await expect(logIn("p'w", { ca: read("ca.crt") })).rejects.toThrow();
-    await expect(logIn("p'w")).rejects.toThrow("a link is reached by TLS alone");
-    expect(said.join()).toMatch(/without a certificate of this cluster.*without TLS/s);
+    await expect(logIn("p'w")).rejects.toThrow("the replication link requires TLS");
+    expect(said.join()).toMatch(/without a certificate from this cluster.*without TLS/s);
   });
 });

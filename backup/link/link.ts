@@ -57,7 +57,7 @@ export async function runLink(config: LinkConfig, { signal, log }: Around): Prom
   });
   listener.listen(config.listen);
   await once(listener, "listening");
-  log(`listens at port ${config.listen.port}`);
+  log(`listening on port ${config.listen.port}`);
   if (!signal.aborted) await once(signal, "abort");
   listener.close();
   for (const socket of sockets) socket.destroy();
@@ -78,7 +78,7 @@ async function serve(
   { uuid, feed, log, unauthenticated }: Link,
 ): Promise<void> {
   const gone = new AbortController();
-  socket.on("close", () => gone.abort(new Error("the receiver has left")));
+  socket.on("close", () => gone.abort(new Error("the replica disconnected")));
   const questions = new Questions(config, feed, log.committed);
   const server = { uuid, id: SERVER_ID, seconds: 0, ask: (text: string) => questions.answer(text) };
   const asked = await receive(socket, config.own, server, () => unauthenticated.delete(socket)).finally(() =>
@@ -86,7 +86,7 @@ async function serve(
   );
   if (asked === undefined) return;
   const { socket: to, known } = asked;
-  to.on("close", () => gone.abort(new Error("the receiver has left")));
+  to.on("close", () => gone.abort(new Error("the replica disconnected")));
   to.resume(); // The replica sends nothing more, but its disconnect must be noticed.
   const options = { known, serverId: SERVER_ID, to, signal: gone.signal };
   try {

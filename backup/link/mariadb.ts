@@ -55,7 +55,7 @@ export class FromMariadb {
     if (type === TYPE.query) return this.onStatement(own);
     const rows = ROWS[type];
     if (rows === undefined && !ALIKE.has(type))
-      throw new Error(`MariaDB sends an event of type ${type}: log_bin_compress must stay OFF`);
+      throw new Error(`MariaDB sent an unsupported event of type ${type}: log_bin_compress must stay OFF`);
     // A standalone statement's context events precede it, so they can open the transaction.
     return [...this.open(own, { isAlone: this.isAlone }), rows === undefined ? own : asRows(own, rows)];
   }
@@ -73,10 +73,12 @@ export class FromMariadb {
     };
     const flags = body.readUInt8(12);
     if ((flags & FLAG.xa) !== 0)
-      throw new Error(`${gtidText(gtid)} is an XA transaction, which cannot be followed`);
+      throw new Error(`${gtidText(gtid)} is an XA transaction, which cannot be replicated`);
     // Resuming from the highest number works only if the numbers increase.
     if (gtid.number <= (this.last.get(gtid.domain) ?? 0))
-      throw new Error(`${gtidText(gtid)} comes out of order: gtid_strict_mode prevents that`);
+      throw new Error(
+        `transaction ${gtidText(gtid)} is out of order: enable gtid_strict_mode on the source to prevent this`,
+      );
     this.last.set(gtid.domain, gtid.number);
     this.begun = { gtid, flags, group: (flags & FLAG.inGroup) === 0 ? "" : body.toString("hex", 13, 21) };
     return [];

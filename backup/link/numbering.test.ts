@@ -47,6 +47,6 @@ test.each(["old.000008", "old.000001"])(
   (next) => {
     const numbering = new Numbering(COPIED, numberedFrom(COPIED, 3));
     numbering.next(made(EVENT.anonymous));
-    expect(() => numbering.rotate(rotation(1, next))).toThrow("not the one that was followed");
+    expect(() => numbering.rotate(rotation(1, next))).toThrow("has been reset or truncated");
   },
 );

@@ -48,7 +48,7 @@ export class Numbering {
     const { file } = logNameParts(own.toString("utf8", HEADER_BYTES + 8, own.length - CHECKSUM_BYTES));
     if (file === this.anchor.file) return;
     if (file < this.anchor.file || containsGtid(this.known, numberedFrom(this.anchor, this.last + 1)))
-      throw new Error("its binary log is not the one that was followed: it was reset, or has lost its end");
+      throw new Error("the source's binary log has been reset or truncated since it was replicated");
     this.anchor = { server: this.anchor.server, file, position: MAGIC.length };
     [this.last, this.position] = [1, MAGIC.length];
   }
@@ -67,7 +67,7 @@ export class Numbering {
   /** Returns the replacement for a transaction's first event. @throws Error for a tagged GTID. */
   next(own: Buffer): readonly Buffer[] {
     if (own.readUInt8(4) === EVENT.taggedGtid)
-      throw new Error("a GTID with a tag cannot be followed in a server that was copied without GTIDs");
+      throw new Error("cannot replicate a tagged GTID from a server that was copied without GTIDs");
     this.last += 1;
     // A replica that is missing one transaction is also missing all later ones.
     if (this.isKnown || this.last === 2)

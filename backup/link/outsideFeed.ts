@@ -83,7 +83,7 @@ export class OutsideFeed {
     const dump = await Dump.over({ ask, socket: socketOf(server.connection) }, command, wanted);
     if (dump.uuid === this.identity) return dump;
     dump.close();
-    throw new Error("its address leads to several servers: name one of them");
+    throw new Error("the source address reaches more than one server: use the address of a single server");
   }
 
   /** Builds the request for everything that the replica is missing. */
@@ -107,7 +107,9 @@ export class OutsideFeed {
   private async numberFrom(anchor: Place): Promise<Buffer> {
     const { base, server } = await this.asked.logEnd();
     if (server !== anchor.server)
-      throw new Error("it is not the server that was copied, and without GTIDs no other can be followed");
+      throw new Error(
+        "the source is not the server that was copied, and replication cannot switch servers without GTIDs",
+      );
     this.options.log.numbering = this.numbering = new Numbering(anchor, this.options.known);
     return dumpCommandAt(`${base}.${String(anchor.file).padStart(6, "0")}`, anchor.position, SERVER_ID);
   }
@@ -145,7 +147,7 @@ export class OutsideFeed {
       return;
     }
     if (type === EVENT.anonymous)
-      throw new Error("the source has committed without a GTID: gtid_mode must stay ON");
+      throw new Error("the source committed a transaction without a GTID: gtid_mode must stay ON");
     const waiting = { signal: this.options.signal, beat: () => this.out.beat() };
     await untilCommitted(this, gtidOf(type, own.subarray(HEADER_BYTES)), waiting);
     await this.send(own);
@@ -161,7 +163,7 @@ export class OutsideFeed {
     if (this.numbering?.isKnown === true) return { left: length, isDropped: true };
     const isRead = (type === TYPE.query || this.mariadb !== undefined) && length <= READ_MAX;
     if (isRead) return { left: length, gathered: [] };
-    if (this.mariadb) throw new Error("MariaDB sends a row of more than 32 MiB, which cannot be followed");
+    if (this.mariadb) throw new Error("MariaDB sent a row larger than 32 MiB, which cannot be replicated");
     this.count(header);
     return { left: length };
   }

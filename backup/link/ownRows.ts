@@ -46,7 +46,7 @@ function isOwn(events: readonly Buffer[], accounts: OwnAccounts): boolean {
 function withoutContent(events: readonly Buffer[]): Buffer {
   const [gtid = Buffer.alloc(0)] = events;
   if (![EVENT.gtid, EVENT.taggedGtid].some((type) => type === typeOf(gtid)))
-    throw new Error("a transaction without a GTID");
+    throw new Error("the source sent a transaction without a GTID");
   const last = events.at(-1) ?? gtid;
   const head = { serverId: gtid.readUInt32LE(5), seconds: gtid.readUInt32LE(0) };
   const position = last.readUInt32LE(13);

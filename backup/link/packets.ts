@@ -86,7 +86,7 @@ const NAME_AT = 32;
 /** @throws Error if the payload is not a login packet. */
 export function userOf(payload: Buffer): string {
   const end = payload.indexOf(0, NAME_AT);
-  if (end < 0) throw new Error("the client does not say who it is");
+  if (end < 0) throw new Error("the client's login packet has no username");
   return payload.toString("utf8", NAME_AT, end);
 }
 

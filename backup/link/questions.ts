@@ -62,10 +62,12 @@ export class Questions {
     const { config, committed } = this;
     if (question.about === "feed") return this.describeFeed(question.withSource === true);
     if (question.about === "far") {
-      if ("outside" in config || !config.live) throw new Error("the link reaches no cluster's primary");
+      if ("outside" in config || !config.live)
+        throw new Error("the replication link is not configured to connect to a remote primary");
       return readFarPrimary(config.live, question);
     }
-    if (!("outside" in config)) throw new Error("the link reads no server outside");
+    if (!("outside" in config))
+      throw new Error("the replication link is not configured to connect to an external server");
     if (question.about === "outside") return stateOf(config, { checked: question.check, committed });
     this.reader ??= new OutsideReader(config.outside, committed);
     return { answers: await this.reader.read(question.statements) };

@@ -56,8 +56,8 @@ export async function receive(
   socket.write(packets(0, [greeting("9.7.4-link")]));
   const first = await readPacket(socket, FIRST_PACKET_MAX);
   if (!wantsTls(first.payload)) {
-    socket.end(packets(first.number + 1, [refusal(ACCESS_DENIED, "a link is reached by TLS alone")]));
-    throw new Error("a client without TLS");
+    socket.end(packets(first.number + 1, [refusal(ACCESS_DENIED, "the replication link requires TLS")]));
+    throw new Error("rejected a client that connected without TLS");
   }
   const secured = await secure(socket, own.tls);
   await logIn(secured, own.account);
@@ -77,13 +77,13 @@ async function secure(socket: Socket, folder: string): Promise<TLSSocket> {
   const server = createServer({ ca, cert, key, requestCert: true, rejectUnauthorized: true });
   return new Promise((resolve, reject) => {
     const refuse = (why: string): void =>
-      reject(new Error(`a client without a certificate of this cluster: ${why}`));
+      reject(new Error(`rejected a client without a certificate from this cluster: ${why}`));
     server.once("secureConnection", (client) => {
       client.on("error", () => undefined);
       resolve(client);
     });
     server.once("tlsClientError", ({ message }) => refuse(message));
-    socket.once("close", () => refuse("it has left"));
+    socket.once("close", () => refuse("the client disconnected"));
     server.emit("connection", socket);
   });
 }
@@ -94,8 +94,12 @@ async function logIn(socket: TLSSocket, folder: string): Promise<void> {
   const answer = await readPacket(socket);
   const { username, password } = await readAccount(folder);
   if (userOf(payload) !== username || passwordOf(answer.payload) !== password) {
-    socket.end(packets(answer.number + 1, [refusal(ACCESS_DENIED, "not the account of this cluster")]));
-    throw new Error(`${userOf(payload)} may not log in`);
+    socket.end(
+      packets(answer.number + 1, [
+        refusal(ACCESS_DENIED, "access denied: use this cluster's replication account"),
+      ]),
+    );
+    throw new Error(`access denied for user ${userOf(payload)}`);
   }
   socket.write(packets(answer.number + 1, [OK]));
 }
@@ -115,7 +119,11 @@ async function answerUntilDump(socket: TLSSocket, server: Server): Promise<GtidS
     const answer =
       command === COMMAND.query
         ? answerTo(payload.toString("utf8", 1), { ...server, seconds })
-        : [command === COMMAND.ping || command === COMMAND.registerReplica ? OK : refusal(1047, "unknown")];
+        : [
+            command === COMMAND.ping || command === COMMAND.registerReplica
+              ? OK
+              : refusal(1047, "unknown command"),
+          ];
     socket.write(packets(1, answer));
   }
 }
@@ -136,7 +144,8 @@ function setIn(payload: Buffer): GtidSet {
 async function readPacket(socket: Socket, maxBytes = PACKET_MAX - 1): Promise<Packet> {
   const head = await readBytes(socket, 4);
   const length = head.readUIntLE(0, 3);
-  if (length === 0 || length > maxBytes) throw new Error("the client sends what is no login of MySQL");
+  if (length === 0 || length > maxBytes)
+    throw new Error("the client sent a MySQL packet with an invalid length");
   return { number: head.readUInt8(3), payload: await readBytes(socket, length) };
 }
 
@@ -148,7 +157,7 @@ async function readBytes(socket: Socket, count: number): Promise<Buffer> {
     if (chunk !== null) {
       chunks.push(chunk);
       left -= chunk.length;
-    } else if (socket.readableEnded || socket.destroyed) throw new Error("the client has left");
+    } else if (socket.readableEnded || socket.destroyed) throw new Error("the client disconnected");
     else await moreFrom(socket);
   }
   return Buffer.concat(chunks);
@@ -165,7 +174,7 @@ function moreFrom(socket: Socket): Promise<void> {
     };
     const come = end(resolve);
     const timer = setTimeout(
-      end(() => reject(new Error("the client says nothing"))),
+      end(() => reject(new Error("timed out waiting for the client to send data"))),
       SILENT_MS,
     );
     for (const event of events) socket.on(event, come);

@@ -11,7 +11,7 @@ import { PacketWriter } from "./writer";
  */
 export const HEARTBEAT_MS = 1_000;
 /** The delay between polls for a commit. It starts at about the duration of a typical commit. */
-const ASK_MS = { first: 5, most: 50 };
+const ASK_MS = { initialMs: 5, maxMs: 50 };
 
 export class Sender {
   /** A position at or after the end of what has been sent from the current log. */
@@ -63,11 +63,10 @@ export async function untilCommitted(
   gtid: string,
   { signal, beat }: { readonly signal: AbortSignal; readonly beat: () => Promise<void> },
 ): Promise<void> {
-  for (let pauseMs = ASK_MS.first; !hasGtid(commits.known, gtid);) {
+  for (let retries = 0; !hasGtid(commits.known, gtid); retries += 1) {
     await commits.ask();
     if (hasGtid(commits.known, gtid)) return;
-    await sleep(pauseMs, undefined, { signal });
-    pauseMs = Math.min(2 * pauseMs, ASK_MS.most);
+    await sleep(computeBackoffMs(ASK_MS, retries), undefined, { signal });
     await beat();
   }
 }

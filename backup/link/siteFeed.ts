@@ -25,7 +25,7 @@ export class SiteFeed {
     const { live, agents } = this.config;
     const out = new Sender(receiver);
     const known = await this.untilLive(receiver, out);
-    if (live === undefined) throw new Error("the link has no way to the other site");
+    if (live === undefined) throw new Error("the replication link has no address for the source cluster");
     this.state = {};
     return Feed.run({ where: live, known, agents, out, signal: receiver.signal });
   }
@@ -47,7 +47,12 @@ export class SiteFeed {
         reached: (until) => (this.state = { archive: { until } }),
       });
     } catch (cause) {
-      throw new Error([errorText(cause), ...(primary ? [primary.why] : [])].join("; and "), { cause });
+      throw new Error(
+        [errorText(cause), ...(primary ? [primary.why] : [])].join(
+          "; the source primary cannot be used either: ",
+        ),
+        { cause },
+      );
     } finally {
       ended.abort();
     }
@@ -69,7 +74,7 @@ class Primary {
   async look(): Promise<void> {
     try {
       this.purged = (await readCommitted({ ...this.where, connectMs: CONNECT_MS })).purged;
-      this.why = "the other's binary logs no longer reach back";
+      this.why = "it has purged the required binary logs";
     } catch (error) {
       [this.purged, this.why] = [undefined, errorText(error)];
     }

@@ -28,5 +28,7 @@ export function answerTo(statement: string, { uuid, id, seconds }: Server): read
     "@@global.rpl_semi_sync_source_enabled": "0",
   }[name.toLowerCase()];
   if (value !== undefined) return oneValue(name, value);
-  return [refusal(NOT_SUPPORTED, `a link does not know: ${asked.slice(0, 80)}`)];
+  return [
+    refusal(NOT_SUPPORTED, `the replication link does not support this statement: ${asked.slice(0, 80)}`),
+  ];
 }
