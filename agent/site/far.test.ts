@@ -1,4 +1,4 @@
-/** What a leader makes of the primary of a cluster in another Kubernetes. */
+/** How a leader interprets the primary of a MySQL cluster in another Kubernetes cluster. */
 import { expect, test } from "vitest";
 import { depositionIn } from "../../api/wire/site";
 import { farAnswer } from "./far";
@@ -7,7 +7,7 @@ const [A, B] = ["aaaaaaaa-0000-4000-8000-000000000001", "bbbbbbbb-0000-4000-8000
 const row = (epoch: number, writer: string, how = "given", gtids = "") => ({
   ...{ epoch: String(epoch), writer, former: writer === A ? B : A, how, gtids },
 });
-/** As A reads B. */
+/** Returns cluster A's view of cluster B. */
 const read = (rows: ReturnType<typeof row>[], more = {}) =>
   farAnswer({ gtids: `${A}:1-7`, purged: "", rows, asks: [], isReadOnly: false, ...more }, `${A}:1-9`, {
     ids: [A],
@@ -21,23 +21,23 @@ test.each([
   ["writes", [], false],
   ["returns", [row(1, B), row(2, A, "undone")], true],
   ["follows", [row(1, B), row(2, A, "undone"), row(2, A, "taken")], true],
-])("it %s", (phase, rows, isReadOnly) => {
+])("derives the remote cluster's phase %s from its rows", (phase, rows, isReadOnly) => {
   expect(read(rows, { isReadOnly })).toMatchObject({ status: { phase }, missing: 2 });
 });
 
-test("only the cluster that the spec names is heard when it asks", () => {
+test("accepts a promotion request only from the cluster that the spec names", () => {
   expect(read([row(0, A)], { asks: ["another"] }).asks).toBe(false);
   expect(read([row(0, A)], { asks: ["its new id", B] }).asks).toBe(true);
 });
 
-test("what it has undone is noted before the rest, and nothing once it follows", () => {
+test("skips a remote cluster's rolled-back GTIDs first, and none once it replicates again", () => {
   const undone = row(2, A, "undone", `${B}:5`);
   expect(read([undone]).toNote).toEqual([`${B}:5`, `${A}:1-7`]);
   expect(read([undone, row(2, A, "taken")]).toNote).toBeUndefined();
   expect(read([undone, row(3, B)]).toNote).toBeUndefined();
 });
 
-test("a writer is deposed by a forced promotion of a later epoch alone", () => {
+test("only a forced promotion in a later epoch demotes the writer", () => {
   const word = (rows: ReturnType<typeof row>[], epoch: number) =>
     depositionIn(read(rows).status, { ids: [A], epoch });
   expect(word([row(1, B, "taken")], 0)).toEqual({ epoch: 1, writer: B });

@@ -1,6 +1,7 @@
 /**
- * The other cluster is in another Kubernetes (docs/design/protocol.md, Across Kubernetes clusters). Each leader reads
- * the other's primary through its link, and writes to its own alone.
+ * Coordinates with a MySQL cluster in another Kubernetes cluster (docs/design/protocol.md, Across Kubernetes
+ * clusters). Each leader reads the remote primary through its replication link, and writes only to its own
+ * mysqld.
  */
 import { escape } from "mysql2";
 import { errorText } from "../../api/kinds/errorText";
@@ -16,19 +17,19 @@ import { siteRow } from "./sql";
 import { lastBy, lastOf, type SiteRow } from "./writer";
 
 const LIMIT_MS = 10_000;
-/** Between two looks of the writer. */
+/** How often the writable cluster polls the remote one. */
 const LOOK_MS = 2_000;
 
 const ASK_TABLE =
   "CREATE TABLE IF NOT EXISTS porpoise.ask (cluster CHAR(36) NOT NULL PRIMARY KEY, epoch BIGINT UNSIGNED NOT NULL, until TIMESTAMP(3) NOT NULL) ENGINE=InnoDB CHARACTER SET ascii";
 
 export interface Known {
-  /** Of this cluster, and the one that its spec names of the other. */
+  /** The IDs of this cluster. `other` is the remote cluster's ID according to the spec. */
   readonly ids: readonly string[];
   readonly other: string;
 }
 
-/** What the other's leader would answer to `await`, by its data. Pure. */
+/** Derives from the remote primary's data the response that its agent would give to `await`. */
 export function farAnswer(far: FarPrimary, wanted: string, { ids, other }: Known): SiteAnswer {
   const rows = far.rows.map(siteRow);
   const { epoch = 0, writer } = lastOf(rows, ids) ?? {};
@@ -48,7 +49,10 @@ export function farAnswer(far: FarPrimary, wanted: string, { ids, other }: Known
   return { status, gtids, purged, base: taken?.gtids, missing, toNote, asks: far.asks.includes(other) };
 }
 
-/** Of one that has given up what this cluster lacks, and does not follow yet (return.ts). */
+/**
+ * Applies to a remote cluster that has rolled back its unreplicated transactions and is not replicating yet
+ * (failback.ts).
+ */
 function toNoteOf(far: FarPrimary, rows: readonly SiteRow[], ids: readonly string[]): string[] | undefined {
   const undone = lastBy("undone", rows, ids);
   if (undone === undefined || !ids.includes(undone.writer)) return undefined;
@@ -57,25 +61,25 @@ function toNoteOf(far: FarPrimary, rows: readonly SiteRow[], ids: readonly strin
   return rows.some(ends) ? undefined : [undone.gtids ?? "", far.gtids];
 }
 
-/** Of one leadership. */
+/** One instance lasts for one leadership term. */
 export class FarSite {
-  /** As last seen by a writer. */
+  /** The remote cluster's status when the writable cluster last polled it. */
   seen: SiteStatus["far"];
-  /** Until when this cluster asks for the writes, monotonic ms. */
+  /** Monotonic milliseconds. */
   asksUntil = 0;
   private lookAt = 0;
   private isReadable = false;
 
   constructor(private readonly server: Server) {}
 
-  /** @throws Error when the link or the other's primary does not answer */
+  /** @throws if the link or the remote primary does not respond. */
   async await(gtids: string, forMs: number): Promise<SiteAnswer> {
     const { clusterIds: ids, followedSite } = this.server;
     const far = await askLink(this.server, { about: "far", gtids, forMs }, FAR_PRIMARY);
     return farAnswer(far, gtids, { ids, other: followedSite?.clusterId ?? "" });
   }
 
-  /** Now and then; never waited for. `epoch`: the last of which this cluster has a row. */
+  /** Starts a background poll if one is due. `epoch` is that of this cluster's latest row. */
   watch(epoch: number, hear: (word: Deposed | undefined) => void): void {
     if (performance.now() < this.lookAt) return;
     this.lookAt = Infinity;
@@ -88,7 +92,7 @@ export class FarSite {
       .finally(() => (this.lookAt = performance.now() + LOOK_MS));
   }
 
-  /** The other's link logs in as a replica, and reads who writes. */
+  /** The remote cluster's link logs in with the replication account to read which cluster is the writer. */
   async letRead(session: Session): Promise<void> {
     if (this.isReadable) return;
     const user = escape(replicationAccount(await this.server.options.secrets()).username);
@@ -100,7 +104,9 @@ export class FarSite {
     this.isReadable = true;
   }
 
-  /** For so long, or until the writer of `epoch` is it no longer; 0 ends it. */
+  /**
+   * The request lasts for `forMs`, or until the writer of `epoch` is replaced. A duration of 0 cancels it.
+   */
   async ask(session: Session, epoch: number, forMs: number): Promise<void> {
     const until = `NOW(3) + INTERVAL ${forMs * 1_000} MICROSECOND`;
     const rows = this.server.clusterIds.map((id) => `(${escape(id)}, ${epoch}, ${until})`).join(", ");

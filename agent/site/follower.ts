@@ -1,4 +1,4 @@
-/** The channel of one leader to its cluster's link. */
+/** Manages the replication channel from a leader to its cluster's replication link. */
 import { errorText } from "../../api/kinds/errorText";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { FEED, type Feed } from "../../api/wire/link";
@@ -22,17 +22,17 @@ import {
   SITE_SESSION,
 } from "./sql";
 
-/** Of one look. */
+/** The time that one poll may spend on skipping transactions. */
 const NOTE_MS = 1_000;
 const LIMIT_MS = 10_000;
 /** Intervals between probes of the source. Each probe opens a connection there. */
 const PROBE_MS = { current: 5_000, otherwise: 2_000 };
 
 export class Follower {
-  /** As last seen; undefined = there is none. */
+  /** The state at the last poll, or undefined if there is no channel. */
   channel: Channel | undefined;
   heard: Heard = { at: performance.now() };
-  /** While the link reads the other's archive. */
+  /** Set while the link reads the source's binary log archive. */
   archive: Feed["archive"];
   private link: string | undefined;
   private progress: ReplicationProgress | undefined;
@@ -46,9 +46,9 @@ export class Follower {
   }
 
   /**
-   * Looks how far it is, and begins it anew where it has ended or the link is another. `empty`: transactions
-   * of the other site that change nothing here. A member there that was cloned has them in no log, and may
-   * lead by now.
+   * Reads the channel's progress, and recreates the channel if it has stopped or the link has moved.
+   * `skippableGtids` are source transactions that change nothing here. They may be in no binary log of the
+   * source's current primary, if that member was cloned.
    */
   async keep(empty = ""): Promise<void> {
     const progress = (this.progress ??= new ReplicationProgress(performance.now()));
@@ -64,7 +64,7 @@ export class Follower {
     const { agentTls: tls = "" } = server.options.paths;
     if (channel && !channel.isEnded && channel.delayMs !== delayMs)
       return void (await session.batch(delaySite(delayMs, await this.workers()), LIMIT_MS));
-    // Nobody knows another link now: the one that there is goes on.
+    // Without a link address, leave any existing channel running.
     if (host === undefined || port === undefined) return;
     const link = `${host}:${port}`;
     if (channel && (this.goesOn(channel, link) || !this.takeRetry())) return;
@@ -103,7 +103,10 @@ export class Follower {
     }
   }
 
-  /** What has come is executed first, unless that takes a delay: the other site may never send it again. */
+  /**
+   * Received transactions are applied before a reset, because the source may never send them again. Delayed
+   * replicas are the exception.
+   */
   private goesOn({ isEnded, backlog, delayMs }: Channel, link: string): boolean {
     return (this.link === link && !isEnded) || (backlog > 0 && delayMs === 0);
   }

@@ -1,8 +1,8 @@
 /**
- * Two clusters, each with the real rules, through every order of events that can happen while the writer
- * changes there and back: writes, a link that is slow or cut, leaders that end at any step, a controller that
- * ends, repeats itself or comes too late. test/siteSwitchover.test.ts explores the real SiteKeeper, with
- * forced promotions and re-created clusters.
+ * Model-checks two clusters with the real phase rules, over every order of events during a switchover and
+ * failback: writes, a slow or broken link, leader failures at any step, and a controller that fails, repeats
+ * a command or is late. test/siteSwitchover.test.ts explores the real SiteRoleManager, with forced promotions
+ * and recreated clusters.
  */
 import { describe, expect, test } from "vitest";
 import { isOver, onRows, phaseOf, whyNot, type Order, type Phase } from "./phase";
@@ -16,7 +16,7 @@ const otherOf = (id: Id): Id => (id === "a" ? "b" : "a");
 type Entry = number | SiteRow;
 
 interface Site {
-  /** What a majority of its members has, in order. */
+  /** The entries that a majority of the cluster's members have, in order. */
   readonly log: readonly Entry[];
   readonly phase: Phase;
   /** Written by the leader, and not acknowledged by any other member yet. */
@@ -31,12 +31,11 @@ const EPOCHS_MAX = 3;
 
 const BEGINNING: World = {
   a: { log: [], phase: { is: "writes" } },
-  // Its own, from before it followed.
+  // b starts as a replica cluster because of INITIAL_ROW.
   b: { log: [], phase: { is: "follows" } },
 };
 const MARK: SiteRow = { epoch: 0, writer: "a", former: "b" };
 
-/** All that can happen next. */
 function nexts(world: World): World[] {
   return IDS.flatMap((id) => nextsAt(world, id));
 }
@@ -44,7 +43,7 @@ function nexts(world: World): World[] {
 function nextsAt(world: World, id: Id): World[] {
   const [site, other] = [world[id], world[otherOf(id)]];
   const { log, phase, coming } = site;
-  // The mark is b's own row, which no link has brought.
+  // b wrote the initial row itself, so it is not in the replicated log.
   const rows = [...rowsOf(site), MARK];
   const to = (next: Site): World => ({ ...world, [id]: next });
   const obeys = (order: Order): boolean => whyNot(phase, order) === undefined;
@@ -56,9 +55,9 @@ function nextsAt(world: World, id: Id): World[] {
   if (obeys("give") && rowsOf(site).length < EPOCHS_MAX)
     found.push(to({ ...site, phase: { is: "gives" }, coming: rowThatGives(rows, id, otherOf(id)) }));
   if (coming) found.push(to({ log: [...log, coming], phase }));
-  // What the leader looks at is what is committed there.
+  // The leader polls only committed rows.
   found.push(to({ ...site, phase: onRows(phase, rows, [id]) }));
-  // Its end: what no other member had may be gone, or have come through.
+  // The leader fails. An unacknowledged row may or may not survive.
   for (const survived of coming ? [[], [coming]] : [[]]) {
     const kept = { log: [...log, ...survived] };
     found.push(to({ ...kept, phase: phaseOf([...rowsOf({ ...site, ...kept }), MARK], [id]) }));
@@ -82,31 +81,31 @@ function allWorlds(): Map<string, { readonly world: World; readonly nexts: reado
   return all;
 }
 
-describe("whatever happens in whatever order", () => {
+describe("in every interleaving of a switchover between two clusters", () => {
   const all = allWorlds();
   const worlds = [...all.values()].map(({ world }) => world);
 
-  test("there are many ways", () => {
+  test("the model reaches more than 300 states", () => {
     expect(all.size).toBeGreaterThan(300);
   });
 
-  test("never two take writes", () => {
+  test("at most one cluster accepts writes", () => {
     expect(worlds.filter(({ a, b }) => a.phase.is === "writes" && b.phase.is === "writes")).toEqual([]);
   });
 
-  test("neither has what the other lacks and goes on without", () => {
+  test("the clusters' histories never diverge", () => {
     const isPrefix = (one: readonly Entry[], of: readonly Entry[]): boolean =>
       JSON.stringify(of.slice(0, one.length)) === JSON.stringify(one);
     expect(worlds.filter(({ a, b }) => !isPrefix(a.log, b.log) && !isPrefix(b.log, a.log))).toEqual([]);
   });
 
-  test("whoever takes writes has every one that was ever committed", () => {
+  test("the writable cluster has every committed write", () => {
     const lacks = (site: Site, other: Site): boolean =>
       site.phase.is === "writes" && site.log.length < other.log.length;
     expect(worlds.filter(({ a, b }) => lacks(a, b) || lacks(b, a))).toEqual([]);
   });
 
-  test("somebody can take writes again, wherever it stopped", () => {
+  test("a state with a writable cluster remains reachable", () => {
     const ends = new Set(
       [...all].flatMap(([key, { world }]) =>
         IDS.some((id) => world[id].phase.is === "writes") ? [key] : [],

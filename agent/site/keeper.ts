@@ -1,9 +1,9 @@
 /**
- * On the leader of one of two clusters with the same data: follows the other, or takes the writes, as the
- * rows of `porpoise.site` say, and carries out the controller's orders while the writer changes.
+ * Runs on the leader of a source or replica cluster. It replicates from the other cluster or accepts writes,
+ * according to the rows of `porpoise.site`, and executes the controller's commands during a promotion.
  *
- * All that could open mysqld runs in one session, which a fence and a hand-over end before they close it
- * (I5).
+ * Every statement that could make mysqld writable runs in one session, which fencing and switchovers kill
+ * before they make mysqld read-only (I5).
  */
 import { errorText } from "../../api/kinds/errorText";
 import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
@@ -37,37 +37,36 @@ import {
 
 const LOOK_MS = 1_000;
 const LIMIT_MS = 10_000;
-/** For one step of an order: writers wait. */
+/** The timeout for one step of a command. It is short because clients are waiting to write. */
 const STEP_MS = 2_000;
 const ASKING_MS = 50;
 const DUPLICATE = 1062;
 
 export interface SiteEvents {
-  /** In which this member is open; undefined = it is not. */
+  /** Returns the term in which this member is the active leader, if it is. */
   openTerm(): Epoch | undefined;
-  /** Clients may write from now on, or no longer. */
+  /** Called when clients gain or lose the ability to write. */
   changed(writes: boolean): void;
-  /** Before it stops taking writes, and before it takes them: what its topology needs for that. */
+  /** Lets the topology prepare before the cluster starts or stops accepting writes. */
   prepare(session: Session, writes: boolean): Promise<void>;
 }
 
-/** Why an order is not carried out, as a sentence. */
 export class Refused extends Error {}
 
 export class SiteKeeper {
-  /** Of this leadership; undefined = this member does not lead, or its cluster is none of two. */
+  /** Undefined if this member is not the leader, or its cluster is neither a source nor a replica cluster. */
   phase: Phase | undefined;
   private rows: readonly SiteRow[] = [];
   private follower: Follower;
   private term: Epoch | undefined;
   private problem: string | undefined;
-  /** The row by which the writes go to the other. */
+  /** The row that makes the other cluster the writer. */
   private given: SiteRow | undefined;
-  /** Of this leadership, once it has shut its clients out for it. */
+  /** Set once this leader has blocked writes for a failback. */
   private returning: Return | undefined;
   private cutOver: CutOver | undefined;
   private far: FarSite;
-  /** Each looks at the phase that the one before has left. */
+  /** Serialises work, so that each task sees the phase that the previous one left. */
   private readonly inTurn = oneAtATime();
   private looking = false;
 
@@ -80,7 +79,7 @@ export class SiteKeeper {
     setInterval(() => this.tick(), LOOK_MS).unref();
   }
 
-  /** Whether clients are kept from writing here for the other site's sake. */
+  /** True if the cluster's role prevents clients from writing. */
   get isClosed(): boolean {
     return this.phase !== undefined && this.phase.is !== "writes";
   }
@@ -95,7 +94,7 @@ export class SiteKeeper {
     return statusOf({ phase, rows, channel, heard, problem, archive, far }, server, clock);
   }
 
-  /** Clients that write here are shut out at once. */
+  /** Records that the other cluster was promoted by force, and blocks writes immediately. */
   hear(word: Deposed | undefined): void {
     const { deposed } = this.server;
     this.server.deposed = newerOf(deposed, word);
@@ -106,7 +105,10 @@ export class SiteKeeper {
     return phaseOf(this.rows, this.server.clusterIds, this.server);
   }
 
-  /** This member has just opened: whether for clients was decided there (verbs/open.ts). */
+  /**
+   * Called when this member has become the active leader. verbs/open.ts has already decided whether clients
+   * may write.
+   */
   opened(): void {
     const { siteRows: rows } = this.server;
     this.forget();
@@ -117,7 +119,7 @@ export class SiteKeeper {
     this.tick();
   }
 
-  /** It no longer leads. What runs in the session was ended by whoever calls. */
+  /** Called when this member is no longer the leader. The caller must have killed the site session. */
   forget(): void {
     this.cutOver?.want(0);
     this.phase = this.term = this.problem = this.returning = this.cutOver = undefined;
@@ -126,7 +128,7 @@ export class SiteKeeper {
     this.rows = [];
   }
 
-  /** @throws Refused; Error when mysqld does not answer */
+  /** @throws SiteCommandRejectedError, or another error if mysqld does not respond. */
   async obey(request: SiteRequest): Promise<SiteAnswer> {
     if (this.events.openTerm() === undefined) throw new Refused("this member does not lead");
     if (request.do === "await") return this.awaitAll(request);
@@ -153,7 +155,7 @@ export class SiteKeeper {
   private async answer(missing = 0): Promise<SiteAnswer> {
     const { status } = this;
     if (status === undefined) throw new Refused("this member is the leader of no site");
-    // Not in the other session: a return may keep it for minutes.
+    // Avoid the site session, which a failback may occupy for minutes.
     const { executed, purged } = await this.server.session("siteWait").row(READ_GTIDS, STEP_MS);
     const { gtids: base } = lastBy("taken", this.rows, this.server.clusterIds) ?? {};
     const clusterUuids = this.server.options.clusterUuids?.();
@@ -179,13 +181,14 @@ export class SiteKeeper {
       )
       .finally(() => {
         this.looking = false;
-        // Nobody tells it when the row that names it has come, and writers wait from then on.
+        // Poll quickly: nothing signals the arrival of the row that promotes this cluster, and clients are
+        // waiting to write.
         if (this.phase?.is === "follows" && performance.now() < this.far.asksUntil)
           setTimeout(() => this.tick(), ASKING_MS).unref();
       });
   }
 
-  /** Reads the rows, and does what they say. */
+  /** Reads `porpoise.site` and acts on the role that it assigns to this cluster. */
   private async look(): Promise<void> {
     const { server, events } = this;
     if (this.phase && isReplica(this.phase)) await readDeposed(server);
@@ -193,7 +196,7 @@ export class SiteKeeper {
     this.rows = await readSiteRows(this.session, LIMIT_MS);
     // A leader without a phase opened as a cluster on its own, so clients can write.
     const before = this.phase ?? { is: "writes" };
-    // What begins as a follower has no row yet that says so.
+    // A new replica cluster has no row yet that records its role.
     const phase = isToBegin(server, this.rows)
       ? before
       : onRows(before, this.rows, server.clusterIds, server);
@@ -231,7 +234,7 @@ export class SiteKeeper {
     return this.answer();
   }
 
-  /** Nothing of the other site is executed before all that only this one has is gone. */
+  /** Replication resumes only after every transaction that exists only here has been rolled back. */
   private async goBack(): Promise<void> {
     const { server, session, term } = this;
     const word = deposedBy(this.rows, server.clusterIds, server.deposed);
@@ -255,7 +258,7 @@ export class SiteKeeper {
     return { ...(await this.answer()), toNote: returning?.toNote, needsCopy };
   }
 
-  /** @returns how many transactions it has to execute first */
+  /** Returns the number of received transactions that must be applied first, or 0 once promoted. */
   private async take(epoch: number): Promise<number> {
     const { server, session } = this;
     const { clusterIds: ids, deposed: told } = server;
@@ -268,7 +271,7 @@ export class SiteKeeper {
     const { backlog = 0 } = this.follower.channel ?? {};
     if (backlog > 0) return backlog;
     await this.follower.leave();
-    // Only of a follower is it known that what the other lacks of it changes nothing.
+    // Only on a replica cluster are the GTIDs that the other cluster is missing known to change no data.
     const gtids = phase === "follows" ? clean((await session.row(READ_GTIDS, STEP_MS))["executed"]) : "";
     await session.batch([SITE_TABLE, noteWriter({ ...row, gtids })], LIMIT_MS);
     server.hasSiteTable = true;
@@ -285,7 +288,10 @@ export class SiteKeeper {
     return countGtid(subtractGtid(parseGtidSet(gtids), parseGtidSet((await this.answer()).gtids)));
   }
 
-  /** In its turn: an answer to 0 says for good whether it has taken the writes. */
+  /**
+   * Waits for queued work, so that the response to a cancellation (0) shows conclusively whether the cutover
+   * happened.
+   */
   private async wantCutOver(forMs: number): Promise<SiteAnswer> {
     const take = async (isWanted: () => boolean): Promise<void> => {
       if (isWanted() && this.phase?.is === "follows") await this.take((this.status?.epoch ?? 0) + 1);
@@ -306,7 +312,10 @@ export class SiteKeeper {
     return noteEmpty(this.session, parseGtidSet(gtids), forMs);
   }
 
-  /** The first that a new cluster says of itself: from now on only a row that names it opens it. */
+  /**
+   * Records that a new cluster is a replica. From then on, only a row that names it as the writer makes it
+   * writable.
+   */
   private async begin(): Promise<void> {
     const [former = ""] = this.server.clusterIds;
     const { clusterId: writer } = this.server.followedSite ?? {};
@@ -317,7 +326,7 @@ export class SiteKeeper {
 
   private async close(forMs: number): Promise<void> {
     const { server, session } = this;
-    // Before anybody waits: the row that may follow needs it.
+    // Create the table before clients have to wait, since the switchover row will need it.
     await session.query(SITE_TABLE, STEP_MS);
     server.hasSiteTable = true;
     this.phase = { is: "closed", until: performance.now() + forMs };
@@ -325,7 +334,7 @@ export class SiteKeeper {
     setTimeout(() => this.tick(), forMs + 1).unref();
   }
 
-  /** As for a hand-over: whoever is connected is cut, so that no transaction holds it up. */
+  /** Disconnects all clients, as a local switchover does, so that no transaction can delay read_only. */
   private async shut(): Promise<void> {
     this.events.changed(false);
     await this.events.prepare(this.session, false);
@@ -337,7 +346,7 @@ export class SiteKeeper {
     );
   }
 
-  /** Before anything that opens (I5). */
+  /** Call this before any statement that admits clients or writes (I5). */
   private assertLeads(): void {
     const term = this.events.openTerm();
     if (term === undefined || term !== this.term) throw new Error("no longer leader");
@@ -348,7 +357,7 @@ export class SiteKeeper {
     await this.follower.leave();
     await events.prepare(session, true);
     this.assertLeads();
-    // A `shut` that failed part of the way has left offline_mode on.
+    // A `blockWrites` that failed partway has left offline_mode on.
     await session.batch([refuseWrites(server.isReadOnly), "SET GLOBAL offline_mode=OFF"], LIMIT_MS);
     this.phase = { is: "writes" };
     server.options.log("takes the writes of both sites", {});
@@ -365,14 +374,17 @@ export class SiteKeeper {
     try {
       await session.query(noteWriter(this.given), STEP_MS);
     } catch (error) {
-      // mysqld has refused it. Else it may yet be committed: only the rows can tell.
+      // Only an error from mysqld proves that the row was rejected. Otherwise it may still commit.
       if (errorNumber(error) !== undefined) this.phase = closed;
       throw error;
     }
     await this.look();
   }
 
-  /** An earlier try may have been given up, or wait for an acknowledgement: the same row is there once. */
+  /**
+   * An earlier attempt may have timed out or be awaiting an acknowledgement. The primary key prevents a
+   * duplicate.
+   */
   private async giveAgain(): Promise<void> {
     if (this.given === undefined) return;
     try {

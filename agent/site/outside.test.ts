@@ -4,7 +4,7 @@ import { isFinal, stillAfter, type Still } from "./outside";
 
 const CLOSED: OutsideState = { gtids: "a", isWritable: false, isSealed: false };
 
-/** One look a second. */
+/** Polls one state per second and returns the first second at which the source counts as final, or -1. */
 function finalAt(states: readonly OutsideState[]): number {
   let still: Still | undefined;
   return states.findIndex((state, second) => {
@@ -13,7 +13,7 @@ function finalAt(states: readonly OutsideState[]): number {
   });
 }
 
-test("a server that is closed to everybody has committed its last", () => {
+test("a source that rejects writes from all accounts is final immediately", () => {
   expect(
     finalAt([
       { ...CLOSED, isSealed: true, open: "a silent one" },
@@ -22,7 +22,7 @@ test("a server that is closed to everybody has committed its last", () => {
   ).toBe(1);
 });
 
-test("one whose administrators may write has to be still, and closed all the while", () => {
+test("a source that administrators can write to must stay read-only and idle for three seconds", () => {
   const later = { ...CLOSED, gtids: "b" };
   expect(finalAt([CLOSED, CLOSED, CLOSED, CLOSED])).toBe(3);
   expect(finalAt([CLOSED, CLOSED, later, later, later, later])).toBe(5);

@@ -1,27 +1,28 @@
 /**
- * The cut-over from a server that Porpoise does not run. Only the link can ask that; nobody here closes it.
+ * The cutover from an external server during a migration. Only the replication link can query that server,
+ * and the agent never makes it read-only.
  */
 import { OUTSIDE_STATE, type OutsideState } from "../../api/wire/outside";
 import type { Server } from "../mysqld/server";
 import { sleep } from "../sleep";
 import { askLink } from "./askLink";
 
-/** @throws Error when the link does not answer */
+/** @throws if the link does not respond. */
 export const askOutside = (server: Server, { check = false } = {}): Promise<OutsideState> =>
   askLink(server, { about: "outside", check }, OUTSIDE_STATE);
 
 /**
- * `read_only` lets administrators write on, and managed servers have nothing stricter: they must be still.
+ * `read_only` still lets administrators write, and managed services offer nothing stricter, so such a source
+ * must also commit nothing for this long.
  */
 const STILL_MS = 3_000;
 
-/** Since when it has been closed and has committed nothing, monotonic ms. */
+/** The source has been read-only with this GTID set since `since` (monotonic milliseconds). */
 export interface Still {
   readonly gtids: string;
   readonly since: number;
 }
 
-/** Pure. */
 export function stillAfter(
   before: Still | undefined,
   { open, gtids }: OutsideState,
@@ -31,22 +32,21 @@ export function stillAfter(
   return before?.gtids === gtids ? before : { gtids, since: now };
 }
 
-/** Whether it commits no more. Pure. */
 export const isFinal = ({ isSealed }: OutsideState, still: Still | undefined, now: number): boolean =>
   still !== undefined && (isSealed || now - still.since >= STILL_MS);
 
-/** Writers wait from the moment at which somebody closes it. */
+/** Kept short because downtime starts as soon as the source is made read-only. */
 const LOOK_MS = 200;
 
 export interface CutOverPorts {
-  /** How many of these are not executed here. */
+  /** Returns how many of these GTIDs have not been executed here. */
   lacks(gtids: string): Promise<number>;
-  /** Takes the writes, in its turn, if `isWanted` then. */
+  /** Queues the promotion, which runs only if `isRequested` is still true by then. */
   take(isWanted: () => boolean): Promise<void>;
   failed(error: unknown): void;
 }
 
-/** Of one leadership. */
+/** One instance lasts for one leadership term. */
 export class CutOver {
   private until = 0;
   private still: Still | undefined;
@@ -57,7 +57,7 @@ export class CutOver {
     private readonly ports: CutOverPorts,
   ) {}
 
-  /** From now on for so long; the controller says it again and again. */
+  /** Keeps the cutover request active for `forMs`. The controller renews it repeatedly. */
   want(forMs: number): void {
     this.until = performance.now() + forMs;
     if (!this.isWatching) void this.watch();

@@ -1,29 +1,38 @@
 /**
- * What the leader of one of two clusters does with its clients' writes. Pure. It is decided anew by the rows
- * (writer.ts) whenever a leader opens, so that the end of a leader, at whatever moment, needs no repair.
+ * The phases of the leader of a source or replica cluster. Each new leader derives its phase from the rows
+ * (writer.ts), so a leader failure at any point needs no repair.
  */
 import type { Deposed } from "../../api/wire/site";
 import { deposedBy, lastOf, mayWrite, type SiteRow } from "./writer";
 
 export type Phase =
   | { readonly is: "writes" }
-  /** To clients, until the other has everything. Without another word it opens again at `until`. */
+  /**
+   * Writes are paused while the other cluster catches up. Without another command, they resume at `until`.
+   */
   | { readonly is: "closed"; readonly until: number }
-  /** The row that names the other is being written: it may be there, so there is no way back. */
+  /**
+   * The row that promotes the other cluster is being written. It may have committed, so there is no rollback.
+   */
   | { readonly is: "gives" }
   | { readonly is: "follows" }
   /** The rows name this cluster but may be outdated. It is read-only until the controller confirms its role. */
   | { readonly is: "unconfirmed" }
-  /** The other has taken the writes by force: it gives up what only it has, and follows then (return.ts). */
+  /**
+   * The other cluster was promoted by force. This one rolls back its unreplicated transactions and then
+   * replicates (failback.ts).
+   */
   | { readonly is: "returns" };
 
-/** What the controller knows beyond the rows. It can keep a cluster read-only, but never opens one. */
+/**
+ * What the controller knows beyond the rows. It can keep a cluster read-only, but never makes one writable.
+ */
 interface RoleLimits {
   readonly deposed?: Deposed | undefined;
   readonly minimumWriterEpoch?: number;
 }
 
-/** Of a leader that has just opened. */
+/** Returns the phase of a newly elected leader. */
 export function phaseOf(rows: readonly SiteRow[], ids: readonly string[], limits: RoleLimits = {}): Phase {
   const { deposed, minimumWriterEpoch = 0 } = limits;
   if (deposedBy(rows, ids, deposed)) return { is: "returns" };
@@ -35,7 +44,7 @@ export const isReplica = ({ is }: Phase): boolean => is === "follows" || is === 
 
 export type Order = "close" | "reopen" | "give";
 
-/** @returns why it does not obey, as the end of a sentence */
+/** Returns the reason why the command is not allowed in this phase, if there is one. */
 export function whyNot({ is }: Phase, order: Order): string | undefined {
   const fits = is === "closed" || (order === "close" && is === "writes");
   if (fits) return undefined;
@@ -49,12 +58,13 @@ export function whyNot({ is }: Phase, order: Order): string | undefined {
   }[is];
 }
 
-/** Nobody has gone on with it in time. */
+/** True if the controller did not continue the switchover in time. */
 export const isOver = (phase: Phase, now: number): boolean => phase.is === "closed" && now >= phase.until;
 
 /**
- * After a look at the rows. They alone make a follower the writer, and a leader that gives a follower: one
- * whose row is not there yet may still see it come. Rows that name another cluster end every phase.
+ * Returns the phase after reading the rows. Only the rows turn a replica cluster into the writer, or complete
+ * the `gives` phase, whose row may still commit if it is not visible yet. Rows that name another writer end
+ * every phase.
  */
 export function onRows(
   phase: Phase,

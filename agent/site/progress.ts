@@ -1,6 +1,6 @@
 /**
- * Judges replication by GTID progress against the source. The channel alone cannot tell: after a reset it is
- * connected, empty and free of errors, however much is missing. Times are monotonic milliseconds.
+ * Evaluates replication by GTID progress against the source. The channel's status is not enough: after a
+ * reset it is connected, empty and free of errors, however much is missing. Times are monotonic milliseconds.
  */
 import {
   containsGtid,

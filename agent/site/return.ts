@@ -1,8 +1,9 @@
 /**
- * The way back of a cluster whose writes the other has taken by force (docs/design/protocol.md, Forced promotion and failback).
- * What only this one has is kept in a file, and undone in one transaction, which has the row that says so:
- * whoever leads next finds it done or not begun. The writer then counts all that as executed, so that it
- * never gets it, and only then does this one follow.
+ * Rejoins a former writer after the other cluster was promoted by force (docs/design/protocol.md, Forced
+ * promotion and failback). Transactions that exist only here are saved to a file and rolled back in one
+ * transaction. That transaction also inserts the row that records it, so the next leader finds it either
+ * complete or not started. The new writer then marks all those GTIDs as executed, so that it never receives
+ * them, and only then does this cluster start replicating.
  */
 import { join } from "node:path";
 import { errorText } from "../../api/kinds/errorText";
@@ -33,16 +34,20 @@ type Writer = Extract<SiteRequest, { do: "return" }>;
 
 const LIMIT_MS = 10_000;
 /**
- * Between two tries at what could not be undone: each reads all of it, and a lock may have been in the way.
+ * A failed rollback is retried because a lock may have blocked it, but rarely, since each attempt rereads
+ * every transaction.
  */
 const AGAIN_MS = 60_000;
-/** Of a set in a sentence; the note beside the file has all of it. */
+/** Limits a GTID set in a message. The metadata next to the saved file has the complete set. */
 const NAMED_MAX = 400;
 
 export class Return {
-  /** Why it cannot follow, in a sentence without its end. */
+  /** The reason why the cluster cannot rejoin, without a final full stop. */
   obstacle: string | undefined;
-  /** What the writer has to note, in this order: a part of it must never be the undo without the undone. */
+  /**
+   * The GTID sets that the writer must skip, in order. It must never skip the rollback without the
+   * rolled-back transactions.
+   */
   toNote: readonly string[] | undefined;
   private writer: Writer | undefined;
   private againAt = 0;
@@ -57,7 +62,7 @@ export class Return {
     this.writer = writer;
   }
 
-  /** The next step. @returns whether it may follow */
+  /** Runs the next step, and returns whether the cluster may start replicating. */
   async goOn(session: Session, rows: readonly SiteRow[]): Promise<boolean> {
     const { writer, server, word } = this;
     if (this.isClean || writer === undefined || performance.now() < this.againAt) return this.isClean;
@@ -72,7 +77,7 @@ export class Return {
       else {
         this.toNote ??= [undone.gtids ?? "", formatGtidSet(executed)];
         const isNoted = containsGtid(parseGtidSet(writer.gtids), parseGtidSet(this.toNote.join(",")));
-        // What the other's agents wrote while it followed: the link cannot bring it any more.
+        // Skip the purged transactions that the other cluster's agents wrote while it was a replica.
         this.isClean = isNoted && (await noteEmpty(session, purged, LIMIT_MS)) === 0;
       }
       this.obstacle = undefined;
@@ -84,7 +89,7 @@ export class Return {
     return this.isClean;
   }
 
-  /** @throws NotUndone */
+  /** @throws RollbackImpossibleError */
   private async undo(session: Session, gtids: GtidSet): Promise<void> {
     const { server, word } = this;
     const [former = ""] = server.clusterIds;
@@ -117,7 +122,10 @@ export class Return {
     return join(this.server.options.paths.datadir, "binlog.index");
   }
 
-  /** @returns which they are, and where @throws NotUndone: nothing goes that nobody can read again */
+  /**
+   * Saves the transactions to a file, and returns a description of them and their location.
+   * @throws RollbackImpossibleError unless all were saved, because nothing may be discarded without a copy.
+   */
   private async keep(gtids: GtidSet): Promise<string> {
     const { options, keyring } = this.server;
     const { datadir, discarded: directory } = options.paths;

@@ -1,4 +1,4 @@
-/** The rows that say which of two clusters takes writes, as a leader reads them. */
+/** Reads the rows of `porpoise.site`, which record which cluster accepts writes. */
 import { deposedIn, writerEpochIn } from "../../api/wire/site";
 import type { Server } from "../mysqld/server";
 import { errorNumber, type Session } from "../mysqld/session";
@@ -10,7 +10,7 @@ const NO_SUCH_TABLE = 1146;
 
 type Known = Pick<Server, "followedSite" | "clusterIds" | "deposed" | "minimumWriterEpoch">;
 
-/** Most clusters are not, and no leader of theirs asks anything. */
+/** False for most clusters, whose leaders then run none of these queries. */
 export const isOneOfTwo = ({ followedSite, hasSiteTable, deposed, minimumWriterEpoch }: Server): boolean =>
   hasSiteTable || followedSite !== undefined || deposed !== undefined || minimumWriterEpoch > 0;
 
@@ -31,10 +31,10 @@ export async function readSiteRows(session: Session, limitMs?: number): Promise<
   }
 }
 
-/** A cluster that is to begin as a follower, and has not said so in its data yet. */
+/** True for a cluster that starts as a replica and has not recorded that in its data yet. */
 export const isToBegin = ({ followedSite, clusterIds }: Known, rows: readonly SiteRow[]): boolean =>
   followedSite?.begins === true && lastOf(rows, clusterIds) === undefined;
 
-/** Whether a leader that opens must keep clients from writing. */
+/** True if a new leader must keep clients from writing. */
 export const takesNoWrites = (known: Known, rows: readonly SiteRow[]): boolean =>
   isToBegin(known, rows) || phaseOf(rows, known.clusterIds, known).is !== "writes";

@@ -1,4 +1,4 @@
-/** Statements about the other site, as text. Pure. */
+/** SQL statements for replication between clusters. */
 import { isIP } from "node:net";
 import { escape } from "mysql2";
 import type { FollowedSite } from "../../api/wire/site";
@@ -7,11 +7,14 @@ import { delaySeconds } from "../mysqld/sql";
 import type { Row } from "../mysqld/session";
 import type { SiteRow } from "./writer";
 
-/** Made with the first row: what new data begin with stays equal on all members (api/mysql/ownData.ts). */
+/**
+ * The table is created with its first row, so that freshly initialised data is identical on all members
+ * (api/mysql/ownData.ts).
+ */
 export const SITE_TABLE =
   "CREATE TABLE IF NOT EXISTS porpoise.site (epoch BIGINT UNSIGNED NOT NULL, writer CHAR(36) NOT NULL, former CHAR(36) NOT NULL, how VARCHAR(16) NOT NULL, gtids LONGTEXT NOT NULL, note TEXT CHARACTER SET utf8mb4 NOT NULL, at TIMESTAMP(3) NOT NULL, PRIMARY KEY (epoch, writer, former, how)) ENGINE=InnoDB CHARACTER SET ascii";
 
-/** One row where it exists. */
+/** Returns one row if the table exists. */
 export const IS_SITE =
   "SELECT table_name name FROM information_schema.tables WHERE table_schema = 'porpoise' AND table_name = 'site'";
 
@@ -33,26 +36,32 @@ export function noteWriter({ epoch, writer, former, how, gtids = "", note = "" }
 
 export const READ_GTIDS = "SELECT @@global.gtid_executed executed, @@global.gtid_purged purged";
 
-/** mysqld passes over one that it has. */
+/** mysqld skips any GTID that it has already executed. */
 export const emptyTransactions = (gtids: readonly string[]): string[] => [
   ...gtids.flatMap((gtid) => [`SET SESSION gtid_next=${escape(gtid)}`, "BEGIN", "COMMIT"]),
   "SET SESSION gtid_next='AUTOMATIC'",
 ];
 
-/** The other site may change them from now on: who takes the writes back makes those of its Secrets again. */
+/**
+ * The source may change these passwords from now on. Clearing the digests makes this cluster reapply its own
+ * Secrets once it is promoted.
+ */
 export const DOUBT_PASSWORDS =
   "UPDATE porpoise.account SET digest = '' WHERE name REGEXP '^(before )?(app|root|remote):'";
 
 export const READ_WORKERS = "SELECT @@global.replica_parallel_workers workers";
 
-/** All that could open mysqld runs in this one, which whoever closes it ends first (I5). */
+/**
+ * Every statement that could make mysqld writable runs in this session, which is killed before mysqld is made
+ * read-only (I5).
+ */
 export const SITE_SESSION = "site";
 
-/** Of the leader alone: its members follow it by the default channel. */
+/** Only the leader has this channel. The other members replicate from it through the default channel. */
 export const SITE_CHANNEL = "site";
 const ON_CHANNEL = `FOR CHANNEL '${SITE_CHANNEL}'`;
 
-/** When the other site committed the last that has come; 0 = nothing has. */
+/** Returns the source's commit time of the last received transaction, or 0 if there is none. */
 export const READ_CAME_AT = `SELECT UNIX_TIMESTAMP(last_queued_transaction_immediate_commit_timestamp) seconds FROM performance_schema.replication_connection_status WHERE channel_name = '${SITE_CHANNEL}'`;
 
 /** The first worker that failed: later ones only give up to preserve the commit order. */
@@ -61,18 +70,18 @@ export const READ_WORKER_ERROR = `SELECT w.last_error_number errno, w.last_error
   LEFT JOIN performance_schema.events_errors_summary_global_by_error e ON e.error_number = w.last_error_number
   WHERE w.channel_name = '${SITE_CHANNEL}' AND w.last_error_number <> 0 ORDER BY w.last_error_timestamp LIMIT 1`;
 
-/** Nothing is lost with its relay log: the link sends again what was not executed. */
+/** Deleting the relay log loses nothing, because the link resends what was not applied. */
 export const LEAVE_SITE = [`STOP REPLICA ${ON_CHANNEL}`, `RESET REPLICA ALL ${ON_CHANNEL}`] as const;
 
 /**
- * Each commit waits for acknowledgements, and so do those behind it: with 16 workers instead of 4 up to half
- * as many again are applied in the same time (measured, 9.7.4).
+ * Each commit waits for acknowledgements, and so do those behind it. Throughput was up to 50% higher with 16
+ * workers than with 4 (measured on 9.7.4).
  */
 const WORKERS = 16;
 
 /**
- * Keeps out the accounts of a server outside, and the tables of its provider; their GTIDs come all the same.
- * A restart of mysqld forgets it, so it is set before each start of the channel.
+ * Filters out an external server's accounts and its provider's tables; their GTIDs are still replicated.
+ * mysqld forgets the filter when it restarts, so it is set before each start of the channel.
  */
 function filterOf({ databases = [] }: OutsideFilter): string {
   const only = databases.map((name) => escape(`${name.replace(/[_%\\]/g, "\\$&")}.%`)).join(", ");
@@ -84,8 +93,8 @@ type OutsideFilter = Pick<FollowedSite, "databases">;
 export type Link = Required<Pick<FollowedSite, "host" | "port" | "delayMs">>;
 
 /**
- * `tls`: the folder with the certificate and the authority of this cluster's members; the link has both.
- * `workers`: those of an ordinary replica. `outside`: Porpoise does not run the source.
+ * `tls` is the directory with the members' certificate and CA, which the link shares. `workers` is the normal
+ * replica_parallel_workers value. `outside` is set if the source is an external server.
  */
 export function followSite(
   { host, port, delayMs }: Link,
@@ -109,14 +118,14 @@ export function followSite(
   ];
 }
 
-/** Only while the receiver runs: else what has come would be thrown away. */
+/** Use this only while the receiver is running. Otherwise mysqld would delete the relay log. */
 export const delaySite = (delayMs: number, workers: number): string[] => [
   `STOP REPLICA SQL_THREAD ${ON_CHANNEL}`,
   `CHANGE REPLICATION SOURCE TO SOURCE_DELAY=${delaySeconds(delayMs)} ${ON_CHANNEL}`,
   ...withWorkers(`START REPLICA SQL_THREAD ${ON_CHANNEL}`, workers),
 ];
 
-/** An applier takes the number of the moment of its start. */
+/** An applier reads replica_parallel_workers only when it starts. */
 const withWorkers = (start: string, workers: number): string[] => [
   `SET GLOBAL replica_parallel_workers=${Math.max(workers, WORKERS)}`,
   start,

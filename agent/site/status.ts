@@ -1,4 +1,4 @@
-/** What the leader of one of two clusters says of it. Pure. */
+/** Builds the status that the leader of a source or replica cluster reports. */
 import { formatGtidSet } from "../../api/mysql/gtid";
 import type { SiteStatus } from "../../api/wire/site";
 import type { Server } from "../mysqld/server";
@@ -7,7 +7,7 @@ import type { Phase } from "./phase";
 import { deposedBy, lastBy, lastOf, successorOf, type SiteRow } from "./writer";
 
 interface Clock {
-  /** Monotonic ms, and since 1970. */
+  /** `now` is in monotonic milliseconds and `wall` in Unix milliseconds. */
   readonly now: number;
   readonly wall: number;
 }
@@ -65,7 +65,7 @@ const describeGap = ({ hasApplierError, missing }: Channel): Partial<SiteStatus>
   missingGtids: missing?.size ? formatGtidSet(missing) : undefined,
 });
 
-/** What the link has passed on of an archive counts when all that came is executed. */
+/** The link's position in the archive counts only once everything received has been applied. */
 function hasUntilOf({ channel, heard, archive }: Seen): number | undefined {
   const archived = channel?.lagMs === 0 ? Date.parse(archive?.until ?? "") || 0 : 0;
   return Math.floor(Math.max(heard.hasUntil ?? 0, archived)) || undefined;

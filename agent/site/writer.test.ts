@@ -19,17 +19,17 @@ const cases: { name: string; rows: SiteRow[]; writers: string[]; others: string[
   },
 ];
 
-test.each(cases)("$name", ({ rows, writers, others }) => {
+test.each(cases)("identifies the writable cluster $name", ({ rows, writers, others }) => {
   for (const id of writers) expect(mayWrite(rows, [id])).toBe(true);
   for (const id of others) expect(mayWrite(rows, [id])).toBe(false);
 });
 
-test("a cluster that was recovered under another id is still the one that gave the writes away", () => {
+test("a cluster keeps its role after a recovery gives it a new ID", () => {
   expect(mayWrite([given], ["a2", "a"])).toBe(false);
   expect(mayWrite([given], ["b2", "b"])).toBe(true);
 });
 
-test("an epoch is higher than all before it", () => {
+test("a switchover row has a higher epoch than all earlier rows", () => {
   expect(rowThatGives([begun, given], "b", "a")).toEqual(back);
   expect(lastOf([begun, given], ["a"])).toEqual(given);
 });
@@ -45,11 +45,11 @@ test.each<[string, SiteRow[], typeof word | undefined, boolean]>([
   ["it has the other's row", [undone, taken], word, false],
   ["it has taken them back by force", [undone, { ...back, how: "taken" }], word, false],
   ["it is deposed once more", [undone, taken, back], { epoch: 3, writer: "b" }, true],
-])("whether it has to return: %s", (_, rows, told, returns) => {
+])("decides whether a cluster must rejoin when %s", (_, rows, told, returns) => {
   expect(deposedBy(rows, ["a"], told) !== undefined).toBe(returns);
 });
 
-test("the writes are taken from whoever was named last, and never in an epoch that is over", () => {
+test("a forced promotion replaces the latest writer and is rejected for a past epoch", () => {
   expect(rowThatTakes([begun], ["b"], { epoch: 1 })).toEqual(taken);
   expect(rowThatTakes([begun, given], ["b"], { epoch: 1 })).toEqual(taken);
   expect(rowThatTakes([], ["a"], { epoch: 2, told: word })).toEqual({ ...back, how: "taken" });

@@ -1,9 +1,9 @@
 /**
- * Who may take writes, of two clusters with the same data: the one that the last row of `porpoise.site`
- * names. The row is data: whoever has executed it has executed all that was committed before it. Pure.
+ * Decides which of two replicating clusters may accept writes: the one that the latest row of `porpoise.site`
+ * names. The row is replicated data, so a cluster that has applied it has also applied every earlier commit.
  *
- * A cluster that no row names has data of its own, whatever they say of others: it may have been restored
- * from a backup of one of them.
+ * A cluster that no row names is independent, whatever the rows record about others. It may have been
+ * restored from a backup of one of them.
  */
 
 import type { Deposed, SiteRow } from "../../api/wire/site";
@@ -13,7 +13,7 @@ export type { SiteRow } from "../../api/wire/site";
 const concerning = (rows: readonly SiteRow[], ids: readonly string[]): readonly SiteRow[] =>
   rows.filter(({ writer, former }) => ids.includes(writer) || ids.includes(former));
 
-/** The last that concerns this cluster. `ids`: its own, and those it had before a recovery. */
+/** Returns the latest row about this cluster. `ids` are its current ID and those from before any recovery. */
 export function lastOf(rows: readonly SiteRow[], ids: readonly string[]): SiteRow | undefined {
   return concerning(rows, ids).reduce<SiteRow | undefined>(
     (last, row) => (last && last.epoch >= row.epoch ? last : row),
@@ -34,14 +34,15 @@ export function successorOf(rows: readonly SiteRow[], ids: readonly string[]): s
   return latest && latest.epoch > own.epoch && latest.writer !== own.writer ? latest.writer : undefined;
 }
 
-/** The row by which `from` gives the writes to `to`. Epochs only grow, whoever wrote the last one. */
+/**
+ * Builds the row that makes `to` the writer. Epochs always increase, whichever cluster wrote the last row.
+ */
 export const rowThatGives = (rows: readonly SiteRow[], from: string, to: string): SiteRow => ({
   epoch: highestEpoch(rows) + 1,
   writer: to,
   former: from,
 });
 
-/** The last of that kind. */
 export const lastBy = (how: SiteRow["how"], rows: readonly SiteRow[], ids: readonly string[]) =>
   lastOf(
     rows.filter((row) => row.how === how),
@@ -49,9 +50,9 @@ export const lastBy = (how: SiteRow["how"], rows: readonly SiteRow[], ids: reado
   );
 
 /**
- * From which forced promotion this cluster has not returned yet; undefined = none. It may have what the other
- * lacks until it has executed the other's row: no row of its own ends that, but one of a later epoch.
- * `told`: by the controller.
+ * Returns the forced promotion after which this cluster has not rejoined yet, if there is one. The cluster
+ * may have unreplicated transactions until it applies the other cluster's row, and a row of its own ends that
+ * state only if it has a later epoch. `reported` comes from the controller.
  */
 export function deposedBy(
   rows: readonly SiteRow[],
@@ -69,7 +70,10 @@ export function deposedBy(
 export const newerOf = (a: Deposed | undefined, b: Deposed | undefined): Deposed | undefined =>
   a === undefined || (b !== undefined && b.epoch > a.epoch) ? b : a;
 
-/** The row by which a cluster takes the writes in this epoch, or why there is none, as a sentence. */
+/**
+ * Returns the row that promotes this cluster in `epoch`, or a message that explains why it cannot be
+ * promoted.
+ */
 export function rowThatTakes(
   rows: readonly SiteRow[],
   ids: readonly string[],
@@ -85,6 +89,6 @@ export function rowThatTakes(
   return { epoch, writer: own, former: isOwn ? (last?.former ?? "") : named.writer, how: "taken" };
 }
 
-/** Also of rows about other clusters. */
+/** Includes rows about other clusters. */
 export const highestEpoch = (rows: readonly SiteRow[]): number =>
   Math.max(0, ...rows.map(({ epoch }) => epoch));

@@ -1,5 +1,6 @@
 /**
- * Takes changes back, the last first, in one transaction: mysqld applies their opposites as a replica would.
+ * Rolls back row changes in one transaction, newest first. mysqld applies the inverted row events as a
+ * replica would.
  */
 import { open } from "node:fs/promises";
 import { eventHeader, HEADER_BYTES, MAGIC } from "../../../api/mysql/binlog";
@@ -9,24 +10,31 @@ import type { Session } from "../../mysqld/session";
 import type { Change } from "./extra";
 import { turned } from "./turn";
 
-/** Of the log, for one round trip. */
+/** The amount of binary log per round trip. */
 const BATCH = { bytes: 256 * 1024, events: 200 };
-/** For each; a table without a key is searched. */
+/** Applies to each batch. It is long because a table without a key must be scanned. */
 const LIMIT_MS = 600_000;
 
 /**
- * A session connects anew by itself, and would commit each statement there: this fails on another connection.
+ * A session reconnects automatically and would then autocommit each statement. The check fails on any other
+ * connection.
  */
 const SAME = { mark: "PREPARE same_connection FROM 'DO 0'", check: "EXECUTE same_connection" };
 
-/** Behind a format description mysqld expects the GTID of a log. */
+/** After a format description event, mysqld expects the GTID to come from the binary log. */
 const OWN_GTID = "SET SESSION gtid_next='AUTOMATIC'";
 
-/** The last of its round trip: after rows mysqld forgets to say that more answers follow. */
+/**
+ * Must be the last statement of its batch, because after row events mysqld fails to signal that more results
+ * follow.
+ */
 const binlog = (...events: readonly Buffer[]): string =>
   `BINLOG '${Buffer.concat(events).toString("base64")}'`;
 
-/** `first`: a statement that is committed with it. @throws NotUndone, the server's error: then nothing is */
+/**
+ * `first` is a statement to commit in the same transaction.
+ * @throws RollbackImpossibleError or the server's error, in which case nothing is committed.
+ */
 export async function applyUndo(
   session: Session,
   changes: readonly Change[],
@@ -42,14 +50,14 @@ export async function applyUndo(
     }
     await session.batch([SAME.check, "COMMIT"], LIMIT_MS);
   } finally {
-    // Rolls back what is not committed, and ends what BINLOG has set in the session.
+    // Closing the connection rolls back uncommitted work and clears the session state that BINLOG has set.
     session.abort(new Error("the undo is over"));
   }
 }
 
 type Batch = [Change, ...Change[]];
 
-/** The last first, and so within each; each is near together in one file. */
+/** Yields the changes newest first, in batches that lie close together in one file. */
 function* batchesOf(changes: readonly Change[]): Generator<Batch> {
   let batch: Batch | undefined;
   for (const change of [...changes].reverse()) {
@@ -72,7 +80,7 @@ async function opposites(log: Window, batch: Batch): Promise<string> {
   );
 }
 
-/** mysqld reads no event without. */
+/** mysqld needs a format description before any other event. */
 async function description(log: Window): Promise<string> {
   const { length } = eventHeader(await log.read(MAGIC.length, HEADER_BYTES));
   return binlog(await log.read(MAGIC.length, length));

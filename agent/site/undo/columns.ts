@@ -1,18 +1,18 @@
 /**
- * How long the values in a row event are, by its table map. No value is understood: only where it ends. Pure.
+ * Computes the lengths of the values in a row event from its table map, without decoding them.
  *
- * Source: MySQL internals, "Table_map_event" and "Rows_event", and logs of MySQL 9.7.4.
+ * Source: MySQL internals, "Table_map_event" and "Rows_event", and binary logs of MySQL 9.7.4.
  */
 import { HEADER_BYTES } from "../../../api/mysql/binlog";
 
-/** Bytes of the value that begins there. */
+/** Returns the length in bytes of the value that starts at `at`. */
 export type Column = (row: Buffer, at: number) => number;
 
 const fixed =
   (bytes: number): Column =>
   () =>
     bytes;
-/** Its length stands before it, in so many bytes. */
+/** A value that is preceded by its length, which takes `bytes` bytes. */
 const counted =
   (bytes: number): Column =>
   (row, at) =>
@@ -25,7 +25,7 @@ const digitBytes = (digits: number): number => 4 * Math.floor(digits / 9) + Math
 const [ENUM, SET] = [247, 248];
 
 interface Kind {
-  /** Bytes that the map has about such a column. */
+  /** The number of metadata bytes that the table map has for such a column. */
   readonly about: number;
   of(first: number, second: number): Column;
 }
@@ -59,7 +59,7 @@ const TYPES: readonly (readonly [name: string, type: number, Kind])[] = [
     254,
     {
       about: 2,
-      // Two more bits of the length are hidden in the real type, turned round.
+      // Two more bits of the length are stored, inverted, in the real type.
       of: (real, length) =>
         real === ENUM || real === SET ? fixed(length) : upTo(((~real & 0x30) << 4) + length),
     },
@@ -68,15 +68,15 @@ const TYPES: readonly (readonly [name: string, type: number, Kind])[] = [
 ];
 const KINDS = new Map(TYPES.map(([, type, kind]) => [type, kind]));
 
-/** A number of one byte, or of three. No table has more columns than these can count. */
+/** Reads the one-byte and three-byte forms only, which are enough for the columns of any table. */
 export function packed(bytes: Buffer, at: number): readonly [value: number, end: number] {
   const first = bytes.readUInt8(at);
   return first < 251 ? [first, at + 1] : [bytes.readUInt16LE(at + 1), at + 3];
 }
 
-/** Of a whole table map. undefined = one of them is of a type that is not known. */
+/** `map` is a complete table map event. Returns undefined if a column has an unknown type. */
 export function columnsOf(map: Buffer): readonly Column[] | undefined {
-  // Number and flags, then two names, each with its length and a 0.
+  // Skip the table ID and flags, then two names, each with a length byte and a terminating 0.
   const table = HEADER_BYTES + 8 + map.readUInt8(HEADER_BYTES + 8) + 2;
   const [count, types] = packed(map, table + map.readUInt8(table) + 2);
   let [, at] = packed(map, types + count);
