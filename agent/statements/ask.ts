@@ -1,4 +1,4 @@
-/** MySQL's counters of statements: performance_schema.events_statements_summary_by_digest. */
+/** Reads statement statistics from performance_schema.events_statements_summary_by_digest. */
 import type { StatementCost, StatementExample } from "../../api/wire/statements";
 import type { Row } from "../mysqld/session";
 import type { LogsPort, TableReader } from "../replication/control";
@@ -6,10 +6,9 @@ import type { Totals } from "./count";
 
 const LIMIT_MS = 10_000;
 const TABLE = "performance_schema.events_statements_summary_by_digest";
-/** MySQL counts picoseconds. */
 const SECOND = 1e12;
 
-/** A database and a digest, in one word: neither has a line break. */
+/** A newline separates the two parts, because neither contains one. */
 export const keyOf = (database: string | undefined, digest: string): string => `${digest}\n${database ?? ""}`;
 const partsOf = (key: string): [digest: string, database: string | undefined] => {
   const [digest = "", database = ""] = key.split("\n");
@@ -17,8 +16,8 @@ const partsOf = (key: string): [digest: string, database: string | undefined] =>
 };
 
 /**
- * Of what ran lately; undefined = MySQL does not count. Questions about the server itself are not of
- * interest, and most of them are ours. @throws the server's error
+ * Returns the totals of recently run digests, or undefined if the Performance Schema is disabled. Queries
+ * about the server itself, which are mostly the agent's, are omitted. @throws the server's error
  */
 export async function askTotals(
   { ask }: TableReader,
@@ -51,10 +50,10 @@ const totalsIn = ({ c, t, e, s, f }: Row): Totals => ({
   errors: Number(f),
 });
 
-/** Letters and digits alone: it may come from outside. */
+/** Keeps only hexadecimal digits, because the digest may come from a request. */
 const quoted = (digest: string): string => `'${digest.replace(/[^0-9a-f]/g, "")}'`;
 
-/** The texts of these. @throws the server's error */
+/** Adds each digest's text and longest run time to its totals. @throws the server's error */
 export async function describe(
   { ask }: TableReader,
   costs: ReadonlyMap<string, Totals>,
@@ -72,7 +71,7 @@ export async function describe(
   return [...costs].flatMap(([key, totals]) => {
     const row = known.get(key);
     const [digest, database] = partsOf(key);
-    if (row === undefined) return []; // The table was emptied meanwhile.
+    if (row === undefined) return []; // The table was truncated in the meantime.
     const text = String(row["x"]);
     return [
       {
@@ -88,7 +87,6 @@ export async function describe(
 
 export type Explaining = Pick<LogsPort, "about" | "explain">;
 
-/** What EXPLAIN takes. */
 const EXPLAINED = /^\s*(\(\s*)*(SELECT|WITH|INSERT|REPLACE|UPDATE|DELETE|TABLE|VALUES)\b/i;
 
 /** @throws the server's error */

@@ -6,7 +6,7 @@ const of = (count: number, seconds = count, rowsExamined = 0, errors = 0): Total
   ...{ count, seconds, rowsExamined, rowsSent: 0, errors },
 });
 
-test("what was counted between two looks; a counter that began anew counts from nothing", () => {
+test("computes the difference between two samples, counting from zero after a counter reset", () => {
   const before = new Map([
     ["a", of(10)],
     ["b", of(5)],
@@ -25,7 +25,7 @@ test("what was counted between two looks; a counter that began anew counts from 
   ]);
 });
 
-test("the dearest by each figure, and nobody who costs nothing in it", () => {
+test("selects the top digests by each counter, ignoring those for which it is zero", () => {
   const costs = new Map([
     ["slow", of(1, 9)],
     ["reads", of(1, 1, 500)],
@@ -35,7 +35,7 @@ test("the dearest by each figure, and nobody who costs nothing in it", () => {
   expect([...dearest(costs, 1).keys()].sort()).toEqual(["fails", "reads", "slow"]);
 });
 
-test("parts add up to the whole, however they are cut", () => {
+test("summing digest totals preserves the total time, however they are partitioned", () => {
   const part = fc.array(fc.tuple(fc.constantFrom("a", "b", "c"), fc.integer({ min: 1, max: 99 })), {
     maxLength: 5,
   });

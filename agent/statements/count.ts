@@ -1,6 +1,6 @@
-/** What statements cost between two looks at MySQL's counters, and over the last hour. Pure. */
+/** Computes the cost of statements between two samples of MySQL's counters, and over longer periods. */
 
-/** Of one digest in one database, since mysqld began to count. */
+/** The counters of one digest in one database. */
 export interface Totals {
   readonly count: number;
   readonly seconds: number;
@@ -17,7 +17,7 @@ const NONE: Totals = { count: 0, seconds: 0, rowsExamined: 0, rowsSent: 0, error
 const combined = (one: Totals, other: Totals, by: (a: number, b: number) => number): Totals =>
   Object.fromEntries(FIGURES.map((name) => [name, by(one[name], other[name])])) as unknown as Totals;
 
-/** Counters that went down began anew: the table was emptied, or mysqld was started. */
+/** A counter that decreased was reset, because the table was truncated or mysqld restarted. */
 export function since(before: Counted, now: Counted): Map<string, Totals> {
   const changed = new Map<string, Totals>();
   for (const [key, totals] of now) {
@@ -29,7 +29,9 @@ export function since(before: Counted, now: Counted): Map<string, Totals> {
   return changed;
 }
 
-/** The first of them by each figure that people sort by: the others are not worth their memory. */
+/**
+ * Returns the top `limit` digests by each of time, rows examined and errors. Drops the rest to bound memory.
+ */
 export function dearest(costs: Counted, most: number): Map<string, Totals> {
   const all = [...costs];
   const kept = (["seconds", "rowsExamined", "errors"] as const).flatMap((figure) =>

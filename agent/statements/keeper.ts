@@ -1,10 +1,10 @@
-/** Keeps what statements have cost in the last hour, in parts of five minutes. */
+/** Keeps the cost of statements over the last hour, in five-minute buckets. */
 import type { StatementExample, Statements } from "../../api/wire/statements";
 import { askTotals, describe, exampleOf, type Explaining } from "./ask";
 import { dearest, secondsOf, since, sum, type Totals } from "./count";
 
 interface Part {
-  /** ms since 1970. */
+  /** The start of the bucket, in Unix milliseconds. */
   readonly from: number;
   readonly seconds: number;
   readonly costs: ReadonlyMap<string, Totals>;
@@ -13,12 +13,12 @@ interface Part {
 const PART_MS = 300_000;
 const AGAIN_MS = 5_000;
 const PARTS = 12;
-/** By each figure. */
+/** This limit and the next apply per sort key. */
 const KEPT = 100;
 const TOLD = 50;
-/** What ran at the moment of the look before is seen again. */
+/** Samples overlap, so that a statement that ran during the previous sample is not missed. */
 const OVERLAP_S = 5;
-/** Twice as many as MySQL counts by default. */
+/** Twice the default size of MySQL's digest table. */
 const MOST = 20_000;
 
 export interface StatementsPort {
@@ -39,12 +39,15 @@ export class StatementKeeper implements StatementsPort {
   ) {}
 
   start(): void {
-    // A mysqld that is away has nothing to count.
+    // There is nothing to sample while mysqld is down.
     setInterval(() => void this.look().catch(() => undefined), PART_MS).unref();
     this.begin();
   }
 
-  /** What ran before the first look is never told: at an agent's start mysqld is away for some seconds. */
+  /**
+   * Retries soon, because mysqld is down for a few seconds at startup and nothing before the first sample is
+   * reported.
+   */
   private begin(): void {
     void this.look().catch(() => void setTimeout(() => this.begin(), AGAIN_MS).unref());
   }
@@ -65,7 +68,7 @@ export class StatementKeeper implements StatementsPort {
     return exampleOf(this.mysqld, digest);
   }
 
-  /** One at a time: two would count the same twice. */
+  /** Concurrent callers share one sample, because two would count the same statements twice. */
   private look(): Promise<void> {
     this.looking ??= this.count().finally(() => (this.looking = undefined));
     return this.looking;
@@ -73,7 +76,7 @@ export class StatementKeeper implements StatementsPort {
 
   private async count(): Promise<void> {
     const at = this.wall();
-    // Digests that MySQL has forgotten stay here: from time to time all are read anew.
+    // Digests that MySQL has dropped accumulate here, so the map is rebuilt when it grows too large.
     const before = this.counted;
     const isGrown = (before?.size ?? 0) > MOST;
     const lastSeconds = before && !isGrown ? (at - this.lookedAt) / 1_000 + OVERLAP_S : undefined;

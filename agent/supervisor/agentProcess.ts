@@ -1,4 +1,4 @@
-/** The agent child: always one, restarted with back-off when it ends, without touching mysqld. */
+/** Manages the agent child process, and restarts it with backoff when it exits. mysqld is not affected. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { renameSync, rmSync } from "node:fs";
 import { FIRST, onAgentExit, type BackOff } from "./backoff";
@@ -22,7 +22,7 @@ export class AgentProcess {
   private child: ChildProcess | undefined;
   private backOff: BackOff = FIRST;
   private timer: NodeJS.Timeout | undefined;
-  /** Of a bundle on trial: first for its connection, then for its proof. */
+  /** Times a canary bundle: first the deadline to connect, then the period before its promotion. */
   private trialTimer: NodeJS.Timeout | undefined;
   private ending = false;
   private bundles: Bundles | undefined;
@@ -35,7 +35,7 @@ export class AgentProcess {
   ) {
     if (command.bundle === undefined) return;
     this.bundles = onlyProven(command.bundle);
-    rmSync(nextBundle(command.bundle), { force: true }); // Of a supervisor that ended during a trial.
+    rmSync(nextBundle(command.bundle), { force: true }); // A previous supervisor may have left a canary.
   }
 
   get runs(): boolean {
@@ -54,7 +54,7 @@ export class AgentProcess {
     const bundle = this.bundles === undefined ? [] : [bundleToRun(this.bundles)];
     const startedAt = performance.now();
     const child = spawn(program, [...args, ...bundle], {
-      // An arena of glibc for each of V8's threads costs 4 MB.
+      // A glibc arena for each of V8's threads would cost 4 MB.
       env: { MALLOC_ARENA_MAX: "1", ...process.env, ...this.env },
       stdio: ["ignore", "pipe", "pipe"],
     });
@@ -76,7 +76,7 @@ export class AgentProcess {
     if (this.bundles?.trial !== undefined) this.watchTrial(CONNECT_LIMIT_MS, () => child.kill("SIGKILL"));
   }
 
-  /** The next start is of this bundle. @throws Error when the agent does not run from one. */
+  /** Starts the next agent from this bundle. @throws Error if the agent does not run from a bundle */
   tryBundle(path: string): void {
     if (this.bundles === undefined) throw new Error("this agent does not run from a bundle");
     this.bundles = onTrial(this.bundles, path);
@@ -84,7 +84,6 @@ export class AgentProcess {
     this.log(`agent: ${path} is on trial from its next start`);
   }
 
-  /** An agent has connected. */
   connected(): void {
     if (this.bundles?.trial !== undefined && this.trialTimer !== undefined)
       this.watchTrial(PROVEN_MS, () => this.prove());
@@ -126,14 +125,14 @@ export class AgentProcess {
     this.timer = setTimeout(() => this.start(), waitMs);
   }
 
-  /** Ends the agent so that a new bundle is loaded; mysqld serves on. */
+  /** Restarts the agent so that it loads a new bundle. mysqld keeps serving. */
   renew(): void {
     this.child?.kill("SIGTERM");
   }
 
   /**
-   * From now on an end of the agent is final. If it is waiting for its restart, it is started once more to
-   * hear of the shutdown.
+   * Makes the agent's next exit final. If it is waiting for a restart, it is started once more to handle the
+   * shutdown.
    */
   lastRun(): void {
     if (this.timer !== undefined) {

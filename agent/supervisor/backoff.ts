@@ -1,17 +1,16 @@
-/** How long to wait before a crashed agent is started again. Pure. */
+/** Computes how long to wait before restarting a crashed agent. */
 
 export interface BackOff {
   readonly delayMs: number;
 }
 
-/** At once the first time (a leader's lease runs), then doubled. */
+/** The first restart is immediate, because a primary's lease is running out. Later delays double. */
 export const FIRST: BackOff = { delayMs: 0 };
 const LEAST_MS = 100;
 const MOST_MS = 5_000;
-/** An agent that lived this long had no trouble starting. */
+/** An agent that ran for this long resets the backoff. */
 const HEALTHY_MS = 10_000;
 
-/** The back-off after an agent that lived `livedMs` has ended. */
 export function onAgentExit(
   previous: BackOff,
   livedMs: number,

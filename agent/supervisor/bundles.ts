@@ -1,24 +1,23 @@
 /**
- * Which bundle the agent runs from. Pure.
+ * Chooses the bundle that the agent runs from.
  *
- * A new bundle is on trial: it replaces the old one only after it has connected and run for a while. If it
- * ends too often before, or never connects, it is given up, and the proven one is used again.
+ * A new bundle (`trial`) is a canary: it replaces the stable one (`proven`) only after it has connected and
+ * run for a while. If it exits too often before that, or never connects, the stable bundle is used again.
  */
 export interface Bundles {
   readonly proven: string;
   readonly trial?: string;
-  /** The agent that runs was started from the one on trial: the end of an older one says nothing about it. */
+  /** The running agent was started from the canary. The exit of an older agent does not count against it. */
   readonly tried: boolean;
-  /** Ends of the one on trial so far. */
+  /** How often the canary has exited. */
   readonly failures: number;
-  /** Why the last one on trial was given up; for people. */
+  /** Why the last canary was rejected. */
   readonly refused?: string;
 }
 
 const TRIES = 3;
-/** After connecting: the agent has read its state and attached to mysqld long before. */
+/** Measured from the connection. By then the agent has long since read its state and attached to mysqld. */
 export const PROVEN_MS = 5_000;
-/** From its start to its connection. */
 export const CONNECT_LIMIT_MS = 20_000;
 
 export const onlyProven = (proven: string): Bundles => ({ proven, tried: false, failures: 0 });
@@ -29,10 +28,8 @@ export function onTrial({ proven }: Bundles, trial: string): Bundles {
   return { proven, trial, tried: false, failures: 0 };
 }
 
-/** An agent is started from `bundleToRun`. */
 export const onStart = (bundles: Bundles): Bundles => ({ ...bundles, tried: bundles.trial !== undefined });
 
-/** The agent ended; `how` is for people. */
 export function onEnd(bundles: Bundles, how: string): Bundles {
   if (!bundles.tried) return bundles;
   const failures = bundles.failures + 1;
@@ -41,5 +38,5 @@ export function onEnd(bundles: Bundles, how: string): Bundles {
   return { ...onlyProven(bundles.proven), refused };
 }
 
-/** It works; the caller has put it in the proven one's place. */
+/** The caller has already moved the canary's file to the stable path. */
 export const onProven = ({ proven }: Bundles): Bundles => onlyProven(proven);

@@ -1,4 +1,4 @@
-/** What mysqld loads so that its connections close as soon as it is dead (holder.c), as a file. */
+/** Installs the library that mysqld preloads so that its connections close as soon as it dies (holder.c). */
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import compiled from "./holder.json";
@@ -6,8 +6,8 @@ import compiled from "./holder.json";
 const LIBRARIES: Readonly<Record<string, string>> = compiled.libraries;
 
 /**
- * Writes the library for this processor into `directory`; returns its path, or undefined where there is none
- * for it. It appears whole: a mysqld of before may have it open.
+ * Returns the library's path, or undefined if there is none for this architecture. The file is replaced
+ * atomically, because an earlier mysqld may have it open.
  */
 export function writeHolder(directory: string, architecture: string = process.arch): string | undefined {
   const library = LIBRARIES[architecture];

@@ -11,7 +11,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 const NOON = new Date("2026-11-21T12:00:00Z");
 const LATER = new Date("2026-11-21T13:00:00Z");
 
-test("a crash is remembered with its last errors, by the next container, too", async () => {
+test("records a crash with its last errors, and reports it in the next container too", async () => {
   const words = new LastWords(file());
   words.begins();
   for (let i = 0; i < 7; i += 1) words.complains(`[ERROR] ${i}`);
@@ -26,7 +26,7 @@ test("a crash is remembered with its last errors, by the next container, too", a
   expect(new LastWords(file(), LATER).end).toEqual(end);
 });
 
-test("an end that was asked for is none, and keeps the one before", async () => {
+test("a requested exit does not replace the previous crash report", async () => {
   const words = new LastWords(file());
   words.begins();
   words.ends("ended by itself: code 1", NOON);
@@ -37,7 +37,7 @@ test("an end that was asked for is none, and keeps the one before", async () => 
   expect(new LastWords(file(), LATER).end).toMatchObject({ at: NOON.toISOString(), errors: [] });
 });
 
-test("a container that ended with its mysqld: what it said before is known all the same", async () => {
+test("reports the last errors of a mysqld that was terminated with its container", async () => {
   const words = new LastWords(file());
   words.begins();
   words.complains("[ERROR] out of memory");
@@ -48,4 +48,5 @@ test("a container that ended with its mysqld: what it said before is known all t
   });
 });
 
-test("no file, and one that is none of ours", () => expect(new LastWords(folder).end).toBeUndefined());
+test("reports no crash if the state file cannot be read", () =>
+  expect(new LastWords(folder).end).toBeUndefined());

@@ -1,6 +1,6 @@
 /**
- * What mysqld complained of before it ended without being asked to. On the volume, so that it outlives the
- * pod: the log of a container is gone with it.
+ * Records mysqld's last unexpected exit and the errors before it. They are stored on the volume, because a
+ * container's log is deleted with the pod.
  */
 import { readFileSync } from "node:fs";
 import { SavedFile } from "./savedFile";
@@ -8,14 +8,14 @@ import { SavedFile } from "./savedFile";
 export interface LastEnd {
   /** RFC 3339. */
   readonly at: string;
-  /** As the end of a sentence that begins with "mysqld". */
+  /** How mysqld exited, as text that follows the word "mysqld". */
   readonly how: string;
-  /** Its last errors, as it logged them. */
+  /** The last errors that mysqld logged. */
   readonly errors: readonly string[];
 }
 
 interface Kept {
-  /** A mysqld runs: whoever finds this after a start knows that nobody saw its end. */
+  /** mysqld is running. If a new supervisor finds this set, the exit was never observed. */
   readonly runs: boolean;
   readonly errors: readonly string[];
   readonly end?: LastEnd;
@@ -50,14 +50,14 @@ export class LastWords {
     this.save({ ...this.kept, errors });
   }
 
-  /** `how`: undefined = it was asked to. */
+  /** `how` is undefined for a requested exit. */
   ends(how: string | undefined, now = new Date()): void {
     const { errors } = this.kept;
     const end = how === undefined ? this.kept.end : { at: now.toISOString(), how, errors };
     this.save({ runs: false, errors, ...(end && { end }) });
   }
 
-  /** Resolves when all of it is written, or cannot be. */
+  /** Resolves when all pending writes have finished or failed. */
   saved(): Promise<void> {
     return this.saving.saved();
   }

@@ -1,4 +1,4 @@
-/** The unix socket the agent connects to. One agent at a time: the newest connection counts. */
+/** The Unix socket that the agent connects to. A new connection replaces the previous one. */
 import { createServer, type Server, type Socket } from "node:net";
 import { rmSync } from "node:fs";
 import { lineSplitter, type FromSupervisor, type ToSupervisor } from "./protocol";
@@ -9,7 +9,7 @@ export class Link {
 
   constructor(
     path: string,
-    /** `isCurrent`: whether the sender is still connected, and no other agent since. */
+    /** `isCurrent` returns whether the sender is still the connected agent. */
     private readonly onMessage: (message: ToSupervisor, isCurrent: () => boolean) => void,
     private readonly onConnect: () => void,
   ) {
@@ -41,7 +41,7 @@ export class Link {
     socket.on("data", (chunk: string) => {
       if (!isCurrent()) return;
       try {
-        // The only writer is our own agent of the same release; its lines are trusted to be of the protocol.
+        // Only the pod's own agent writes here, so messages are trusted to follow the protocol.
         for (const line of split(chunk)) this.onMessage(JSON.parse(line) as ToSupervisor, isCurrent);
       } catch {
         socket.destroy();

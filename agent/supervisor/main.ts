@@ -1,11 +1,13 @@
 /**
- * PID 1 of the MySQL container: parent of mysqld and of the agent. It imports no package and nothing of the
- * agent.
+ * The supervisor: PID 1 of the MySQL container, and the parent of mysqld and the agent. It imports no
+ * packages and no agent code.
  *
- * It makes one decision of its own: it kills a mysqld that may be writable when its agent has not renewed the
- * lease in time. The agent decides everything else. Node reaps the children it started; orphans of others,
- * which PID 1 inherits, stay as zombies: one for each end of a mysqld (holder.c), up to a limit (mysqld.ts).
- * SIGTERM, SIGINT: shutdown. SIGHUP: the agent is renewed (new bundle), mysqld keeps running.
+ * Its only decision is to kill a possibly writable mysqld whose agent has not renewed the lease in time.
+ * Node.js reaps only the children that it started, so inherited orphans remain as zombies: one per exit of
+ * mysqld (holder.c), up to a limit (mysqld.ts).
+ *
+ * SIGTERM and SIGINT start a shutdown. SIGHUP restarts the agent to load a new bundle, while mysqld keeps
+ * running.
  */
 import { dirname } from "node:path";
 import { AgentProcess } from "./agentProcess";
@@ -28,10 +30,10 @@ const lastWords = new LastWords(`${data}/agent/last-end.json`);
 
 const log = printerOf(printed, "supervisor", process.stderr);
 
-/** After the time of a shutdown is up. */
+/** How long the supervisor waits for killed processes after the shutdown deadline. */
 const FINISH_MS = 5_000;
 
-/** For what is kept of mysqld's end. */
+/** How long the supervisor waits for the record of mysqld's exit to be written. */
 const WRITE_MS = 1_000;
 
 class Supervisor {
@@ -65,7 +67,8 @@ class Supervisor {
       ...(bundle !== undefined && { PORPOISE_AGENT_BUNDLE: bundle }),
     };
     this.agent = new AgentProcess({ ...options.agent, printed }, env, () => this.onAgentEnd(), log);
-    // When a node is shut down, the readers of these streams may be gone first: no reason to abandon mysqld.
+    // During a node shutdown the readers of these streams may exit first. The supervisor must still stop
+    // mysqld.
     for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
     process.on("SIGTERM", () => this.shutdown());
     process.on("SIGINT", () => this.shutdown());
@@ -84,7 +87,7 @@ class Supervisor {
         error: error instanceof Error ? error.message : String(error),
       }),
     );
-    // Another agent counts its requests from the beginning, too: it would take this for an answer of its own.
+    // A new agent restarts its request ids, and would mistake this response for one of its own.
     if (isCurrent()) this.link.send(answer);
   }
 
@@ -127,7 +130,7 @@ class Supervisor {
       this.agent.kill();
       this.mysqld.signal("SIGKILL");
       this.finish();
-      // When this process ends, the kernel ends whatever still holds on to mysqld.
+      // When PID 1 exits, the kernel kills every process that is left in the container.
       setTimeout(() => process.exit(1), FINISH_MS);
     }, this.options.shutdownLimitMs);
     if (!this.agent.runs) this.onAgentEnd();
@@ -139,8 +142,8 @@ class Supervisor {
   }
 
   /**
-   * In a shutdown the agent's end is final: a mysqld that it left running is killed, never asked to stop
-   * (SIGTERM would give waiting clients an OK).
+   * During a shutdown the agent is not restarted. A mysqld that it left running gets SIGKILL, because SIGTERM
+   * would confirm commits that are still waiting for acknowledgements.
    */
   private onAgentEnd(): void {
     if (this.shutdownEnds === undefined) return;
@@ -152,7 +155,7 @@ class Supervisor {
     if (this.shutdownEnds === undefined || this.agent.runs || this.mysqld.present) return;
     log("shutdown: done");
     this.link.close();
-    // A disk that hangs keeps nobody here.
+    // An unresponsive volume must not delay the exit.
     setTimeout(() => process.exit(0), WRITE_MS);
     void lastWords.saved().then(() => process.exit(0));
   }

@@ -1,14 +1,15 @@
 /**
- * Stops a removed voter from acknowledging when its agent does not answer: its receiver may still run (I6).
+ * Stops a removed voter from acknowledging commits when its agent is unresponsive but its receiver may still
+ * run (I6).
  *
- * Its address gets a replication account of its own, locked and with an unknown password, without the binary
- * log: an exclusion by one leader must not be in the next one's data. The more specific host wins over '%',
- * so the receiver cannot reconnect; a running dump thread is not ended by that and is killed. `follow` binds
- * receivers to the address that the member reports.
+ * The voter's address gets its own replication account, locked and with a random password. The statement is
+ * not logged, because one primary's exclusion must not reach the next. The more specific host takes
+ * precedence over '%', so the receiver cannot reconnect, and its existing dump thread is killed. The `follow`
+ * action binds receivers to the address that the member reports.
  *
- * A service mesh or a NAT shows mysqld another address, which others may share: that one is not locked. So
- * the test is that mysqld no longer lists the member among its replicas; each reports its member id as
- * `report_user` (config.ts).
+ * Behind a service mesh or NAT, mysqld sees a different address that may be shared and so is not locked. The
+ * exclusion therefore succeeds only once mysqld no longer lists the member as a replica. Each replica reports
+ * its member id as `report_user` (config.ts).
  */
 import { randomBytes } from "node:crypto";
 import { Resolver, lookup } from "node:dns/promises";
@@ -30,7 +31,9 @@ import { unlogged, type Handler, type VerbContext } from "./context";
 
 const POLL_MS = 5;
 const LIMIT_MS = 5_000;
-/** A receiver whose dump thread was killed tries again at once, then each second (SOURCE_CONNECT_RETRY). */
+/**
+ * A receiver whose dump thread was killed reconnects immediately, then every second (SOURCE_CONNECT_RETRY).
+ */
 const RETURN_MS = 2_000;
 
 export const exclude: Handler<"exclude"> = async (context, { member, address }) => {
@@ -45,11 +48,11 @@ export const exclude: Handler<"exclude"> = async (context, { member, address }) 
   return { type: "excluded", term, member };
 };
 
-/** Undoes `exclude`: the member has shown that it no longer acknowledges, or may acknowledge again. */
+/** Reverts an exclusion, because the member has stopped acknowledging or is allowed to acknowledge again. */
 export const admit: Handler<"admit"> = async (context, { member, address }) => {
   const { server, term } = context;
   const { username } = replicationAccount(await server.options.secrets());
-  // The account names the member: its host name may lead to another address by now.
+  // The accounts are found by member id, because the host name may resolve to another address by now.
   const rows = await context.query(excludedAddresses(username, member));
   const all = new Set([...rows.map(({ host }) => String(host)), ...(isIP(address) === 0 ? [] : [address])]);
   for (const from of all) await asLeader(context, readmitAddress(username, from));
@@ -58,10 +61,10 @@ export const admit: Handler<"admit"> = async (context, { member, address }) => {
 };
 
 /**
- * The address that the member reported, else where it was heard, else what its name leads to now: a promotion
- * must not wait for DNS, which may have run on the lost node. undefined = the host no longer exists, or
- * another member has its address by now, possibly the next one of the same instance: the pod was deleted,
- * with all that ran in it.
+ * Prefers the reported address, then the last one seen, and uses DNS last: a promotion must not wait for a
+ * DNS server that may have been on the lost node. Returns undefined if the host no longer exists or another
+ * member has the address, possibly a replacement of the same instance. In both cases the pod and its
+ * processes are gone.
  */
 async function addressOf(server: Server, member: string, told: string): Promise<string | undefined> {
   const { heardAt, isTaken, resolve } = server.options;
@@ -71,10 +74,9 @@ async function addressOf(server: Server, member: string, told: string): Promise<
 }
 
 /**
- * The member's address; undefined when there is no such host. A pod's name is relative to the search list:
- * when each of its domains says that there is no such name, there is none. The bare name is not looked up:
- * where the cluster's DNS reaches no other server, it would end as EAI_AGAIN forever, and a promotion would
- * wait for a pod that was deleted.
+ * Returns undefined if the host does not exist. A pod's name is relative to the search list, so it does not
+ * exist if every search domain says so. The bare name is then not looked up: where the cluster's DNS has no
+ * upstream server, that would always fail with EAI_AGAIN, and a promotion would wait for a deleted pod.
  */
 async function lookupMember(host: string): Promise<string | undefined> {
   const domains = searchList(await readFile("/etc/resolv.conf", "utf8").catch(() => ""));
@@ -85,7 +87,7 @@ async function lookupMember(host: string): Promise<string | undefined> {
   return lookup(host).then((found) => found.address, ignoreUnknown);
 }
 
-/** Its address, "" = there is no such name, "?" = not known. */
+/** Returns the address, "" if the name does not exist, or "?" if the lookup failed. */
 async function askDomain(name: string): Promise<string> {
   const resolver = new Resolver({ timeout: 500, tries: 2 });
   const codeOf = ({ code = "" }: NodeJS.ErrnoException): string[] => (UNKNOWN.includes(code) ? [] : ["?"]);
@@ -105,14 +107,15 @@ function ignoreUnknown(error: NodeJS.ErrnoException): undefined {
 
 interface Excluded {
   readonly member: string;
-  /** The account it replicates with, and the address from which it is refused. */
+  /** The member's replication account. `from` is the address that is locked out. */
   readonly username: string;
   readonly from: string | undefined;
 }
 
 /**
- * Kills until none is left: a receiver that was connecting when the account was locked may still get in.
- * @throws Error when it keeps coming back: then it uses an address that is not locked
+ * Repeats until no session is left, because a receiver that was connecting as the account was locked can
+ * still get in.
+ * @throws Error if the receiver keeps reconnecting, which means that it uses an address that is not locked
  */
 async function endSessions(context: VerbContext, excluded: Excluded): Promise<void> {
   const until = performance.now() + LIMIT_MS;
@@ -134,14 +137,15 @@ async function endSessions(context: VerbContext, excluded: Excluded): Promise<vo
 }
 
 /**
- * Its sessions by its address, and the UUIDs under which it is a replica here. By account, not by command: a
- * dump thread that is killed but not gone calls itself "Killed", and still takes acknowledgements.
+ * Returns the sessions from the member's address, and the server UUIDs under which it is listed as a replica.
+ * Sessions are matched by account, not by command: a dump thread that shows "Killed" still accepts
+ * acknowledgements.
  */
 async function left(
   { server, check }: VerbContext,
   { member, username, from }: Excluded,
 ): Promise<{ readonly own: readonly number[]; readonly servers: readonly string[] }> {
-  // In this order: a session that ends leaves the list of replicas before it leaves the process list.
+  // The order matters: a closing session leaves the list of replicas before it leaves the process list.
   const [list = [], replicas = []] = await server
     .session("exclude")
     .batch(["SHOW PROCESSLIST", "SHOW REPLICAS"], LIMIT_MS);
@@ -154,16 +158,16 @@ async function left(
 }
 
 /**
- * Where the user lets MySQL resolve names, any named session may be the one: legitimate replicas are back
- * within a second.
+ * If the user has enabled name resolution, any session with a host name could be the member's. Legitimate
+ * replicas reconnect within a second.
  */
 function comesFrom(host: string, address: string): boolean {
   return host === address || isIP(host) === 0;
 }
 
 /**
- * Also before the barrier, where mysqld is still super_read_only: offline_mode and read_only stay, so no
- * client gets in.
+ * Also works before the barrier, while mysqld is still super_read_only. offline_mode and read_only stay on,
+ * so no client can connect.
  */
 async function asLeader(context: VerbContext, statement: string): Promise<void> {
   const { server } = context;

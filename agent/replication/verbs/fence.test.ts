@@ -8,7 +8,7 @@ interface Case {
   readonly othersMs: number;
 }
 
-/** What the verb is given: this mysqld, and the agent's other verbs, which end by themselves. */
+/** Builds the action's context from a fake server. By default no other action is running. */
 function contextOf(server: object, othersEnded = () => Promise.resolve()): VerbContext {
   return { server, monitor: { stop: () => undefined }, term: 3, othersEnded } as unknown as VerbContext;
 }
@@ -18,7 +18,7 @@ const options = {
   secrets: () => Promise.resolve({ system: { username: "porpoise" } }),
 };
 
-/** A mysqld that was not writable, whose agent's other verbs take `othersMs` to end. */
+/** Fakes a read-only mysqld whose agent's other actions take `othersMs` to stop. */
 function context({ quiesced, armedWith, othersMs }: Case): { context: VerbContext; killed: () => boolean } {
   let killed = false;
   const server = {
@@ -66,10 +66,7 @@ test.each([
 
 afterEach(() => void vi.useRealTimers());
 
-/**
- * The fence of an open leader whose mysqld takes so long for a connection and for each answer; 90 ms are
- * left.
- */
+/** Fences a writable primary with the given connection and statement latencies. The deadline is 90 ms. */
 async function slowly(connectMs: number, answerMs: number): Promise<{ killed: boolean; tookMs: number }> {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   const after = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
@@ -85,7 +82,7 @@ async function slowly(connectMs: number, answerMs: number): Promise<{ killed: bo
       open: () => after(connectMs),
       row: answer,
       query: answer,
-      // The second is the list of sessions.
+      // The second result is the process list.
       batch: async (_: readonly string[], limitMs: number) => [[await answer("", limitMs)], []],
     }),
     kill: () => Promise.resolve(),
@@ -99,13 +96,13 @@ async function slowly(connectMs: number, answerMs: number): Promise<{ killed: bo
   return ended;
 }
 
-test("I7: the lease leaves one limit for all that closes mysqld, connecting and each statement included", async () => {
+test("I7: one deadline covers the whole fence, including connecting and every statement", async () => {
   expect(await slowly(0, 10)).toMatchObject({ killed: false });
   expect(await slowly(0, 35)).toEqual({ killed: true, tookMs: 90 });
   expect(await slowly(500, 1)).toEqual({ killed: true, tookMs: 90 });
 });
 
-/** The fence after a quiesce: which sessions it used, and whether mysqld lives. */
+/** Returns the logins, statements and kills of a fence that follows a quiesce. */
 async function afterQuiesce({ ro, states }: { readonly ro: number; readonly states: readonly string[] }) {
   const said: string[] = [];
   const answer = (purpose: string, sql: string) => {
@@ -133,19 +130,19 @@ async function afterQuiesce({ ro, states }: { readonly ro: number; readonly stat
   return said;
 }
 
-test("after a quiesce nothing is done again, and no second is spent on semi-sync: there is no login and no change", async () => {
+test("a fence after a quiesce opens no session and changes no setting, including semi-sync", async () => {
   expect(await afterQuiesce({ ro: 1, states: ["init"] })).toEqual([
     "quiesce: SELECT @@global.super_read_only ro, @@global.offline_mode offline, @@global.rpl_semi_sync_source_enabled semi",
   ]);
 });
 
-test("somebody with all rights wrote after the quiesce: mysqld dies before he is told OK", async () => {
+test("kills mysqld before it confirms a privileged write that was made after the quiesce", async () => {
   const said = await afterQuiesce({ ro: 1, states: ["Waiting for semi-sync ACK from replica"] });
   expect(said.at(-1)).toBe("killed");
   expect(said.join()).not.toContain("=OFF");
 });
 
-test("somebody opened it again after the quiesce: it is fenced as any other", async () => {
+test("runs a full fence if mysqld was made writable again after the quiesce", async () => {
   const said = await afterQuiesce({ ro: 0, states: [] });
   expect(said).toContain("fence: login");
   expect(said).toContain("fence: SET GLOBAL super_read_only=ON");

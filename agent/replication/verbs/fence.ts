@@ -1,9 +1,10 @@
 /**
- * Fencing (protocol.md): whatever this mysqld was, when the verb ends it can no longer tell a client OK.
+ * Fences mysqld (protocol.md, Fencing). When the action completes, mysqld can no longer confirm a commit to a
+ * client.
  *
- * The order matters (mysql.md, Waiting commits): clients are cut first. super_read_only before that would
- * queue behind waiting commits; semi-sync off or SIGTERM before that would answer them OK. Without
- * confirmation in time: SIGKILL.
+ * Clients must be disconnected first (mysql.md, Waiting commits). Before that, super_read_only would queue
+ * behind waiting commits, and disabling semi-sync or sending SIGTERM would confirm them. If the fence is not
+ * confirmed in time, mysqld is killed.
  */
 import { errorText } from "../../../api/kinds/errorText";
 import type { Server } from "../../mysqld/server";
@@ -14,8 +15,8 @@ import type { Handler, VerbContext } from "./context";
 import { closeGate, isClosed } from "../../mysqld/gate";
 
 /**
- * offline_mode and KILL must be confirmed within; else SIGKILL. The lease leaves FENCE_MS, of which a kill
- * takes the rest (I7).
+ * The deadline for offline_mode and KILL. The lease leaves FENCE_MS, and the remainder is reserved for
+ * SIGKILL (I7).
  */
 const CONFIRM_MS = FENCE_MS - 10;
 
@@ -31,43 +32,38 @@ export const fence: Handler<"fence"> = async (context) => {
 };
 
 /**
- * The short limit keeps the lease's promise (I7). After a quiesce no client can get an OK. And a mysqld that
- * this agent never armed serves under no lease of this agent: the supervisor's watchdog keeps the lease of
- * the previous agent, and kills at its end. There a busy machine is no reason to kill before the watchdog
- * does.
+ * The short timeout keeps the lease's guarantee (I7). It is unnecessary after a quiesce, when no client can
+ * get an OK, and for a mysqld that this agent never armed, whose lease the supervisor's watchdog still
+ * enforces. In those cases a busy machine should not cause an early kill.
  */
 function limitOf({ quiesced, armedWith, limits }: Server): number {
   return quiesced || armedWith < 0 ? limits.readOnlyMs : (limits.fenceMs ?? CONFIRM_MS);
 }
 
-/**
- * Returns why mysqld must be killed, or undefined when it is fenced. @throws Error: then it must be killed
- * too.
- */
+/** Returns why mysqld must be killed, or undefined if it is fenced. It must also be killed if this throws. */
 async function tryFence(context: VerbContext): Promise<string | undefined> {
   const { server, monitor } = context;
   const limitMs = limitOf(server);
   const left = timeLimit(limitMs);
   const late = (what: string) => () => new Error(`${what} within ${limitMs} ms`);
   monitor.stop();
-  // The agent's own writers: one that continues could open what is closed here.
+  // Stop the agent's other actions, because one of them could reopen what is closed here.
   await withTimeout(context.othersEnded(), left(), late("own verbs did not end"));
-  // A quiesce has done the same already. This uses its session: clients that reconnect to the closed gate
-  // delay a new login by up to half a second, and until then they are not sent to the new primary
-  // (docs/adr/0006).
+  // A quiesce has already done the work. Its session is reused because reconnecting clients delay a new login
+  // by up to half a second, during which they would not be routed to the new primary (docs/adr/0006).
   if (server.quiesced && (await isClosed(server, "quiesce", { gate: true }))) return undefined;
   const session = server.session("fence");
   await withTimeout(session.open(), left(), late("mysqld let nobody in"));
   if (await isReplica(context, left())) return undefined;
-  // Thousands of sessions are killed one by one, each in time.
+  // The timeout covers the whole step, because thousands of kills could each finish within their own timeout.
   const rest = await withTimeout(closeGate(server, "fence", left()), left(), late("the gate was not closed"));
   if (countWaitingForAcks(rest) > 0) return `${countWaitingForAcks(rest)} sessions wait for acknowledgements`;
   return makeReplica(server);
 }
 
 /**
- * The gate is closed: no client is served, the lease's time no longer counts, and each step has a limit of
- * its own: a busy machine is no reason to kill. Returns the same as `tryFence`.
+ * Runs once no client is served any longer, so the lease's deadline no longer applies and each step has its
+ * own, longer timeout. Returns the same as `tryFence`.
  */
 async function makeReplica(server: Server): Promise<string | undefined> {
   const session = server.session("fence");
@@ -79,7 +75,7 @@ async function makeReplica(server: Server): Promise<string | undefined> {
   return undefined;
 }
 
-/** Nothing to fence: it was not writable, and no commit waits. */
+/** True if mysqld is not writable and no commit can be waiting. */
 async function isReplica(context: VerbContext, limitMs: number): Promise<boolean> {
   const row = await context.server
     .session("fence")

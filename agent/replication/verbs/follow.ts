@@ -1,8 +1,8 @@
 /**
- * Points the receiver to the leader of the term, or finds that this member has diverged.
+ * Points the receiver to the term's primary, or reports that this member has diverged.
  *
- * With both threads stopped CHANGE purges relay logs that were acknowledged (mysql.md, Changing the source):
- * so it runs with the applier running, or with nothing left to apply.
+ * With both threads stopped, CHANGE REPLICATION SOURCE purges relay logs that were acknowledged (mysql.md,
+ * Changing the source). It therefore runs either with the applier running or with nothing left to apply.
  */
 import { isIP } from "node:net";
 import { countGtid, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
@@ -45,22 +45,28 @@ import { stopReplica } from "./stopReplica";
 type FollowVerb = Extract<Verb, { verb: "follow" }>;
 
 const POLL_MS = 5;
-/** Of the time in which the leader waits for members to turn (agent/raft/turnAhead.ts). */
+/**
+ * This must fit within the time that the primary waits for members to repoint
+ * (agent/raft/prepareSwitchover.ts).
+ */
 const SUCCESSOR_S = 0.3;
 /**
- * A new leader closes its gate, which cuts connections that are just logging in. mysqld would try again after
- * a second (SOURCE_CONNECT_RETRY), while writers wait for this member's acknowledgement. The next attempt
- * comes after this time, then after twice as long.
+ * A new primary disconnects its clients, including connections that are just logging in. mysqld would retry
+ * only after a second (SOURCE_CONNECT_RETRY), while writers wait for this member's acknowledgement. The agent
+ * retries sooner, starting with this delay and doubling it.
  */
 const AGAIN_MS = 10;
 
 /**
- * Clients of a previous primary try again there until the nodes' proxies have switched. A login while
- * semi-sync is being switched off hangs for up to a second (disarm.ts). As a statement, so that it can be
+ * Clients keep reconnecting to a former primary until the nodes' proxies have switched, and a login hangs for
+ * up to a second while semi-sync is being disabled (disarm.ts). The wait is a statement so that it can be
  * killed.
  */
 const WAIT_AT_GATE = "DO SLEEP(0.3)";
-/** The successor begins one. A member that lacks the end of the old one would have it read all of that. */
+/**
+ * The switchover target rotates its binary log. A member missing the end of the old file would make it read
+ * the whole file.
+ */
 const WAIT_FOR_NEW_LOG = "DO SLEEP(0.06)";
 
 const STOP = [
@@ -85,13 +91,13 @@ const followAnew: Handler<"follow"> = async (context, verb) => {
   const { server, session, term } = context;
   const [, status = [], executed = [], [fence] = []] = await context.batch(STOP);
   await leaveSiteIn(context, status);
-  // On a member that led: its applier would wait for acknowledgements forever.
+  // On a former primary, the applier would otherwise wait for acknowledgements forever.
   if (Number(fence?.["semi"]) !== 0) await disarm(context);
   const sets = setsOf([status, executed]);
   const received = receivedOf(sets);
   const errant = await withoutOtherSites(context, errantOf(received, { ...verb, term }), verb.leader);
   if (errant !== "") {
-    // I9: no reads here, and no applier that would execute more of it.
+    // I9: a diverged member serves no reads and applies no more errant transactions.
     await closeGate(server, "follow", server.limits.readOnlyMs);
     context.check();
     await stopReplica(session, server.session("stopper"));
@@ -104,7 +110,7 @@ const followAnew: Handler<"follow"> = async (context, verb) => {
   const channel = { status: ofMembers(status), leftOver: leftToApply(sets) };
   const ahead = verb.via === undefined ? undefined : await executedBy(context, verb.via, received);
   if (!(await connect(context, verb, channel))) return { type: "receiverLost", term, purged: true };
-  // Its source reads its log up to there first, and then sends all that came meanwhile.
+  // The source first scans its log up to this member's position, and then sends what arrived in the meantime.
   if (ahead !== undefined) await drawLevel(context, ahead);
   await letReadersIn(context);
   return { type: "followed", term };
@@ -136,8 +142,9 @@ async function connect(context: VerbContext, verb: FollowVerb, channel: Channel)
 }
 
 /**
- * A member that turns to the successor acknowledges for it before it could be compared with it as a leader.
- * So it must never have more (I9). @throws Error when the successor does not get there in time
+ * A member that repoints to the switchover target acknowledges for it before the usual divergence check can
+ * run, so it must never be ahead of the target (I9). Returns the target's executed set.
+ * @throws Error if the target does not catch up in time
  */
 async function executedBy(context: VerbContext, successor: string, received: GtidText): Promise<GtidText> {
   const waiting = untilExecuted(received, SUCCESSOR_S);
@@ -153,17 +160,18 @@ async function staysConnected(context: VerbContext, verb: FollowVerb): Promise<b
   return isRunning && errantOf(receivedOf(setsOf(answers)), { ...verb, term: context.term }) === "";
 }
 
-/** A former primary is opened for them later: see Limits.lateMs. */
+/** A former primary accepts readers only later (see MysqldLimits.lateMs). */
 async function letReadersIn(context: VerbContext): Promise<void> {
   if (context.server.lateMs === 0) await context.query(OPEN_FOR_READERS);
 }
 
 /**
- * Whether this member has no data, and its leader more history than can be replayed as fast as data is
- * copied: a wiped replica replays 30,000 transactions in 72 s under load, and cannot be counted on before it
- * has caught up. (Group Replication has group_replication_clone_threshold for the same decision.) Not for a
- * member that must acknowledge: its vote may be needed meanwhile. Nor for a delayed one, which would begin
- * with data that it should hold back.
+ * Whether this member is empty and a clone would be faster than replaying the primary's history. A wiped
+ * replica replays 30,000 transactions in 72 s under load and is of no use until it has caught up. Group
+ * Replication makes the same decision with group_replication_clone_threshold.
+ *
+ * A member that must acknowledge is not cloned, because its vote may be needed meanwhile. Nor is a delayed
+ * replica, which would start with data that it should hold back.
  */
 async function isBetterCloned(
   { options, limits, delayMs }: Server,
@@ -171,14 +179,14 @@ async function isBetterCloned(
   received: GtidText,
 ): Promise<boolean> {
   if (received !== "" || replay === true || acknowledge || delayMs > 0) return false;
-  // If the leader does not answer, the receiver will report it.
+  // If the primary is unreachable, the receiver will report it.
   const { executed } = await askPeerMysqld(options, leader).catch(() => ({ executed: "" }));
   return countGtid(parseGtidSet(executed)) > limits.replayTransactions;
 }
 
 /**
- * Each call gives the statement with the other one of the two passwords that may work: the leader brings a
- * changed Secret into mysqld when its own pod has it.
+ * Returns a function that builds START REPLICA, alternating between the current and the previous password.
+ * The primary applies a changed Secret only once its own pod has received it.
  */
 function starter(server: Server, account: Account): () => string {
   let passwords = [account.password, account.previousPassword ?? account.password] as const;
@@ -192,27 +200,28 @@ function starter(server: Server, account: Account): () => string {
 
 interface Channel {
   readonly status: Row | undefined;
-  /** Something is received that is not applied. */
+  /** Some received transactions have not been applied yet. */
   readonly leftOver: boolean;
 }
 
-/**
- * The statements that name the leader as the source. @throws Error where they would lose what was received.
- */
+/** @throws Error if changing the source would discard received transactions */
 function point({ options, delayMs }: Server, leader: string, { status, leftOver }: Channel): string[] {
   const autoPosition = Number(status?.["Auto_Position"] ?? 0) !== 1;
   if (autoPosition && leftOver)
     throw new Error("the channel has no auto-position but something left to apply");
   const bind = isIP(options.address) === 0 ? undefined : options.address;
   const tls = options.paths.agentTls;
-  // A new channel begins with its delay; on one that has something to apply it is set while the receiver
-  // runs.
+  // A new channel starts with its delay. On a channel with unapplied transactions, the delay is set once the
+  // receiver is running.
   const source = { ...options.locate(leader), tls, bind, autoPosition, delayMs: autoPosition ? delayMs : 0 };
   const applier = leftOver ? [START_APPLIER] : autoPosition && status !== undefined ? [STOP_APPLIER] : [];
   return [...applier, changeSource(source)];
 }
 
-/** On disk first: a power cut from here on may lose what was executed or acknowledged. */
+/**
+ * This must be on disk first, because from here on a power loss can lose executed or acknowledged
+ * transactions.
+ */
 async function noteRelaxed({ server, check }: VerbContext): Promise<void> {
   const { host } = server.options;
   if (!host.host.relaxed) await host.saveHost({ ...host.host, relaxed: true });
@@ -220,8 +229,9 @@ async function noteRelaxed({ server, check }: VerbContext): Promise<void> {
 }
 
 /**
- * The channel's status once the receiver is connected; undefined when the leader has purged what it needs.
- * @throws Error after followMs; then it is stopped.
+ * Returns the channel's status once the receiver is connected, or undefined if the source has purged binary
+ * logs that it needs.
+ * @throws Error after `followMs`, having stopped the receiver
  */
 async function connected(context: VerbContext, start: () => string): Promise<Row | undefined> {
   const until = performance.now() + context.server.limits.followMs;

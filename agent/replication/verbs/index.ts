@@ -1,4 +1,4 @@
-/** Which function carries out which verb; the compiler proves that none is missing. */
+/** The handler for each mysqld action. The type ensures that none is missing. */
 import type { VerbName } from "../../raft/types";
 import { arm } from "./arm";
 import { barrier } from "./barrier";

@@ -1,12 +1,15 @@
-/** A row written on request: a member that holds it holds all before it in the leader's binary log. */
+/**
+ * Commits a marker transaction. A member that has it has everything before it in the primary's binary log.
+ */
 import { nudge } from "../../mysqld/sql";
 import type { Handler } from "./context";
 
-/** A slot no nudge uses. */
+/** No nudge uses this row. */
 const MARK_SLOT = 100;
 
 export const mark: Handler<"mark"> = async (context, { to, marker }) => {
-  // A voter may have to be removed before the barrier can be acknowledged. offline_mode and read_only stay.
+  // A voter may have to be removed before the barrier can be acknowledged. offline_mode and read_only stay
+  // on.
   if (!context.server.barrierBegun) await context.query("SET GLOBAL super_read_only=OFF");
   await context.batch([
     `SET SESSION gtid_next='${marker}'`,

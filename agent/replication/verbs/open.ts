@@ -1,14 +1,17 @@
 /**
- * Lets writers in: the last step, after the barrier was acknowledged. Of a cluster that is read-only, readers
- * alone: the agents write on, for read_only holds up nobody who may pass it. Only here is that decided, and a
- * leader that is open stays as it is: a late `read_only=OFF` could open what a fence has closed (I5).
+ * Opens the primary to clients: the last step of a promotion, after the barrier has been acknowledged. A
+ * read-only cluster keeps read_only on, which does not affect the agents. That is decided only here and never
+ * changed on an open primary, because a late `read_only=OFF` could undo a fence (I5).
  */
 import { isOneOfTwo, readDeposed, readSiteRows, takesNoWrites } from "../../site/rows";
 import { errorNumber } from "../../mysqld/session";
 import { failsIf, TWO_ROWS } from "../../mysqld/sql";
 import type { Handler } from "./context";
 
-/** In the batch that opens: each round trip waits for a core behind the clients that log in. */
+/**
+ * This check is part of the opening batch, because each round trip competes for CPU with clients that are
+ * logging in.
+ */
 const ASSERT_ACKNOWLEDGING = failsIf(
   "NOT EXISTS (SELECT 1 FROM performance_schema.global_status WHERE variable_name = 'Rpl_semi_sync_source_status' AND variable_value = 'ON')",
 );
@@ -30,7 +33,8 @@ export const open: Handler<"open"> = async (context) => {
   });
   server.openedReadOnly = isReadOnly;
   monitor.opened();
-  // A leader is never relaxed; until this is on disk a power cut only makes it abstain for nothing.
+  // A primary always runs with full durability. Until this is saved, a power loss only makes it abstain
+  // needlessly.
   const { host } = server.options;
   if (host.host.relaxed) void host.saveHost({ ...host.host, relaxed: false }).catch(() => undefined);
   return { type: "opened", term };

@@ -1,6 +1,6 @@
 /**
- * What a change of the leader has to do with another site that the leader follows (agent/site): its channel
- * ends with the leadership, and what it has brought is foreign to nobody.
+ * Handles a change of primary in a cluster that replicates from a remote cluster (agent/site). The former
+ * primary drops its channel, and transactions that came through that channel do not count as errant.
  */
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { Server } from "../../mysqld/server";
@@ -13,10 +13,10 @@ import type { Row } from "../../mysqld/session";
 import { askPeerMysqld } from "../peerMysqld";
 import type { VerbContext } from "./context";
 
-/** Writers wait. An applier that waits for an acknowledgement ends when that comes. */
+/** Writers are blocked meanwhile. An applier that is waiting for an acknowledgement stops once it arrives. */
 const LEAVE_MS = 1_000;
 
-/** Before a planned hand-over: what is executed may no longer grow. */
+/** Before a switchover, the executed set must stop growing. */
 export async function leaveOtherSite({
   server,
   check,
@@ -30,23 +30,25 @@ export async function leaveOtherSite({
     if (siteIn(await session.query("SHOW REPLICA STATUS", LEAVE_MS)))
       await session.batch(LEAVE_SITE, LEAVE_MS);
   };
-  // One that hangs is cut with the rest, and what it executes comes to the successor as well.
+  // A channel that hangs is killed with the other sessions, and what it applies also reaches the switchover
+  // target.
   await leave().catch(() => undefined);
   check();
 }
 
 /**
- * `status`: of all channels. This member led, or was copied from one that leads: statements for the default
- * channel would mean both.
+ * `status` lists all channels. A former primary, or a clone of the primary, has the remote channel too, and
+ * statements meant for the default channel would affect both.
  */
 export async function leaveSiteIn(context: VerbContext, status: readonly Row[] = []): Promise<void> {
   if (siteIn(status)) await context.batch(LEAVE_SITE);
 }
 
 /**
- * Of what its leader was not elected with: a leader that follows another site, or did, has got more since.
- * A former leader may have executed more of that than its successor has. The successor gets the same from
- * there: until then this member waits. @throws Error while it waits
+ * Narrows `errant`, the GTIDs that the primary did not have when it was elected, by those that it has since
+ * received from a remote cluster. A former primary may be further ahead on the remote cluster's transactions
+ * than the new one, and waits until the new one has received them too.
+ * @throws Error while it is waiting
  */
 export async function withoutOtherSites(
   context: VerbContext,
@@ -65,7 +67,7 @@ export async function withoutOtherSites(
   throw new Error("the leader does not have yet what this member has of the other site");
 }
 
-/** With the commits that are under way: they may wait for this member's acknowledgement. */
+/** Includes commits in progress, which may be waiting for this member's acknowledgement. */
 export async function heldBy({ options }: Server, leader: MemberId): Promise<GtidText> {
   const { executed, owned } = await askPeerMysqld(options, leader);
   return unionText(executed, owned);

@@ -8,8 +8,8 @@ const LOCK_WAIT_TIMEOUT = 1205;
 const refused = (errno: number): Error => Object.assign(new Error(`error ${errno}`), { errno });
 
 /**
- * A mysqld that answers the closing of its gate, then `super_read_only=ON`, with these errors first, then
- * with OK.
+ * Fakes a mysqld that fails `super_read_only=ON` with `refusals`, and disconnecting clients with `late`,
+ * before it succeeds.
  */
 function context(
   refusals: Error[],
@@ -39,19 +39,19 @@ function context(
   return { context: made as unknown as VerbContext, server };
 }
 
-test("a nudge or probe that is amid its commit is waited for", async () => {
+test("a quiesce waits for a nudge or probe that is committing", async () => {
   const made = context([refused(LOCK_WAIT_TIMEOUT), refused(LOCK_WAIT_TIMEOUT)]);
   const ended = { type: "quiesced", term: 3, executed: "a:1-5" };
   expect(await quiesce(made.context, { verb: "quiesce" })).toEqual(ended);
   expect(made.server.quiesced).toBe(true);
 });
 
-test("a mysqld that is slow, its clients at the gate, is no reason to give the hand-over up", async () => {
+test("a quiesce retries when reconnecting clients make mysqld time out", async () => {
   const made = context([refused(LOCK_WAIT_TIMEOUT)], [new TimedOut("SET GLOBAL offline_mode=ON", 1_000)]);
   expect(await quiesce(made.context, { verb: "quiesce" })).toMatchObject({ type: "quiesced" });
 });
 
-test("any other error ends it", async () => {
+test("a quiesce fails on an error other than a timeout", async () => {
   const made = context([refused(1193)]);
   await expect(quiesce(made.context, { verb: "quiesce" })).rejects.toThrow("error 1193");
   expect(made.server.quiesced).toBe(false);

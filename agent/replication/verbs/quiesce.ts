@@ -1,6 +1,6 @@
 /**
- * Before a planned transfer: no client is connected, no commit waits, and the executed set can no longer
- * grow.
+ * Quiesces the primary before a switchover. Afterwards no client is connected, no commit is waiting, and the
+ * executed set cannot grow.
  */
 import { sleep } from "../../sleep";
 import { clean, type Server } from "../../mysqld/server";
@@ -13,17 +13,17 @@ import { leaveOtherSite } from "./otherSite";
 
 const POLL_MS = 10;
 /**
- * Writers must not wait longer than this for the rollback of a statement that was cut off, which takes as
- * long as the statement had run. mysqld is killed instead: that hands over at once, and the rollback
- * continues when it is back.
+ * The longest time that writers wait for the rollback of a killed statement, which takes as long as the
+ * statement had run. After that mysqld is killed, which changes the primary immediately, and the rollback
+ * resumes at its next start.
  */
 const UNDO_MS = 2_000;
-/** For statements that run when all proxies hold their clients. */
+/** The time that running statements get to finish after the proxies have paused their clients. */
 const END_MS = 300;
 
 export const quiesce: Handler<"quiesce"> = async (context) => {
   const { server, term } = context;
-  // Now, and not while writers wait. Who needs one that is not there opens it.
+  // Open the sessions before writers are blocked. Any that fails here is opened on first use.
   await server.openSessions(KEPT_SESSIONS.replica).catch(() => undefined);
   await letStatementsEnd(context);
   await leaveOtherSite(context);
@@ -42,7 +42,9 @@ export const quiesce: Handler<"quiesce"> = async (context) => {
   }
 };
 
-/** Where proxies hold their clients, nobody is cut off who is between two statements, or in a short one. */
+/**
+ * With proxies pausing their clients, this avoids interrupting those that are idle or in a short statement.
+ */
 async function letStatementsEnd({ server, check }: VerbContext): Promise<void> {
   const isHeld = await server.options.holdClients?.();
   check();
@@ -55,7 +57,7 @@ async function letStatementsEnd({ server, check }: VerbContext): Promise<void> {
   }
 }
 
-/** Only sessions that were cut are left, and no commit waits that could still be acknowledged. */
+/** Whether only killed sessions remain, and no commit is waiting for an acknowledgement. */
 async function isUndoing(server: Server): Promise<boolean> {
   const list = await server.processlist("quiesce", server.limits.readOnlyMs).catch(() => []);
   const left = await clientsAmong(server, list);
@@ -71,12 +73,12 @@ const CLOSE = [
 ];
 
 /**
- * In one round trip: super_read_only waits for the commits that wait, and mysqld's answer shows that they are
- * done. It never answers where an acknowledgement was lost, since it also blocks the nudge.
+ * super_read_only waits for pending commits, so mysqld's response proves that they are done. It cannot
+ * succeed if an acknowledgement was lost, because it also blocks the nudge.
  */
 const closeAtOnce: Close = async ({ server, check, batch }) => {
   const [, , , rows, list = []] = await batch(["SET GLOBAL offline_mode=ON", ...CLOSE, "SHOW PROCESSLIST"]);
-  // Clients that offline_mode does not cut could open it again.
+  // Privileged clients, which offline_mode does not disconnect, could make mysqld writable again.
   if ((await clientsAmong(server, list.map(processlistRow))).some(stays)) {
     await closeGate(server, "quiesce", server.limits.readOnlyMs);
     check();
@@ -93,9 +95,9 @@ const closeStepwise: Close = async ({ server, check, batch }) => {
 };
 
 /**
- * The executed set; undefined: commits wait, a row of our own (a nudge or a probe) was being committed, or
- * mysqld was too slow, because clients that are cut reconnect at once. The core limits the total time.
- * @throws the server's error otherwise.
+ * Returns the executed set, or undefined if the attempt should be repeated: commits are waiting, a nudge or
+ * probe was committing, or reconnecting clients made mysqld too slow. The Raft core limits the total time.
+ * @throws any other error from the server
  */
 async function unlessBusy(context: VerbContext, close: Close): Promise<string | undefined> {
   try {

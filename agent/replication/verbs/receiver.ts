@@ -1,4 +1,4 @@
-/** Stopping the receiver and reading the received set. */
+/** The actions that stop the receiver and read the received GTID set. */
 import { READ_SETS, setsOf } from "../../mysqld/server";
 import { untilExecuted } from "../../mysqld/sql";
 import { containsText } from "../../raft/logComparison";
@@ -6,12 +6,10 @@ import { siteIn } from "../../site/channel";
 import { leftToApply, receivedOf } from "../gtidSets";
 import type { Handler } from "./context";
 
-/** What is not executed after so long has been received all the same, or is not on its way. */
+/** A transaction that is not applied within this time has either been received anyway or is not coming. */
 export const ARRIVAL_S = 0.1;
 
-/**
- * The set is read after the receiver has returned: what it acknowledged is in it, and it can no longer grow.
- */
+/** The set is read after the receiver has stopped, so it includes everything acknowledged and cannot grow. */
 export const stopReceiver: Handler<"stopReceiver"> = async (context, { awaits }) => {
   const before = awaits === undefined ? [] : [untilExecuted(awaits, ARRIVAL_S)];
   const answers = await context.batch([...before, "STOP REPLICA IO_THREAD", ...READ_SETS]);

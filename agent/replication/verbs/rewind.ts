@@ -1,10 +1,9 @@
 /**
- * Brings back a crashed leader without a copy: cut what the elected leader lacks, start, verify (mysql.md,
- * Rewinding).
+ * Lets a crashed primary rejoin without a clone: truncates the transactions that the new primary is missing
+ * from the binary log, starts mysqld and verifies the result (mysql.md, Rewinding).
  *
- * Safe only for a mysqld that crashed and was not started since. Afterwards it shows whether the engine had
- * committed some of the tail all the same: then its GTIDs are still there, and mysqld stays closed for a
- * CLONE.
+ * This is safe only if mysqld has not been started since the crash. If InnoDB had already committed some of
+ * those transactions, their GTIDs remain, and mysqld stays fenced until it is cloned.
  */
 import { join } from "node:path";
 import { formatGtidSet, parseGtidSet, subtractGtid } from "../../../api/mysql/gtid";
@@ -37,7 +36,8 @@ export const rewind: Handler<"rewind"> = async ({ server, term }, { electedSet }
     return [await ready(server), { type: "rewound", term, result: "committed", errant: committed }];
   const relayed = beyond(sets.retrieved, electedSet);
   if (relayed !== "") {
-    // It died before it had applied all it received as a follower: no cut of the binary log takes that away.
+    // The member crashed with unapplied transactions in its relay log, which truncating the binary log does
+    // not remove.
     await server.withoutExitReports(() => server.kill());
     return { type: "rewound", term, result: "impossible", errant: relayed };
   }
@@ -57,7 +57,7 @@ async function cutOff(
   return kept;
 }
 
-/** Transactions in the set that the leader was not elected with. */
+/** Returns the transactions in `set` that the primary did not have when it was elected. */
 function beyond(set: string, electedSet: string): string {
   return formatGtidSet(subtractGtid(parseGtidSet(set), parseGtidSet(electedSet)));
 }

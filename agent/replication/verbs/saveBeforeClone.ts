@@ -1,6 +1,6 @@
 /**
- * Transactions that a clone removes and no leader has: they are copied as far as possible, and reported
- * before they are gone.
+ * Saves as much as possible of the transactions that a clone will remove and that no primary has, and reports
+ * them first.
  */
 import { join } from "node:path";
 import { countGtid, formatGtidSet, parseGtidSet, subtractGtid, type GtidText } from "../../../api/mysql/gtid";
@@ -14,13 +14,13 @@ import type { Server } from "../../mysqld/server";
 import { errantOf, receivedOf } from "../gtidSets";
 import type { VerbContext } from "./context";
 
-/** The GTIDs of a member, by its server, or by its logs. */
+/** A member's GTIDs, read from its server or from its log files. */
 export interface HeldGtids extends Sets {
-  /** Why that may not be all. */
+  /** Why the sets may be incomplete. */
   readonly problem?: string;
 }
 
-/** Of a server that does not run. */
+/** For a member whose mysqld is not running. */
 export async function heldOnDisk({ options, keyring }: Server): Promise<HeldGtids> {
   const { datadir } = options.paths;
   const keys = await keyring?.logKeys();
@@ -31,9 +31,9 @@ export async function heldOnDisk({ options, keyring }: Server): Promise<HeldGtid
 }
 
 /**
- * The logs must not be written to meanwhile. A copy that fails is no reason to stop, except with
- * `onlyIfKept`: then nothing is reported, since nothing will go.
- * @returns why there is no whole copy of what goes; undefined = there is, or nothing goes
+ * The logs must not be written to meanwhile. A failure to save does not stop the clone, except with
+ * `onlyIfKept`; nothing is then reported, because nothing will be discarded.
+ * @returns why the saved copy is incomplete, or undefined if it is complete or there is nothing to save
  */
 export async function saveBeforeClone(
   context: VerbContext,
@@ -56,7 +56,7 @@ export async function saveBeforeClone(
   return lacks;
 }
 
-/** What was executed is in the binary logs, the rest of what was received in the relay logs. */
+/** Executed transactions are in the binary logs. Those that were only received are in the relay logs. */
 async function find(
   datadir: string,
   gtids: GtidText,

@@ -1,11 +1,14 @@
-/** Changes k of an open leader, for a change of the configuration (protocol.md, Membership). */
+/**
+ * Changes k, the number of acknowledgements that commits wait for, during a membership change (protocol.md,
+ * Membership).
+ */
 import type { Row } from "../../mysqld/session";
 import { READ_SEMI_SYNC, semiSync, semiSyncProblems } from "../../mysqld/sql";
 import type { Handler, VerbContext } from "./context";
 
 /**
- * 0 turns the semi-sync source off, and waiting clients get an OK: asked for only once a configuration with k
- * = 0 is on disk at a majority. Raising from 0 turns it on; commits from then on wait.
+ * k = 0 disables the semi-sync source, which confirms waiting commits. It is therefore requested only once a
+ * majority has stored a configuration with k = 0. Raising k from 0 enables semi-sync for later commits.
  */
 export const setAcks: Handler<"setAcks"> = async (context, { k }) => {
   if (context.server.armedWith < 0) throw new Error("not armed: only a leader's acknowledgements can be set");
@@ -13,14 +16,14 @@ export const setAcks: Handler<"setAcks"> = async (context, { k }) => {
   return { type: "acksSet", term: context.term, k };
 };
 
-/** Reads back what it has set; returns the answers to `before`. @throws Error naming what is not as asked. */
+/** Verifies the settings and returns the results of the `before` statements. @throws Error on a mismatch */
 export async function setSemiSync(
   context: VerbContext,
   k: number,
   before: readonly string[] = [],
 ): Promise<readonly (readonly Row[])[]> {
   const { server } = context;
-  // Before the switch: the monitor of an open leader kills a mysqld whose semi-sync is off and should not be.
+  // Record this first, because the primary's monitor kills a mysqld whose semi-sync is unexpectedly off.
   if (k === 0) server.armedWith = 0;
   const settings = k > 0 ? semiSync(k) : ["SET GLOBAL rpl_semi_sync_source_enabled=OFF"];
   const answers = await context.batch([...before, ...settings, READ_SEMI_SYNC]);

@@ -1,4 +1,4 @@
-/** startMysqld: a running mysqld that lets no client in, or the one that runs already. */
+/** Starts mysqld closed to clients, or adopts the one that is already running. */
 import type { VerbEvent } from "../../raft/types";
 import { boot } from "../../mysqld/boot";
 import { ofMembers, type Server } from "../../mysqld/server";
@@ -28,7 +28,7 @@ async function stopAppliers(server: Server): Promise<void> {
   if (ofMembers(channels)) await session.query(`${STOP_APPLIER} FOR CHANNEL ''`, STOP_TIMEOUT_MS);
 }
 
-/** The event that says what mysqld has. */
+/** Reports the received GTIDs and the server UUID. */
 export async function ready(server: Server): Promise<VerbEvent> {
   const session = server.session("observe");
   const received = receivedOf(await server.sets(session));

@@ -1,10 +1,9 @@
 /**
- * STOP REPLICA without waiting for the rest of a transaction that will never come.
+ * Runs STOP REPLICA without waiting for the rest of a transaction that will never arrive.
  *
- * A transaction that was received only in part (its source died while sending it) keeps its locks while the
- * applier lives, and a stopping applier gives it 60 s, a constant of the server. Killing the worker frees the
- * locks at once; the whole transaction comes again from the next source (mysql.md, Half-received
- * transactions).
+ * If the source died while sending a transaction, that transaction holds its locks for as long as the applier
+ * runs, and a stopping applier waits a fixed 60 s for it. Killing the worker releases the locks immediately,
+ * and the next source sends the whole transaction again (mysql.md, Half-received transactions).
  */
 import { sleep } from "../../sleep";
 import { killOther, TimedOut, type Session } from "../../mysqld/session";
@@ -14,8 +13,7 @@ const PATIENCE_MS = 100;
 const KILL_LIMIT_MS = 1_000;
 
 /**
- * Stops both threads on `session`; `killer` is another session. @throws the server's error, or why it was
- * aborted.
+ * `killer` must be a different session from `session`. @throws the server's error, or the reason for an abort
  */
 export async function stopReplica(session: Session, killer: Session): Promise<void> {
   const stopped = session.query("STOP REPLICA");
@@ -28,7 +26,7 @@ export async function stopReplica(session: Session, killer: Session): Promise<vo
   await stopped;
 }
 
-/** On a busy machine the answer may come late: whoever still works is killed the next time. */
+/** A timeout on a busy machine is ignored, because the next call kills any remaining workers. */
 async function killWorkers(killer: Session): Promise<void> {
   try {
     for (const { id } of await killer.query(APPLIER_WORKERS, KILL_LIMIT_MS))
