@@ -81,7 +81,7 @@ export class Follower {
       }),
       LIMIT_MS,
     );
-    server.options.log("follows the other site", { link });
+    server.options.log("started replicating from the source through the replication link", { link });
   }
 
   /** Runs in the background, so that an unreachable source does not delay a promotion. */

@@ -130,7 +130,7 @@ export class SiteKeeper {
 
   /** @throws SiteCommandRejectedError, or another error if mysqld does not respond. */
   async obey(request: SiteRequest): Promise<SiteAnswer> {
-    if (this.events.openTerm() === undefined) throw new Refused("this member does not lead");
+    if (this.events.openTerm() === undefined) throw new Refused("this member is not the primary");
     if (request.do === "await") return this.awaitAll(request);
     if (request.do === "return") return this.comeBack(request);
     if (request.do === "ask") return this.ofOutside(request.check);
@@ -154,7 +154,8 @@ export class SiteKeeper {
 
   private async answer(missing = 0): Promise<SiteAnswer> {
     const { status } = this;
-    if (status === undefined) throw new Refused("this member is the leader of no site");
+    if (status === undefined)
+      throw new Refused("this member is not the primary of a source or replica cluster");
     // Avoid the site session, which a failback may occupy for minutes.
     const { executed, purged } = await this.server.session("siteWait").row(READ_GTIDS, STEP_MS);
     const { gtids: base } = lastBy("taken", this.rows, this.server.clusterIds) ?? {};
@@ -244,7 +245,9 @@ export class SiteKeeper {
       await this.follower.leave();
       if (this.term !== term) return;
       this.returning = new Return(server, word);
-      server.options.log("the other site has taken the writes by force", { ...word });
+      server.options.log("the other cluster was promoted by force; this cluster is now read-only", {
+        ...word,
+      });
     }
     const isClean = await this.returning.goOn(session, this.rows);
     if (isClean && this.events.openTerm() === term) await this.follower.keep();
@@ -264,7 +267,8 @@ export class SiteKeeper {
     const { clusterIds: ids, deposed: told } = server;
     await this.look();
     const phase = this.phase?.is;
-    if (phase === "closed" || phase === "gives") throw new Refused("it is giving the writes away");
+    if (phase === "closed" || phase === "gives")
+      throw new Refused("the cluster is switching over to the other cluster");
     const row = rowThatTakes(this.rows, ids, { epoch, told });
     if (typeof row === "string") throw new Refused(row);
     if (lastBy("taken", this.rows, ids)?.epoch === epoch) return 0;
@@ -300,7 +304,8 @@ export class SiteKeeper {
     this.cutOver ??= new CutOver(this.server, {
       lacks: (gtids) => this.lacks(gtids),
       take: (isWanted) => this.inTurn(() => take(isWanted)),
-      failed: (error) => this.server.options.log("no cut-over yet", { error: errorText(error) }),
+      failed: (error) =>
+        this.server.options.log("cutover attempt failed; retrying", { error: errorText(error) }),
     });
     this.cutOver.want(forMs);
     await this.inTurn(() => this.look());
@@ -308,7 +313,8 @@ export class SiteKeeper {
   }
 
   private async note(gtids: string, forMs: number): Promise<number> {
-    if (this.phase?.is !== "writes") throw new Refused("it takes no writes");
+    if (this.phase?.is !== "writes")
+      throw new Refused("the cluster cannot skip transactions because it is not writable");
     return noteEmpty(this.session, parseGtidSet(gtids), forMs);
   }
 
@@ -349,7 +355,7 @@ export class SiteKeeper {
   /** Call this before any statement that admits clients or writes (I5). */
   private assertLeads(): void {
     const term = this.events.openTerm();
-    if (term === undefined || term !== this.term) throw new Error("no longer leader");
+    if (term === undefined || term !== this.term) throw new Error("this member is no longer the primary");
   }
 
   private async open(): Promise<void> {
@@ -360,7 +366,7 @@ export class SiteKeeper {
     // A `blockWrites` that failed partway has left offline_mode on.
     await session.batch([refuseWrites(server.isReadOnly), "SET GLOBAL offline_mode=OFF"], LIMIT_MS);
     this.phase = { is: "writes" };
-    server.options.log("takes the writes of both sites", {});
+    server.options.log("this cluster is now the writable cluster", {});
     events.changed(true);
   }
 

@@ -49,11 +49,11 @@ export function whyNot({ is }: Phase, order: Order): string | undefined {
   const fits = is === "closed" || (order === "close" && is === "writes");
   if (fits) return undefined;
   return {
-    writes: "it takes writes, and was not closed before",
-    gives: "it is giving the writes away",
-    follows: "it takes none",
-    returns: "the other has taken them by force",
-    unconfirmed: "its role is not confirmed yet",
+    writes: "the cluster is accepting writes and has not paused them for a switchover",
+    gives: "the cluster is already switching over to the other cluster",
+    follows: "the cluster is a read-only replica cluster",
+    returns: "the other cluster was promoted by force",
+    unconfirmed: "the cluster's role is not confirmed yet",
     closed: "",
   }[is];
 }

@@ -15,7 +15,7 @@ import type { ApplierError } from "./applierError";
 import { CURRENT_MS, type Channel } from "./channel";
 
 /** Every retry fetches the missing transactions from the source again. */
-const RETRY_MS = { first: 1_000, max: 60_000 };
+const RETRY_MS = { initialMs: 1_000, maxMs: 60_000 };
 /** One failed probe of a busy source is not an outage. */
 const SOURCE_SILENCE_MS = 15_000;
 /** Older samples are thinned out beyond this number, which can only understate the lag. */
@@ -25,7 +25,7 @@ interface Failure {
   readonly message: string;
   /** The failure is over when these are executed. */
   readonly gtids: GtidSet;
-  retryDelayMs: number;
+  retries: number;
   retryAt: number;
 }
 
@@ -56,8 +56,8 @@ export class ReplicationProgress {
     const failure = this.applierFailure;
     if (!failure) return true;
     if (now < failure.retryAt) return false;
-    failure.retryDelayMs = Math.min(2 * failure.retryDelayMs, RETRY_MS.max);
-    failure.retryAt = now + failure.retryDelayMs;
+    failure.retries += 1;
+    failure.retryAt = now + computeBackoffMs(RETRY_MS, failure.retries);
     return true;
   }
 
@@ -99,8 +99,8 @@ export class ReplicationProgress {
       return;
     }
     this.applierFailure = {
-      retryDelayMs: RETRY_MS.first,
-      retryAt: now + RETRY_MS.first,
+      retries: 0,
+      retryAt: now + RETRY_MS.initialMs,
       ...this.applierFailure,
       message: error.message,
       gtids: error.gtid === undefined ? came : parseGtidSet(error.gtid),

@@ -70,7 +70,7 @@ export class Return {
       const executed = parseGtidSet(clean((await session.row(READ_GTIDS, LIMIT_MS))["executed"]));
       const purged = subtractGtid(parseGtidSet(writer.purged), executed);
       if (!containsGtid(parseGtidSet(writer.base), purged))
-        throw new NotUndone("the other site's binary logs no longer reach back to its promotion");
+        throw new NotUndone("the other cluster has purged binary logs written since its promotion");
       const undone = lastBy("undone", rows, server.clusterIds);
       if (undone?.epoch !== word.epoch)
         await this.undo(session, subtractGtid(executed, parseGtidSet(writer.gtids)));
@@ -83,7 +83,7 @@ export class Return {
       this.obstacle = undefined;
     } catch (error) {
       if (!(error instanceof NotUndone)) throw error;
-      this.obstacle = `${error.message}. Its data are as they were`;
+      this.obstacle = `${error.message}. This cluster's data is unchanged`;
       this.againAt = performance.now() + AGAIN_MS;
     }
     return this.isClean;
@@ -97,13 +97,13 @@ export class Return {
     const found = await locate(this.index, gtids, keys);
     if (found.missing > 0)
       throw new NotUndone(
-        `only this site has ${named(gtids)}, and its binary logs lack ${found.missing} of them`,
+        `only this cluster has ${named(gtids)}, and its binary logs are missing ${found.missing} of them`,
       );
     const [accounts, cascades] = [await ownUsernames(server), await session.query(CASCADES, LIMIT_MS)];
     const extra = await readExtra(found.pieces, { keys, accounts, cascades });
     const changing = subtractGtid(gtids, extra.idle);
     const what = changing.size === 0 ? undefined : await this.keep(changing);
-    const note = what === undefined ? "Nothing: the other site had every change." : `${what}.`;
+    const note = what === undefined ? "Nothing: the other cluster had every change." : `${what}.`;
     try {
       if (extra.obstacle !== undefined) throw new NotUndone(extra.obstacle);
       await session.query(SITE_TABLE, LIMIT_MS);
@@ -113,9 +113,11 @@ export class Return {
     } catch (error) {
       if (!(error instanceof NotUndone) && errorNumber(error) === undefined) throw error;
       const why = withoutValues(errorText(error)).replace(/\.$/, "");
-      throw new NotUndone(`only this site has ${what ?? named(gtids)}; they cannot be undone: ${why}`);
+      throw new NotUndone(
+        `only this cluster has ${what ?? named(gtids)}; automatic rollback is not possible: ${why}`,
+      );
     }
-    server.options.log("has given up what the other site lacks", { note });
+    server.options.log("rolled back the transactions that the other cluster does not have", { note });
   }
 
   private get index(): string {
@@ -134,12 +136,12 @@ export class Return {
     const discard = {
       gtids: formatGtidSet(gtids),
       pieces,
-      ...(missing > 0 && { lacks: `${missing} are in no log` }),
+      ...(missing > 0 && { lacks: `the binary logs are missing ${formatCount(missing, "transaction")}` }),
     };
     const place = { directory, serverUuid: await lastUuid(datadir), at: new Date(), keys };
     const saved = await saveDiscarded(discard, place);
-    const what = `${named(gtids)}, on ${instanceOfMember(options.memberId)} ${saved.kept}`;
-    if (!isWhole(saved)) throw new NotUndone(`only this site has ${what}`);
+    const what = `${named(gtids)} on ${instanceOfMember(options.memberId)}, ${saved.kept}`;
+    if (!isWhole(saved)) throw new NotUndone(`only this cluster has ${what}`);
     return what;
   }
 }
@@ -147,5 +149,5 @@ export class Return {
 function named(gtids: GtidSet): string {
   const text = formatGtidSet(gtids);
   const shown = text.length > NAMED_MAX ? `${text.slice(0, NAMED_MAX)}…` : text;
-  return `${countGtid(gtids)} transactions (${shown})`;
+  return `${formatCount(countGtid(gtids), "transaction")} (${shown})`;
 }

@@ -6,13 +6,13 @@ const given: SiteRow = { epoch: 1, writer: "b", former: "a" };
 const back: SiteRow = { epoch: 2, writer: "a", former: "b" };
 
 const cases: { name: string; rows: SiteRow[]; writers: string[]; others: string[] }[] = [
-  { name: "no site knows another", rows: [], writers: ["a", "b"], others: [] },
-  { name: "one has begun to follow", rows: [begun], writers: ["a"], others: ["b"] },
-  { name: "the writes were given away", rows: [begun, given], writers: ["b"], others: ["a"] },
-  { name: "and back", rows: [back, begun, given], writers: ["a"], others: ["b"] },
-  { name: "restored from a backup of either", rows: [begun, given], writers: ["c"], others: [] },
+  { name: "without any rows", rows: [], writers: ["a", "b"], others: [] },
+  { name: "after a replica cluster is created", rows: [begun], writers: ["a"], others: ["b"] },
+  { name: "after a switchover", rows: [begun, given], writers: ["b"], others: ["a"] },
+  { name: "after a failback", rows: [back, begun, given], writers: ["a"], others: ["b"] },
+  { name: "after a restore from either cluster's backup", rows: [begun, given], writers: ["c"], others: [] },
   {
-    name: "on to a third",
+    name: "after a switchover to a third cluster",
     rows: [begun, given, { epoch: 2, writer: "c", former: "b" }],
     writers: ["c"],
     others: ["a", "b"],
@@ -39,12 +39,12 @@ const taken: SiteRow = { ...given, how: "taken" };
 const undone: SiteRow = { ...given, how: "undone" };
 
 test.each<[string, SiteRow[], typeof word | undefined, boolean]>([
-  ["it was told, and has no row at all", [], word, true],
-  ["it had given the writes away, and the other never heard of that", [given], word, true],
-  ["it has undone its own, and the word is forgotten", [undone], undefined, true],
-  ["it has the other's row", [undone, taken], word, false],
-  ["it has taken them back by force", [undone, { ...back, how: "taken" }], word, false],
-  ["it is deposed once more", [undone, taken, back], { epoch: 3, writer: "b" }, true],
+  ["the controller reports a demotion and there are no rows", [], word, true],
+  ["its switchover row never reached the other cluster", [given], word, true],
+  ["it has rolled back and the demotion is no longer reported", [undone], undefined, true],
+  ["it has applied the other cluster's promotion row", [undone, taken], word, false],
+  ["it has since been promoted by force", [undone, { ...back, how: "taken" }], word, false],
+  ["it was demoted again", [undone, taken, back], { epoch: 3, writer: "b" }, true],
 ])("decides whether a cluster must rejoin when %s", (_, rows, told, returns) => {
   expect(deposedBy(rows, ["a"], told) !== undefined).toBe(returns);
 });
@@ -53,9 +53,11 @@ test("a forced promotion replaces the latest writer and is rejected for a past e
   expect(rowThatTakes([begun], ["b"], { epoch: 1 })).toEqual(taken);
   expect(rowThatTakes([begun, given], ["b"], { epoch: 1 })).toEqual(taken);
   expect(rowThatTakes([], ["a"], { epoch: 2, told: word })).toEqual({ ...back, how: "taken" });
-  expect(rowThatTakes([], ["a"], { epoch: 1, told: word })).toMatch(/changed meanwhile/);
-  expect(rowThatTakes([begun, given, back], ["b"], { epoch: 1 })).toMatch(/changed meanwhile/);
-  expect(rowThatTakes([], ["b"], { epoch: 1 })).toMatch(/never followed/);
+  expect(rowThatTakes([], ["a"], { epoch: 1, told: word })).toMatch(/another promotion has taken place/);
+  expect(rowThatTakes([begun, given, back], ["b"], { epoch: 1 })).toMatch(
+    /another promotion has taken place/,
+  );
+  expect(rowThatTakes([], ["b"], { epoch: 1 })).toMatch(/never replicated/);
 });
 
 test("a second replica cluster sees who has replaced its source, until the source is the writer again", () => {

@@ -82,10 +82,10 @@ export function rowThatTakes(
   const [own = ""] = ids;
   const last = lastOf(rows, ids);
   const named = deposedBy(rows, ids, told) ?? last;
-  if (named === undefined) return "it has never followed another cluster";
+  if (named === undefined) return "the cluster has never replicated from another cluster";
   const isOwn = ids.includes(named.writer);
   if (named.epoch > epoch || (named.epoch === epoch && !isOwn))
-    return `the writer has changed meanwhile, in epoch ${named.epoch}`;
+    return `another promotion has taken place in the meantime (epoch ${named.epoch})`;
   return { epoch, writer: own, former: isOwn ? (last?.former ?? "") : named.writer, how: "taken" };
 }
 

@@ -51,7 +51,7 @@ export async function applyUndo(
     await session.batch([SAME.check, "COMMIT"], LIMIT_MS);
   } finally {
     // Closing the connection rolls back uncommitted work and clears the session state that BINLOG has set.
-    session.abort(new Error("the undo is over"));
+    session.abort(new Error("the rollback has ended"));
   }
 }
 
