@@ -101,6 +101,7 @@ export async function exampleOf(mysqld: Explaining, digest: string): Promise<Sta
   const row = rows?.[0];
   const example = row && textIn(row, "x");
   if (row === undefined || example === undefined || example === "") return {};
-  if (!EXPLAINED.test(example)) return { example, noPlan: "MySQL explains only what reads or writes rows" };
+  if (!EXPLAINED.test(example))
+    return { example, noPlan: "EXPLAIN supports only statements that read or write rows" };
   return { example, ...(await mysqld.explain(example, textIn(row, "db"))) };
 }

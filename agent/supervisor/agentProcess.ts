@@ -65,7 +65,7 @@ export class AgentProcess {
     const ended = (how: string): void => {
       if (this.child !== child) return;
       this.child = undefined;
-      this.log(`agent ${child.pid ?? "?"} ended: ${how}`);
+      this.log(`agent ${child.pid ?? "?"} exited: ${how}`);
       this.tried(how);
       this.onEnd();
       if (!this.ending) this.restart(performance.now() - startedAt);
@@ -78,10 +78,11 @@ export class AgentProcess {
 
   /** Starts the next agent from this bundle. @throws Error if the agent does not run from a bundle */
   tryBundle(path: string): void {
-    if (this.bundles === undefined) throw new Error("this agent does not run from a bundle");
+    if (this.bundles === undefined)
+      throw new Error("the agent cannot be updated in place because it does not run from a bundle");
     this.bundles = onTrial(this.bundles, path);
     this.backOff = FIRST;
-    this.log(`agent: ${path} is on trial from its next start`);
+    this.log(`agent update: the next start will try ${path}`);
   }
 
   connected(): void {
@@ -101,9 +102,11 @@ export class AgentProcess {
     try {
       renameSync(bundles.trial, bundles.proven);
       this.bundles = onProven(bundles);
-      this.log(`agent: ${bundles.trial} holds and is now ${bundles.proven}`);
+      this.log(`agent update: ${bundles.trial} is stable and has replaced ${bundles.proven}`);
     } catch (error) {
-      this.log(`agent: ${bundles.trial} holds but does not take its place: ${String(error)}`);
+      this.log(
+        `agent update: ${bundles.trial} is stable, but failed to replace ${bundles.proven}: ${String(error)}`,
+      );
     }
   }
 
@@ -116,7 +119,7 @@ export class AgentProcess {
     if (before.trial === undefined || this.bundles.trial !== undefined) return;
     this.backOff = FIRST;
     rmSync(before.trial, { force: true });
-    this.log(`agent: back to ${before.proven}: ${this.bundles.refused}`);
+    this.log(`agent update: rolled back to ${before.proven}: ${this.bundles.refused}`);
   }
 
   private restart(livedMs: number): void {

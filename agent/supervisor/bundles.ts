@@ -34,7 +34,7 @@ export function onEnd(bundles: Bundles, how: string): Bundles {
   if (!bundles.tried) return bundles;
   const failures = bundles.failures + 1;
   if (failures < TRIES) return { ...bundles, failures };
-  const refused = `the bundle was started ${TRIES} times and never held; last: ${how}`;
+  const refused = `the new agent exited shortly after starting on all ${TRIES} attempts; last exit: ${how}`;
   return { ...onlyProven(bundles.proven), refused };
 }
 

@@ -15,11 +15,11 @@ test("records a crash with its last errors, and reports it in the next container
   const words = new LastWords(file());
   words.begins();
   for (let i = 0; i < 7; i += 1) words.complains(`[ERROR] ${i}`);
-  words.ends("ended by itself: SIGSEGV", NOON);
+  words.ends("exited unexpectedly: SIGSEGV", NOON);
   await words.saved();
   const end = {
     at: NOON.toISOString(),
-    how: "ended by itself: SIGSEGV",
+    how: "exited unexpectedly: SIGSEGV",
     errors: [2, 3, 4, 5, 6].map((i) => `[ERROR] ${i}`),
   };
   expect(words.end).toEqual(end);
@@ -29,7 +29,7 @@ test("records a crash with its last errors, and reports it in the next container
 test("a requested exit does not replace the previous crash report", async () => {
   const words = new LastWords(file());
   words.begins();
-  words.ends("ended by itself: code 1", NOON);
+  words.ends("exited unexpectedly: code 1", NOON);
   words.begins();
   words.complains("[ERROR] while it stops");
   words.ends(undefined, LATER);
@@ -44,7 +44,7 @@ test("reports the last errors of a mysqld that was terminated with its container
   await words.saved();
   expect(new LastWords(file(), LATER).end).toEqual({
     ...{ at: LATER.toISOString(), errors: ["[ERROR] out of memory"] },
-    how: "ended with its container, and nobody saw how",
+    how: "was terminated together with its container; the cause was not recorded",
   });
 });
 

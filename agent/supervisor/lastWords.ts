@@ -32,7 +32,11 @@ export class LastWords {
     this.saving = new SavedFile(file);
     const found = read(file);
     const end = found.runs && {
-      ...{ at: now.toISOString(), how: "ended with its container, and nobody saw how", errors: found.errors },
+      ...{
+        at: now.toISOString(),
+        how: "was terminated together with its container; the cause was not recorded",
+        errors: found.errors,
+      },
     };
     this.kept = { ...found, runs: false, ...(end && { end }) };
   }

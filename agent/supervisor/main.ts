@@ -96,7 +96,7 @@ class Supervisor {
       case "start":
         return this.mysqld.start(request, isCurrent);
       case "signal":
-        if (!this.mysqld.signal(request.signal)) throw new Error("mysqld does not run");
+        if (!this.mysqld.signal(request.signal)) throw new Error("mysqld is not running");
         return;
       case "arm":
         return this.mysqld.arm(request.armed);
@@ -122,11 +122,11 @@ class Supervisor {
   private shutdown(): void {
     if (this.shutdownEnds !== undefined) return;
     this.shutdownEnds = performance.now() + this.options.shutdownLimitMs;
-    log(`shutdown: the agent has ${this.options.shutdownLimitMs} ms`);
+    log(`shutdown: waiting up to ${this.options.shutdownLimitMs / 1_000} s for the agent to stop mysqld`);
     this.agent.lastRun();
     this.tellShutdown();
     setTimeout(() => {
-      log("shutdown: time is up");
+      log("shutdown: timed out; killing the agent and mysqld");
       this.agent.kill();
       this.mysqld.signal("SIGKILL");
       this.finish();

@@ -44,7 +44,7 @@ export const exclude: Handler<"exclude"> = async (context, { member, address }) 
   const password = randomBytes(24).toString("base64url");
   if (from !== undefined) await asLeader(context, excludeAddress({ username, password }, from, member));
   await endSessions(context, { member, username, from });
-  if (from !== undefined) server.options.log("member excluded", { member, address: from });
+  if (from !== undefined) server.options.log("blocked a member from replicating", { member, address: from });
   return { type: "excluded", term, member };
 };
 
@@ -56,7 +56,7 @@ export const admit: Handler<"admit"> = async (context, { member, address }) => {
   const rows = await context.query(excludedAddresses(username, member));
   const all = new Set([...rows.map(({ host }) => String(host)), ...(isIP(address) === 0 ? [] : [address])]);
   for (const from of all) await asLeader(context, readmitAddress(username, from));
-  server.options.log("member admitted", { member, addresses: [...all] });
+  server.options.log("allowed a member to replicate again", { member, addresses: [...all] });
   return { type: "admitted", term, member };
 };
 
@@ -127,8 +127,10 @@ async function endSessions(context: VerbContext, excluded: Excluded): Promise<vo
     if (elsewhere.length > 0) mayReturnUntil = now + RETURN_MS;
     if (own.length === 0 && servers.length === 0 && now >= mayReturnUntil) return;
     if (now > until) {
-      const { member, from = "no address" } = excluded;
-      throw new Error(`${member} receives on here, though ${from} is locked: end its pod`);
+      const { member, from = "unknown" } = excluded;
+      throw new Error(
+        `failed to stop ${member} (address ${from}) from replicating from the primary; delete its pod`,
+      );
     }
     for (const id of [...own, ...elsewhere.map((row) => Number(row["id"]))])
       await killOther((sql) => context.query(sql), id);
@@ -171,7 +173,8 @@ function comesFrom(host: string, address: string): boolean {
  */
 async function asLeader(context: VerbContext, statement: string): Promise<void> {
   const { server } = context;
-  if (server.armedWith < 0) throw new Error("not armed: only a leader lets in and shuts out");
+  if (server.armedWith < 0)
+    throw new Error("cannot block or unblock a replica: this member has not been prepared as primary");
   if (!server.barrierBegun) await context.query("SET GLOBAL super_read_only=OFF");
   await unlogged(context, [statement]);
 }

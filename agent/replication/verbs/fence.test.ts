@@ -36,23 +36,29 @@ function context({ quiesced, armedWith, othersMs }: Case): { context: VerbContex
 }
 
 test.each([
-  { name: "in time", quiesced: false, armedWith: 1, othersMs: 0, killed: false },
   {
-    name: "too late: it may be writable, it dies",
+    name: "does not kill mysqld if the fence completes in time",
+    quiesced: false,
+    armedWith: 1,
+    othersMs: 0,
+    killed: false,
+  },
+  {
+    name: "kills a possibly writable mysqld if the fence is late",
     quiesced: false,
     armedWith: 1,
     othersMs: 400,
     killed: true,
   },
   {
-    name: "as late after a quiesce: nobody can be told OK, it lives",
+    name: "tolerates a late fence after a quiesce, because no client can get an OK",
     quiesced: true,
     armedWith: 1,
     othersMs: 400,
     killed: false,
   },
   {
-    name: "as late where this agent never armed it: no lease of its own runs out, it lives",
+    name: "tolerates a late fence if this agent never armed mysqld and so holds no lease",
     quiesced: false,
     armedWith: -1,
     othersMs: 400,

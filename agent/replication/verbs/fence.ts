@@ -25,7 +25,7 @@ export const fence: Handler<"fence"> = async (context) => {
   if (server.runningPid === undefined) return { type: "fenced", term, killed: true };
   const why = await tryFence(context).catch(errorText);
   if (why !== undefined) {
-    server.options.log("fence: killing mysqld", { term, why });
+    server.options.log("killing mysqld because it could not be fenced", { term, why });
     await server.kill();
   }
   return { type: "fenced", term, killed: why !== undefined };
@@ -48,16 +48,20 @@ async function tryFence(context: VerbContext): Promise<string | undefined> {
   const late = (what: string) => () => new Error(`${what} within ${limitMs} ms`);
   monitor.stop();
   // Stop the agent's other actions, because one of them could reopen what is closed here.
-  await withTimeout(context.othersEnded(), left(), late("own verbs did not end"));
+  await withTimeout(context.othersEnded(), left(), late("the agent's other actions did not stop"));
   // A quiesce has already done the work. Its session is reused because reconnecting clients delay a new login
   // by up to half a second, during which they would not be routed to the new primary (docs/adr/0006).
   if (server.quiesced && (await isClosed(server, "quiesce", { gate: true }))) return undefined;
   const session = server.session("fence");
-  await withTimeout(session.open(), left(), late("mysqld let nobody in"));
+  await withTimeout(session.open(), left(), late("the agent could not log in to mysqld"));
   if (await isReplica(context, left())) return undefined;
   // The timeout covers the whole step, because thousands of kills could each finish within their own timeout.
-  const rest = await withTimeout(closeGate(server, "fence", left()), left(), late("the gate was not closed"));
-  if (countWaitingForAcks(rest) > 0) return `${countWaitingForAcks(rest)} sessions wait for acknowledgements`;
+  const rest = await withTimeout(
+    closeGate(server, "fence", left()),
+    left(),
+    late("clients were not disconnected"),
+  );
+  if (countWaitingForAcks(rest) > 0) return describeWaitingSessions(countWaitingForAcks(rest));
   return makeReplica(server);
 }
 
@@ -71,9 +75,12 @@ async function makeReplica(server: Server): Promise<string | undefined> {
   await session.batch(["SET SESSION lock_wait_timeout=1", "SET GLOBAL super_read_only=ON"], readOnlyMs);
   // No commit can wait here: super_read_only would have waited for it.
   const again = countWaitingForAcks(await closeGate(server, "fence", readOnlyMs));
-  if (again > 0) return `${again} sessions wait for acknowledgements`;
+  if (again > 0) return describeWaitingSessions(again);
   return undefined;
 }
+
+const describeWaitingSessions = (count: number): string =>
+  `${formatCount(count, "session is", "sessions are")} still waiting for semi-sync acknowledgements`;
 
 /** True if mysqld is not writable and no commit can be waiting. */
 async function isReplica(context: VerbContext, limitMs: number): Promise<boolean> {

@@ -104,7 +104,8 @@ const followAnew: Handler<"follow"> = async (context, verb) => {
     context.check();
     return { type: "diverged", term, errant };
   }
-  if (Number(fence?.["ro"]) !== 1) throw new Error("mysqld is writable: fence it first");
+  if (Number(fence?.["ro"]) !== 1)
+    throw new Error("cannot start replication: mysqld is still writable and must be fenced first");
   if (await isBetterCloned(server, verb, received)) return { type: "receiverLost", term, purged: true };
   context.check();
   const channel = { status: ofMembers(status), leftOver: leftToApply(sets) };
@@ -150,7 +151,8 @@ async function executedBy(context: VerbContext, successor: string, received: Gti
   const waiting = untilExecuted(received, SUCCESSOR_S);
   const { executed } = await askPeerMysqld(context.server.options, successor, waiting);
   context.check();
-  if (!containsText(executed, received)) throw new Error("the successor lacks what this member has");
+  if (!containsText(executed, received))
+    throw new Error("the switchover target has not yet applied all of this member's transactions");
   return executed;
 }
 
@@ -208,7 +210,7 @@ interface Channel {
 function point({ options, delayMs }: Server, leader: string, { status, leftOver }: Channel): string[] {
   const autoPosition = Number(status?.["Auto_Position"] ?? 0) !== 1;
   if (autoPosition && leftOver)
-    throw new Error("the channel has no auto-position but something left to apply");
+    throw new Error("cannot enable SOURCE_AUTO_POSITION while the relay log contains unapplied transactions");
   const bind = isIP(options.address) === 0 ? undefined : options.address;
   const tls = options.paths.agentTls;
   // A new channel starts with its delay. On a channel with unapplied transactions, the delay is set once the
@@ -235,7 +237,7 @@ async function noteRelaxed({ server, check }: VerbContext): Promise<void> {
  */
 async function connected(context: VerbContext, start: () => string): Promise<Row | undefined> {
   const until = performance.now() + context.server.limits.followMs;
-  let again = { afterMs: AGAIN_MS, at: 0 };
+  let again = { count: 0, at: 0 };
   for (;;) {
     const status = await replicaStatus(context.session);
     context.check();
@@ -244,11 +246,12 @@ async function connected(context: VerbContext, start: () => string): Promise<Row
     if (isPurged(status)) return undefined;
     if (now > until) {
       await context.query("STOP REPLICA IO_THREAD");
-      throw new Error(`the receiver did not connect: ${reason(status)}`);
+      throw new Error(`the replication receiver failed to connect: ${reason(status)}`);
     }
     if (Number(status?.["Last_IO_Errno"] ?? 0) !== 0 && now >= again.at) {
       await context.batch(["STOP REPLICA IO_THREAD", start()]);
-      again = { afterMs: 2 * again.afterMs, at: now + again.afterMs };
+      const delayMs = computeBackoffMs({ initialMs: AGAIN_MS, maxMs: Infinity }, again.count);
+      again = { count: again.count + 1, at: now + delayMs };
     }
     await sleep(POLL_MS);
   }
@@ -257,6 +260,7 @@ async function connected(context: VerbContext, start: () => string): Promise<Row
 function reason(status: Row | undefined): string {
   const texts = ["Last_IO_Error", "Last_SQL_Error", "Replica_IO_State"].map((name) => status?.[name]);
   return (
-    texts.filter((text) => typeof text === "string" && text !== "").map(withoutValues)[0] ?? "no reason given"
+    texts.filter((text) => typeof text === "string" && text !== "").map(withoutValues)[0] ??
+    "MySQL reported no error"
   );
 }

@@ -18,7 +18,8 @@ const ASSERT_ACKNOWLEDGING = failsIf(
 
 export const open: Handler<"open"> = async (context) => {
   const { server, monitor, term } = context;
-  if (server.armedWith < 0) throw new Error("not armed");
+  if (server.armedWith < 0)
+    throw new Error("cannot accept writes: this member has not been prepared as primary");
   await readDeposed(server);
   const { isReadOnly } = server;
   const rows = isOneOfTwo(server) ? await readSiteRows(context.session) : [];
@@ -42,5 +43,5 @@ export const open: Handler<"open"> = async (context) => {
 
 function withReason(error: unknown): never {
   if (errorNumber(error) !== TWO_ROWS) throw error;
-  throw new Error("semi-sync is off: an OK would not be acknowledged");
+  throw new Error("cannot accept writes: semi-sync is off, so commits would not wait for replicas");
 }

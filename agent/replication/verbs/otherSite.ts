@@ -23,7 +23,7 @@ export async function leaveOtherSite({
 }: Pick<VerbContext, "server" | "check">): Promise<void> {
   if (!isOneOfTwo(server)) return;
   server.handsOver = true;
-  server.session(SITE_SESSION).abort(new Error("the leader hands over"));
+  server.session(SITE_SESSION).abort(new Error("a switchover has started"));
   await server.settled();
   const session = server.session("leaveSite");
   const leave = async (): Promise<void> => {
@@ -64,7 +64,9 @@ export async function withoutOtherSites(
   if (left === "" || !follows) return left;
   server.foreignSince ??= performance.now();
   if (performance.now() - server.foreignSince > server.limits.otherSiteMs) return left;
-  throw new Error("the leader does not have yet what this member has of the other site");
+  throw new Error(
+    "waiting for the primary to receive the source cluster's transactions that this member already has",
+  );
 }
 
 /** Includes commits in progress, which may be waiting for this member's acknowledgement. */

@@ -36,7 +36,7 @@ export const quiesce: Handler<"quiesce"> = async (context) => {
     }
     if (performance.now() - begunAt >= UNDO_MS && (await isUndoing(server))) {
       await server.kill();
-      throw new Error("a long statement was being undone: mysqld was killed");
+      throw new Error("killed mysqld because the rollback of a long statement was delaying the switchover");
     }
     await sleep(POLL_MS);
   }

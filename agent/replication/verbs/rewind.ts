@@ -17,14 +17,14 @@ import { ready } from "./start";
 
 export const rewind: Handler<"rewind"> = async ({ server, term }, { electedSet }) => {
   if ((await server.state()).pid !== undefined)
-    throw new Error("mysqld runs: a rewind is for one that crashed");
+    throw new Error("cannot rewind the binary log while mysqld is running");
   await server.gone();
   await assertData(server);
   const { datadir } = server.options.paths;
   const keys = await server.keyring?.logKeys();
   const tail = await findTail(join(datadir, "binlog.index"), parseGtidSet(electedSet), keys);
   if (tail.kind === "impossible") {
-    server.options.log("rewind impossible", { reason: tail.reason, errant: tail.errant });
+    server.options.log("the binary log cannot be rewound", { reason: tail.reason, errant: tail.errant });
     return { type: "rewound", term, result: "impossible", errant: tail.errant };
   }
   const cut =
@@ -52,7 +52,7 @@ async function cutOff(
   const { datadir, discarded } = options.paths;
   const place = { directory: discarded, serverUuid: await lastUuid(datadir), at: new Date(), keys };
   const kept = await cutTail(tail, place);
-  options.log("tail cut", { errant: tail.errant, kept });
+  options.log("removed unacknowledged transactions from the binary log", { errant: tail.errant, kept });
   await forgetUuid(datadir); // Otherwise it would give a discarded GTID to another transaction.
   return kept;
 }

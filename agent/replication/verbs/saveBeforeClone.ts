@@ -69,7 +69,13 @@ async function find(
   const pieces = [...own.pieces, ...relayed.pieces];
   const missing = own.missing + relayed.missing;
   if (missing === 0 && problem === undefined) return { gtids, pieces };
-  const reason = problem ?? [...own.problems, ...relayed.problems][0] ?? "no log has them any more";
-  const count = missing === 0 ? "" : `${missing} of ${countGtid(all)} not whole, `;
+  const reason =
+    problem ??
+    [...own.problems, ...relayed.problems][0] ??
+    "the binary logs and relay logs no longer contain them";
+  const count =
+    missing === 0
+      ? ""
+      : `${missing} of ${formatCount(countGtid(all), "transaction")} missing or incomplete: `;
   return { gtids, pieces, lacks: `${count}${reason.replace(`${datadir}/`, "")}` };
 }

@@ -11,7 +11,10 @@ import type { Handler, VerbContext } from "./context";
  * majority has stored a configuration with k = 0. Raising k from 0 enables semi-sync for later commits.
  */
 export const setAcks: Handler<"setAcks"> = async (context, { k }) => {
-  if (context.server.armedWith < 0) throw new Error("not armed: only a leader's acknowledgements can be set");
+  if (context.server.armedWith < 0)
+    throw new Error(
+      "cannot change the number of required acknowledgements: this member has not been prepared as primary",
+    );
   await setSemiSync(context, k);
   return { type: "acksSet", term: context.term, k };
 };
@@ -28,7 +31,7 @@ export async function setSemiSync(
   const settings = k > 0 ? semiSync(k) : ["SET GLOBAL rpl_semi_sync_source_enabled=OFF"];
   const answers = await context.batch([...before, ...settings, READ_SEMI_SYNC]);
   const problems = semiSyncProblems(answers.at(-1)?.[0] ?? {}, k);
-  if (problems.length > 0) throw new Error(`semi-sync is not as asked: ${problems.join("; ")}`);
+  if (problems.length > 0) throw new Error(`failed to configure semi-sync: ${problems.join("; ")}`);
   server.armedWith = k;
   return answers.slice(0, before.length);
 }
