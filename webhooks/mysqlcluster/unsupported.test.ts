@@ -8,14 +8,14 @@ import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatProblem } from "../../api/kinds/problem";
 import { schemaOf, type Crd, type Schema } from "../../scripts/generate/schema";
 import { shop } from "./sample";
-import { UNSUPPORTED, validateSupported } from "./unsupported";
+import { rejectUnsupportedFields } from "./unsupported";
 
 const ROOT = path.join(__dirname, "../..");
 const crd = load(readFileSync(path.join(ROOT, "crds/mysqlcluster.yaml"), "utf8")) as Crd;
 const schema = schemaOf(crd).properties?.["spec"] ?? {};
 
 const said = (spec: unknown): string[] =>
-  validateSupported({ next: shop(spec as MySQLClusterSpec), facts: {} }).map(formatProblem);
+  rejectUnsupportedFields({ next: shop(spec as MySQLClusterSpec), facts: {} }).map(formatProblem);
 
 /**
  * Maps each implemented field to the file that reads it and to a snippet of that file. A path covers its
@@ -369,7 +369,7 @@ describe("unsupported field check", () => {
         logs: { resources: { requests: {}, limits: { cpu: "1" } } },
       },
       [
-        'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',
+        'spec.logs.resources: has no effect, because there is no logging sidecar; got {"limits":{"cpu":"1"}}. Remove it.',
       ],
     ],
   ])("%s", (_, spec, says) => expect(said(spec)).toEqual(says));

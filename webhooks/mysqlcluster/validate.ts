@@ -43,7 +43,7 @@ import { adviseNames, validateTls } from "./tls";
 import { adviseAsync, adviseVoters } from "./topology";
 import { validateProxy } from "./proxy";
 import { withoutTakenBack } from "./takenBack";
-import { validateSupported } from "./unsupported";
+import { rejectUnsupportedFields } from "./unsupported";
 import { validateVersion } from "./version";
 import { validateWritten } from "./written";
 
@@ -97,7 +97,7 @@ const RULES: readonly Rule[] = [
   validateClone,
   planOutside,
   validateFirstDatabase,
-  validateSupported,
+  rejectUnsupportedFields,
 ];
 
 /**
