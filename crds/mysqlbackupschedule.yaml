@@ -1,5 +1,6 @@
-# The one truth about kind MySQLBackupSchedule: schema, defaults and every rule that one object can decide by itself (CEL).
-# `npm run generate` makes api/generated/mysqlbackupschedule.ts and docs/api.md from it. How messages are written: mysqlcluster.yaml.
+# Source of truth for MySQLBackupSchedule: schema, defaults and the CEL rules that depend only on the object itself.
+# `npm run generate` derives api/generated/mysqlbackupschedule.ts and docs/api.md from it.
+# See mysqlcluster.yaml for the message conventions.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -24,17 +25,19 @@ spec:
       subresources:
         status: {}
       additionalPrinterColumns:
-        - { name: Cluster, type: string, jsonPath: .spec.cluster, description: The cluster that is backed up }
-        - { name: Schedule, type: string, jsonPath: .spec.schedule, description: When }
-        - { name: Last, type: date, jsonPath: .status.lastRun, description: Since the last run }
-        - { name: Next, type: string, jsonPath: .status.nextRun, description: The next run }
-        - { name: Phase, type: string, jsonPath: .status.phase, description: What it is doing }
+        - { name: Cluster, type: string, jsonPath: .spec.cluster, description: "Cluster to back up" }
+        - { name: Schedule, type: string, jsonPath: .spec.schedule, description: "Cron schedule" }
+        - { name: Last, type: date, jsonPath: .status.lastRun, description: "Time since the last run" }
+        - { name: Next, type: string, jsonPath: .status.nextRun, description: "Time of the next run" }
+        - { name: Phase, type: string, jsonPath: .status.phase, description: "Current phase" }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
       schema:
         openAPIV3Schema:
           type: object
           required: [spec]
-          description: Makes MySQLBackups of a cluster at set times, named <name>-<yyyymmddhhmm>, and removes those that are no longer kept.
+          description: >-
+            MySQLBackupSchedule creates MySQLBackups named <name>-<yyyymmddhhmm> on a cron schedule and deletes them
+            according to a retention policy.
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 50
               messageExpression: >-
@@ -46,34 +49,36 @@ spec:
             spec:
               type: object
               required: [cluster, schedule]
-              description: When backups are made, how, and which are kept.
+              description: Schedule, backup settings and retention policy.
               x-kubernetes-validations:
                 - rule: self.cluster == oldSelf.cluster
                   fieldPath: .cluster
-                  message: "spec.cluster: fixed at creation. Make a new MySQLBackupSchedule."
+                  message: "spec.cluster: cannot be changed after creation. Create a new MySQLBackupSchedule."
                 - rule: has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)
                   fieldPath: .clusterNamespace
-                  message: "spec.clusterNamespace: fixed at creation. Make a new MySQLBackupSchedule."
+                  message: "spec.clusterNamespace: cannot be changed after creation. Create a new MySQLBackupSchedule."
               properties:
                 cluster:
                   type: string
                   minLength: 1
                   maxLength: 32
                   pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
-                  description: Name of the MySQLCluster. Fixed at creation.
+                  description: Name of the MySQLCluster. Immutable.
                 clusterNamespace:
                   type: string
                   minLength: 1
                   maxLength: 63
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                  description: Namespace of the MySQLCluster; this one when absent. The cluster must admit this namespace in its allowedNamespaces. Fixed at creation.
+                  description: >-
+                    Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace
+                    must list this namespace in allowedNamespaces. Immutable.
                 schedule:
                   type: string
                   minLength: 1
                   maxLength: 100
                   description: >-
-                    When, in cron's format: minute, hour, day of the month, month, weekday; 30 2 * * * is every night at half
-                    past two.
+                    Schedule in cron format: minute, hour, day of month, month, day of week. For example, 30 2 * * *
+                    runs every day at 02:30.
                   x-kubernetes-validations:
                     # minute hour day month weekday; each a list of *, n, n-m, all with /step.
                     - rule: >-
@@ -82,135 +87,152 @@ spec:
                         'spec.schedule: must be minute, hour, day, month and weekday in numbers; got ' + self + '. ' +
                         (self.startsWith('@') ? '@daily is 0 0 * * *. ' :
                         self.matches('[A-Za-z]') ? 'MON is 1, SUN is 0, JAN is 1. ' :
-                        self.matches('^ *[^ ]+( +[^ ]+){5} *$') ? 'Leave out the seconds. ' : '') + 'Write it as 30 2 * * *.'
+                        self.matches('^ *[^ ]+( +[^ ]+){5} *$') ? 'Leave out the seconds. ' : '') + 'Use a value such as 30 2 * * *.'
                 timeZone:
                   type: string
                   minLength: 1
                   maxLength: 64
-                  description: Time zone of the schedule, such as Europe/Berlin; UTC when absent.
+                  description: Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$')
                       messageExpression: >-
-                        'spec.timeZone: must be the name of a time zone; got ' + self + '. Write it as Europe/Berlin.'
+                        'spec.timeZone: must be the name of a time zone; got ' + self + '. Use a value such as Europe/Berlin.'
                 suspend:
                   type: boolean
                   default: false
-                  description: true stops making backups; existing ones stay.
+                  description: If true, no new backups are started. Existing backups are kept.
                 immediate:
                   type: boolean
                   default: false
-                  description: true makes the first backup immediately.
+                  description: If true, the first backup starts immediately.
                 startDeadline:
                   type: string
                   maxLength: 20
-                  description: How late a missed run (because nobody was there to start it) is still made up for, such as 2h; 2m when absent. Of several that were missed only the newest is.
+                  description: >-
+                    How late a missed run may still start, for example after a controller outage, such as 2h. Defaults
+                    to 2m. If several runs were missed, only the latest one starts.
                   x-kubernetes-validations:
                     - rule: self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
                       messageExpression: >-
-                        'spec.startDeadline: must be a whole number of s, m, h or d; got ' + self + '. Write it as 2h.'
+                        'spec.startDeadline: must be a whole number of s, m, h or d; got ' + self + '. Use a value such as 2h.'
                 concurrency:
                   type: string
                   enum: [forbid, queue]
                   default: forbid
-                  description: What happens while the previous backup is still running. forbid skips the run, queue starts it afterwards; never more than one waits.
+                  description: >-
+                    What to do if the previous backup is still running. forbid skips the new run. queue starts it
+                    afterwards; at most one run is queued.
                 keep:
                   type: object
-                  description: "Which backups of this schedule are kept: those that any field names. The others are removed with their data. All when absent. The last good one is always kept, and so is one with expires: never."
+                  description: >-
+                    Retention policy. A backup is kept if any field selects it; all others are deleted with their
+                    data. If unset, all backups are kept. The last successful backup and backups with expires: never
+                    are always kept.
                   x-kubernetes-validations:
-                    # So it is called there: "for" is a word of the language, which Kubernetes 1.30 does not take for a field.
+                    # "for" is a CEL keyword, so Kubernetes 1.30 requires this escaped field name.
                     - rule: has(self.last) || has(self.__for__) || has(self.daily) || has(self.weekly) || has(self.monthly)
-                      message: "spec.keep: needs last, for, daily, weekly or monthly; got none. Write one, or remove keep."
+                      message: >-
+                        spec.keep: requires last, for, daily, weekly or monthly; got none. Set one, or remove keep.
                   properties:
-                    last: { type: integer, format: int32, minimum: 1, maximum: 10000, description: "This many of the last ones that succeeded, however old." }
+                    last: { type: integer, format: int32, minimum: 1, maximum: 10000, description: "Number of most recent successful backups to keep, regardless of age." }
                     for:
                       type: string
                       maxLength: 20
-                      description: Those that are younger than this, such as 30d.
+                      description: Keeps backups that are younger than this duration, such as 30d.
                       x-kubernetes-validations:
                         - rule: self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
                           messageExpression: >-
-                            'spec.keep.for: must be a whole number of s, m, h or d; got ' + self + '. Write it as 30d.'
-                    daily: { type: integer, format: int32, minimum: 1, maximum: 10000, description: "The last one of each day, for this many of the last days that have any, in UTC." }
-                    weekly: { type: integer, format: int32, minimum: 1, maximum: 1000, description: "The last one of each week, for this many weeks, which begin on Monday." }
-                    monthly: { type: integer, format: int32, minimum: 1, maximum: 1000, description: "The last one of each month, for this many months." }
+                            'spec.keep.for: must be a whole number of s, m, h or d; got ' + self + '. Use a value such as 30d.'
+                    daily: { type: integer, format: int32, minimum: 1, maximum: 10000, description: "Number of days (UTC) for which the last backup of the day is kept. Days without a backup do not count." }
+                    weekly: { type: integer, format: int32, minimum: 1, maximum: 1000, description: "Number of weeks for which the last backup of the week is kept. Weeks start on Monday." }
+                    monthly: { type: integer, format: int32, minimum: 1, maximum: 1000, description: "Number of months for which the last backup of the month is kept." }
                 template:
                   type: object
                   default: {}
-                  description: What the MySQLBackups of this schedule have; each field is as in MySQLBackup.
+                  description: >-
+                    Template for the MySQLBackups that this schedule creates. The fields have the same meaning as in
+                    MySQLBackup.
                   x-kubernetes-validations:
                     - rule: "!has(self.databases) || has(self.method) && self.method == 'dump'"
                       fieldPath: .databases
                       messageExpression: >-
-                        'spec.template.databases: needs method dump; got ' + (has(self.method) ? self.method : 'clone') + '. Remove it, or set method: dump.'
+                        'spec.template.databases: requires method dump; got ' + (has(self.method) ? self.method : 'clone') + '. Remove it, or set method: dump.'
                   properties:
                     store:
                       type: string
                       minLength: 1
                       maxLength: 63
-                      description: Name of a store of the cluster's spec.backup.stores; the first when absent.
+                      description: Name of a store in the cluster's spec.backup.stores. Defaults to the first store.
                     method:
                       type: string
                       enum: [clone, dump, snapshot]
                       default: clone
-                      description: "clone: a physical copy; dump: statements, by database; snapshot: a VolumeSnapshot."
+                      description: >-
+                        Backup method: clone (physical backup), dump (logical backup) or snapshot (VolumeSnapshot).
                     from:
                       x-kubernetes-int-or-string: true
                       anyOf: [{ type: integer }, { type: string }]
                       maxLength: 20
-                      description: "What is read: replica, primary, or the ordinal of an instance, such as 2; the cluster's backup.from when absent."
+                      description: >-
+                        Instance to back up: replica, primary, or an instance ordinal such as 2. Defaults to the
+                        cluster's backup.from.
                       x-kubernetes-validations:
                         - rule: "type(self) == int ? self >= 0 && self <= 999 : self in ['replica', 'primary']"
-                          message: "spec.template.from: must be replica, primary or an ordinal. Write it as replica or 2."
+                          message: "spec.template.from: must be replica, primary or an ordinal. Use a value such as replica or 2."
                     databases:
                       type: array
                       minItems: 1
                       maxItems: 128
                       x-kubernetes-list-type: set
-                      description: Databases to dump; all when absent.
+                      description: Databases to dump. Defaults to all databases.
                       items: { type: string, minLength: 1, maxLength: 64 }
                     deadline:
                       type: string
                       maxLength: 20
-                      description: Time after which a backup has failed, such as 6h; the cluster's backup.job.deadline when absent.
+                      description: >-
+                        Time limit after which a backup fails, such as 6h. Defaults to the cluster's
+                        backup.job.deadline.
                       x-kubernetes-validations:
                         - rule: self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
                           messageExpression: >-
-                            'spec.template.deadline: must be a whole number of s, m, h or d; got ' + self + '. Write it as 6h.'
+                            'spec.template.deadline: must be a whole number of s, m, h or d; got ' + self + '. Use a value such as 6h.'
                     expires:
                       type: string
                       maxLength: 20
-                      description: How long after its end a backup and its data are removed, such as 30d; only by keep when absent.
+                      description: >-
+                        How long after completion each backup and its data are deleted, such as 30d. If unset, only
+                        keep applies.
                       x-kubernetes-validations:
                         - rule: self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
                           messageExpression: >-
-                            'spec.template.expires: must be a whole number of s, m, h or d; got ' + self + '. Write it as 30d.'
+                            'spec.template.expires: must be a whole number of s, m, h or d; got ' + self + '. Use a value such as 30d.'
                     deletionPolicy:
                       type: string
                       enum: [retain, delete]
                       default: retain
-                      description: Whether the data in the store is deleted with a MySQLBackup that somebody deletes by hand.
+                      description: Whether manually deleting a MySQLBackup also deletes its data in the store.
             status:
               type: object
-              description: The schedule as it is. Written by Porpoise alone.
+              description: Observed state of the schedule. Read-only.
               properties:
-                phase: { type: string, enum: [Pending, Active, Suspended, Failed], description: "What it is doing, in one word; the conditions say why." }
-                observedGeneration: { type: integer, format: int64, description: metadata.generation this status is about. }
+                phase: { type: string, enum: [Pending, Active, Suspended, Failed], description: "Current phase. The conditions give details." }
+                observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
-                  description: The current state of the schedule, and since when.
+                  description: Conditions of the schedule.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
-                      type: { type: string, maxLength: 64, description: "Ready, Stalled." }
-                      status: { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
-                      reason: { type: string, maxLength: 64, description: "Why, in one word." }
-                      message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
-                      lastTransitionTime: { type: string, format: date-time, description: When status last changed. }
-                      observedGeneration: { type: integer, format: int64, description: metadata.generation it is about. }
-                lastRun: { type: string, format: date-time, description: When a backup was last started. }
-                nextRun: { type: string, format: date-time, description: When the next one starts. }
-                lastSuccess: { type: string, format: date-time, description: When a backup last succeeded. }
+                      type: { type: string, maxLength: 64, description: "Condition type: Ready or Stalled." }
+                      status: { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
+                      lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
+                      observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
+                lastRun: { type: string, format: date-time, description: "Time at which the last backup started." }
+                nextRun: { type: string, format: date-time, description: "Time at which the next backup will start." }
+                lastSuccess: { type: string, format: date-time, description: "Time of the last successful backup." }

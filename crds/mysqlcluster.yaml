@@ -1,21 +1,21 @@
-# The one truth about kind MySQLCluster: schema, defaults and every rule that one object can decide by itself (CEL).
-# `npm run generate` makes api/generated/mysqlcluster.ts and docs/api.md from it.
+# Source of truth for MySQLCluster: schema, defaults and the CEL rules that depend only on the object itself.
+# `npm run generate` derives api/generated/mysqlcluster.ts and docs/api.md from it.
 #
-# Messages are whole sentences of the form "path: what; got X. Remedy." Bounds are CEL rather than
-# minimum/maximum where the API server's own text would not say what to do. Numbers enter a message by format():
-# string(number) has no known size, and the API server then refuses the expression as too costly.
-# A field that is read has no `pattern`: the API server would quote the regular expression, and nothing else. For the
-# cost of a rule a number-or-string is as long as a whole request: a long expression, in a list, is refused.
-# A number-or-string is a whole number. What people write as 0.25 or 9.7 has no type at all, only a maxLength: admission reads it
-# (webhooks/mysqlcluster/written.ts), no rule here can.
+# Messages have the form "path: problem; got X. Remedy." Bounds use CEL instead of minimum/maximum where the API
+# server's own message would give no remedy. Insert numbers with format(): the length of string(number) is unknown,
+# so the API server would reject the expression as too expensive.
+# Avoid `pattern`, because its error message only quotes the regular expression. The cost estimator assumes that an
+# int-or-string is as long as a whole request, so it rejects long expressions on such fields inside lists.
+# An int-or-string cannot hold a decimal. Fields that accept values such as 0.25 or 9.7 therefore have only a
+# maxLength and no type. CEL cannot read them, so webhooks/mysqlcluster/written.ts validates them.
 #
-# No default below a list: a client that merges replaces a list as a whole, and would find a difference for ever.
-# api/kinds/mysqlcluster.ts fills those in.
+# Fields inside lists have no schema defaults, because a client that replaces a whole list would report a permanent
+# diff. api/kinds/mysqlcluster.ts applies those defaults.
 #
-# Fields without behaviour yet are in webhooks/mysqlcluster/unsupported.ts: admission denies them, none is ignored.
+# Admission rejects fields that are not implemented yet; none is silently ignored.
 #
-# Category mysql is this kind's alone, which has the short name too: kubectl reads a category before a short name, so
-# with a second kind in it `kubectl get mysql shop` would ask for shop in both.
+# Only this kind may be in the category "mysql", which is also its short name. kubectl resolves categories first, so
+# with a second kind in the category, `kubectl get mysql shop` would look for shop in both kinds.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -44,49 +44,49 @@ spec:
           statusReplicasPath: .status.instances
           labelSelectorPath: .status.selector
       additionalPrinterColumns:
-        - { name: Topology, type: string, jsonPath: .spec.topology, description: How the instances replicate }
+        - { name: Topology, type: string, jsonPath: .spec.topology, description: "Replication topology" }
         - {
             name: Primary,
             type: string,
             jsonPath: .status.primary,
-            description: The instance that takes writes,
+            description: "Current primary instance",
           }
         - {
             name: Ready,
             type: string,
             jsonPath: .status.ready,
-            description: Instances that serve / instances wanted,
+            description: "Ready instances / desired instances",
           }
-        - { name: Version, type: string, jsonPath: .status.version, description: MySQL version that runs }
-        - { name: Phase, type: string, jsonPath: .status.phase, description: What the cluster is doing }
+        - { name: Version, type: string, jsonPath: .status.version, description: "Running MySQL version" }
+        - { name: Phase, type: string, jsonPath: .status.phase, description: "Current phase" }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
         - {
             name: Lag,
             type: string,
             jsonPath: .status.lag,
             priority: 1,
-            description: Delay of the slowest replica,
+            description: "Replication lag of the slowest replica",
           }
         - {
             name: RestorableTo,
             type: string,
             jsonPath: .status.backup.restorableTo,
             priority: 1,
-            description: Latest moment that a restore can reach,
+            description: "Latest restorable point in time",
           }
       schema:
         openAPIV3Schema:
           type: object
           description: >-
-            A MySQL cluster: one primary that takes writes and replicas that hold every acknowledged commit. An empty
-            spec is a highly available cluster of three.
+            MySQLCluster is a MySQL primary with replicas that hold every acknowledged commit. An empty spec creates a
+            highly available cluster of three instances.
           x-kubernetes-validations:
             - rule: size(self.metadata.name) <= 32
               messageExpression: >-
                 'metadata.name: must be a DNS label of at most 32 characters; got %d. Shorten it.'.format([size(self.metadata.name)])
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
               messageExpression: >-
-                'metadata.name: must be a DNS label of at most 32 characters; got ' + self.metadata.name + '. Use small letters, digits and dashes, a letter first.'
+                'metadata.name: must be a DNS label of at most 32 characters; got ' + self.metadata.name + '. Use lowercase letters, digits and dashes, starting with a letter.'
           properties:
             apiVersion: { type: string, description: Always porpoise.dev/v1. }
             kind: { type: string, description: Always MySQLCluster. }
@@ -94,82 +94,85 @@ spec:
             spec:
               type: object
               default: {}
-              description: What the cluster should be. Everything has a default.
+              description: Desired state of the cluster. Every field is optional.
               x-kubernetes-validations:
                 - rule: "!has(self.witness) || self.instances % 2 == 0"
                   fieldPath: .witness
                   messageExpression: >-
-                    'spec.witness: needs an even number of instances; got %d. Remove it, or set 2 or 4.'.format([self.instances])
+                    'spec.witness: requires an even number of instances; got %d. Remove it, or set 2 or 4.'.format([self.instances])
                 - rule: "!has(self.witness) || self.topology != 'group'"
                   fieldPath: .witness
-                  message: "spec.witness: needs topology raft or async; got group. Remove it."
+                  message: "spec.witness: requires topology raft or async; got group. Remove it."
                 - rule: "self.topology != 'group' || !has(self.readReplicas) || size(self.readReplicas) == 0"
                   fieldPath: .readReplicas
-                  message: "spec.readReplicas: needs topology raft or async; got group. Remove it."
+                  message: "spec.readReplicas: requires topology raft or async; got group. Remove it."
                 - rule: "self.topology != 'group' || !has(self.encryption)"
                   fieldPath: .encryption
-                  message: "spec.encryption: needs topology raft or async; got group. Remove it."
+                  message: "spec.encryption: requires topology raft or async; got group. Remove it."
                 - rule: "self.topology != 'group' || !has(self.failover) || self.failover.auto"
                   fieldPath: .failover
-                  message: "spec.failover.auto: a group elects by itself; got false. Remove it."
+                  message: >-
+                    spec.failover.auto: Group Replication always fails over automatically; got false. Remove it.
                 - rule: "!has(self.group) || self.topology == 'group'"
                   fieldPath: .group
                   messageExpression: >-
-                    'spec.group: needs topology group; got ' + self.topology + '. Remove it.'
+                    'spec.group: requires topology group; got ' + self.topology + '. Remove it.'
                 - rule: "!has(self.failover) || self.failover.wait == '0s' || self.topology == 'async'"
                   fieldPath: .failover
                   messageExpression: >-
-                    'spec.failover.wait: needs topology async; got ' + self.topology + '. Remove it.'
+                    'spec.failover.wait: requires topology async; got ' + self.topology + '. Remove it.'
                 - rule: "!has(self.failover) || !has(self.failover.zones) || self.topology == 'raft'"
                   fieldPath: .failover
                   messageExpression: >-
-                    'spec.failover.zones: needs topology raft; got ' + self.topology + '. Remove it.'
+                    'spec.failover.zones: requires topology raft; got ' + self.topology + '. Remove it.'
                 - rule: "self.topology != 'group' || !has(self.failover) || !has(self.failover.catchUpDelay)"
                   fieldPath: .failover
-                  message: "spec.failover.catchUpDelay: needs topology raft or async; got group. Remove it."
+                  message: "spec.failover.catchUpDelay: requires topology raft or async; got group. Remove it."
                 - rule: "self.topology != 'group' || !has(self.failover) || !has(self.failover.drainDelay)"
                   fieldPath: .failover
-                  message: "spec.failover.drainDelay: needs topology raft or async; got group. Remove it."
+                  message: "spec.failover.drainDelay: requires topology raft or async; got group. Remove it."
                 - rule: >-
                     has(self.bootstrap) == has(oldSelf.bootstrap) ||
                     !(has(self.bootstrap) ? has(self.bootstrap.init) : has(oldSelf.bootstrap.init))
                   fieldPath: .bootstrap
-                  message: "spec.bootstrap.init: can be neither added nor taken out. Undo that."
+                  message: "spec.bootstrap.init: cannot be added or removed after creation. Revert the change."
                 - rule: has(self.encryption) == has(oldSelf.encryption) && (!has(self.encryption) || self.encryption == oldSelf.encryption)
                   fieldPath: .encryption
-                  message: "spec.encryption: fixed at creation. Make a new cluster with replicaOf, promote it."
+                  message: "spec.encryption: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it."
                 - rule: has(self.serverIdBase) == has(oldSelf.serverIdBase) && (!has(self.serverIdBase) || self.serverIdBase == oldSelf.serverIdBase)
                   fieldPath: .serverIdBase
-                  message: "spec.serverIdBase: fixed at creation. Make a new cluster with replicaOf, promote it."
+                  message: "spec.serverIdBase: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it."
                 - rule: >-
                     !has(self.maintenance) || has(self.maintenance.windows) ||
                     (self.maintenance.restarts == 'now' && self.maintenance.upgrade == 'none')
                   fieldPath: .maintenance
-                  message: "spec.maintenance.windows: needed by restarts: window and upgrade: patch; got none. Add one."
+                  message: >-
+                    spec.maintenance.windows: required by restarts: window and upgrade: patch; got none. Add a window.
                 - rule: "!has(self.update) || self.update.agent != 'window' || (has(self.maintenance) && has(self.maintenance.windows))"
                   fieldPath: .update
-                  message: "spec.update.agent: needs maintenance.windows; got window. Add one, or set lazy or now."
+                  message: "spec.update.agent: requires maintenance.windows; got window. Add one, or set lazy or now."
               properties:
                 topology:
                   type: string
                   enum: [raft, group, async]
                   default: raft
                   description: >-
-                    How the instances replicate, and who elects the primary. raft: semi-synchronous replication, and the agents
-                    in the pods elect; no acknowledged commit is lost. async: the same, but commits wait for no replica, and a
-                    failover may lose the last of them. group is Group Replication.
+                    Replication topology. raft uses semi-synchronous replication, and the agents in the pods elect the
+                    primary; no acknowledged commit is lost. async elects in the same way, but commits do not wait for
+                    a replica, so a failover can lose the latest commits. group uses Group Replication.
                   x-kubernetes-validations:
                     - rule: self == oldSelf || (self != 'group' && oldSelf != 'group')
                       messageExpression: >-
-                        'spec.topology: cannot change to or from group; got ' + oldSelf + ' -> ' + self + '. Make a new cluster with replicaOf, promote it.'
+                        'spec.topology: cannot change to or from group; got ' + oldSelf + ' -> ' + self + '. Create a replica cluster (replicaOf) and promote it.'
                 instances:
                   type: integer
                   format: int32
                   default: 3
                   description: >-
-                    Number of MySQL instances, each a full copy of the data and a vote. 3 survive the loss of one, 5 of
-                    two; 1 is a standalone server. Can be changed at any time, also with kubectl scale: voters join and leave
-                    one at a time, and an instance is removed only when the others no longer count on it.
+                    Number of MySQL instances. Each holds all data and votes in elections. 3 instances tolerate one
+                    failure, 5 tolerate two, and 1 is a standalone server. It can be changed at any time, also with
+                    kubectl scale. Voters join and leave one at a time, and an instance is removed only after it has
+                    left the quorum.
                   x-kubernetes-validations:
                     - rule: self >= 1 && self <= 9
                       messageExpression: >-
@@ -179,42 +182,47 @@ spec:
                   maxLength: 16
                   default: "9.7"
                   description: >-
-                    MySQL version: the series (8.0, 8.4 or 9.7), or the patch of 9.7 that this release of Porpoise ships (9.7.4),
-                    which is the same image; any other patch needs image. What runs is in status.version. Another series
-                    restarts the instances one by one, the primary last.
+                    MySQL version: a release series (8.0, 8.4 or 9.7), or the 9.7 patch version that this Porpoise
+                    release ships (9.7.4), which selects the same image. Any other patch version requires image.
+                    status.version shows the running version. Changing the series causes a rolling restart, with the
+                    primary last.
                 image:
                   type: string
                   minLength: 1
                   maxLength: 512
-                  description: Engine image to run instead of the one that belongs to the version. A change restarts the instances one by one, the primary last.
+                  description: >-
+                    MySQL image. Overrides the default image of the version. A change causes a rolling restart, with
+                    the primary last.
                 imageCatalogScope:
                   type: string
                   enum: [installation, namespace]
                   description: >-
-                    Where imageCatalog is read: in Porpoise's namespace or in this one. When absent, a cluster keeps the catalog
-                    that it uses, and a new cluster prefers the installation's. Whoever can write that ConfigMap chooses the image.
+                    Namespace in which imageCatalog is looked up: Porpoise's namespace or the cluster's. If unset, an
+                    existing cluster keeps its current catalog, and a new cluster prefers the one in Porpoise's
+                    namespace. Anyone who can edit that ConfigMap controls the image.
                 imageCatalog:
                   type: string
                   minLength: 1
                   maxLength: 253
                   description: >-
-                    ConfigMap that says which image belongs to which version, in this namespace or, for the whole installation,
-                    in Porpoise's. When an entry changes, its clusters follow one after the other.
+                    Name of a ConfigMap that maps versions to images, in the cluster's namespace or, for all clusters,
+                    in Porpoise's namespace. When an entry changes, the clusters that use it are updated one at a
+                    time.
                   x-kubernetes-validations:
                     [
                       {
                         rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",
-                        messageExpression: "'spec.imageCatalog: must be the name of a ConfigMap; got ' + self + '. Use small letters, digits, dashes and dots.'",
+                        messageExpression: "'spec.imageCatalog: must be the name of a ConfigMap; got ' + self + '. Use lowercase letters, digits, dashes and dots.'",
                       },
                     ]
                 imagePullPolicy:
                   type: string
                   enum: [Always, IfNotPresent, Never]
-                  description: When the nodes pull the image; Kubernetes' default when absent.
+                  description: Image pull policy. Defaults to the Kubernetes default.
                 imagePullSecrets:
                   type: array
                   maxItems: 16
-                  description: Secrets of the namespace with the registry's credentials.
+                  description: Secrets in the same namespace that hold registry credentials.
                   x-kubernetes-list-type: atomic
                   items:
                     type: object
@@ -229,7 +237,7 @@ spec:
                             &objectName [
                               {
                                 rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",
-                                messageExpression: "'must be a name in Kubernetes; got ' + self + '. Use small letters, digits, dashes and dots.'",
+                                messageExpression: "'must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'",
                               },
                             ],
                           description: Name of the Secret.,
@@ -238,18 +246,20 @@ spec:
                   type: object
                   default: {}
                   description: >-
-                    CPU and memory of each MySQL container. The memory limit (else the request) sizes the buffer pool. A change needs no restart where Kubernetes, 1.33 or later, makes it in place; else the instances restart one by one, the primary last.
+                    CPU and memory of each MySQL container. The buffer pool is sized from the memory limit, or from
+                    the request if there is no limit. On Kubernetes 1.33 or later, pods are resized in place where
+                    possible. Otherwise a change causes a rolling restart, with the primary last.
                   properties:
                     requests:
                       type: object
                       default: {}
-                      description: What the scheduler sets aside for each instance.
+                      description: Resource requests of each instance.
                       properties:
                         cpu:
                           x-kubernetes-preserve-unknown-fields: true
                           maxLength: 20
                           default: 500m
-                          description: Cores, such as 4 or 500m.
+                          description: CPU cores, such as 4 or 500m.
                         memory:
                           x-kubernetes-int-or-string: true
                           anyOf: [{ type: integer }, { type: string }]
@@ -259,24 +269,30 @@ spec:
                           x-kubernetes-validations:
                             - rule: &bytes "type(self) == int ? self >= 0 : isQuantity(self) && !self.startsWith('-') && !self.endsWith('m')"
                               messageExpression: >-
-                                'spec.resources.requests.memory: must be a size; got %s. Write it as 16Gi.'.format([self])
+                                'spec.resources.requests.memory: must be a size; got %s. Use a value such as 16Gi.'.format([self])
                         ephemeral-storage:
                           x-kubernetes-int-or-string: true
                           anyOf: [{ type: integer }, { type: string }]
                           maxLength: 20
-                          description: "Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume."
+                          description: >-
+                            Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data
+                            volume.
                           x-kubernetes-validations:
                             - rule: *bytes
                               messageExpression: >-
-                                'spec.resources.requests.ephemeral-storage: must be a size; got %s. Write it as 2Gi.'.format([self])
+                                'spec.resources.requests.ephemeral-storage: must be a size; got %s. Use a value such as 2Gi.'.format([self])
                     limits:
                       type: object
-                      description: What an instance can never exceed. Set memory equal to the request for steady behaviour.
+                      description: >-
+                        Resource limits of each instance. Set the memory limit equal to the request for predictable
+                        behaviour.
                       properties:
                         cpu:
                           x-kubernetes-preserve-unknown-fields: true
                           maxLength: 20
-                          description: Cores, such as 4 or 500m. Better left out; a throttled primary is a slow primary.
+                          description: >-
+                            CPU cores, such as 4 or 500m. A CPU limit is not recommended, because throttling slows
+                            down the primary.
                         memory:
                           x-kubernetes-int-or-string: true
                           anyOf: [{ type: integer }, { type: string }]
@@ -285,16 +301,18 @@ spec:
                           x-kubernetes-validations:
                             - rule: *bytes
                               messageExpression: >-
-                                'spec.resources.limits.memory: must be a size; got %s. Write it as 16Gi.'.format([self])
+                                'spec.resources.limits.memory: must be a size; got %s. Use a value such as 16Gi.'.format([self])
                         ephemeral-storage:
                           x-kubernetes-int-or-string: true
                           anyOf: [{ type: integer }, { type: string }]
                           maxLength: 20
-                          description: "Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume."
+                          description: >-
+                            Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data
+                            volume.
                           x-kubernetes-validations:
                             - rule: *bytes
                               messageExpression: >-
-                                'spec.resources.limits.ephemeral-storage: must be a size; got %s. Write it as 2Gi.'.format([self])
+                                'spec.resources.limits.ephemeral-storage: must be a size; got %s. Use a value such as 2Gi.'.format([self])
                 storage:
                   type: object
                   default: {}
@@ -305,94 +323,106 @@ spec:
                       anyOf: [{ type: integer }, { type: string }]
                       maxLength: 20
                       default: 10Gi
-                      description: Size of each volume. They grow online, where their StorageClass can expand; none becomes smaller.
+                      description: >-
+                        Size of each volume. Volumes are expanded online if their StorageClass allows it. They cannot
+                        shrink.
                       x-kubernetes-validations:
                         - rule: &volumeSizeRule "type(self) == int ? self > 0 : isQuantity(self) && self.matches('^[1-9]') && !self.endsWith('m')"
                           messageExpression: >-
-                            'spec.storage.size: must be a size; got %s. Write it as 200Gi.'.format([self])
+                            'spec.storage.size: must be a size; got %s. Use a value such as 200Gi.'.format([self])
                     storageClass:
                       type: string
                       minLength: 1
                       maxLength: 253
                       x-kubernetes-validations: *objectName
-                      description: StorageClass of the volumes; Kubernetes' default class when absent. When it changes, the instances get new volumes, one after the other.
+                      description: >-
+                        StorageClass of the volumes. Defaults to the default StorageClass. A change replaces the
+                        instances' volumes one at a time.
                     accessModes:
                       type: array
                       minItems: 1
                       maxItems: 1
                       default: [ReadWriteOnce]
-                      description: How a volume is mounted. Fixed at creation.
+                      description: Access modes of the volumes. Immutable.
                       x-kubernetes-list-type: atomic
                       items: { type: string, enum: [ReadWriteOnce, ReadWriteOncePod] }
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: "spec.storage.accessModes: fixed at creation. Make a new cluster with replicaOf, promote it."
+                          message: "spec.storage.accessModes: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it."
                     scaleIn:
                       type: string
                       enum: [retain, delete]
                       default: retain
-                      description: What happens to the volume of an instance that is removed. A retained one is used again when the instance comes back.
+                      description: >-
+                        Whether an instance's volume is retained or deleted on scale-in. A retained volume is reused
+                        on a later scale-out.
                     autoGrow:
                       type: object
                       required: [max]
-                      description: Grows each volume automatically before it is full, also while the cluster is paused. The spec stays as it is.
+                      description: >-
+                        Expands each volume automatically before it fills up, even while the cluster is paused.
+                        storage.size is not modified.
                       properties:
-                        enabled: { type: boolean, default: true, description: false turns it off. }
+                        enabled: { type: boolean, default: true, description: "Set to false to disable automatic expansion." }
                         at:
                           type: string
                           maxLength: 20
                           default: 80%
-                          description: Share of a volume in use at which it grows, such as 80%.
+                          description: Volume usage that triggers an expansion, such as 80%.
                           x-kubernetes-validations:
                             - rule: self.matches('^[1-9][0-9]%$')
                               messageExpression: >-
-                                'spec.storage.autoGrow.at: must be 10% to 99%; got ' + self + '. Write it as 80%.'
+                                'spec.storage.autoGrow.at: must be 10% to 99%; got ' + self + '. Use a value such as 80%.'
                         by:
                           type: string
                           maxLength: 20
                           default: 20%
-                          description: By how much at least, such as 20% of its size or 50Gi.
+                          description: >-
+                            Minimum increase per expansion, as a percentage or a size, such as 20% or 50Gi.
                           x-kubernetes-validations:
                             - rule: self.matches('^([1-9][0-9]{0,2}%|[1-9][0-9]*(Mi|Gi|Ti))$')
                               messageExpression: >-
-                                'spec.storage.autoGrow.by: must be a share or a size; got ' + self + '. Write it as 20% or 50Gi.'
+                                'spec.storage.autoGrow.by: must be a percentage or a size; got ' + self + '. Use a value such as 20% or 50Gi.'
                         max:
                           type: string
                           maxLength: 20
-                          description: Size at which it stops, such as 2Ti.
+                          description: Maximum volume size, such as 2Ti.
                           x-kubernetes-validations:
                             - rule: isQuantity(self) && self.matches('^[1-9]') && !self.endsWith('m')
                               messageExpression: >-
-                                'spec.storage.autoGrow.max: must be a size; got ' + self + '. Write it as 2Ti.'
+                                'spec.storage.autoGrow.max: must be a size; got ' + self + '. Use a value such as 2Ti.'
                     emptyDir:
                       type: object
                       description: >-
-                        Data in the pods instead of on volumes: on the node's disk or in memory, and gone with the pod. A new pod
-                        copies them from the other instances. Fixed at creation.
+                        Stores the data in an emptyDir volume, on the node's disk or in memory, instead of a
+                        PersistentVolumeClaim. The data is deleted with the pod, and a new pod clones it from another
+                        instance. Immutable.
                       properties:
                         medium:
                           {
                             type: string,
                             enum: ["", Memory],
-                            description: "Memory keeps them in memory, within the container's limit.",
+                            description: "Set to Memory to store the data in memory. The data counts towards the container's memory limit.",
                           }
                         sizeLimit:
                           {
                             type: string,
                             maxLength: 20,
-                            description: "Most they may take in memory, such as 2Gi. Only with medium Memory, which needs it.",
+                            description: "Maximum size of the data in memory, such as 2Gi. Required with medium Memory and not allowed otherwise.",
                             x-kubernetes-validations:
                               [
                                 {
                                   rule: "isQuantity(self) && self.matches('^[1-9]') && !self.endsWith('m')",
-                                  messageExpression: "'spec.storage.emptyDir.sizeLimit: must be a size; got ' + self + '. Write it as 2Gi.'",
+                                  messageExpression: "'spec.storage.emptyDir.sizeLimit: must be a size; got ' + self + '. Use a value such as 2Gi.'",
                                 },
                               ],
                           }
                     dataSource:
                       type: object
                       required: [name]
-                      description: VolumeSnapshot of a MySQL data volume that the first instance's volume is made from; the others copy it. Fixed at creation.
+                      description: >-
+                        VolumeSnapshot of a MySQL data volume from which the first instance's volume is created. The
+                        other instances clone the first. Immutable.
                       properties:
                         kind:
                           {
@@ -412,7 +442,9 @@ spec:
                     extra:
                       type: array
                       maxItems: 8
-                      description: Further volumes of each instance, for logs or temporary files. A change of them restarts the pods, one by one.
+                      description: >-
+                        Additional volumes for each instance, for example for logs or temporary files. A change causes
+                        a rolling restart.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [name]
                       items:
@@ -423,54 +455,55 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 30
-                            description: Its name; the claim of shop-0 is <name>-shop-0-0.
+                            description: Name of the volume. The claim of instance shop-0 is named <name>-shop-0-0.
                             x-kubernetes-validations:
                               - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
                                 messageExpression: >-
-                                  'spec.storage.extra.name: must be small letters, digits and dashes; got ' + self + '. Write it as logs.'
+                                  'spec.storage.extra.name: must be lowercase letters, digits and dashes; got ' + self + '. Use a value such as logs.'
                           size:
                             x-kubernetes-int-or-string: true
                             anyOf: [{ type: integer }, { type: string }]
                             maxLength: 20
-                            description: Its size, such as 20Gi; it only grows.
+                            description: Size of the volume, such as 20Gi. It can only be increased.
                             x-kubernetes-validations:
                               - rule: *volumeSizeRule
                                 messageExpression: >-
-                                  'spec.storage.extra.size: must be a size; got %s. Write it as 20Gi.'.format([self])
+                                  'spec.storage.extra.size: must be a size; got %s. Use a value such as 20Gi.'.format([self])
                           storageClass:
                             {
                               type: string,
                               minLength: 1,
                               maxLength: 253,
                               x-kubernetes-validations: *objectName,
-                              description: "Its StorageClass; Kubernetes' default class when absent. Fixed.",
+                              description: "StorageClass of the volume. Defaults to the default StorageClass. Immutable.",
                             }
                           mountPath:
                             type: string
                             minLength: 2
                             maxLength: 255
-                            description: Where it is mounted, such as /logs.
+                            description: Mount path in the MySQL container, such as /logs.
                             x-kubernetes-validations:
                               - rule: self.matches('^/[^:]+$')
                                 messageExpression: >-
-                                  'spec.storage.extra.mountPath: must be a directory; got ' + self + '. Write it as /logs.'
+                                  'spec.storage.extra.mountPath: must be a directory; got ' + self + '. Use a value such as /logs.'
                   x-kubernetes-validations:
                     - rule: has(self.emptyDir) == has(oldSelf.emptyDir) && (!has(self.emptyDir) || self.emptyDir == oldSelf.emptyDir)
                       fieldPath: .emptyDir
-                      message: "spec.storage.emptyDir: fixed at creation. Make a new cluster with replicaOf, promote it."
+                      message: "spec.storage.emptyDir: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it."
                     - rule: has(self.dataSource) == has(oldSelf.dataSource) && (!has(self.dataSource) || self.dataSource == oldSelf.dataSource)
                       fieldPath: .dataSource
-                      message: "spec.storage.dataSource: fixed at creation. Make a new cluster."
+                      message: "spec.storage.dataSource: cannot be changed after creation. Create a new cluster."
                     - rule: "!has(self.emptyDir) || !has(self.dataSource)"
                       fieldPath: .emptyDir
-                      message: "spec.storage: takes one of emptyDir, dataSource; got both. Keep one."
+                      message: "spec.storage: requires exactly one of emptyDir, dataSource; got both. Set exactly one."
                 config:
                   type: object
                   maxProperties: 256
                   description: >-
-                    Options of [mysqld], such as max_connections: 800. true is ON, false is OFF, 70% is that share of the memory.
-                    Options that MySQL can change online cause no restart; those that replication and failover depend on belong to
-                    Porpoise.
+                    MySQL server options (the [mysqld] section), such as max_connections: 800. true means ON, false
+                    means OFF, and a percentage such as 70% is relative to the container's memory. Dynamic options are
+                    applied without a restart. Options that replication and failover depend on are managed by Porpoise
+                    and cannot be set.
                   # No type: a schema cannot say "string, number or boolean". Admission refuses lists and maps.
                   additionalProperties:
                     x-kubernetes-preserve-unknown-fields: true
@@ -479,9 +512,9 @@ spec:
                   type: array
                   maxItems: 8
                   description: >-
-                    ConfigMaps and Secrets with texts in the format of my.cnf, whose [mysqld] options apply unless config has
-                    others; a later text comes before an earlier one. Changes of them are followed. All options that are in
-                    force can be read in status.effective, also those from Secrets.
+                    ConfigMaps and Secrets that contain option files in my.cnf format. Their [mysqld] options apply
+                    unless config overrides them, and later files override earlier ones. Changes are applied
+                    automatically. status.effective shows all options in effect, including those from Secrets.
                   x-kubernetes-list-type: atomic
                   items:
                     type: object
@@ -492,7 +525,7 @@ spec:
                           minLength: 1,
                           maxLength: 253,
                           x-kubernetes-validations: *objectName,
-                          description: Name of a ConfigMap of the namespace.,
+                          description: "Name of a ConfigMap in the same namespace.",
                         }
                       secret:
                         &fileSecret {
@@ -500,26 +533,26 @@ spec:
                           minLength: 1,
                           maxLength: 253,
                           x-kubernetes-validations: *objectName,
-                          description: Name of a Secret of the namespace.,
+                          description: "Name of a Secret in the same namespace.",
                         }
                       key:
                         &fileKey {
                           type: string,
                           minLength: 1,
                           maxLength: 253,
-                          description: "Its key with the text; all keys, in order of their names, when absent.",
+                          description: "Key to read. Defaults to all keys, in alphabetical order.",
                         }
                     x-kubernetes-validations: &oneFile
                       - rule: has(self.configMap) != has(self.secret)
                         messageExpression: >-
-                          'takes one of configMap, secret; got ' + (has(self.configMap) ? 'both' : 'none') + '. Name one.'
+                          'requires exactly one of configMap, secret; got ' + (has(self.configMap) ? 'both' : 'none') + '. Set exactly one.'
                 failover:
                   type: object
                   # Spelled out: the API server checks a default against the rules before it fills in nested defaults.
                   default: { heartbeat: 150ms, electionTimeout: 1s, wait: 0s }
-                  description: When another instance takes over.
+                  description: Failure detection and failover settings.
                   x-kubernetes-validations:
-                    # What is none is refused at the field itself; duration() of it would end this rule with an error.
+                    # The field's own rule rejects an invalid duration. Calling duration() on it here would raise an error.
                     - rule: >-
                         !self.heartbeat.matches('^[1-9][0-9]{0,4}(ms|s)$') || !self.electionTimeout.matches('^[1-9][0-9]{0,4}(ms|s)$') ||
                         duration(self.electionTimeout) >= duration(self.heartbeat) + duration(self.heartbeat) + duration(self.heartbeat) + duration(self.heartbeat)
@@ -532,97 +565,109 @@ spec:
                       type: string
                       maxLength: 20
                       default: 150ms
-                      description: How often the primary says that it is alive. Set more for networks across regions.
+                      description: >-
+                        Interval between the primary's heartbeats. Increase it for networks that span regions.
                       x-kubernetes-validations:
                         - rule: &shortTime self.matches('^[1-9][0-9]{0,4}(ms|s)$')
                           messageExpression: >-
-                            'spec.failover.heartbeat: must be whole ms or s, up to 99999; got ' + self + '. Write it as 150ms.'
+                            'spec.failover.heartbeat: must be a whole number of ms or s, up to 99999; got ' + self + '. Use a value such as 150ms.'
                     electionTimeout:
                       type: string
                       maxLength: 20
                       default: 1s
-                      description: Silence after which the replicas elect another primary; at least 4 heartbeats.
+                      description: >-
+                        Time without a heartbeat after which the replicas elect a new primary. It must be at least 4
+                        heartbeat intervals.
                       x-kubernetes-validations:
                         - rule: *shortTime
                           messageExpression: >-
-                            'spec.failover.electionTimeout: must be whole ms or s, up to 99999; got ' + self + '. Write it as 1s.'
+                            'spec.failover.electionTimeout: must be a whole number of ms or s, up to 99999; got ' + self + '. Use a value such as 1s.'
                     auto:
                       type: boolean
                       default: true
-                      description: false leaves the primary as it is until someone switches over.
+                      description: >-
+                        Set to false to disable automatic failover. The primary then changes only by a manual
+                        switchover.
                     catchUpDelay:
                       type: string
                       maxLength: 20
                       description: >-
-                        While a voting replica is more than half a second behind, each commit takes this much longer, so that it
-                        catches up; 0ms never slows them. Without it they yield up to half of their commits a second, for up to 30 s after
-                        a voter has come back.
+                        Delay added to each commit while a voting replica lags by more than 500 ms, so that it can
+                        catch up. 0ms disables write throttling. If unset, write throughput is reduced by up to half,
+                        for at most 30 s after a voter rejoins.
                       x-kubernetes-validations:
                         - rule: self.matches('^([1-9]?[0-9]|100)ms$')
                           messageExpression: >-
-                            'spec.failover.catchUpDelay: must be 0ms to 100ms; got ' + self + '. Write it as 20ms.'
+                            'spec.failover.catchUpDelay: must be 0ms to 100ms; got ' + self + '. Use a value such as 20ms.'
                     drainDelay:
                       type: string
                       maxLength: 20
                       description: >-
-                        For how long a primary whose node is drained serves on, so that it hands over when the other pods have
-                        moved; 15s without it. Set 0s where a drained node may be gone in less than a minute.
+                        How long the primary keeps serving while its node is being drained, so that the switchover
+                        happens after other pods have moved. Defaults to 15s. Set 0s if a drained node can disappear
+                        within a minute.
                       x-kubernetes-validations:
                         - rule: self.matches('^([1-5]?[0-9]|60)s$')
                           messageExpression: >-
-                            'spec.failover.drainDelay: must be 0s to 60s; got ' + self + '. Write it as 15s.'
+                            'spec.failover.drainDelay: must be 0s to 60s; got ' + self + '. Use a value such as 15s.'
                     durability:
                       type: string
                       enum: [process, disk]
                       default: process
                       description: >-
-                        What a replica's acknowledgement of a commit means. process: it has received it, which survives the
-                        death of any process or node; disk: it is on its disk too, which survives a power cut everywhere at
-                        once, and costs a disk write a commit.
+                        What a replica guarantees when it acknowledges a commit. process: it has received the
+                        transaction, which survives the failure of any one process or node. disk: it has also synced
+                        the transaction to disk, which survives a simultaneous power loss on all nodes and costs one
+                        disk write per commit.
                     onDivergence:
                       type: string
                       enum: [quarantine, rebuild]
                       default: quarantine
                       description: >-
-                        What happens to a replica with writes that no primary made. quarantine keeps it out until someone
-                        decides; rebuild copies its data again from another instance, if a copy of those writes can be kept
-                        in /data/discarded and two other instances hold the data.
+                        What to do with a replica that has errant transactions. quarantine keeps it out of service
+                        until an administrator acts. rebuild clones it from another instance, provided that the errant
+                        transactions can be saved in /data/discarded and two other instances hold the data.
                     zones:
                       type: string
                       enum: [preferred, required]
                       description: >-
-                        Commits wait until an instance in another zone than the primary's has them, so the loss of a zone
-                        loses none. While no other zone is there, preferred lets writes go on, and required lets them wait.
+                        Makes each commit wait for an acknowledgement from outside the primary's zone, so that losing
+                        a zone loses no commit. While no other zone is available, preferred allows writes and required
+                        blocks them.
                     wait:
                       type: string
                       maxLength: 6
                       default: 0s
-                      description: "With topology async: how long to wait for a dead primary to come back with its last commits before another takes over."
+                      description: >-
+                        With topology async: how long to wait for a failed primary to return with its latest commits
+                        before failing over.
                       x-kubernetes-validations:
                         - rule: self.matches('^(0|[1-9][0-9]{0,3})(s|m|h)$')
                           messageExpression: >-
-                            'spec.failover.wait: must be a whole number of s, m or h; got ' + self + '. Write it as 30s.'
+                            'spec.failover.wait: must be a whole number of s, m or h; got ' + self + '. Use a value such as 30s.'
                 group:
                   type: object
-                  description: Group Replication's own settings; only with topology group.
+                  description: Group Replication settings. Requires topology group.
                   properties:
                     multiPrimary:
                       {
                         type: boolean,
                         default: false,
-                        description: true lets every member take writes; conflicting ones fail at commit.,
+                        description: "If true, every member accepts writes. Conflicting transactions fail at commit.",
                       }
                     writers:
                       {
                         type: string,
                         enum: [all, one],
                         default: one,
-                        description: "With multiPrimary: whether <cluster>-primary leads to all of them or to one, which avoids conflicts.",
+                        description: "With multiPrimary: whether the Service <cluster>-primary routes to all members, or to one member, which avoids conflicts.",
                       }
                     consistency:
                       type: string
                       enum: [eventual, beforeOnPrimaryFailover, before, after, beforeAndAfter]
-                      description: "group_replication_consistency: what a read may miss. MySQL's own default when absent."
+                      description: >-
+                        Value of group_replication_consistency, which determines whether reads can be stale. Defaults
+                        to the MySQL default.
                 services:
                   type: object
                   default: {}
@@ -638,12 +683,12 @@ spec:
                             type: string,
                             enum: [ClusterIP, NodePort, LoadBalancer],
                             default: ClusterIP,
-                            description: "How it is reached: from inside the Kubernetes cluster, by a port of every node, or by a load balancer.",
+                            description: "Service type: ClusterIP, NodePort or LoadBalancer.",
                           }
                         annotations: &serviceAnnotations
                           type: object
                           maxProperties: 64
-                          description: Annotations added to the Service, as load balancers read them.
+                          description: Annotations added to the Service, for example to configure a load balancer.
                           additionalProperties: { type: string, maxLength: 65536 }
                         labels: &serviceLabels
                           type: object
@@ -656,7 +701,7 @@ spec:
                             format: int32,
                             minimum: 1,
                             maximum: 65535,
-                            description: "Port for MySQL's own protocol; 3306 when absent.",
+                            description: "Service port for the MySQL protocol. Defaults to 3306.",
                           }
                         nodePort:
                           &serviceNodePort {
@@ -664,66 +709,72 @@ spec:
                             format: int32,
                             minimum: 1,
                             maximum: 65535,
-                            description: "With NodePort and LoadBalancer: the port of the nodes; Kubernetes chooses when absent.",
+                            description: "Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one.",
                           }
                         loadBalancerClass:
                           &serviceClass {
                             type: string,
                             minLength: 1,
                             maxLength: 317,
-                            description: Which load balancer provides it.,
+                            description: "Load balancer implementation that handles the Service.",
                           }
                         sourceRanges: &serviceSources
                           type: array
                           maxItems: 64
-                          description: "With LoadBalancer: networks that may connect, such as 10.0.0.0/8; all when absent."
+                          description: >-
+                            Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to
+                            all networks.
                           x-kubernetes-list-type: set
                           items: { type: string, minLength: 1, maxLength: 49 }
                         externalTrafficPolicy:
                           &serviceExternal {
                             type: string,
                             enum: [Cluster, Local],
-                            description: "Local keeps the client's address and uses only pods of the node that was asked.",
+                            description: "Local preserves the client's IP address and routes only to pods on the node that received the connection.",
                           }
                         internalTrafficPolicy:
                           &serviceInternal {
                             type: string,
                             enum: [Cluster, Local],
-                            description: Local uses only pods of the client's own node.,
+                            description: "Local routes only to pods on the client's node.",
                           }
                         ipFamilyPolicy:
                           &serviceFamilies {
                             type: string,
                             enum: [SingleStack, PreferDualStack, RequireDualStack],
-                            description: "Whether it has an IPv4 and an IPv6 address, where Kubernetes has both.",
+                            description: "Whether the Service is single-stack or dual-stack.",
                           }
                         ipFamilies: &serviceFamilyList
                           type: array
                           minItems: 1
                           maxItems: 2
-                          description: "IPv4, IPv6 or both, the first of which is fixed; Kubernetes' choice when absent."
+                          description: >-
+                            IP families of the Service: IPv4, IPv6 or both. The first entry is immutable. If unset,
+                            Kubernetes chooses.
                           x-kubernetes-list-type: atomic
                           items: { type: string, enum: [IPv4, IPv6] }
                       x-kubernetes-validations: &serviceRules
                         - rule: "!has(self.nodePort) || self.type != 'ClusterIP'"
                           fieldPath: .nodePort
                           messageExpression: >-
-                            'nodePort: needs type NodePort or LoadBalancer; got %d. Remove it, or set type.'.format([self.nodePort])
+                            'nodePort: requires type NodePort or LoadBalancer; got %d. Remove it, or set type.'.format([self.nodePort])
                         - rule: "self.type == 'LoadBalancer' || (!has(self.loadBalancerClass) && !has(self.sourceRanges))"
                           fieldPath: .type
                           messageExpression: >-
-                            'loadBalancerClass and sourceRanges: need type LoadBalancer; got ' + self.type + '. Remove them, or set type.'
+                            'loadBalancerClass and sourceRanges: require type LoadBalancer; got ' + self.type + '. Remove them, or set type.'
                     instances:
                       type: object
-                      description: A Service of its own for each instance, <cluster>-<n>, for clients that need a particular one. None when absent.
+                      description: >-
+                        Creates one Service per instance, named <cluster>-<n>, for clients that need a specific
+                        instance. Disabled if unset.
                       properties:
-                        enabled: { type: boolean, default: true, description: false creates none. }
+                        enabled: { type: boolean, default: true, description: "If false, Porpoise does not create this resource." }
                         type:
                           {
                             type: string,
                             enum: [ClusterIP, NodePort, LoadBalancer],
                             default: ClusterIP,
-                            description: "How it is reached: from inside the Kubernetes cluster, by a port of every node, or by a load balancer.",
+                            description: "Service type: ClusterIP, NodePort or LoadBalancer.",
                           }
                         annotations: *serviceAnnotations
                         labels: *serviceLabels
@@ -745,7 +796,7 @@ spec:
                             type: string,
                             enum: [ClusterIP, NodePort, LoadBalancer],
                             default: ClusterIP,
-                            description: "How it is reached: from inside the Kubernetes cluster, by a port of every node, or by a load balancer.",
+                            description: "Service type: ClusterIP, NodePort or LoadBalancer.",
                           }
                         annotations: *serviceAnnotations
                         labels: *serviceLabels
@@ -762,20 +813,24 @@ spec:
                           anyOf: [{ type: integer }, { type: string }]
                           maxLength: 20
                           default: 10s
-                          description: A replica further behind than this serves no reads until it has caught up.
+                          description: >-
+                            Maximum replication lag. A replica that exceeds it is removed from the Service until it
+                            has caught up.
                           x-kubernetes-validations:
                             - rule: "type(self) == string && self.matches('^([0-9]{1,6} ?(ms|s|m|h|d) ?)+$') && !self.startsWith('0')"
                               messageExpression: >-
-                                'spec.services.replicas.maxLag: must be a whole number of ms, s, m, h or d; got %s. Write it as 10s.'.format([self])
+                                'spec.services.replicas.maxLag: must be a whole number of ms, s, m, h or d; got %s. Use a value such as 10s.'.format([self])
                         usePrimary:
                           type: string
                           enum: [never, fallback, always]
                           default: fallback
-                          description: Whether the primary serves reads too; fallback means only when no replica can.
+                          description: >-
+                            Whether the primary also serves reads. With fallback it does so only when no replica is
+                            available.
                 pod:
                   type: object
                   default: {}
-                  description: Kubernetes' settings of the pods. A change restarts the instances one by one, the primary last.
+                  description: Settings of the MySQL pods. A change causes a rolling restart, with the primary last.
                   properties:
                     labels: &podLabels
                       type: object
@@ -792,35 +847,37 @@ spec:
                       enum: [none, preferred, required]
                       default: preferred
                       description: >-
-                        Whether two instances may share a node (or a zone, see topologyKey). required leaves a pod pending
-                        rather than put it next to another one.
+                        Whether two instances may share a node, or another topology domain (see topologyKey). With
+                        required, a pod stays Pending rather than share one.
                     topologyKey:
                       type: string
                       minLength: 1
                       maxLength: 317
                       default: kubernetes.io/hostname
-                      description: Node label that distinguishes the places, such as topology.kubernetes.io/zone.
+                      description: >-
+                        Node label that defines the topology domain for antiAffinity, such as
+                        topology.kubernetes.io/zone.
                     affinity: &podAffinity
                       type: object
-                      description: Kubernetes' affinity, added to that of antiAffinity.
+                      description: Affinity rules, added to those that antiAffinity generates.
                       properties:
                         nodeAffinity:
                           {
                             type: object,
                             x-kubernetes-preserve-unknown-fields: true,
-                            description: As in a pod.,
+                            description: "Same as the field of this name in a pod spec.",
                           }
                         podAffinity:
                           {
                             type: object,
                             x-kubernetes-preserve-unknown-fields: true,
-                            description: As in a pod.,
+                            description: "Same as the field of this name in a pod spec.",
                           }
                         podAntiAffinity:
                           {
                             type: object,
                             x-kubernetes-preserve-unknown-fields: true,
-                            description: As in a pod.,
+                            description: "Same as the field of this name in a pod spec.",
                           }
                     nodeSelector: &podNodeSelector
                       type: object
@@ -836,22 +893,22 @@ spec:
                         type: object
                         properties:
                           key:
-                            { type: string, maxLength: 317, description: Key of the taint; absent means all. }
+                            { type: string, maxLength: 317, description: "Key of the taint. If unset, all keys match." }
                           operator:
-                            { type: string, enum: [Exists, Equal], description: Exists needs no value. }
+                            { type: string, enum: [Exists, Equal], description: "Equal or Exists. Exists matches any value." }
                           value: { type: string, maxLength: 63, description: Value of the taint. }
                           effect:
                             {
                               type: string,
                               enum: [NoSchedule, PreferNoSchedule, NoExecute],
-                              description: Absent means all.,
+                              description: "Effect of the taint. If unset, all effects match.",
                             }
                           tolerationSeconds:
                             { type: integer, format: int64, description: How long NoExecute is tolerated. }
                     topologySpreadConstraints: &podTopologySpreadConstraints
                       type: array
                       maxItems: 16
-                      description: Kubernetes' constraints on how the pods spread.
+                      description: Topology spread constraints of the pods.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -863,13 +920,13 @@ spec:
                               type: integer,
                               format: int32,
                               minimum: 1,
-                              description: Largest difference between two places.,
+                              description: "Maximum difference in the number of pods between two topology domains.",
                             }
                           topologyKey:
                             {
                               type: string,
                               maxLength: 317,
-                              description: "Node label that distinguishes the places, such as nodes or zones.",
+                              description: "Node label that defines the topology domains, such as nodes or zones.",
                             }
                           whenUnsatisfiable:
                             {
@@ -898,19 +955,19 @@ spec:
                         minLength: 1,
                         maxLength: 253,
                         x-kubernetes-validations: *objectName,
-                        description: "ServiceAccount of the pods instead of the cluster's own, as for a cloud's identity; it gets the rights of Role <cluster>.",
+                        description: "ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>.",
                       }
                     securityContext:
                       &podSecurityContext {
                         type: object,
                         x-kubernetes-preserve-unknown-fields: true,
-                        description: "Security settings of the pods, over Porpoise's own, field by field. The user is fixed at creation.",
+                        description: "Pod security context. Each field overrides Porpoise's default. The user ID is immutable.",
                       }
                     containerSecurityContext:
                       &podContainerSecurityContext {
                         type: object,
                         x-kubernetes-preserve-unknown-fields: true,
-                        description: "Security settings of the MySQL container, over Porpoise's own, field by field.",
+                        description: "Security context of the MySQL container. Each field overrides Porpoise's default.",
                       }
                     terminationGracePeriodSeconds:
                       type: integer
@@ -918,7 +975,8 @@ spec:
                       minimum: 10
                       maximum: 86400
                       default: 120
-                      description: Time a pod has to hand over and shut MySQL down cleanly before it is killed.
+                      description: >-
+                        Seconds that a pod has to switch over and shut MySQL down cleanly before it is killed.
                     env: &podEnv
                       type: array
                       maxItems: 64
@@ -931,24 +989,25 @@ spec:
                         properties:
                           name:
                             { type: string, minLength: 1, maxLength: 253, description: Name of the variable. }
-                          value: { type: string, maxLength: 32768, description: Its value. }
+                          value: { type: string, maxLength: 32768, description: "Value of the variable." }
                           valueFrom:
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
-                            description: Where its value comes from, as in a pod.
+                            description: Source of the variable's value, as in a pod spec.
                     envFrom: &podEnvFrom
                       type: array
                       maxItems: 16
-                      description: ConfigMaps and Secrets whose keys are variables of the MySQL container.
+                      description: >-
+                        ConfigMaps and Secrets whose keys become environment variables of the MySQL container.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
-                        description: As in a pod.
+                        description: Same as the field of this name in a pod spec.
                     initContainers: &podInitContainers
                       type: array
                       maxItems: 16
-                      description: Containers that run, one after the other, before MySQL starts.
+                      description: Init containers, which run in order before MySQL starts.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [name]
                       items: &podContainer
@@ -956,18 +1015,18 @@ spec:
                         required: [name]
                         x-kubernetes-preserve-unknown-fields: true
                         properties:
-                          name: { type: string, minLength: 1, maxLength: 63, description: Its name. }
+                          name: { type: string, minLength: 1, maxLength: 63, description: "Name of the container." }
                     sidecars: &podSidecars
                       type: array
                       maxItems: 16
-                      description: Containers that run next to MySQL. None of them decides whether the pod is ready.
+                      description: Sidecar containers. They do not affect whether the instance counts as ready.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [name]
                       items: *podContainer
                     volumes: &podVolumes
                       type: array
                       maxItems: 32
-                      description: Further volumes of the pods.
+                      description: Additional pod volumes.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [name]
                       items:
@@ -975,11 +1034,11 @@ spec:
                         required: [name]
                         x-kubernetes-preserve-unknown-fields: true
                         properties:
-                          name: { type: string, minLength: 1, maxLength: 63, description: Its name. }
+                          name: { type: string, minLength: 1, maxLength: 63, description: "Name of the volume." }
                     volumeMounts: &podVolumeMounts
                       type: array
                       maxItems: 32
-                      description: Where the MySQL container mounts them.
+                      description: Additional volume mounts of the MySQL container.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [mountPath]
                       items:
@@ -1000,33 +1059,33 @@ spec:
                       &podDnsConfig {
                         type: object,
                         x-kubernetes-preserve-unknown-fields: true,
-                        description: "How the pods resolve names, as in a pod.",
+                        description: "DNS configuration, as in a pod spec.",
                       }
                     lifecycle: &podLifecycle
                       type: object
-                      description: What the MySQL container runs after its start and before its end.
+                      description: Lifecycle hooks (postStart and preStop) of the MySQL container.
                       properties:
                         postStart:
                           {
                             type: object,
                             x-kubernetes-preserve-unknown-fields: true,
-                            description: As in a pod.,
+                            description: "Same as the field of this name in a pod spec.",
                           }
                         preStop:
                           {
                             type: object,
                             x-kubernetes-preserve-unknown-fields: true,
-                            description: As in a pod.,
+                            description: "Same as the field of this name in a pod spec.",
                           }
                 witness:
                   type: object
                   description: >-
-                    One more voter that holds no data: with 2 or 4 instances it makes the number of votes odd. It needs a
-                    place of its own, a few megabytes and no MySQL.
+                    Adds a witness: a voter without data that makes the number of votes odd with 2 or 4 instances. It
+                    runs no MySQL and needs its own failure domain and a few megabytes of storage.
                   properties:
                     pod:
                       type: object
-                      description: Kubernetes' settings of its pod; what is absent is as in spec.pod.
+                      description: Settings of the witness pod. Unset fields are inherited from spec.pod.
                       properties: &podPart
                         labels: *podLabels
                         annotations: *podAnnotations
@@ -1052,14 +1111,14 @@ spec:
                           {
                             type: string,
                             enum: [none, preferred, required],
-                            description: "Whether two of them may share a node.",
+                            description: "Whether two of these pods may share a node.",
                           }
                         topologyKey:
                           {
                             type: string,
                             minLength: 1,
                             maxLength: 317,
-                            description: "Node label that distinguishes the places, such as nodes or zones.",
+                            description: "Node label that defines the topology domains, such as nodes or zones.",
                           }
                         terminationGracePeriodSeconds:
                           {
@@ -1073,7 +1132,7 @@ spec:
                   type: array
                   maxItems: 6
                   description: >-
-                    Pools of further copies for reads: they have no vote, acknowledge nothing, and never become primary.
+                    Pools of read replicas. They do not vote, do not acknowledge commits and never become primary.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
                   items:
@@ -1088,36 +1147,36 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
                             messageExpression: >-
-                              'spec.readReplicas.name: must be small letters, digits and dashes, a letter first; got ' + self + '. Choose another.'
+                              'spec.readReplicas.name: must be lowercase letters, digits and dashes, starting with a letter; got ' + self + '. Choose another name.'
                           - rule: "!(self in ['primary', 'replicas', 'instances', 'proxy', 'witness'])"
                             messageExpression: >-
-                              'spec.readReplicas.name: reserved; got ' + self + '. Choose another.'
+                              'spec.readReplicas.name: the name is reserved; got ' + self + '. Choose another name.'
                       instances:
                         type: integer
                         format: int32
-                        description: Number of instances in the pool; 1 when absent.
+                        description: Number of instances in the pool. Defaults to 1.
                         x-kubernetes-validations:
                           - rule: self >= 1 && self <= 5
                             messageExpression: >-
-                              'spec.readReplicas.instances: must be 1 to 5; got %d. Remove the pool, or make another.'.format([self])
+                              'spec.readReplicas.instances: must be 1 to 5; got %d. Remove the pool, or add another pool.'.format([self])
                       delay:
                         x-kubernetes-preserve-unknown-fields: true
                         maxLength: 20
                         description: >-
-                          How long after the primary they apply a change, such as 1h: time to save what was deleted by mistake. A
-                          delayed pool is not in <cluster>-replicas. 0s when absent.
+                          Replication delay, such as 1h, which gives time to recover accidentally deleted data. A
+                          delayed pool is excluded from the Service <cluster>-replicas. Defaults to 0s.
                       resources:
                         type: object
-                        description: CPU and memory of each; as spec.resources when absent.
+                        description: CPU and memory of each read replica. Defaults to spec.resources.
                         properties: &partResources
                           requests:
                             type: object
-                            description: What the scheduler sets aside for each.
+                            description: Resource requests of each pod.
                             properties: &resourceAmounts
                               cpu:
                                 x-kubernetes-preserve-unknown-fields: true
                                 maxLength: 20
-                                description: Cores, such as 4 or 500m.
+                                description: CPU cores, such as 4 or 500m.
                               memory:
                                 x-kubernetes-int-or-string: true
                                 anyOf: [{ type: integer }, { type: string }]
@@ -1126,52 +1185,54 @@ spec:
                                 x-kubernetes-validations:
                                   - rule: *bytes
                                     messageExpression: >-
-                                      'memory: must be a size; got %s. Write it as 16Gi.'.format([self])
+                                      'memory: must be a size; got %s. Use a value such as 16Gi.'.format([self])
                               ephemeral-storage:
                                 x-kubernetes-int-or-string: true
                                 anyOf: [{ type: integer }, { type: string }]
                                 maxLength: 20
-                                description: "Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume."
+                                description: >-
+                                  Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data
+                                  volume.
                                 x-kubernetes-validations:
                                   - rule: *bytes
                                     messageExpression: >-
-                                      'ephemeral-storage: must be a size; got %s. Write it as 2Gi.'.format([self])
+                                      'ephemeral-storage: must be a size; got %s. Use a value such as 2Gi.'.format([self])
                           limits:
                             type: object
-                            description: What can never be exceeded.
+                            description: Resource limits of each pod.
                             properties: *resourceAmounts
                       storage:
                         type: object
-                        description: The data volume of each; what is absent is as in spec.storage.
+                        description: Data volume of each read replica. Unset fields are inherited from spec.storage.
                         properties:
                           size:
                             x-kubernetes-int-or-string: true
                             anyOf: [{ type: integer }, { type: string }]
                             maxLength: 20
-                            description: Size of each volume. Fixed in this version.
+                            description: Size of each volume. Immutable in this release.
                             x-kubernetes-validations:
                               - rule: *volumeSizeRule
                                 messageExpression: >-
-                                  'spec.readReplicas.storage.size: must be a size; got %s. Write it as 200Gi.'.format([self])
+                                  'spec.readReplicas.storage.size: must be a size; got %s. Use a value such as 200Gi.'.format([self])
                           storageClass:
                             type: string
                             minLength: 1
                             maxLength: 253
                             x-kubernetes-validations: *objectName
-                            description: StorageClass of the volumes. Fixed in this version.
+                            description: StorageClass of the volumes. Immutable in this release.
                       pod:
                         type: object
-                        description: Kubernetes' settings of the pods; what is absent is as in spec.pod.
+                        description: Settings of the pool's pods. Unset fields are inherited from spec.pod.
                         properties: *podPart
                       service:
                         type: object
-                        description: Its Service, <cluster>-<name>.
+                        description: The pool's Service, <cluster>-<name>.
                         properties:
                           type:
                             {
                               type: string,
                               enum: [ClusterIP, NodePort, LoadBalancer],
-                              description: "How it is reached: from inside the Kubernetes cluster, by a port of every node, or by a load balancer. ClusterIP when absent.",
+                              description: "Service type: ClusterIP, NodePort or LoadBalancer. Defaults to ClusterIP.",
                             }
                           annotations: *serviceAnnotations
                           labels: *serviceLabels
@@ -1187,7 +1248,7 @@ spec:
                 overrides:
                   type: array
                   maxItems: 9
-                  description: What is different for some of the instances.
+                  description: Settings that override the cluster's for specific instances.
                   x-kubernetes-list-type: atomic
                   items:
                     type: object
@@ -1197,7 +1258,7 @@ spec:
                         type: array
                         minItems: 1
                         maxItems: 9
-                        description: "Which instances: 0 is <cluster>-0."
+                        description: Ordinals of the instances to which the override applies. 0 is <cluster>-0.
                         x-kubernetes-list-type: set
                         items: { type: integer, format: int32, minimum: 0, maximum: 63 }
                       weight:
@@ -1206,13 +1267,13 @@ spec:
                           format: int32,
                           minimum: 0,
                           maximum: 100,
-                          description: "50 when absent. When all have been well for ten minutes, the primary hands over to the heaviest. One with 0 leads only while no other can.",
+                          description: "Preference for becoming primary. Defaults to 50. After all instances have been healthy for ten minutes, Porpoise switches over to the instance with the highest weight. An instance with weight 0 is primary only while no other instance can be.",
                         }
                       resources:
-                        { type: object, description: CPU and memory of these., properties: *partResources }
+                        { type: object, description: "CPU and memory of the selected instances.", properties: *partResources }
                       storage:
                         type: object
-                        description: The data volumes of these.
+                        description: Data volumes of the selected instances.
                         properties:
                           size:
                             x-kubernetes-int-or-string: true
@@ -1222,7 +1283,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: *volumeSizeRule
                                 messageExpression: >-
-                                  'spec.overrides.storage.size: must be a size; got %s. Write it as 200Gi.'.format([self])
+                                  'spec.overrides.storage.size: must be a size; got %s. Use a value such as 200Gi.'.format([self])
                           storageClass:
                             {
                               type: string,
@@ -1234,71 +1295,77 @@ spec:
                       pod:
                         {
                           type: object,
-                          description: Kubernetes' settings of these pods.,
+                          description: "Pod settings of the selected instances.",
                           properties: *podPart,
                         }
                 skipOrdinals:
                   type: array
                   maxItems: 32
                   description: >-
-                    Ordinals that no instance may have: [1] with 3 instances is <cluster>-0, -2 and -3. Removes just this
-                    one, for example on a node that is about to go: another takes its place first.
+                    Ordinals to leave unused. For example, [1] with 3 instances gives <cluster>-0, -2 and -3. Use it
+                    to remove a specific instance, such as one on a node that is being retired. The replacement joins
+                    first.
                   x-kubernetes-list-type: set
                   items: { type: integer, format: int32, minimum: 0, maximum: 63 }
                 update:
                   type: object
                   default: {}
-                  description: How changes that need a restart are made.
+                  description: How changes that require a restart are rolled out.
                   properties:
                     strategy:
                       type: string
                       enum: [rolling, onDelete]
                       default: rolling
                       description: >-
-                        rolling restarts one instance after the other, replicas first, and hands the primary over before its
-                        own turn. onDelete waits until you delete the pod.
+                        rolling restarts one instance at a time, replicas first, and switches over before restarting
+                        the primary. onDelete updates a pod only when you delete it.
                     canary:
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 9
                       default: 0
-                      description: "Number of instances that a change restarts first. The others wait until you set this to 0, or take the change back."
+                      description: >-
+                        Number of instances to update first. The others wait until you set this field to 0 or revert
+                        the change.
                     primary:
                       type: string
                       enum: [switchover, manual]
                       default: switchover
-                      description: "How the primary gets its turn: by a switchover, or when you switch over yourself."
+                      description: >-
+                        Whether Porpoise switches over automatically before updating the primary, or waits for a
+                        manual switchover.
                     settle:
                       type: string
                       maxLength: 6
                       default: 0s
-                      description: How long every instance must have served before the next one is restarted, such as 5m.
+                      description: >-
+                        How long all instances must have been ready before the next one is restarted, such as 5m.
                       x-kubernetes-validations:
                         - rule: self.matches('^(0|[1-9][0-9]{0,3})(s|m|h)$')
                           messageExpression: >-
-                            'spec.update.settle: must be a whole number of s, m or h; got ' + self + '. Write it as 5m.'
+                            'spec.update.settle: must be a whole number of s, m or h; got ' + self + '. Use a value such as 5m.'
                     agent:
                       type: string
                       enum: [lazy, window, now]
                       default: lazy
                       description: >-
-                        When a new release of Porpoise replaces the agents in running pods: lazy, when a pod is restarted for
-                        another reason; now, one after the other, while MySQL keeps running and the primary hands over once; window, the
-                        same while one of maintenance.windows is open.
+                        When the agents in running pods are updated after a Porpoise upgrade. lazy: when a pod
+                        restarts for another reason. now: immediately, one at a time, with one switchover and without
+                        restarting MySQL. window: like now, but during a maintenance window.
                 proxy:
                   type: object
                   description: >-
-                    A proxy in front of the cluster; Service <cluster> then leads to it. Ports: 3306 writes, 3307 reads, 3308 both,
-                    split by statement (router, proxysql), 3309 writes with the PROXY protocol (haproxy, router).
-                    docs/proxies.md.
+                    Deploys a proxy in front of the cluster and routes the Service <cluster> to it. Ports: 3306 for
+                    writes, 3307 for reads, 3308 for read/write splitting (router, proxysql) and 3309 for writes with
+                    the PROXY protocol (haproxy, router). See docs/proxies.md.
                   properties:
                     type:
                       {
                         type: string,
                         enum: [none, haproxy, router, proxysql],
                         default: none,
-                        description: "haproxy: by connection, cheapest; router: MySQL Router beside it, which splits reads from writes at a port of its own; proxysql: few connections to MySQL for many clients.",
+                        description: "Proxy to deploy. haproxy routes connections and uses the fewest resources. router adds MySQL Router to HAProxy, for read/write splitting on a separate port. proxysql pools many client connections onto a few MySQL connections.",
                       }
                     instances:
                       {
@@ -1313,22 +1380,24 @@ spec:
                       {
                         type: string,
                         maxLength: 65536,
-                        description: "Lines added to its own configuration file.",
+                        description: "Lines appended to the proxy's configuration file.",
                       }
                     check:
                       type: object
-                      description: How HAProxy finds out by itself whether an instance that is read can be reached. Who leads the agents tell it.
+                      description: >-
+                        HAProxy's health check of the instances that serve reads. The primary is reported by the
+                        agents and does not depend on this check.
                       properties:
                         interval:
                           {
                             type: string,
                             maxLength: 20,
-                            description: Time between two checks; 1s when absent.,
+                            description: "Interval between health checks. Defaults to 1s.",
                             x-kubernetes-validations:
                               [
                                 {
                                   rule: "self.matches('^[1-9][0-9]{0,4}(ms|s)$')",
-                                  messageExpression: "'spec.proxy.check.interval: must be whole ms or s, up to 99999; got ' + self + '. Write it as 1s.'",
+                                  messageExpression: "'spec.proxy.check.interval: must be a whole number of ms or s, up to 99999; got ' + self + '. Use a value such as 1s.'",
                                 },
                               ],
                           }
@@ -1338,7 +1407,7 @@ spec:
                             format: int32,
                             minimum: 1,
                             maximum: 100,
-                            description: Failures in a row after which an instance is out; 3 when absent.,
+                            description: "Consecutive failed checks after which an instance is marked down. Defaults to 3.",
                           }
                         rise:
                           {
@@ -1346,7 +1415,7 @@ spec:
                             format: int32,
                             minimum: 1,
                             maximum: 100,
-                            description: Successes in a row after which it is back; 2 when absent.,
+                            description: "Consecutive successful checks after which an instance is marked up. Defaults to 2.",
                           }
                     maxConnections:
                       {
@@ -1354,44 +1423,47 @@ spec:
                         format: int32,
                         minimum: 1,
                         maximum: 1000000,
-                        description: Connections that each of its pods accepts at each port; 4000 when absent.,
+                        description: "Maximum number of connections per proxy pod and port. Defaults to 4000.",
                       }
                     service:
                       type: object
-                      description: Its Service, <cluster>-proxy.
+                      description: The proxy's Service, <cluster>-proxy.
                       properties: *serviceFields
                       x-kubernetes-validations: *serviceRules
                     resources:
                       {
                         type: object,
-                        description: CPU and memory of each of its pods.,
+                        description: "CPU and memory of each proxy pod.",
                         properties: *partResources,
                       }
                     pod:
                       type: object
-                      description: Kubernetes' settings of its pods.
+                      description: Settings of the proxy pods.
                       properties: *podPart
                 tls:
                   type: object
                   default: {}
                   description: >-
-                    Certificates of MySQL. By default they are from the cluster's own CA, in Secret <cluster>-ca; renewed and put
-                    into use without a restart.
+                    TLS settings of MySQL. By default, certificates are issued by the cluster's own CA (Secret
+                    <cluster>-ca) and are renewed and reloaded without a restart.
                   x-kubernetes-validations:
                     - rule: "!has(self.issuer) || !has(self.secretName)"
                       fieldPath: .secretName
-                      message: "spec.tls: takes one of issuer, secretName; got both. Keep one."
+                      message: "spec.tls: requires exactly one of issuer, secretName; got both. Set exactly one."
                   properties:
                     required:
                       {
                         type: boolean,
                         default: false,
-                        description: true refuses clients that do not encrypt.,
+                        description: "If true, unencrypted client connections are rejected.",
                       }
                     issuer:
                       type: object
                       required: [name]
-                      description: "cert-manager's issuer that signs the certificate: for sans alone, without them for all names of the cluster's Services. Setting it for the first time restarts the instances, one after the other."
+                      description: >-
+                        The cert-manager issuer that signs the server certificate. The certificate covers only sans if
+                        that is set, and otherwise all names of the cluster's Services. Setting this field for the
+                        first time causes a rolling restart.
                       properties:
                         name:
                           {
@@ -1399,7 +1471,7 @@ spec:
                             minLength: 1,
                             maxLength: 253,
                             x-kubernetes-validations: *objectName,
-                            description: Its name.,
+                            description: "Name of the issuer.",
                           }
                         kind:
                           {
@@ -1407,7 +1479,7 @@ spec:
                             minLength: 1,
                             maxLength: 63,
                             default: Issuer,
-                            description: "Its kind: Issuer of the namespace, ClusterIssuer, or one of another group.",
+                            description: "Kind of the issuer: Issuer, ClusterIssuer, or a kind from another API group.",
                           }
                         group:
                           {
@@ -1415,7 +1487,7 @@ spec:
                             minLength: 1,
                             maxLength: 253,
                             default: cert-manager.io,
-                            description: Its API group.,
+                            description: "API group of the issuer.",
                           }
                     secretName:
                       {
@@ -1426,15 +1498,18 @@ spec:
                           [
                             {
                               rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')",
-                              messageExpression: "'spec.tls.secretName: must be a name in Kubernetes; got ' + self + '. Use small letters, digits, dashes and dots.'",
+                              messageExpression: "'spec.tls.secretName: must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'",
                             },
                           ],
-                        description: "Secret of yours with tls.crt and its chain, tls.key, and ca.crt unless a public authority signed it. Setting it for the first time restarts the instances, one after the other.",
+                        description: "Name of a Secret with your own certificate: tls.crt (with its chain), tls.key and, unless a public CA signed it, ca.crt. Setting this field for the first time causes a rolling restart.",
                       }
                     sans:
                       type: array
                       maxItems: 64
-                      description: "Further host names and addresses that the certificate is valid for, such as db.example.com. A certificate of yours must be valid for these, or without them for the primary's Service."
+                      description: >-
+                        Additional host names and IP addresses for the certificate, such as db.example.com. A
+                        certificate that you supply must be valid for these names or, if none are set, for the
+                        primary's Service.
                       x-kubernetes-list-type: set
                       items: { type: string, minLength: 1, maxLength: 253 }
                     duration:
@@ -1445,30 +1520,32 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[1-9][0-9]{0,4}(h|d)$')
                           messageExpression: >-
-                            'spec.tls.duration: must be a whole number of h or d; got ' + self + '. Write it as 90d.'
+                            'spec.tls.duration: must be a whole number of h or d; got ' + self + '. Use a value such as 90d.'
                     renewBefore:
                       type: string
                       maxLength: 20
                       default: 30d
-                      description: How long before it expires it is renewed.
+                      description: How long before its expiry a certificate is renewed.
                       x-kubernetes-validations:
                         - rule: self.matches('^[1-9][0-9]{0,4}(h|d)$')
                           messageExpression: >-
-                            'spec.tls.renewBefore: must be a whole number of h or d; got ' + self + '. Write it as 30d.'
+                            'spec.tls.renewBefore: must be a whole number of h or d; got ' + self + '. Use a value such as 30d.'
                     minVersion:
                       {
                         type: string,
                         enum: ["1.2", "1.3"],
-                        description: Oldest TLS that MySQL speaks; 1.2 when absent.,
+                        description: "Minimum TLS version that MySQL accepts. Defaults to 1.2.",
                       }
                 rootAccess:
                   type: string
                   enum: [local, remote]
                   default: local
-                  description: "Where root may log in from: local, inside the pods only; remote, from the network too, over TLS and with the password of Secret <cluster>-root."
+                  description: >-
+                    Where root may log in from. local: only from inside the pods. remote: also over the network, with
+                    TLS and the password in the Secret <cluster>-root.
                 passwords:
                   type: object
-                  description: Length, characters and rotation of the passwords that Porpoise creates, and rules for all others.
+                  description: Format and rotation of generated passwords, and the policy for all other passwords.
                   properties:
                     length:
                       {
@@ -1477,36 +1554,43 @@ spec:
                         minimum: 16,
                         maximum: 64,
                         default: 24,
-                        description: "Characters of a password that Porpoise makes; the agents' own have 24.",
+                        description: "Length of generated passwords. The agents' passwords always have 24 characters.",
                       }
                     symbols:
                       type: string
                       maxLength: 32
-                      description: Characters that it may have in addition to letters and digits; - and _ when absent.
+                      description: >-
+                        Symbols that generated passwords may contain in addition to letters and digits. Defaults to -
+                        and _.
                       x-kubernetes-validations:
                         - rule: self.matches('^[!#%&*+,./:;<=>?@^_~-]*$')
                           messageExpression: >-
-                            'spec.passwords.symbols: must be of !#%&*+,./:;<=>?@^_~-; got ' + self + '. Leave the others out.'
+                            'spec.passwords.symbols: may contain only !#%&*+,./:;<=>?@^_~-; got ' + self + '. Remove
+                            the other characters.'
                     rotate:
                       type: string
                       maxLength: 20
-                      description: How often the passwords are replaced, such as 90d; never when absent. A MySQLUser's own rotate takes precedence; the agents' own passwords stay.
+                      description: >-
+                        Rotation interval for generated passwords, such as 90d. If unset, they are not rotated. A
+                        MySQLUser's rotate field takes precedence. The agents' passwords are not rotated.
                       x-kubernetes-validations:
                         - rule: self.matches('^[1-9][0-9]{0,4}(h|d)$')
                           messageExpression: >-
-                            'spec.passwords.rotate: must be a whole number of h or d; got ' + self + '. Write it as 90d.'
+                            'spec.passwords.rotate: must be a whole number of h or d; got ' + self + '. Use a value such as 90d.'
                     overlap:
                       type: string
                       maxLength: 20
                       default: 24h
-                      description: How long the old one continues to work when there is a new one.
+                      description: How long the previous password remains valid after a rotation.
                       x-kubernetes-validations:
                         - rule: self.matches('^[1-9][0-9]{0,4}(h|d)$')
                           messageExpression: >-
-                            'spec.passwords.overlap: must be a whole number of h or d; got ' + self + '. Write it as 24h.'
+                            'spec.passwords.overlap: must be a whole number of h or d; got ' + self + '. Use a value such as 24h.'
                     policy:
                       type: object
-                      description: "Rules for people's passwords: those of MySQLUsers and of accounts created in MySQL. The accounts in the cluster's own Secrets are exempt."
+                      description: >-
+                        Password policy for MySQLUsers and for accounts created directly in MySQL. The accounts in the
+                        cluster's own Secrets are exempt.
                       properties:
                         minLength:
                           {
@@ -1522,49 +1606,53 @@ spec:
                             format: int32,
                             minimum: 0,
                             maximum: 65535,
-                            description: How many earlier passwords may not be used again in MySQL.,
+                            description: "Number of previous passwords that cannot be reused in MySQL.",
                           }
                         reuse:
                           type: string
                           maxLength: 20
-                          description: For how long an earlier one may not be used again in MySQL, such as 365d.
+                          description: >-
+                            Period during which a previous password cannot be reused in MySQL, such as 365d.
                           x-kubernetes-validations:
                             - rule: self.matches('^[1-9][0-9]{0,3}d$')
                               messageExpression: >-
-                                'spec.passwords.policy.reuse: must be a whole number of days below 10000; got ' + self + '. Write it as 365d.'
+                                'spec.passwords.policy.reuse: must be a whole number of days below 10000; got ' + self + '. Use a value such as 365d.'
                         lifetime:
                           type: string
                           maxLength: 20
-                          description: After how long one expires, such as 180d. One that Porpoise makes is replaced instead.
+                          description: >-
+                            Time after which a password expires, such as 180d. Generated passwords are rotated
+                            instead.
                           x-kubernetes-validations:
                             - rule: self.matches('^[1-9][0-9]{0,3}d$')
                               messageExpression: >-
-                                'spec.passwords.policy.lifetime: must be a whole number of days below 10000; got ' + self + '. Write it as 180d.'
+                                'spec.passwords.policy.lifetime: must be a whole number of days below 10000; got ' + self + '. Use a value such as 180d.'
                         failedLogins:
                           {
                             type: integer,
                             format: int32,
                             minimum: 1,
                             maximum: 32767,
-                            description: Wrong passwords in a row that lock an account.,
+                            description: "Number of consecutive failed logins that lock an account.",
                           }
                         lockTime:
                           type: string
                           maxLength: 20
-                          description: How long it stays locked; 1d when absent.
+                          description: How long an account stays locked after too many failed logins. Defaults to 1d.
                           x-kubernetes-validations:
                             - rule: self.matches('^[1-9][0-9]{0,3}d$')
                               messageExpression: >-
-                                'spec.passwords.policy.lockTime: must be a whole number of days below 10000; got ' + self + '. Write it as 1d.'
+                                'spec.passwords.policy.lockTime: must be a whole number of days below 10000; got ' + self + '. Use a value such as 1d.'
                 encryption:
                   type: object
                   required: [keyring]
-                  description: Encrypts the data on the volumes. Fixed at creation.
+                  description: Enables encryption at rest for the data volumes. Immutable.
                   properties:
                     keyring:
                       type: object
                       required: [secretName]
-                      description: Secret with the key that all other keys are encrypted with. Whoever loses it loses the data.
+                      description: >-
+                        Secret with the key that encrypts all other keys. The data cannot be recovered without it.
                       properties:
                         secretName:
                           {
@@ -1580,29 +1668,31 @@ spec:
                             minLength: 1,
                             maxLength: 253,
                             default: key,
-                            description: "Its key, of 16 bytes at least. While it is being replaced, the previous one is in <key>.former.",
+                            description: "Key in the Secret that holds the encryption key, which must be at least 16 bytes long. During a rotation, put the previous value in <key>.former.",
                           }
                     binlog:
                       { type: boolean, default: true, description: Encrypts the binary and relay logs too. }
                 bootstrap:
                   type: object
-                  description: What the data of a new cluster is created from; an empty database app with its account app when absent. init is fixed at creation.
+                  description: >-
+                    Initial data of a new cluster. Defaults to an empty database named app, owned by the account app.
+                    init is immutable.
                   x-kubernetes-validations:
                     - rule: has(self.init) == has(oldSelf.init) && (!has(self.init) || self.init == oldSelf.init)
                       fieldPath: .init
-                      message: "spec.bootstrap.init: fixed at creation. Make a new cluster."
+                      message: "spec.bootstrap.init: cannot be changed after creation. Create a new cluster."
                     - rule: "(has(self.init) ? 1 : 0) + (has(self.restore) ? 1 : 0) + (has(self.clone) ? 1 : 0) <= 1"
                       messageExpression: >-
-                        'spec.bootstrap: takes one of init, restore, clone; got %s%s%s. Keep one.'.format([
+                        'spec.bootstrap: requires exactly one of init, restore, clone; got %s%s%s. Set exactly one.'.format([
                         has(self.init) ? 'init' : '',
                         !has(self.restore) ? '' : has(self.init) ? ', restore' : 'restore',
                         !has(self.clone) ? '' : has(self.init) || has(self.restore) ? ', clone' : 'clone'])
                     - rule: has(self.init) || has(self.restore) || has(self.clone)
-                      message: "spec.bootstrap: takes one of init, restore, clone; got none. Name one."
+                      message: "spec.bootstrap: requires exactly one of init, restore, clone; got none. Set exactly one."
                   properties:
                     init:
                       type: object
-                      description: An empty server, or one that SQL fills.
+                      description: Initialises an empty server and optionally loads SQL files.
                       properties:
                         database:
                           {
@@ -1610,7 +1700,7 @@ spec:
                             minLength: 1,
                             maxLength: 64,
                             default: app,
-                            description: Name of its first database.,
+                            description: "Name of the initial database.",
                           }
                         owner:
                           {
@@ -1618,16 +1708,17 @@ spec:
                             minLength: 1,
                             maxLength: 32,
                             default: app,
-                            description: "Account that has all privileges in it; its password is in Secret <cluster>-app.",
+                            description: "Account with all privileges on the initial database. Its password is in the Secret <cluster>-app.",
                           }
                         charset:
                           type: string
                           maxLength: 32
-                          description: Character set of the database; that of the server, utf8mb4, when absent.
+                          description: >-
+                            Character set of the database. Defaults to the server's character set, utf8mb4.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]+$')
                               messageExpression: >-
-                                'spec.bootstrap.init.charset: must be a name of lower-case letters and digits; got ' + self + '. Write it as utf8mb4.'
+                                'spec.bootstrap.init.charset: must be a name of lower-case letters and digits; got ' + self + '. Use a value such as utf8mb4.'
                         collation:
                           type: string
                           maxLength: 64
@@ -1635,21 +1726,25 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9_]+$')
                               messageExpression: >-
-                                'spec.bootstrap.init.collation: must be a name of lower-case letters, digits and _; got ' + self + '. Write it as utf8mb4_bin.'
+                                'spec.bootstrap.init.collation: must be a name of lower-case letters, digits and _; got ' + self + '. Use a value such as utf8mb4_bin.'
                         timeZones:
                           {
                             type: boolean,
                             default: false,
-                            description: "Names of time zones, such as Europe/Berlin: every cluster has them.",
+                            description: "Has no effect: every cluster has the time zone tables, so named zones such as Europe/Berlin always work.",
                           }
                         sqlFrom:
                           type: array
                           maxItems: 8
-                          description: SQL that creates the first instance's data, in this order. Plain, or packed with gzip or zstd.
+                          description: >-
+                            SQL files to load into the first instance, in order. They may be plain text or compressed
+                            with gzip or zstd.
                           x-kubernetes-list-type: atomic
                           x-kubernetes-validations:
                             - rule: self.all(one, !has(one.store) || self.all(other, !has(other.store) || other.store == one.store))
-                              message: "spec.bootstrap.init.sqlFrom: can name one store; got several. Put the SQL into one."
+                              message: >-
+                                spec.bootstrap.init.sqlFrom: may refer to only one store; got several. Put all SQL
+                                files in one store.
                           items:
                             type: object
                             properties:
@@ -1661,26 +1756,33 @@ spec:
                                   type: string,
                                   minLength: 1,
                                   maxLength: 63,
-                                  description: "Name of one of backup.stores, for SQL that is larger than a ConfigMap.",
+                                  description: "Name of a store in backup.stores, for SQL files that are too large for a ConfigMap.",
                                 }
                               path:
                                 {
                                   type: string,
                                   minLength: 1,
                                   maxLength: 1024,
-                                  description: "Where the file is in the store, such as dumps/shop.sql.gz.",
+                                  description: "Path of the file in the store, such as dumps/shop.sql.gz.",
                                 }
                             x-kubernetes-validations:
                               - rule: "(has(self.configMap) ? 1 : 0) + (has(self.secret) ? 1 : 0) + (has(self.store) ? 1 : 0) == 1"
-                                message: "takes one of configMap, secret, store; got none or more. Name one."
+                                message: "requires exactly one of configMap, secret, store; got none or several. Set exactly one."
                               - rule: "has(self.store) == has(self.path) && !(has(self.store) && has(self.key))"
-                                message: "store and path belong together, and key to a ConfigMap or Secret; got half. Name both."
+                                message: >-
+                                  store and path must be set together, and key requires configMap or secret; got an
+                                  incomplete pair. Set both fields.
                     restore:
                       type: object
-                      description: A backup. The first instance begins with it, the others copy from that one. Once the cluster has its data, this may be removed or changed; that takes effect if the cluster is created again.
+                      description: >-
+                        Restores a backup into the first instance, which the other instances then clone. Once the
+                        cluster has its data, this field may be changed or removed; that has an effect only if the
+                        cluster is re-created.
                       x-kubernetes-validations:
                         - rule: "has(self.backup) != (has(self.store) || has(self.path)) && has(self.store) == has(self.path)"
-                          message: "spec.bootstrap.restore: takes one of backup, store with path; got both or half. Keep one."
+                          message: >-
+                            spec.bootstrap.restore: requires either backup, or store and path; got another
+                            combination. Set only one source.
                       properties:
                         backup:
                           {
@@ -1688,53 +1790,55 @@ spec:
                             minLength: 1,
                             maxLength: 253,
                             x-kubernetes-validations: *objectName,
-                            description: "Name of a MySQLBackup of the namespace, about a cluster of the same one.",
+                            description: "Name of a MySQLBackup. Both the backup and its source cluster must be in this namespace.",
                           }
                         store:
                           {
                             type: string,
                             minLength: 1,
                             maxLength: 63,
-                            description: "Name of one of backup.stores, for a backup without an object.",
+                            description: "Name of a store in backup.stores, for a backup that has no MySQLBackup object.",
                           }
                         path:
                           {
                             type: string,
                             minLength: 1,
                             maxLength: 1024,
-                            description: "Where the backup is in the store, as in status.path of its MySQLBackup; or the id of a cluster, for the best of its backups.",
+                            description: "Path of the backup in the store, as in the MySQLBackup's status.path. If a cluster ID is given instead, Porpoise selects the most suitable backup of that cluster.",
                           }
                         to:
                           type: object
-                          description: How far the changes after the backup are replayed from the archive; the backup alone when absent.
+                          description: >-
+                            Point-in-time recovery target, up to which archived binary logs are replayed. If unset,
+                            only the backup is restored.
                           x-kubernetes-validations:
                             - rule: "(has(self.time) ? 1 : 0) + (has(self.gtid) ? 1 : 0) + (has(self.beforeGtid) ? 1 : 0) + (has(self.latest) ? 1 : 0) == 1"
-                              message: "spec.bootstrap.restore.to: takes one of time, gtid, beforeGtid, latest; got none or more. Keep one."
+                              message: "spec.bootstrap.restore.to: requires exactly one of time, gtid, beforeGtid, latest; got none or several. Set exactly one."
                           properties:
                             time:
                               {
                                 type: string,
                                 format: date-time,
                                 maxLength: 40,
-                                description: "Everything that was committed up to this moment, such as 2026-11-13T02:30:00Z.",
+                                description: "Recovers all transactions committed up to this time, such as 2026-11-13T02:30:00Z.",
                               }
                             gtid:
                               {
                                 type: string,
                                 minLength: 1,
                                 maxLength: 65536,
-                                description: These GTIDs and everything before them.,
+                                description: "Recovers all transactions up to and including these GTIDs.",
                               }
                             beforeGtid:
                               {
                                 type: string,
                                 minLength: 1,
                                 maxLength: 128,
-                                description: "Everything before this GTID, for example that of a wrong DELETE.",
+                                description: "Recovers all transactions before this GTID, for example that of an accidental DELETE.",
                               }
                             latest:
                               type: boolean
-                              description: Everything there is.
+                              description: Recovers all archived transactions.
                               x-kubernetes-validations:
                                 [
                                   {
@@ -1747,23 +1851,23 @@ spec:
                             type: string,
                             minLength: 1,
                             maxLength: 4096,
-                            description: "Transactions left out of the replay, such as uuid:23 or uuid:23-25,uuid:40.",
+                            description: "Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40.",
                           }
                     clone:
                       type: object
-                      description: "A copy, made once, of a MySQLCluster or of a server outside."
+                      description: Copies the data once from another MySQLCluster or from an external server.
                       x-kubernetes-validations:
                         - rule: has(self.cluster) != has(self.endpoints)
                           messageExpression: >-
-                            'takes one of cluster, endpoints; got ' + (has(self.cluster) ? 'both' : 'none') + '. Name one.'
+                            'requires exactly one of cluster, endpoints; got ' + (has(self.cluster) ? 'both' : 'none') + '. Set exactly one.'
                         - &namespaceOfCluster
                           rule: "!has(self.__namespace__) || has(self.cluster)"
                           fieldPath: .namespace
-                          message: "namespace: needs cluster; got no cluster. Remove it."
+                          message: "namespace: requires cluster; got no cluster. Remove it."
                         - &accountOfEndpoints
                           rule: "!has(self.endpoints) || has(self.secretName)"
                           fieldPath: .endpoints
-                          message: "endpoints: need secretName; got none. Name the Secret with username and password."
+                          message: "endpoints: require secretName; got none. Name the Secret with username and password."
                       properties:
                         cluster:
                           &sourceCluster {
@@ -1771,7 +1875,7 @@ spec:
                             minLength: 1,
                             maxLength: 32,
                             x-kubernetes-validations: *objectName,
-                            description: A MySQLCluster.,
+                            description: "Name of the source MySQLCluster.",
                           }
                         namespace:
                           &sourceNamespace {
@@ -1779,13 +1883,13 @@ spec:
                             minLength: 1,
                             maxLength: 63,
                             x-kubernetes-validations: *objectName,
-                            description: "Namespace of that cluster, if different. Its trustedNamespaces must list this one; allowedNamespaces is enough if you may edit that cluster.",
+                            description: "Namespace of the source cluster, if different. Its trustedNamespaces must list this namespace; allowedNamespaces is sufficient if you are allowed to edit the source cluster.",
                           }
                         endpoints: &sourceEndpoints
                           type: array
                           minItems: 1
                           maxItems: 16
-                          description: "Servers elsewhere, instead of cluster."
+                          description: Addresses of external source servers. Mutually exclusive with cluster.
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
@@ -1804,7 +1908,7 @@ spec:
                                   format: int32,
                                   minimum: 1,
                                   maximum: 65535,
-                                  description: Port; 3306 when absent.,
+                                  description: "MySQL port. Defaults to 3306.",
                                 }
                               weight:
                                 {
@@ -1812,7 +1916,7 @@ spec:
                                   format: int32,
                                   minimum: 1,
                                   maximum: 100,
-                                  description: The one with the highest weight that answers is used; 50 when absent.,
+                                  description: "Priority of the endpoint. The reachable endpoint with the highest weight is used. Defaults to 50.",
                                 }
                         secretName:
                           &sourceSecret {
@@ -1820,18 +1924,18 @@ spec:
                             minLength: 1,
                             maxLength: 253,
                             x-kubernetes-validations: *objectName,
-                            description: Secret with username and password of an account there that may replicate.,
+                            description: "Name of a Secret with the username and password of a replication account on the source.",
                           }
                         tls: &sourceTls
                           type: object
-                          description: How far the servers are trusted.
+                          description: TLS verification of the source servers.
                           properties:
                             verify:
                               {
                                 type: string,
                                 enum: [identity, ca, none],
                                 default: identity,
-                                description: "identity: certificate and host name; ca: certificate; none: encrypted only.",
+                                description: "identity verifies the certificate and the host name. ca verifies only the certificate. none encrypts without verification.",
                               }
                             caSecretName:
                               {
@@ -1839,21 +1943,21 @@ spec:
                                 minLength: 1,
                                 maxLength: 253,
                                 x-kubernetes-validations: *objectName,
-                                description: Secret with ca.crt; the public authorities when absent.,
+                                description: "Name of a Secret with ca.crt. Defaults to the public certificate authorities.",
                               }
                         method:
                           {
                             type: string,
                             enum: [auto, clone, dump],
                             default: auto,
-                            description: "clone: the data files, of a cluster; dump: SQL, of a server outside. auto takes the one that fits.",
+                            description: "clone copies the data files of a MySQLCluster. dump makes a logical copy of an external server. auto chooses by the type of source.",
                           }
                         databases:
                           &sourceDatabases {
                             type: array,
                             maxItems: 256,
                             x-kubernetes-list-type: set,
-                            description: "Of a server outside: only these databases.",
+                            description: "Databases to copy from an external server. Defaults to all databases.",
                             items: { type: string, minLength: 1, maxLength: 64 },
                           }
                         users:
@@ -1861,19 +1965,20 @@ spec:
                             type: array,
                             maxItems: 256,
                             x-kubernetes-list-type: set,
-                            description: "Of a server outside: the accounts that are copied too, such as api@%.",
+                            description: "Accounts to copy from an external server, such as api@%.",
                             items: { type: string, minLength: 1, maxLength: 288 },
                           }
                 replicaOf:
                   type: object
                   description: >-
-                    Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the
-                    writes; MySQLOperation promote does that in one act. With endpoints and no clusterId it begins as a copy of a server
-                    that Porpoise does not run, and follows that until promote.
+                    Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving
+                    replicaOf from one cluster to the other switches the writer; a promote operation does this in one
+                    step. With endpoints and no clusterId, the cluster copies an external server and replicates from
+                    it until it is promoted.
                   x-kubernetes-validations:
                     - rule: has(self.cluster) != (has(self.endpoints) || has(self.clusterId))
                       messageExpression: >-
-                        'takes one of cluster, endpoints; got ' + (has(self.cluster) ? 'both' : 'none') + '. Name one.'
+                        'requires exactly one of cluster, endpoints; got ' + (has(self.cluster) ? 'both' : 'none') + '. Set exactly one.'
                     - *namespaceOfCluster
                     - *accountOfEndpoints
                   properties:
@@ -1889,30 +1994,30 @@ spec:
                         type: string,
                         maxLength: 36,
                         x-kubernetes-validations: [{ rule: "self.matches('^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')", messageExpression: "'spec.replicaOf.clusterId: must be a UUID; got ' + self + '. Copy status.clusterId of the other cluster.'" }],
-                        description: "status.clusterId of a MySQLCluster in another Kubernetes. endpoints lead to its primary; without them it is followed by store alone.",
+                        description: "The status.clusterId of a source MySQLCluster in another Kubernetes cluster. endpoints must route to its primary. Without endpoints, this cluster replicates only from store.",
                       }
                     store:
                       {
                         type: string,
                         minLength: 1,
                         maxLength: 63,
-                        description: "One of spec.backup.stores that has the other cluster's backups and archive: the first copy comes from there, and whatever its primary cannot give.",
+                        description: "Name of a store in spec.backup.stores that holds the source cluster's backups and binary log archive. It supplies the initial data and any transactions that the source's primary cannot send.",
                       }
                     delay:
                       {
                         type: string,
                         maxLength: 20,
                         default: 0s,
-                        description: "How long after the other it applies a change, such as 1h.",
+                        description: "Replication delay relative to the source, such as 1h.",
                       }
                 backup:
                   type: object
-                  description: Where backups go, and how they are made.
+                  description: Backup stores and backup settings.
                   properties:
                     stores:
                       type: array
                       maxItems: 8
-                      description: Places for backups; the first is the default.
+                      description: Backup stores. The first is the default.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [name]
                       items:
@@ -1921,7 +2026,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: "(has(self.s3) ? 1 : 0) + (has(self.gcs) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.pvc) ? 1 : 0) + (has(self.nfs) ? 1 : 0) + (has(self.ref) ? 1 : 0) <= 1"
                             messageExpression: >-
-                              'spec.backup.stores[%s]: takes one of s3, gcs, azure, pvc, nfs, ref; got %s%s%s%s%s%s. Keep one.'.format([self.name,
+                              'spec.backup.stores[%s]: requires exactly one of s3, gcs, azure, pvc, nfs, ref; got %s%s%s%s%s%s. Set exactly one.'.format([self.name,
                               has(self.s3) ? 's3' : '',
                               !has(self.gcs) ? '' : has(self.s3) ? ', gcs' : 'gcs',
                               !has(self.azure) ? '' : has(self.s3) || has(self.gcs) ? ', azure' : 'azure',
@@ -1930,11 +2035,12 @@ spec:
                               !has(self.ref) ? '' : has(self.s3) || has(self.gcs) || has(self.azure) || has(self.pvc) || has(self.nfs) ? ', ref' : 'ref'])
                           - rule: has(self.s3) || has(self.gcs) || has(self.azure) || has(self.pvc) || has(self.nfs) || has(self.ref)
                             messageExpression: >-
-                              'spec.backup.stores[' + self.name + ']: takes one of s3, gcs, azure, pvc, nfs, ref; got none. Name one.'
+                              'spec.backup.stores[' + self.name + ']: requires exactly one of s3, gcs, azure, pvc, nfs, ref; got none. Set exactly one.'
                           - rule: "!has(self.ref) || !has(self.secretName)"
                             fieldPath: .secretName
                             messageExpression: >-
-                              'spec.backup.stores[' + self.name + '].secretName: the MySQLBackupStore has its own; got ' + self.secretName + '. Remove it.'
+                              'spec.backup.stores[' + self.name + '].secretName: cannot be combined with ref; got ' +
+                              self.secretName + '. Remove it.'
                         properties:
                           name:
                             {
@@ -1945,10 +2051,10 @@ spec:
                                 [
                                   {
                                     rule: "self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')",
-                                    messageExpression: "'spec.backup.stores.name: must be small letters, digits and dashes; got ' + self + '. Choose another.'",
+                                    messageExpression: "'spec.backup.stores.name: must be lowercase letters, digits and dashes; got ' + self + '. Choose another name.'",
                                   },
                                 ],
-                              description: Name by which backups and schedules choose it.,
+                              description: "Name by which backups and schedules refer to the store.",
                             }
                           secretName:
                             {
@@ -1956,7 +2062,7 @@ spec:
                               minLength: 1,
                               maxLength: 253,
                               x-kubernetes-validations: *objectName,
-                              description: "Secret with the credentials; the cloud's own identity of serviceAccountName when absent.",
+                              description: "Name of the Secret with the credentials. If unset, the workload identity of serviceAccountName is used.",
                             }
                           serviceAccountName:
                             {
@@ -1964,12 +2070,12 @@ spec:
                               minLength: 1,
                               maxLength: 253,
                               x-kubernetes-validations: *objectName,
-                              description: "ServiceAccount of the pods that read and write there, for a cloud that knows it (workload identity); one without any rights when absent.",
+                              description: "ServiceAccount for the pods that access the store, for workload identity. Defaults to a ServiceAccount without permissions.",
                             }
                           ref:
                             type: object
                             required: [name]
-                            description: A MySQLBackupStore, which many clusters use.
+                            description: Reference to a shared MySQLBackupStore.
                             properties:
                               name:
                                 {
@@ -1977,7 +2083,7 @@ spec:
                                   minLength: 1,
                                   maxLength: 63,
                                   x-kubernetes-validations: *objectName,
-                                  description: Its name.,
+                                  description: "Name of the MySQLBackupStore.",
                                 }
                               namespace:
                                 {
@@ -1985,12 +2091,12 @@ spec:
                                   minLength: 1,
                                   maxLength: 63,
                                   x-kubernetes-validations: *objectName,
-                                  description: "Its namespace, where it is another; its allowedNamespaces must name this one.",
+                                  description: "Namespace of the MySQLBackupStore, if different. Its allowedNamespaces must list this namespace.",
                                 }
                           s3:
                             type: object
                             required: [bucket]
-                            description: Amazon S3, or anything that speaks its protocol.
+                            description: Amazon S3 or S3-compatible object storage.
                             properties:
                               bucket:
                                 {
@@ -2000,8 +2106,8 @@ spec:
                                   description: Name of the bucket.,
                                 }
                               prefix:
-                                { type: string, maxLength: 512, description: Prefix of all names in it. }
-                              region: { type: string, maxLength: 63, description: Its region. }
+                                { type: string, maxLength: 512, description: "Prefix for all object names." }
+                              region: { type: string, maxLength: 63, description: "Region of the bucket." }
                               endpoint:
                                 {
                                   type: string,
@@ -2010,15 +2116,15 @@ spec:
                                     [
                                       {
                                         rule: "self.matches('^https?://[^ ]+$')",
-                                        messageExpression: "'spec.backup.stores.s3.endpoint: must be an address; got ' + self + '. Write it as https://s3.example.com.'",
+                                        messageExpression: "'spec.backup.stores.s3.endpoint: must be a URL; got ' + self + '. Use a value such as https://s3.example.com.'",
                                       },
                                     ],
-                                  description: "Address, if it is not Amazon's.",
+                                  description: "Endpoint URL of an S3-compatible service. Defaults to Amazon S3.",
                                 }
                               pathStyle:
                                 {
                                   type: boolean,
-                                  description: "true puts the bucket into the path, as most services other than Amazon need.",
+                                  description: "If true, requests use path-style addressing, which most S3-compatible services require.",
                                 }
                               caSecretName:
                                 {
@@ -2026,7 +2132,7 @@ spec:
                                   minLength: 1,
                                   maxLength: 253,
                                   x-kubernetes-validations: *objectName,
-                                  description: Secret with the ca.crt to check the address with.,
+                                  description: "Name of a Secret whose ca.crt verifies the endpoint's certificate.",
                                 }
                           gcs:
                             type: object
@@ -2041,7 +2147,7 @@ spec:
                                   description: Name of the bucket.,
                                 }
                               prefix:
-                                { type: string, maxLength: 512, description: Prefix of all names in it. }
+                                { type: string, maxLength: 512, description: "Prefix for all object names." }
                           azure:
                             type: object
                             required: [container]
@@ -2055,7 +2161,7 @@ spec:
                                   description: Name of the container.,
                                 }
                               prefix:
-                                { type: string, maxLength: 512, description: Prefix of all names in it. }
+                                { type: string, maxLength: 512, description: "Prefix for all object names." }
                               endpoint:
                                 {
                                   type: string,
@@ -2064,15 +2170,16 @@ spec:
                                     [
                                       {
                                         rule: "self.matches('^https?://[^ ]+$')",
-                                        messageExpression: "'spec.backup.stores.azure.endpoint: must be an address; got ' + self + '. Write it as https://shop.blob.core.windows.net.'",
+                                        messageExpression: "'spec.backup.stores.azure.endpoint: must be a URL; got ' + self + '. Use a value such as https://shop.blob.core.windows.net.'",
                                       },
                                     ],
-                                  description: "Address of the storage account, such as https://shop.blob.core.windows.net.",
+                                  description: "URL of the storage account, such as https://shop.blob.core.windows.net.",
                                 }
                           pvc:
                             type: object
                             required: [claimName]
-                            description: A volume of the namespace that several pods may mount at once.
+                            description: >-
+                              A PersistentVolumeClaim in the same namespace that several pods can mount concurrently.
                             properties:
                               claimName:
                                 {
@@ -2090,10 +2197,10 @@ spec:
                                     [
                                       {
                                         rule: "!self.startsWith('/') && !self.contains('..')",
-                                        messageExpression: "'spec.backup.stores.pvc.path: must be names with slashes between them; got ' + self + '. Write it as backups/shop.'",
+                                        messageExpression: "'spec.backup.stores.pvc.path: must be a relative path; got ' + self + '. Use a value such as backups/shop.'",
                                       },
                                     ],
-                                  description: Directory in it.,
+                                  description: "Directory on the volume.",
                                 }
                           nfs:
                             type: object
@@ -2116,27 +2223,29 @@ spec:
                                     [
                                       {
                                         rule: "self.startsWith('/')",
-                                        messageExpression: "'spec.backup.stores.nfs.path: must begin with a slash; got ' + self + '. Write it as /exports/mysql.'",
+                                        messageExpression: "'spec.backup.stores.nfs.path: must begin with a slash; got ' + self + '. Use a value such as /exports/mysql.'",
                                       },
                                     ],
-                                  description: Directory it exports.,
+                                  description: "Exported directory.",
                                 }
                     archive:
                       type: object
-                      description: Keeps the binary logs in a store, so that any moment can be restored. On as soon as stores has one.
+                      description: >-
+                        Continuous binary log archiving for point-in-time recovery. Enabled by default when a store is
+                        configured.
                       properties:
                         enabled:
                           {
                             type: boolean,
                             default: true,
-                            description: false keeps none; only backups themselves can be restored.,
+                            description: "Set to false to disable archiving. Backups can still be restored, but point-in-time recovery is unavailable.",
                           }
                         store:
                           {
                             type: string,
                             minLength: 1,
                             maxLength: 63,
-                            description: "Name of one of stores; the first when absent.",
+                            description: "Name of the store for the archive. Defaults to the first store.",
                           }
                         interval:
                           {
@@ -2146,11 +2255,11 @@ spec:
                               [
                                 {
                                   rule: "self.matches('^[1-9][0-9]{0,3}(s|m|h)$') && duration(self) >= duration('5s') && duration(self) <= duration('1h')",
-                                  messageExpression: "'spec.backup.archive.interval: must be 5s to 1h; got ' + self + '. Write it as 30s.'",
+                                  messageExpression: "'spec.backup.archive.interval: must be 5s to 1h; got ' + self + '. Use a value such as 30s.'",
                                 },
                               ],
                             default: 30s,
-                            description: The most that is lost if the whole cluster is lost.,
+                            description: "Upload interval. This is the recovery point objective (RPO) if the whole cluster is lost.",
                           }
                         keep:
                           {
@@ -2160,11 +2269,11 @@ spec:
                               [
                                 {
                                   rule: "self.matches('^[1-9][0-9]{0,4}(h|d)$')",
-                                  messageExpression: "'spec.backup.archive.keep: must be a whole number of h or d; got ' + self + '. Write it as 7d.'",
+                                  messageExpression: "'spec.backup.archive.keep: must be a whole number of h or d; got ' + self + '. Use a value such as 7d.'",
                                 },
                               ],
                             default: 7d,
-                            description: How far back any moment can be restored.,
+                            description: "Length of the point-in-time recovery window.",
                           }
                     from:
                       {
@@ -2175,22 +2284,23 @@ spec:
                           [
                             {
                               rule: "self.matches('^(replica|primary|[0-9]{1,2})$')",
-                              messageExpression: "'spec.backup.from: must be replica, primary or an ordinal; got ' + self + '. Write it as replica or 2.'",
+                              messageExpression: "'spec.backup.from: must be replica, primary or an ordinal; got ' + self + '. Use a value such as replica or 2.'",
                             },
                           ],
-                        description: "What is copied: a replica (the primary where there is none), the primary, or the instance of this ordinal.",
+                        description: "Instance to back up: replica (or the primary if there is no replica), primary, or an instance ordinal.",
                       }
                     compression:
                       {
                         type: string,
                         enum: [zstd, none],
                         default: zstd,
-                        description: "How backups are compressed. none saves CPU: encrypted data do not get smaller.",
+                        description: "Compression of backups. Use none to save CPU if the data is encrypted at rest, because such data does not compress.",
                       }
                     encryption:
                       type: object
                       required: [secretName]
-                      description: Encrypts what goes into the stores. Whoever loses the key loses the backups.
+                      description: >-
+                        Encrypts backups and archived binary logs. They cannot be restored without the key.
                       properties:
                         secretName:
                           {
@@ -2198,10 +2308,10 @@ spec:
                             minLength: 1,
                             maxLength: 253,
                             x-kubernetes-validations: *objectName,
-                            description: "Secret with the key: 64 hexadecimal digits.",
+                            description: "Name of the Secret with the encryption key, which consists of 64 hexadecimal digits.",
                           }
                         key:
-                          { type: string, minLength: 1, maxLength: 253, default: key, description: Its key. }
+                          { type: string, minLength: 1, maxLength: 253, default: key, description: "Key in the Secret that holds the encryption key." }
                     rateLimit:
                       {
                         type: string,
@@ -2210,10 +2320,10 @@ spec:
                           [
                             {
                               rule: "isQuantity(self) && self.matches('^[1-9]') && !self.endsWith('m')",
-                              messageExpression: "'spec.backup.rateLimit: must be a size; got ' + self + '. Write it as 100Mi.'",
+                              messageExpression: "'spec.backup.rateLimit: must be a size; got ' + self + '. Use a value such as 100Mi.'",
                             },
                           ],
-                        description: "Bytes a second that a backup may read and send, such as 100Mi. When absent, only copying is limited: to 64Mi from a replica, 32Mi from the primary.",
+                        description: "Maximum bytes per second that a backup reads and uploads, such as 100Mi. If unset, only the clone step is limited: to 64Mi from a replica and 32Mi from the primary.",
                       }
                     parallel:
                       {
@@ -2222,11 +2332,11 @@ spec:
                         minimum: 1,
                         maximum: 64,
                         default: 1,
-                        description: "Parts of 8 MiB that a backup sends to S3 or Azure at once, each on a connection of its own.",
+                        description: "Number of 8 MiB parts uploaded to S3 or Azure concurrently, each on its own connection.",
                       }
                     scratch:
                       type: object
-                      description: Volume that exists for as long as a backup runs.
+                      description: Temporary volume that exists while a backup runs.
                       properties:
                         size:
                           {
@@ -2236,10 +2346,10 @@ spec:
                               [
                                 {
                                   rule: "isQuantity(self) && self.matches('^[1-9]') && !self.endsWith('m')",
-                                  messageExpression: "'spec.backup.scratch.size: must be a size; got ' + self + '. Write it as 100Gi.'",
+                                  messageExpression: "'spec.backup.scratch.size: must be a size; got ' + self + '. Use a value such as 100Gi.'",
                                 },
                               ],
-                            description: "Its size, such as 100Gi; 1.2 times the data when absent.",
+                            description: "Size of the temporary volume, such as 100Gi. Defaults to 1.2 times the size of the data.",
                           }
                         storageClass:
                           {
@@ -2247,66 +2357,66 @@ spec:
                             minLength: 1,
                             maxLength: 253,
                             x-kubernetes-validations: *objectName,
-                            description: "Its StorageClass; that of the data volumes when absent.",
+                            description: "StorageClass of the temporary volume. Defaults to that of the data volumes.",
                           }
                     job:
                       type: object
-                      description: The Jobs that do it.
+                      description: Settings of the backup Jobs.
                       properties:
                         pod:
                           {
                             type: object,
-                            description: Kubernetes' settings of their pods; what is absent is as in spec.pod.,
+                            description: "Settings of the Jobs' pods. Unset fields are inherited from spec.pod.",
                             properties: *podPart,
                           }
                         deadline:
                           type: string
                           maxLength: 20
-                          description: "After how long a backup has failed, such as 6h; 24h when absent."
+                          description: Time limit after which a backup fails, such as 6h. Defaults to 24h.
                           x-kubernetes-validations:
                             - rule: self.matches('^[1-9][0-9]{0,5}(s|m|h|d)$')
                               messageExpression: >-
-                                'spec.backup.job.deadline: must be a whole number of s, m, h or d; got ' + self + '. Write it as 6h.'
+                                'spec.backup.job.deadline: must be a whole number of s, m, h or d; got ' + self + '. Use a value such as 6h.'
                         retries:
                           {
                             type: integer,
                             format: int32,
                             minimum: 0,
                             maximum: 20,
-                            description: "How often a failed backup is tried again, each time after a longer pause.",
+                            description: "Number of retries for a failed backup, with exponential backoff.",
                           }
                 monitoring:
                   type: object
                   description: >-
-                    MySQL's metrics for Prometheus, from a pod of their own, with alerts and dashboards; {} is all. The agents' own
-                    metrics are always there.
+                    Prometheus monitoring: a MySQL exporter in a separate pod, alerts and dashboards. An empty object
+                    ({}) enables all of them. The agents always expose their own metrics.
                   properties:
-                    enabled: { type: boolean, default: true, description: false turns all of it off. }
+                    enabled: { type: boolean, default: true, description: "Set to false to disable the exporter, PodMonitor, alerts and dashboards." }
                     exporter:
                       type: object
-                      description: mysqld_exporter, in a pod of its own.
+                      description: Settings of mysqld_exporter, which runs in a separate pod.
                       properties:
-                        enabled: { type: boolean, default: true, description: false runs none. }
+                        enabled: { type: boolean, default: true, description: "Set to false to disable the exporter." }
                         collectors:
                           type: array
                           maxItems: 64
-                          description: "What it collects in addition to its own choice, such as info_schema.tables."
+                          description: Collectors to enable in addition to the defaults, such as info_schema.tables.
                           x-kubernetes-list-type: set
                           items: { type: string, minLength: 1, maxLength: 64 }
                         args:
                           type: array
                           maxItems: 64
-                          description: Further arguments.
+                          description: Additional command-line arguments for the exporter.
                           x-kubernetes-list-type: atomic
                           items: { type: string, maxLength: 1024 }
-                        image: { type: string, minLength: 1, maxLength: 512, description: Another image. }
+                        image: { type: string, minLength: 1, maxLength: 512, description: "Overrides the default image." }
                         resources:
-                          { type: object, description: Its CPU and memory., properties: *partResources }
+                          { type: object, description: "CPU and memory of the exporter.", properties: *partResources }
                     podMonitor:
                       type: object
-                      description: Object that tells the Prometheus operator where to look.
+                      description: PodMonitor for the Prometheus Operator.
                       properties:
-                        enabled: { type: boolean, default: true, description: false creates none. }
+                        enabled: { type: boolean, default: true, description: "If false, Porpoise does not create this resource." }
                         interval:
                           {
                             type: string,
@@ -2315,57 +2425,57 @@ spec:
                               [
                                 {
                                   rule: "self.matches('^[1-9][0-9]{0,4}(s|m|h)$')",
-                                  messageExpression: "'spec.monitoring.podMonitor.interval: must be a whole number of s, m or h; got ' + self + '. Write it as 30s.'",
+                                  messageExpression: "'spec.monitoring.podMonitor.interval: must be a whole number of s, m or h; got ' + self + '. Use a value such as 30s.'",
                                 },
                               ],
-                            description: "How often to look, such as 30s; Prometheus' own when absent.",
+                            description: "Scrape interval, such as 30s. Defaults to the global Prometheus scrape interval.",
                           }
                         labels: &objectLabels
                           type: object
                           maxProperties: 64
-                          description: Labels of the object, by which Prometheus or Grafana finds it.
+                          description: Labels added to the object so that Prometheus or Grafana selects it.
                           additionalProperties: { type: string, maxLength: 63 }
                     dashboard:
                       type: object
-                      description: ConfigMap <cluster>-dashboard for Grafana.
+                      description: Grafana dashboards, in the ConfigMap <cluster>-dashboard.
                       properties:
-                        enabled: { type: boolean, default: true, description: false creates none. }
+                        enabled: { type: boolean, default: true, description: "If false, Porpoise does not create this resource." }
                         labels: *objectLabels
                     alerts:
                       type: object
-                      description: PrometheusRule <cluster>.
+                      description: Alerting rules, in the PrometheusRule <cluster>.
                       properties:
-                        enabled: { type: boolean, default: true, description: false creates none. }
+                        enabled: { type: boolean, default: true, description: "If false, Porpoise does not create this resource." }
                         labels: *objectLabels
                     queriesFrom:
                       type: array
                       maxItems: 8
                       description: >-
-                        Files with queries of yours whose results are metrics too. A replica is asked; who may write these
-                        files reads the cluster's data.
+                        Files with custom queries whose results are exported as metrics. The queries run on a replica.
+                        Anyone who can edit these files can read the cluster's data.
                       x-kubernetes-list-type: atomic
                       items: { type: object, properties: *fileFrom, x-kubernetes-validations: *oneFile }
                 logs:
                   type: object
-                  description: What the pods print to their standard output, besides the log of Porpoise itself.
+                  description: MySQL logs that the pods write to standard output, in addition to Porpoise's own log.
                   properties:
                     error: { type: boolean, default: true, description: MySQL's error log. }
                     slow:
                       type: object
-                      description: Statements that took a long time.
+                      description: The slow query log.
                       properties:
-                        enabled: { type: boolean, default: true, description: false turns it off. }
+                        enabled: { type: boolean, default: true, description: "Set to false to disable automatic expansion." }
                         over:
                           {
                             type: string,
                             maxLength: 8,
                             default: 1s,
-                            description: How long a statement has to take.,
+                            description: "Execution time above which a statement is logged.",
                             x-kubernetes-validations:
                               [
                                 {
                                   rule: "self.matches('^(0|[1-9][0-9]{0,4})(ms|s)$')",
-                                  messageExpression: "'spec.logs.slow.over: must be a whole number of ms or s; got ' + self + '. Write it as 500ms.'",
+                                  messageExpression: "'spec.logs.slow.over: must be a whole number of ms or s; got ' + self + '. Use a value such as 500ms.'",
                                 },
                               ],
                           }
@@ -2373,41 +2483,45 @@ spec:
                       {
                         type: boolean,
                         default: false,
-                        description: "Every statement, at most 100 a second; expensive.",
+                        description: "Enables the general query log, limited to 100 statements per second. It reduces throughput noticeably.",
                       }
                     audit:
                       {
                         type: boolean,
                         default: false,
-                        description: "Who logged in or was refused, and statements that change more than rows; as expensive as general.",
+                        description: "Enables the audit log: successful and failed logins, and statements that change schemas, accounts or server state. It costs as much as the general log.",
                       }
                     values:
                       {
                         type: boolean,
                         default: false,
-                        description: "Statements are printed with their values, which may be secrets.",
+                        description: "If true, logged statements include their literal values, which may be sensitive.",
                       }
                     format:
                       {
                         type: string,
                         enum: [json, text],
-                        description: "json: each line is an object. text: it begins with the name of the log. When absent: json if slow, general or audit is on.",
+                        description: "Log format. json writes one object per line. text prefixes each line with the log's name. Defaults to json if slow, general or audit is enabled.",
                       }
                     resources:
                       {
                         type: object,
-                        description: "Not needed: no container of its own follows the logs.",
+                        description: "Not needed, because no separate container collects the logs.",
                         properties: *partResources,
                       }
                 networkPolicy:
                   type: object
-                  description: A NetworkPolicy for the pods; the agents' port is open to peers and the controller only. None when absent.
+                  description: >-
+                    Creates a NetworkPolicy for the pods, which restricts the agents' port to members and the
+                    controller. Disabled if unset.
                   properties:
-                    enabled: { type: boolean, default: true, description: false creates none. }
+                    enabled: { type: boolean, default: true, description: "If false, Porpoise does not create this resource." }
                     clients:
                       type: array
                       maxItems: 64
-                      description: "Who may connect to MySQL, as in a NetworkPolicy's from; anyone when absent."
+                      description: >-
+                        Sources that may connect to MySQL, in the format of a NetworkPolicy's from field. Defaults to
+                        all sources.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -2416,30 +2530,31 @@ spec:
                             {
                               type: object,
                               x-kubernetes-preserve-unknown-fields: true,
-                              description: Pods of this namespace.,
+                              description: "Selects pods by label.",
                             }
                           namespaceSelector:
                             {
                               type: object,
                               x-kubernetes-preserve-unknown-fields: true,
-                              description: Namespaces.,
+                              description: "Selects namespaces by label.",
                             }
                           ipBlock:
                             {
                               type: object,
                               x-kubernetes-preserve-unknown-fields: true,
-                              description: Networks.,
+                              description: "Selects IP address ranges.",
                             }
                     monitoring:
                       type: array
                       maxItems: 64
-                      description: Who may read metrics and health (port 8080); anyone when absent.
+                      description: >-
+                        Sources that may access the metrics and health port (8080). Defaults to all sources.
                       x-kubernetes-list-type: atomic
                       items: { type: object, properties: *networkPeer }
                 pdb:
                   type: object
                   default: {}
-                  description: The PodDisruptionBudget that drains of nodes respect.
+                  description: Settings of the PodDisruptionBudget.
                   properties:
                     maxUnavailable:
                       type: integer
@@ -2448,17 +2563,18 @@ spec:
                       maximum: 9
                       default: 1
                       description: >-
-                        How many of the instances with a vote may be drained at a time. With one or two instances it does not
-                        apply, because their nodes could never be drained. 0 blocks every drain, however many there are.
+                        Number of voting instances that may be evicted concurrently. It does not apply to clusters
+                        with one or two instances, whose nodes could otherwise never be drained. 0 blocks all
+                        evictions, regardless of cluster size.
                 maintenance:
                   type: object
-                  description: Times for what Porpoise does automatically.
+                  description: Maintenance windows and scheduled running hours.
                   properties:
                     windows:
                       type: array
                       minItems: 1
                       maxItems: 8
-                      description: Times at which interruptions are acceptable.
+                      description: Maintenance windows, during which disruptions are acceptable.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -2469,18 +2585,18 @@ spec:
                               type: string,
                               minLength: 9,
                               maxLength: 64,
-                              description: "When they begin, in cron's format: 0 3 * * 0 is Sundays at three.",
+                              description: "Start of the window in cron format. For example, 0 3 * * 0 is every Sunday at 03:00.",
                             }
                           duration:
                             {
                               type: string,
                               maxLength: 6,
-                              description: "How long each is, such as 2h.",
+                              description: "Length of the window, such as 2h.",
                               x-kubernetes-validations:
                                 [
                                   {
                                     rule: "self.matches('^[1-9][0-9]{0,3}(m|h)$')",
-                                    messageExpression: "'spec.maintenance.windows.duration: must be a whole number of m or h; got ' + self + '. Write it as 2h.'",
+                                    messageExpression: "'spec.maintenance.windows.duration: must be a whole number of m or h; got ' + self + '. Use a value such as 2h.'",
                                   },
                                 ],
                             }
@@ -2489,15 +2605,16 @@ spec:
                               type: string,
                               minLength: 1,
                               maxLength: 64,
-                              description: "Time zone of the schedule, such as Europe/Berlin; UTC when absent.",
+                              description: "Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.",
                             }
                     hours:
                       type: array
                       minItems: 1
                       maxItems: 8
                       description: >-
-                        Times at which the cluster runs; at their end it is stopped, and started when the next one begins. What
-                        you set in stopped holds until then. Absent, it runs always.
+                        Running hours. The cluster is stopped at the end of each period and started at the beginning
+                        of the next. A manual change to stopped lasts until then. If unset, the cluster runs
+                        continuously.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
@@ -2508,18 +2625,18 @@ spec:
                               type: string,
                               minLength: 9,
                               maxLength: 64,
-                              description: "When they begin, in cron's format: 0 7 * * 1-5 is at seven on workdays.",
+                              description: "Start of the period in cron format. For example, 0 7 * * 1-5 is 07:00 from Monday to Friday.",
                             }
                           duration:
                             {
                               type: string,
                               maxLength: 6,
-                              description: "How long each is, such as 12h.",
+                              description: "Length of the period, such as 12h.",
                               x-kubernetes-validations:
                                 [
                                   {
                                     rule: "self.matches('^[1-9][0-9]{0,3}(m|h)$')",
-                                    messageExpression: "'spec.maintenance.hours.duration: must be a whole number of m or h; got ' + self + '. Write it as 12h.'",
+                                    messageExpression: "'spec.maintenance.hours.duration: must be a whole number of m or h; got ' + self + '. Use a value such as 12h.'",
                                   },
                                 ],
                             }
@@ -2528,30 +2645,32 @@ spec:
                               type: string,
                               minLength: 1,
                               maxLength: 64,
-                              description: "Time zone of the schedule, such as Europe/Berlin; UTC when absent.",
+                              description: "Time zone of the schedule, such as Europe/Berlin. Defaults to UTC.",
                             }
                     restarts:
                       {
                         type: string,
                         enum: [now, window],
                         default: now,
-                        description: "When changes that need a restart are made: at once, or while a window is open.",
+                        description: "When changes that require a restart are applied: immediately, or during a maintenance window.",
                       }
                     upgrade:
                       {
                         type: string,
                         enum: [none, patch],
                         default: none,
-                        description: "patch takes new patches of the version's series by itself, while a window is open: from the catalog, or those that a release of Porpoise ships.",
+                        description: "Set to patch to upgrade automatically to new patch versions of the same series during a maintenance window. The versions come from the image catalog or from the Porpoise release.",
                       }
                 stopped:
                   type: boolean
                   default: false
-                  description: true removes all pods, after a clean shutdown, and keeps the volumes; false brings them back.
+                  description: >-
+                    If true, MySQL is shut down cleanly and all pods are removed. The volumes are kept. Set to false
+                    to start the cluster again.
                 readOnly:
                   type: boolean
                   default: false
-                  description: true lets clients read and not write. The primary hands over to put it into force.
+                  description: If true, clients can read but not write. Applying the change causes a switchover.
                 deletion:
                   type: object
                   default: {}
@@ -2561,56 +2680,64 @@ spec:
                       {
                         type: boolean,
                         default: false,
-                        description: "true refuses to delete the cluster; one that was deleted while no webhook answered keeps running.",
+                        description: "If true, requests to delete the cluster are rejected. A cluster that was deleted while the webhook was unavailable keeps running.",
                       }
                     volumes:
                       type: string
                       enum: [retain, delete]
                       default: retain
-                      description: "Whether the data volumes, and the Secrets with their passwords, stay when the cluster is deleted; applying the same object again brings it back."
+                      description: >-
+                        Whether the data volumes and password Secrets are retained when the cluster is deleted. If
+                        they are, applying the same manifest again restores the cluster.
                     finalBackup:
                       {
                         type: boolean,
                         default: false,
-                        description: "true backs the cluster up when it is deleted; it serves until that has succeeded, and goes then.",
+                        description: "If true, a backup is taken when the cluster is deleted. The cluster keeps serving until the backup succeeds.",
                       }
                 paused:
                   type: boolean
                   default: false
-                  description: true makes the controller leave the cluster alone; the agents continue, failover included.
+                  description: >-
+                    If true, the controller stops reconciling the cluster. The agents keep running and still perform
+                    failovers.
                 allowedNamespaces:
                   type: array
                   maxItems: 256
                   description: >-
-                    Other namespaces whose objects may name this cluster; "*" is all. They can operate it, back it up, make
-                    databases, and have accounts on databases that they name, but no more (docs/security.md, Cross-namespace access).
+                    Other namespaces whose objects may refer to this cluster, or "*" for all. They are limited to
+                    operations, backups, databases, and accounts with privileges on named databases (docs/security.md,
+                    Cross-namespace access).
                   x-kubernetes-list-type: set
                   items: { type: string, minLength: 1, maxLength: 63 }
                 trustedNamespaces:
                   type: array
                   maxItems: 256
                   description: >-
-                    Other namespaces whose objects may do all that those of this one may; "*" is all. Besides what allowedNamespaces
-                    gives: accounts on the whole server and with roles, adopt, restores, replica clusters and clones, and operations that
-                    choose an image, reconfigure, promote or accept data loss.
+                    Other namespaces that have the same access as the cluster's own namespace, or "*" for all. In
+                    addition to what allowedNamespaces permits, they may use global privileges, roles, adopt,
+                    restores, replica clusters, clones, and operations that choose an image, reconfigure, promote or
+                    accept data loss.
                   x-kubernetes-list-type: set
                   items: { type: string, minLength: 1, maxLength: 63 }
                 inheritedMetadata:
                   type: object
-                  description: "Labels and annotations on all objects that Porpoise creates for this cluster, including its pods, which a change restarts. Secrets and volumes get them only when they are created."
+                  description: >-
+                    Labels and annotations for all objects that Porpoise creates for this cluster. A change restarts
+                    the pods. Secrets and volumes receive them only at creation.
                   properties:
                     labels:
                       {
                         type: object,
                         maxProperties: 64,
-                        description: Labels.,
+                        description: "Labels to add.",
                         additionalProperties: { type: string, maxLength: 63 },
                       }
                     annotations:
                       {
                         type: object,
                         maxProperties: 64,
-                        description: Annotations.,
+                        description: "Annotations to add.",
                         additionalProperties: { type: string, maxLength: 65536 },
                       }
                 serverIdBase:
@@ -2618,10 +2745,12 @@ spec:
                   format: int64
                   minimum: 1
                   maximum: 4294967000
-                  description: MySQL's server_id of instance 0; the others count up from it. Computed from the cluster's UID when absent. Fixed at creation.
+                  description: >-
+                    The server_id of instance 0. The other instances use consecutive values. Defaults to a value
+                    derived from the cluster's UID. Immutable.
             status:
               type: object
-              description: What the cluster is. Written by Porpoise alone.
+              description: Observed state of the cluster. Read-only.
               properties:
                 phase:
                   type: string
@@ -2640,13 +2769,13 @@ spec:
                       Failed,
                       Deleting,
                     ]
-                  description: What the cluster is doing, in one word; the conditions say why.
+                  description: Current phase. The conditions give details.
                 observedGeneration:
-                  { type: integer, format: int64, description: metadata.generation this status is about. }
+                  { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 32
-                  description: The current state of the cluster, and since when.
+                  description: Conditions of the cluster.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
@@ -2657,27 +2786,27 @@ spec:
                         {
                           type: string,
                           maxLength: 64,
-                          description: "Ready, Available, FaultTolerant and so on; Supported is not reported yet.",
+                          description: "Condition type, such as Ready, Available or FaultTolerant.",
                         }
                       status:
-                        { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
-                      reason: { type: string, maxLength: 64, description: "Why, in one word." }
-                      message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
+                        { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
                       lastTransitionTime:
-                        { type: string, format: date-time, description: When status last changed. }
+                        { type: string, format: date-time, description: "Time at which the condition's status last changed." }
                       observedGeneration:
-                        { type: integer, format: int64, description: metadata.generation it is about. }
+                        { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 instances:
                   {
                     type: integer,
                     format: int32,
-                    description: "Instances that exist, as spec.instances counts them.",
+                    description: "Current number of instances, counted in the same way as spec.instances.",
                   }
                 ready:
                   {
                     type: string,
                     maxLength: 16,
-                    description: "Instances that serve / instances wanted, such as 3/3.",
+                    description: "Ready instances / desired instances, such as 3/3.",
                   }
                 selector:
                   { type: string, maxLength: 1024, description: Label selector of the instances' pods. }
@@ -2685,42 +2814,42 @@ spec:
                   {
                     type: string,
                     maxLength: 64,
-                    description: "The instance that takes writes, such as shop-0.",
+                    description: "Current primary instance, such as shop-0.",
                   }
                 term:
                   {
                     type: integer,
                     format: int64,
-                    description: Number of the primary's election; it only grows.,
+                    description: "Election term of the current primary. It never decreases.",
                   }
                 lag:
-                  { type: string, maxLength: 16, description: "Delay of the slowest replica, such as 12ms." }
+                  { type: string, maxLength: 16, description: "Replication lag of the slowest replica, such as 12ms." }
                 commits:
                   {
                     type: string,
                     maxLength: 64,
-                    description: "What the primary says of its commits where they do not wait for replicas: lossy, or certified by a group with so many writers.",
+                    description: "Commit mode that the primary reports when it does not use semi-synchronous replication: lossy, or certified by Group Replication with the given number of writers.",
                   }
-                version: { type: string, maxLength: 64, description: MySQL version that runs. }
-                image: { type: string, maxLength: 512, description: Image that runs. }
+                version: { type: string, maxLength: 64, description: "Running MySQL version." }
+                image: { type: string, maxLength: 512, description: "Running MySQL image." }
                 clusterId:
                   { type: string, maxLength: 36, description: UUID given to this cluster's data at creation. }
                 formerClusterIds:
                   type: array
                   maxItems: 64
-                  description: UUIDs it had before; a recovery after the loss of the majority gives a new one.
+                  description: Previous cluster IDs. Recovery from quorum loss assigns a new ID.
                   items: { type: string, maxLength: 36 }
                 quorum:
                   type: object
-                  description: Votes.
+                  description: State of the quorum.
                   properties:
-                    voters: { type: integer, format: int32, description: Instances with a vote. }
-                    needed: { type: integer, format: int32, description: Votes that elect a primary. }
-                    alive: { type: integer, format: int32, description: Voters that answer. }
+                    voters: { type: integer, format: int32, description: "Number of voting members." }
+                    needed: { type: integer, format: int32, description: "Number of votes required to elect a primary." }
+                    alive: { type: integer, format: int32, description: "Number of reachable voting members." }
                 members:
                   type: array
                   maxItems: 64
-                  description: Each member as its own agent sees it.
+                  description: State of each member, as reported by its agent.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
                   items:
@@ -2733,67 +2862,67 @@ spec:
                         {
                           type: string,
                           enum: [primary, replica, learner, witness, unknown],
-                          description: Its role at the moment.,
+                          description: "Current role of the member.",
                         }
-                      ready: { type: boolean, description: Whether it serves. }
-                      phase: { type: string, maxLength: 256, description: What it is doing or waiting for. }
+                      ready: { type: boolean, description: "Whether the member is ready to serve clients." }
+                      phase: { type: string, maxLength: 256, description: "What the member is doing or waiting for." }
                       silentSince:
                         {
                           type: string,
                           format: date-time,
-                          description: Since when it has not answered; absent while it answers.,
+                          description: "Time since which the member has been unreachable. Omitted while it responds.",
                         }
-                      lag: { type: string, maxLength: 16, description: "How far it is behind, such as 12ms." }
-                      executed: { type: string, maxLength: 65536, description: GTIDs it has executed. }
+                      lag: { type: string, maxLength: 16, description: "Replication lag, such as 12ms." }
+                      executed: { type: string, maxLength: 65536, description: "The member's executed GTID set." }
                       errant:
                         {
                           type: string,
                           maxLength: 65536,
-                          description: GTIDs that nobody else has; normally empty.,
+                          description: "Errant transactions: GTIDs that no other member has. Normally empty.",
                         }
                       zone:
                         {
                           type: string,
                           maxLength: 63,
-                          description: "Zone of its node, where Kubernetes tells it to pods.",
+                          description: "Zone of the member's node, if Kubernetes exposes it to pods.",
                         }
-                      node: { type: string, maxLength: 253, description: Its node. }
+                      node: { type: string, maxLength: 253, description: "Node on which the member runs." }
                       disk:
                         type: object
-                        description: Its data volume.
+                        description: Usage of the data volume.
                         properties:
                           free: { type: string, maxLength: 20, description: "Free space, such as 8Gi." }
                           total: { type: string, maxLength: 20, description: "Size, such as 10Gi." }
                       lastEnd:
                         type: object
-                        description: The last end of its mysqld that nobody had asked for.
+                        description: The last unexpected exit of mysqld.
                         properties:
-                          at: { type: string, maxLength: 40, description: "When, or when it was found out." }
+                          at: { type: string, maxLength: 40, description: "Time at which the exit occurred or was detected." }
                           how:
                             {
                               type: string,
                               maxLength: 256,
-                              description: "By a signal, with a code, or together with its container.",
+                              description: "How mysqld exited: by a signal, with an exit code, or together with its container.",
                             }
                           errors:
                             {
                               type: array,
                               maxItems: 5,
-                              description: "What MySQL logged last as errors, before it ended.",
+                              description: "The last errors that MySQL logged before the exit.",
                               x-kubernetes-list-type: atomic,
                               items: { type: string, maxLength: 512 },
                             }
                       volumeDeleted:
                         {
                           type: boolean,
-                          description: "True while its volume is being deleted: it goes with its pod.",
+                          description: "True if the member's volume is marked for deletion. The volume is removed when the pod is deleted.",
                         }
                       revision:
-                        { type: string, maxLength: 64, description: Revision of the pod template it runs. }
+                        { type: string, maxLength: 64, description: "Pod template revision that the member runs." }
                 volumes:
                   type: array
                   maxItems: 576
-                  description: Each volume of the instances, with the size that is wanted and the one it has.
+                  description: Desired and actual size of each instance volume.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
                   items:
@@ -2804,93 +2933,95 @@ spec:
                         {
                           type: string,
                           maxLength: 253,
-                          description: "Name of its PersistentVolumeClaim, such as data-shop-0-0.",
+                          description: "Name of the PersistentVolumeClaim, such as data-shop-0-0.",
                         }
-                      instance: { type: string, maxLength: 64, description: Whose it is. }
+                      instance: { type: string, maxLength: 64, description: "Instance that uses the volume." }
                       wanted:
                         {
                           type: string,
                           maxLength: 32,
-                          description: "Size it is to have, by the spec, by autoGrow, or because a person enlarged it.",
+                          description: "Desired size, as determined by the spec, autoGrow or a manual expansion.",
                         }
-                      has: { type: string, maxLength: 32, description: Size it has. }
-                      storageClass: { type: string, maxLength: 253, description: Its StorageClass. }
+                      has: { type: string, maxLength: 32, description: "Actual size." }
+                      storageClass: { type: string, maxLength: 253, description: "StorageClass of the volume." }
                       waitsFor:
                         {
                           type: string,
                           maxLength: 512,
-                          description: What its growth or exchange waits for; absent when it is as it is wanted.,
+                          description: "What the volume's expansion or replacement is waiting for. Omitted when the volume is up to date.",
                         }
-                      since: { type: string, format: date-time, description: Since when it waits. }
+                      since: { type: string, format: date-time, description: "Time at which the wait began." }
                 rollout:
                   type: object
-                  description: Restarts that a change of the spec needs.
+                  description: Progress of the rolling update.
                   properties:
                     revision:
                       {
                         type: string,
                         maxLength: 64,
-                        description: Revision of the pod template that is wanted.,
+                        description: "Desired pod template revision.",
                       }
-                    updated: { type: integer, format: int32, description: Instances that run it. }
-                    total: { type: integer, format: int32, description: Instances there are. }
+                    updated: { type: integer, format: int32, description: "Number of instances that run the desired revision." }
+                    total: { type: integer, format: int32, description: "Total number of instances." }
                     since:
                       {
                         type: string,
                         format: date-time,
-                        description: "When the change was seen that restarts are made for; absent when there are none.",
+                        description: "Time at which the change being rolled out was first observed. Omitted when no restart is pending.",
                       }
                     waitingFor:
                       {
                         type: string,
                         maxLength: 512,
-                        description: What the next restart waits for; absent when nothing is to be done.,
+                        description: "What the next restart is waiting for. Omitted when no restart is pending.",
                       }
                 pending:
                   type: array
                   maxItems: 64
-                  description: Changes to the spec that have not been made yet, and what they wait for; absent when there are none.
+                  description: >-
+                    Spec changes that have not been applied yet, and what they are waiting for. Omitted when there are
+                    none.
                   x-kubernetes-list-type: atomic
                   items: { type: string, maxLength: 512 }
                 endpoints:
                   type: object
-                  description: Where to connect, as host:port.
+                  description: Client endpoints, as host:port.
                   properties:
                     service:
                       {
                         type: string,
                         maxLength: 300,
-                        description: "The cluster's own name: reads and writes.",
+                        description: "Read-write endpoint of the Service that has the cluster's name.",
                       }
-                    primary: { type: string, maxLength: 300, description: Reads and writes. }
-                    replicas: { type: string, maxLength: 300, description: Reads. }
+                    primary: { type: string, maxLength: 300, description: "Read-write endpoint of the primary." }
+                    replicas: { type: string, maxLength: 300, description: "Read-only endpoint of the replicas." }
                 proxy:
                   type: object
-                  description: Pods of the proxy; absent when there is none.
+                  description: State of the proxy pods. Omitted if no proxy is configured.
                   properties:
-                    instances: { type: integer, format: int32, description: Those that are wanted. }
-                    ready: { type: integer, format: int32, description: Those that take connections. }
+                    instances: { type: integer, format: int32, description: "Desired number of proxy pods." }
+                    ready: { type: integer, format: int32, description: "Number of ready proxy pods." }
                 secrets:
                   type: object
-                  description: Secrets of the namespace with accounts and certificates.
+                  description: Names of the Secrets with credentials and certificates.
                   properties:
-                    app: { type: string, maxLength: 253, description: Account of the application. }
-                    root: { type: string, maxLength: 253, description: Account of the administrator. }
+                    app: { type: string, maxLength: 253, description: "Secret with the application's credentials." }
+                    root: { type: string, maxLength: 253, description: "Secret with the root credentials." }
                     ca:
-                      { type: string, maxLength: 253, description: Certificate authority that clients trust. }
+                      { type: string, maxLength: 253, description: "Secret with the CA certificate that clients should trust." }
                 lastFailover:
                   type: object
-                  description: The last time the primary changed.
+                  description: The most recent failover or switchover.
                   properties:
-                    at: { type: string, format: date-time, description: When. }
+                    at: { type: string, format: date-time, description: "Time at which the primary changed." }
                     from: { type: string, maxLength: 64, description: The previous primary. }
                     to: { type: string, maxLength: 64, description: The new primary. }
-                    reason: { type: string, maxLength: 64, description: "Why, such as mysqld-died." }
+                    reason: { type: string, maxLength: 64, description: "Cause of the change, such as mysqld-died." }
                     outage:
                       {
                         type: string,
                         maxLength: 16,
-                        description: "From the start of the election until it was open for writes, such as 640ms.",
+                        description: "Time from the start of the election until the new primary accepted writes, such as 640ms.",
                       }
                     discarded:
                       {
@@ -2900,48 +3031,51 @@ spec:
                       }
                 backup:
                   type: object
-                  description: What can be restored.
+                  description: Last backup and point-in-time recovery window.
                   properties:
-                    last: { type: string, format: date-time, description: End of the last good backup. }
+                    last: { type: string, format: date-time, description: "Completion time of the last successful backup." }
                     restorableFrom:
                       {
                         type: string,
                         format: date-time,
-                        description: Earliest moment that a restore can reach.,
+                        description: "Earliest restorable point in time.",
                       }
                     restorableTo:
                       {
                         type: string,
                         format: date-time,
-                        description: Latest moment that a restore can reach.,
+                        description: "Latest restorable point in time.",
                       }
                     archiveLag:
                       {
                         type: string,
                         maxLength: 16,
-                        description: "How far the archive of binary logs is behind, such as 12s.",
+                        description: "Lag of the binary log archive, such as 12s.",
                       }
                     keepingLogs:
                       type: array
                       maxItems: 64
-                      description: Instances that delete no binary logs, because the archive is behind and still has to read them.
+                      description: >-
+                        Instances that have suspended binary log purging because the logs have not been archived yet.
                       x-kubernetes-list-type: set
                       items: { type: string, maxLength: 64 }
                     noSnapshots:
                       type: object
-                      description: "A storage that has refused a snapshot of a volume in use: backups with method snapshot are copies."
+                      description: >-
+                        Set if the storage driver rejected a snapshot of a volume in use. Backups with method snapshot
+                        then fall back to clone.
                       properties:
                         storageClass:
                           {
                             type: string,
                             maxLength: 253,
-                            description: Of which class it is; empty for volumes without one.,
+                            description: "The affected StorageClass. Empty for volumes without a class.",
                           }
                         since:
                           {
                             type: string,
                             format: date-time,
-                            description: When that was found out. It is tried again 30 days later.,
+                            description: "Time at which the snapshot was rejected. Snapshots are tried again after 30 days.",
                           }
                 bootstrapError:
                   type: string
@@ -2949,35 +3083,37 @@ spec:
                   description: Error of the last failed attempt to restore, clone or initialise the data of a new cluster. Removed when an attempt succeeds.
                 restored:
                   type: object
-                  description: What the cluster began with, where that was a backup.
+                  description: The backup from which the cluster was bootstrapped, if any.
                   properties:
                     backup: { type: string, maxLength: 253, description: Name of the MySQLBackup. }
-                    path: { type: string, maxLength: 1024, description: Where the backup is in its store. }
+                    path: { type: string, maxLength: 1024, description: "Path of the backup in its store." }
                     time:
                       {
                         type: string,
                         format: date-time,
-                        description: "The moment that the data are from: when the last transaction was committed, or else when the backup was made.",
+                        description: "Point in time of the restored data: the commit time of the last transaction or, if that is unknown, the time of the backup.",
                       }
                     to:
                       {
                         type: string,
                         format: date-time,
-                        description: "When the last transaction was committed, if the archive knows it.",
+                        description: "Commit time of the last restored transaction, if the archive records it.",
                       }
-                    gtid: { type: string, maxLength: 65536, description: All transactions that it contained. }
+                    gtid: { type: string, maxLength: 65536, description: "GTID set of the restored data." }
                     accounts:
                       type: array
                       maxItems: 128
                       x-kubernetes-list-type: atomic
-                      description: Accounts of the backup that can log in with their previous passwords, and that no MySQLUser declares, such as api@%.
+                      description: >-
+                        Restored accounts that no MySQLUser declares and that can still log in with their previous
+                        passwords, such as api@%.
                       items: { type: string, maxLength: 320 }
                 tls:
                   type: object
                   description: The certificate that MySQL presents.
                   properties:
-                    issuer: { type: string, maxLength: 512, description: Who signed it. }
-                    notAfter: { type: string, format: date-time, description: When it expires. }
+                    issuer: { type: string, maxLength: 512, description: "Issuer of the certificate." }
+                    notAfter: { type: string, format: date-time, description: "Expiry time of the certificate." }
                 linkAccount:
                   type: string
                   maxLength: 32
@@ -2991,7 +3127,9 @@ spec:
                     approvals:
                       type: array
                       maxItems: 32
-                      description: Clusters that this one may follow or clone while their allowedNamespaces lists this namespace.
+                      description: >-
+                        Clusters that this cluster may replicate from or clone, as long as their allowedNamespaces
+                        lists this namespace.
                       items:
                         type: object
                         required: [action, cluster]
@@ -3010,41 +3148,42 @@ spec:
                             description: The user who could edit both clusters. Absent if the relationship predates release 0.4.0.
                 replicaOf:
                   type: object
-                  description: The cluster that this one follows, or is about to.
+                  description: State of replication from the source cluster.
                   properties:
                     state:
                       type: string
                       maxLength: 64
                       description: >-
-                        Waiting, CatchingUp, Following, Stalled; HandingOver, while the writer changes; Writing, until this one
-                        has given the writes away; Returning, after the other has taken them by force.
+                        Replication state: Waiting, CatchingUp, Following or Stalled; HandingOver during a planned
+                        promotion; Writing until this cluster has been demoted; Returning while it rejoins after a
+                        forced promotion of the other cluster.
                     source:
                       {
                         type: string,
                         maxLength: 128,
-                        description: "Its namespace and name, such as dc1/shop; of a server outside, its host and port; in another Kubernetes, its id @ where it is read.",
+                        description: "The replication source: namespace/name for a cluster (such as dc1/shop), host:port for an external server, or ID@location for a cluster in another Kubernetes cluster.",
                       }
-                    lag: { type: string, maxLength: 16, description: "How far it is behind, such as 12ms." }
+                    lag: { type: string, maxLength: 16, description: "Replication lag, such as 12ms." }
                     message:
                       {
                         type: string,
                         maxLength: 1024,
-                        description: "What it waits for, and who can end that.",
+                        description: "What replication is waiting for, and any action required.",
                       }
                     secrets:
                       {
                         type: string,
                         maxLength: 1024,
-                        description: "Which of its Secrets differ from the other's, and what that means for a promote.",
+                        description: "Secrets that differ from the source cluster's, and the effect on a promotion.",
                       }
                     givenUp:
                       {
                         type: string,
                         maxLength: 1024,
-                        description: "After a forced promotion of the other, the transactions that only this one had, and where they are kept.",
+                        description: "Transactions that were discarded from this cluster after a forced promotion of the other cluster, and where they are saved.",
                       }
                 effective:
                   type: object
                   maxProperties: 512
-                  description: Options of [mysqld] as computed, those of config included.
+                  description: Effective [mysqld] options, including those from config.
                   additionalProperties: { type: string, maxLength: 65536 }

@@ -1,5 +1,6 @@
-# The one truth about kind MySQLOperation: schema, defaults and every rule that one object can decide by itself (CEL).
-# `npm run generate` makes api/generated/mysqloperation.ts and docs/api.md from it. How messages are written: mysqlcluster.yaml.
+# Source of truth for MySQLOperation: schema, defaults and the CEL rules that depend only on the object itself.
+# `npm run generate` derives api/generated/mysqloperation.ts and docs/api.md from it.
+# See mysqlcluster.yaml for the message conventions.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -24,25 +25,26 @@ spec:
       subresources:
         status: {}
       additionalPrinterColumns:
-        - { name: Cluster, type: string, jsonPath: .spec.cluster, description: The cluster it acts on }
-        - { name: Type, type: string, jsonPath: .spec.type, description: What is done }
-        - { name: Phase, type: string, jsonPath: .status.phase, description: How far it is }
-        - { name: Progress, type: string, jsonPath: .status.progress, description: Steps done / steps }
+        - { name: Cluster, type: string, jsonPath: .spec.cluster, description: "Target cluster" }
+        - { name: Type, type: string, jsonPath: .spec.type, description: "Operation type" }
+        - { name: Phase, type: string, jsonPath: .status.phase, description: "Current phase" }
+        - { name: Progress, type: string, jsonPath: .status.progress, description: "Completed steps / total steps" }
         - {
             name: By,
             type: string,
             jsonPath: '.metadata.annotations.porpoise\.dev/requested-by',
-            description: Who asked for it,
+            description: "User who requested the operation",
           }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
-        - { name: Result, type: string, jsonPath: .status.result, priority: 1, description: How it ended }
+        - { name: Result, type: string, jsonPath: .status.result, priority: 1, description: "Result of the operation" }
       schema:
         openAPIV3Schema:
           type: object
           required: [spec]
           description: >-
-            An act on a MySQL cluster as a record: carried out once, one at a time on a cluster, with its progress and result.
-            What lasts is a field of MySQLCluster; an act that changes a field writes it.
+            MySQLOperation runs a one-time action on a MySQL cluster and records its progress and result. Operations
+            on a cluster run one at a time. An operation that makes a lasting change writes it to the MySQLCluster's
+            spec.
           properties:
             apiVersion: { type: string, description: Always porpoise.dev/v1. }
             kind: { type: string, description: Always MySQLOperation. }
@@ -50,146 +52,148 @@ spec:
             spec:
               type: object
               required: [cluster, type]
-              description: What is done. Only cancel and ttl can be changed afterwards.
+              description: The action to perform. Only cancel and ttl can be changed after creation.
               x-kubernetes-validations:
                 - rule: self.cluster == oldSelf.cluster
                   fieldPath: .cluster
-                  message: "spec.cluster: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.cluster: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)
                   fieldPath: .clusterNamespace
-                  message: "spec.clusterNamespace: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.clusterNamespace: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: self.type == oldSelf.type
                   fieldPath: .type
-                  message: "spec.type: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.type: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: self.at == oldSelf.at
                   fieldPath: .at
-                  message: "spec.at: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.at: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: self.timeout == oldSelf.timeout
                   fieldPath: .timeout
-                  message: "spec.timeout: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.timeout: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: self.force == oldSelf.force
                   fieldPath: .force
-                  message: "spec.force: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.force: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.switchover) == has(oldSelf.switchover) && (!has(self.switchover) || self.switchover == oldSelf.switchover)
                   fieldPath: .switchover
-                  message: "spec.switchover: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.switchover: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.failover) == has(oldSelf.failover) && (!has(self.failover) || self.failover == oldSelf.failover)
                   fieldPath: .failover
-                  message: "spec.failover: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.failover: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.restart) == has(oldSelf.restart) && (!has(self.restart) || self.restart == oldSelf.restart)
                   fieldPath: .restart
-                  message: "spec.restart: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.restart: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.rebuild) == has(oldSelf.rebuild) && (!has(self.rebuild) || self.rebuild == oldSelf.rebuild)
                   fieldPath: .rebuild
-                  message: "spec.rebuild: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.rebuild: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.upgrade) == has(oldSelf.upgrade) && (!has(self.upgrade) || self.upgrade == oldSelf.upgrade)
                   fieldPath: .upgrade
-                  message: "spec.upgrade: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.upgrade: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.reconfigure) == has(oldSelf.reconfigure) && (!has(self.reconfigure) || self.reconfigure == oldSelf.reconfigure)
                   fieldPath: .reconfigure
-                  message: "spec.reconfigure: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.reconfigure: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.promote) == has(oldSelf.promote) && (!has(self.promote) || self.promote == oldSelf.promote)
                   fieldPath: .promote
-                  message: "spec.promote: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.promote: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.rotate) == has(oldSelf.rotate) && (!has(self.rotate) || self.rotate == oldSelf.rotate)
                   fieldPath: .rotate
-                  message: "spec.rotate: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.rotate: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.fence) == has(oldSelf.fence) && (!has(self.fence) || self.fence == oldSelf.fence)
                   fieldPath: .fence
-                  message: "spec.fence: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.fence: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.unfence) == has(oldSelf.unfence) && (!has(self.unfence) || self.unfence == oldSelf.unfence)
                   fieldPath: .unfence
-                  message: "spec.unfence: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.unfence: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: has(self.verify) == has(oldSelf.verify) && (!has(self.verify) || self.verify == oldSelf.verify)
                   fieldPath: .verify
-                  message: "spec.verify: fixed at creation. Make a new MySQLOperation."
+                  message: "spec.verify: cannot be changed after creation. Create a new MySQLOperation."
                 - rule: "!has(self.switchover) || self.type == 'switchover'"
                   fieldPath: .switchover
                   messageExpression: >-
-                    'spec.switchover: belongs to type switchover; got ' + self.type + '. Remove it.'
+                    'spec.switchover: is valid only with type switchover; got ' + self.type + '. Remove it.'
                 - rule: "!has(self.failover) || self.type == 'failover'"
                   fieldPath: .failover
                   messageExpression: >-
-                    'spec.failover: belongs to type failover; got ' + self.type + '. Remove it.'
+                    'spec.failover: is valid only with type failover; got ' + self.type + '. Remove it.'
                 - rule: "!has(self.restart) || self.type == 'restart'"
                   fieldPath: .restart
                   messageExpression: >-
-                    'spec.restart: belongs to type restart; got ' + self.type + '. Remove it.'
+                    'spec.restart: is valid only with type restart; got ' + self.type + '. Remove it.'
                 - rule: "!has(self.rebuild) || self.type == 'rebuild'"
                   fieldPath: .rebuild
                   messageExpression: >-
-                    'spec.rebuild: belongs to type rebuild; got ' + self.type + '. Remove it.'
+                    'spec.rebuild: is valid only with type rebuild; got ' + self.type + '. Remove it.'
                 - rule: "!has(self.upgrade) || self.type == 'upgrade'"
                   fieldPath: .upgrade
                   messageExpression: >-
-                    'spec.upgrade: belongs to type upgrade; got ' + self.type + '. Remove it.'
+                    'spec.upgrade: is valid only with type upgrade; got ' + self.type + '. Remove it.'
                 - rule: "!has(self.reconfigure) || self.type == 'reconfigure'"
                   fieldPath: .reconfigure
                   messageExpression: >-
-                    'spec.reconfigure: belongs to type reconfigure; got ' + self.type + '. Remove it.'
+                    'spec.reconfigure: is valid only with type reconfigure; got ' + self.type + '. Remove it.'
                 - rule: "!has(self.promote) || self.type == 'promote'"
                   fieldPath: .promote
                   messageExpression: >-
-                    'spec.promote: belongs to type promote; got ' + self.type + '. Remove it.'
+                    'spec.promote: is valid only with type promote; got ' + self.type + '. Remove it.'
                 - rule: "!has(self.rotate) || self.type == 'rotate'"
                   fieldPath: .rotate
                   messageExpression: >-
-                    'spec.rotate: belongs to type rotate; got ' + self.type + '. Remove it.'
+                    'spec.rotate: is valid only with type rotate; got ' + self.type + '. Remove it.'
                 - rule: "!has(self.fence) || self.type == 'fence'"
                   fieldPath: .fence
                   messageExpression: >-
-                    'spec.fence: belongs to type fence; got ' + self.type + '. Remove it.'
+                    'spec.fence: is valid only with type fence; got ' + self.type + '. Remove it.'
                 - rule: "!has(self.unfence) || self.type == 'unfence'"
                   fieldPath: .unfence
                   messageExpression: >-
-                    'spec.unfence: belongs to type unfence; got ' + self.type + '. Remove it.'
+                    'spec.unfence: is valid only with type unfence; got ' + self.type + '. Remove it.'
                 - rule: "!has(self.verify) || self.type == 'verify'"
                   fieldPath: .verify
                   messageExpression: >-
-                    'spec.verify: belongs to type verify; got ' + self.type + '. Remove it.'
+                    'spec.verify: is valid only with type verify; got ' + self.type + '. Remove it.'
                 - rule: "has(self.failover) || self.type != 'failover'"
                   fieldPath: .failover
-                  message: "spec.failover: type failover needs it. Write the block failover."
+                  message: "spec.failover: is required for type failover. Add the failover block."
                 - rule: "has(self.rebuild) || self.type != 'rebuild'"
                   fieldPath: .rebuild
-                  message: "spec.rebuild: type rebuild needs it. Write the block rebuild."
+                  message: "spec.rebuild: is required for type rebuild. Add the rebuild block."
                 - rule: "has(self.upgrade) || self.type != 'upgrade'"
                   fieldPath: .upgrade
-                  message: "spec.upgrade: type upgrade needs it. Write the block upgrade."
+                  message: "spec.upgrade: is required for type upgrade. Add the upgrade block."
                 - rule: "has(self.reconfigure) || self.type != 'reconfigure'"
                   fieldPath: .reconfigure
-                  message: "spec.reconfigure: type reconfigure needs it. Write the block reconfigure."
+                  message: "spec.reconfigure: is required for type reconfigure. Add the reconfigure block."
                 - rule: "has(self.rotate) || self.type != 'rotate'"
                   fieldPath: .rotate
-                  message: "spec.rotate: type rotate needs it. Write the block rotate."
+                  message: "spec.rotate: is required for type rotate. Add the rotate block."
                 - rule: "has(self.fence) || self.type != 'fence'"
                   fieldPath: .fence
-                  message: "spec.fence: type fence needs it. Write the block fence."
+                  message: "spec.fence: is required for type fence. Add the fence block."
                 - rule: "has(self.unfence) || self.type != 'unfence'"
                   fieldPath: .unfence
-                  message: "spec.unfence: type unfence needs it. Write the block unfence."
+                  message: "spec.unfence: is required for type unfence. Add the unfence block."
                 - rule: "!has(oldSelf.cancel) || !oldSelf.cancel || has(self.cancel) && self.cancel"
                   fieldPath: .cancel
-                  message: "spec.cancel: cannot be taken back. Make a new MySQLOperation."
+                  message: "spec.cancel: a cancellation cannot be reverted. Create a new MySQLOperation."
               properties:
                 cluster:
                   type: string
                   minLength: 1
                   maxLength: 32
-                  description: Name of the MySQLCluster. Fixed at creation, as everything here but cancel and ttl.
+                  description: Name of the MySQLCluster. Immutable, like all fields except cancel and ttl.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       messageExpression: >-
-                        'spec.cluster: must be the name of a MySQLCluster; got ' + self + '. Use small letters, digits and dashes.'
+                        'spec.cluster: must be the name of a MySQLCluster; got ' + self + '. Use lowercase letters, digits and dashes.'
                 clusterNamespace:
                   type: string
                   minLength: 1
                   maxLength: 63
-                  description: Namespace of the MySQLCluster; this one when absent. The cluster must admit this namespace in its allowedNamespaces.
+                  description: >-
+                    Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace
+                    must list this namespace in allowedNamespaces.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                       messageExpression: >-
-                        'spec.clusterNamespace: must be the name of a namespace; got ' + self + '. Use small letters, digits and dashes.'
+                        'spec.clusterNamespace: must be the name of a namespace; got ' + self + '. Use lowercase letters, digits and dashes.'
                 type:
                   type: string
                   enum:
@@ -209,23 +213,23 @@ spec:
                       verify,
                     ]
                   description: >-
-                    switchover hands the primary over; restart restarts instances one by one; rebuild creates an instance's data
-                    again from the others; stop and start take all pods away and bring them back. Its details are in the block
-                    of the same name.
+                    Operation type. For example, switchover changes the primary, restart restarts instances one at a
+                    time, rebuild replaces an instance's data, stop removes all pods and start re-creates them.
+                    Parameters go in the field that has the type's name.
                 switchover:
                   type: object
-                  description: Of type switchover.
+                  description: Parameters of a switchover operation.
                   properties:
                     to:
                       {
                         type: string,
                         minLength: 1,
                         maxLength: 64,
-                        description: "Instance that becomes primary, such as shop-2; the one furthest ahead when absent.",
+                        description: "Instance to promote, such as shop-2. Defaults to the most up-to-date replica.",
                       }
                 failover:
                   type: object
-                  description: Of type failover, when too few voters are left for an election.
+                  description: Parameters of a failover operation, which recovers from quorum loss.
                   required: [to]
                   properties:
                     to:
@@ -233,53 +237,55 @@ spec:
                         type: string,
                         minLength: 1,
                         maxLength: 64,
-                        description: "Instance that becomes primary, such as shop-2.",
+                        description: "Instance to promote, such as shop-2.",
                       }
                     acceptDataLoss:
                       {
                         type: boolean,
                         default: false,
-                        description: true accepts that commits this instance does not have are lost.,
+                        description: "Set to true to accept the loss of transactions that the target instance does not have.",
                       }
                 restart:
                   type: object
-                  description: Of type restart.
+                  description: Parameters of a restart operation.
                   properties:
                     instances:
                       type: array
                       minItems: 1
                       maxItems: 32
                       x-kubernetes-list-type: set
-                      description: Instances to restart, such as shop-1; all when absent, the primary last after a switchover.
+                      description: >-
+                        Instances to restart, such as shop-1. Defaults to all instances. The primary restarts last,
+                        after a switchover.
                       items: { type: string, minLength: 1, maxLength: 64 }
                 rebuild:
                   type: object
                   required: [instances]
-                  description: Of type rebuild.
+                  description: Parameters of a rebuild operation.
                   properties:
                     instances:
                       type: array
                       minItems: 1
                       maxItems: 32
                       x-kubernetes-list-type: set
-                      description: Instances whose data is created again, one after the other, such as shop-1.
+                      description: Instances to rebuild, one at a time, such as shop-1.
                       items: { type: string, minLength: 1, maxLength: 64 }
                     from:
                       {
                         type: string,
                         enum: [clone, backup],
                         default: clone,
-                        description: "Where the data comes from: another instance, or the last backup.",
+                        description: "Source of the data: another instance or the latest backup.",
                       }
                     acceptLoss:
                       {
                         type: boolean,
                         default: false,
-                        description: true gives up the instance's data although nobody else has all of it.,
+                        description: "Set to true to discard the instance's data even if it has transactions that no other instance has.",
                       }
                 upgrade:
                   type: object
-                  description: Of type upgrade.
+                  description: Parameters of an upgrade operation.
                   required: [version]
                   properties:
                     version:
@@ -294,77 +300,80 @@ spec:
                         type: string,
                         minLength: 1,
                         maxLength: 512,
-                        description: "Engine image of that version, for a cluster that names its own; written with it.",
+                        description: "MySQL image of the target version, for a cluster that sets spec.image. It is written to the cluster together with the version.",
                       }
                     checkOnly:
                       {
                         type: boolean,
                         default: false,
-                        description: "true changes nothing, and lists the options, accounts and programs that stand in the way.",
+                        description: "If true, the operation changes nothing and only lists the options, accounts and stored programs that block the upgrade.",
                       }
                 reconfigure:
                   type: object
-                  description: Of type reconfigure.
+                  description: Parameters of a reconfigure operation.
                   required: [config]
                   properties:
                     config:
                       type: object
                       minProperties: 1
                       maxProperties: 64
-                      description: Options written to the cluster's spec.config, and put back when an instance does not come up with them.
+                      description: >-
+                        Options to write to the cluster's spec.config. They are rolled back if an instance fails to
+                        start with them.
                       additionalProperties:
                         x-kubernetes-preserve-unknown-fields: true
                         description: A string, a number, true or false.
                 promote:
                   type: object
-                  description: Of type promote, of a cluster with replicaOf.
+                  description: Parameters of a promote operation, for a cluster with replicaOf.
                   properties:
                     mode:
                       {
                         type: string,
                         enum: [planned, forced],
                         default: planned,
-                        description: "planned waits until everything has arrived; forced is for when the other cluster is lost.",
+                        description: "planned waits until all transactions have been replicated. Use forced when the source cluster is lost.",
                       }
                     acceptDataLoss:
                       {
                         type: boolean,
-                        description: "Of mode forced. true accepts that commits which have not arrived are lost; without it the operation only says which.",
+                        description: "With mode forced, set to true to accept the loss of transactions that have not been replicated. Otherwise the operation only reports what would be lost.",
                       }
                     checkOnly:
                       {
                         type: boolean,
-                        description: "Of a cluster with replicaOf.endpoints. true says whether it could take the writes, and does nothing.",
+                        description: "For a cluster with replicaOf.endpoints. If true, the operation only reports whether the cluster can be promoted.",
                       }
                 rotate:
                   type: object
-                  description: Of type rotate.
+                  description: Parameters of a rotate operation.
                   required: [what]
                   properties:
                     what:
                       {
                         type: string,
                         enum: [passwords, certificates, ca, keyring],
-                        description: "What is replaced: generated passwords; the certificates that the cluster's own CA signed; that CA, and them with it; or the master keys of an encrypted cluster, whose instances restart one by one.",
+                        description: "What to rotate: generated passwords, the certificates issued by the cluster's CA, the CA together with those certificates, or the master keys of an encrypted cluster. Rotating master keys causes a rolling restart.",
                       }
                     accounts:
                       type: array
                       minItems: 1
                       maxItems: 64
                       x-kubernetes-list-type: set
-                      description: Accounts of MySQLUsers whose generated passwords are replaced; all of them when absent.
+                      description: MySQLUser accounts whose generated passwords are rotated. Defaults to all of them.
                       items: { type: string, minLength: 1, maxLength: 32 }
                     discard:
                       {
                         type: string,
                         enum: [auto, manual],
                         default: auto,
-                        description: "When the previous passwords stop working: auto, after the cluster's passwords.overlap; manual, when the next ones come.",
+                        description: "When the previous passwords stop working. auto: after the cluster's passwords.overlap. manual: at the next rotation.",
                       }
                 fence:
                   type: object
                   required: [instances]
-                  description: "Of type fence: mysqld is stopped and stays stopped, while its pod keeps running."
+                  description: >-
+                    Parameters of a fence operation, which keeps mysqld stopped while its pod continues to run.
                   properties:
                     instances:
                       type: array
@@ -376,117 +385,130 @@ spec:
                 unfence:
                   type: object
                   required: [instances]
-                  description: Of type unfence.
+                  description: Parameters of an unfence operation.
                   properties:
                     instances:
                       type: array
                       minItems: 1
                       maxItems: 32
                       x-kubernetes-list-type: set
-                      description: Instances that run again, such as shop-1.
+                      description: Instances to unfence, such as shop-1.
                       items: { type: string, minLength: 1, maxLength: 64 }
                 verify:
                   type: object
-                  description: Of type verify.
+                  description: Parameters of a verify operation.
                   properties:
                     databases:
                       type: array
                       minItems: 1
                       maxItems: 128
                       x-kubernetes-list-type: set
-                      description: Databases whose checksums are compared on all instances; all when absent.
+                      description: >-
+                        Databases whose checksums are compared across all instances. Defaults to all databases.
                       items: { type: string, minLength: 1, maxLength: 64 }
                 at:
                   type: string
                   enum: [now, window]
                   default: now
-                  description: When it begins. With window it waits until one of the cluster's maintenance.windows is open, and holds up no other operation meanwhile.
+                  description: >-
+                    When the operation starts. With window, it waits for one of the cluster's maintenance.windows
+                    without blocking other operations.
                 timeout:
                   x-kubernetes-int-or-string: true
                   anyOf: [{ type: integer }, { type: string }]
                   maxLength: 20
                   default: 1h
-                  description: Time after which it has failed, counted from its creation, with at window from its beginning; 7d at most, whatever it says. An operation that is still in the queue by then is not begun.
+                  description: >-
+                    Time limit after which the operation fails, capped at 7d. It is counted from creation or, with at:
+                    window, from the start of the operation. An operation that is still queued at the limit is not
+                    started.
                   x-kubernetes-validations:
                     - rule: "type(self) == string && self.matches('^([0-9]{1,6} ?(s|m|h|d) ?)+$') && !self.startsWith('0')"
                       messageExpression: >-
-                        'spec.timeout: must be a whole number of s, m, h or d; got %s. Write it as 1h.'.format([self])
+                        'spec.timeout: must be a whole number of s, m, h or d; got %s. Use a value such as 1h.'.format([self])
                 ttl:
                   x-kubernetes-int-or-string: true
                   anyOf: [{ type: integer }, { type: string }]
                   maxLength: 20
                   default: 7d
-                  description: How long after its end this record is deleted. Can be changed at any time.
+                  description: How long after completion this object is deleted. It can be changed at any time.
                   x-kubernetes-validations:
                     - rule: "type(self) == string && self.matches('^([0-9]{1,6} ?(s|m|h|d) ?)+$') && !self.startsWith('0')"
                       messageExpression: >-
-                        'spec.ttl: must be a whole number of s, m, h or d; got %s. Write it as 7d.'.format([self])
+                        'spec.ttl: must be a whole number of s, m, h or d; got %s. Use a value such as 7d.'.format([self])
                 force:
                   type: boolean
                   default: false
-                  description: true restarts or rebuilds an instance although others do not serve, as long as a majority serves without it; fences one also where none does. For types restart, rebuild and fence.
+                  description: >-
+                    For restart, rebuild and fence. If true, an instance is restarted or rebuilt even when other
+                    instances are not ready, provided that a majority remains available. An instance is fenced even if
+                    no majority remains.
                 cancel:
                   type: boolean
-                  description: true removes it from the queue, or ends it where nothing is left half done.
+                  description: >-
+                    Set to true to cancel the operation. A queued operation never starts, and a running one stops at
+                    the next safe point.
             status:
               type: object
-              description: The act as it is. Written by Porpoise alone.
+              description: Observed state of the operation. Read-only.
               properties:
                 phase:
                   {
                     type: string,
                     enum: [Queued, Running, Succeeded, Failed, Cancelled],
-                    description: "How far it has got, in one word; the conditions say why.",
+                    description: "Current phase. The conditions give details.",
                   }
                 observedGeneration:
-                  { type: integer, format: int64, description: metadata.generation this status is about. }
+                  { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
-                  description: The current state of the act, and since when.
+                  description: Conditions of the operation.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
-                      type: { type: string, maxLength: 64, description: "Complete or Failed." }
+                      type: { type: string, maxLength: 64, description: "Condition type: Complete or Failed." }
                       status:
-                        { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
-                      reason: { type: string, maxLength: 64, description: "Why, in one word." }
-                      message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
+                        { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
                       lastTransitionTime:
-                        { type: string, format: date-time, description: When status last changed. }
+                        { type: string, format: date-time, description: "Time at which the condition's status last changed." }
                       observedGeneration:
-                        { type: integer, format: int64, description: metadata.generation it is about. }
-                progress: { type: string, maxLength: 16, description: "Steps done / steps, such as 1/3." }
+                        { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
+                progress: { type: string, maxLength: 16, description: "Completed steps / total steps, such as 1/3." }
                 steps:
                   type: array
                   maxItems: 64
-                  description: What it consists of, in order.
+                  description: Steps of the operation, in order.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
                   items:
                     type: object
                     required: [name, phase]
                     properties:
-                      name: { type: string, maxLength: 128, description: "What, such as restart shop-1." }
+                      name: { type: string, maxLength: 128, description: "Name of the step, such as restart shop-1." }
                       phase:
                         {
                           type: string,
                           enum: [Pending, Running, Succeeded, Failed, Skipped],
-                          description: How far it has got.,
+                          description: "Phase of the step.",
                         }
                       message:
-                        { type: string, maxLength: 1024, description: What it waits for or how it ended. }
-                      startTime: { type: string, format: date-time, description: When it began. }
-                      endTime: { type: string, format: date-time, description: When it ended. }
+                        { type: string, maxLength: 1024, description: "What the step is waiting for, or its result." }
+                      startTime: { type: string, format: date-time, description: "Start time." }
+                      endTime: { type: string, format: date-time, description: "Completion time." }
                 before:
                   type: object
                   maxProperties: 64
-                  description: "What it changes, as it was before: the primary, the fields that it wrote."
+                  description: >-
+                    State before the operation: the primary, and the previous values of the fields that the operation
+                    changed.
                   additionalProperties: { type: string, maxLength: 4096 }
-                result: { type: string, maxLength: 4096, description: "How it ended, in a sentence." }
-                startTime: { type: string, format: date-time, description: When it began. }
-                completionTime: { type: string, format: date-time, description: When it ended. }
-                duration: { type: string, maxLength: 16, description: "How long it took, such as 4s." }
+                result: { type: string, maxLength: 4096, description: "Human-readable result of the operation." }
+                startTime: { type: string, format: date-time, description: "Start time." }
+                completionTime: { type: string, format: date-time, description: "Completion time." }
+                duration: { type: string, maxLength: 16, description: "Duration of the operation, such as 4s." }

@@ -1,5 +1,6 @@
-# The one truth about kind MySQLRestore: schema, defaults and every rule that one object can decide by itself (CEL).
-# `npm run generate` makes api/generated/mysqlrestore.ts and docs/api.md from it. How messages are written: mysqlcluster.yaml.
+# Source of truth for MySQLRestore: schema, defaults and the CEL rules that depend only on the object itself.
+# `npm run generate` derives api/generated/mysqlrestore.ts and docs/api.md from it.
+# See mysqlcluster.yaml for the message conventions.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -25,16 +26,17 @@ spec:
         status: {}
       additionalPrinterColumns:
         - { name: Cluster, type: string, jsonPath: .spec.cluster, description: The cluster whose data is replaced }
-        - { name: To, type: string, jsonPath: .status.restoredTo, description: Where in its history it was brought }
-        - { name: Phase, type: string, jsonPath: .status.phase, description: How far it is }
+        - { name: To, type: string, jsonPath: .status.restoredTo, description: "Point in time or transaction that was restored" }
+        - { name: Phase, type: string, jsonPath: .status.phase, description: "Current phase" }
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
       schema:
         openAPIV3Schema:
           type: object
           required: [spec]
           description: >-
-            A restore in place: the data of a MySQL cluster is replaced by a backup and the changes archived since. The data
-            before is kept until you conclude. A new cluster is restored by MySQLCluster's bootstrap.restore.
+            MySQLRestore performs an in-place restore: it replaces a cluster's data with a backup and, optionally,
+            replays archived binary logs. The previous data is kept until you set conclude. To restore into a new
+            cluster, use bootstrap.restore of MySQLCluster.
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 50
               messageExpression: >-
@@ -46,124 +48,140 @@ spec:
             spec:
               type: object
               required: [cluster]
-              description: What is restored, and to where. Only conclude can be changed afterwards.
+              description: Source and target of the restore. Only conclude can be changed after creation.
               x-kubernetes-validations:
                 - rule: self.cluster == oldSelf.cluster
                   fieldPath: .cluster
-                  message: "spec.cluster: fixed at creation. Make a new MySQLRestore."
+                  message: "spec.cluster: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)
                   fieldPath: .clusterNamespace
-                  message: "spec.clusterNamespace: fixed at creation. Make a new MySQLRestore."
+                  message: "spec.clusterNamespace: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: has(self.backup) == has(oldSelf.backup) && (!has(self.backup) || self.backup == oldSelf.backup)
                   fieldPath: .backup
-                  message: "spec.backup: fixed at creation. Make a new MySQLRestore."
+                  message: "spec.backup: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: has(self.store) == has(oldSelf.store) && (!has(self.store) || self.store == oldSelf.store)
                   fieldPath: .store
-                  message: "spec.store: fixed at creation. Make a new MySQLRestore."
+                  message: "spec.store: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: has(self.path) == has(oldSelf.path) && (!has(self.path) || self.path == oldSelf.path)
                   fieldPath: .path
-                  message: "spec.path: fixed at creation. Make a new MySQLRestore."
+                  message: "spec.path: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: has(self.to) == has(oldSelf.to) && (!has(self.to) || self.to == oldSelf.to)
                   fieldPath: .to
-                  message: "spec.to: fixed at creation. Make a new MySQLRestore."
+                  message: "spec.to: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: has(self.databases) == has(oldSelf.databases) && (!has(self.databases) || self.databases == oldSelf.databases)
                   fieldPath: .databases
-                  message: "spec.databases: fixed at creation. Make a new MySQLRestore."
+                  message: "spec.databases: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: has(self.skipGtids) == has(oldSelf.skipGtids) && (!has(self.skipGtids) || self.skipGtids == oldSelf.skipGtids)
                   fieldPath: .skipGtids
-                  message: "spec.skipGtids: fixed at creation. Make a new MySQLRestore."
+                  message: "spec.skipGtids: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: has(self.confirm) == has(oldSelf.confirm) && (!has(self.confirm) || self.confirm == oldSelf.confirm)
                   fieldPath: .confirm
-                  message: "spec.confirm: fixed at creation. Make a new MySQLRestore."
+                  message: "spec.confirm: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: "!has(oldSelf.conclude) || has(self.conclude) && self.conclude == oldSelf.conclude"
                   fieldPath: .conclude
                   messageExpression: >-
-                    'spec.conclude: is done and cannot be undone; got ' + oldSelf.conclude + ' -> ' + (has(self.conclude) ? self.conclude : 'nothing') + '. Put it back.'
+                    'spec.conclude: cannot be changed once it is set; got ' + oldSelf.conclude + ' -> ' +
+                    (has(self.conclude) ? self.conclude : 'nothing') + '. Revert the change.'
                 - rule: has(self.followed) == has(oldSelf.followed) && (!has(self.followed) || self.followed == oldSelf.followed)
                   fieldPath: .followed
-                  message: "spec.followed: fixed at creation. Make a new MySQLRestore."
+                  message: "spec.followed: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: "!has(self.followed) || self.followed && !has(self.backup) && !has(self.store) && !has(self.to) && !has(self.databases) && !has(self.skipGtids)"
                   fieldPath: .followed
-                  message: "spec.followed: is true, and takes all data as they are now. Remove backup, store, to, databases and skipGtids."
+                  message: >-
+                    spec.followed: must be true, and copies all current data of the source. Remove backup, store, to,
+                    databases and skipGtids.
                 - rule: has(self.followed) || has(self.backup) != has(self.store)
                   fieldPath: .backup
                   messageExpression: >-
-                    'spec.backup: takes one of backup, store with path; got ' + (has(self.backup) ? 'both' : 'neither') + '. Keep one.'
+                    'spec.backup: requires either backup, or store and path; got ' + (has(self.backup) ? 'both' :
+                    'neither') + '. Set only one source.'
                 - rule: has(self.store) == has(self.path)
                   fieldPath: .path
                   messageExpression: >-
-                    'spec.path: belongs to store; got ' + (has(self.path) ? 'path' : 'store') + ' alone. Write both, or name a backup.'
+                    'spec.path: store and path must be set together; got only ' + (has(self.path) ? 'path' : 'store')
+                    + '. Set both, or set backup.'
               properties:
                 cluster:
                   type: string
                   minLength: 1
                   maxLength: 32
                   pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
-                  description: Name of the MySQLCluster whose data is replaced. Fixed at creation.
+                  description: Name of the MySQLCluster whose data is replaced. Immutable.
                 clusterNamespace:
                   type: string
                   minLength: 1
                   maxLength: 63
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                  description: Namespace of the MySQLCluster; this one when absent. The cluster must admit this namespace in its allowedNamespaces. Fixed at creation.
+                  description: >-
+                    Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace
+                    must list this namespace in allowedNamespaces. Immutable.
                 backup:
                   type: string
                   minLength: 1
                   maxLength: 253
-                  x-kubernetes-validations: [{ rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')", messageExpression: "'must be a name in Kubernetes; got ' + self + '. Use small letters, digits, dashes and dots.'" }]
-                  description: Name of a MySQLBackup of this namespace. Fixed at creation.
+                  x-kubernetes-validations: [{ rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')", messageExpression: "'must be a valid Kubernetes name; got ' + self + '. Use lowercase letters, digits, dashes and dots.'" }]
+                  description: Name of a MySQLBackup in this namespace. Immutable.
                 followed:
                   type: boolean
-                  description: In place of a backup, a copy of the cluster that this one follows (its replicaOf). Fixed at creation.
+                  description: >-
+                    If true, the data is cloned from the cluster's replication source (replicaOf) instead of a backup.
+                    Immutable.
                 store:
                   type: string
                   minLength: 1
                   maxLength: 63
-                  description: "For a backup whose MySQLBackup is gone: a store of the cluster's spec.backup.stores. Fixed at creation."
+                  description: >-
+                    Name of a store in the cluster's spec.backup.stores, for a backup that has no MySQLBackup object.
+                    Immutable.
                 path:
                   type: string
                   minLength: 1
                   maxLength: 512
-                  description: Where in that store, below its prefix. Fixed at creation.
+                  description: Path of the backup in the store, relative to the store's prefix. Immutable.
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9_=.-]+(/[A-Za-z0-9_=.-]+)*$') && !self.matches('(^|/)[.][.]?(/|$)')
                       messageExpression: >-
-                        'spec.path: must be names with slashes between them; got ' + self + '. Write it as shop/2026/monday.'
+                        'spec.path: must be a relative path; got ' + self + '. Use a value such as shop/2026/monday.'
                 to:
                   type: object
-                  description: How far the changes after the backup are replayed from the archive; the backup alone when absent. Fixed at creation.
+                  description: >-
+                    Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the
+                    backup is restored. Immutable.
                   x-kubernetes-validations:
                     - rule: "(has(self.time) ? 1 : 0) + (has(self.gtid) ? 1 : 0) + (has(self.beforeGtid) ? 1 : 0) + (has(self.latest) ? 1 : 0) == 1"
                       messageExpression: >-
-                        'spec.to: takes one of time, gtid, beforeGtid, latest; got %d of them. Keep one.'.format([(has(self.time) ? 1 : 0) + (has(self.gtid) ? 1 : 0) + (has(self.beforeGtid) ? 1 : 0) + (has(self.latest) ? 1 : 0)])
+                        'spec.to: requires exactly one of time, gtid, beforeGtid, latest; got %d of them. Set exactly one.'.format([(has(self.time) ? 1 : 0) + (has(self.gtid) ? 1 : 0) + (has(self.beforeGtid) ? 1 : 0) + (has(self.latest) ? 1 : 0)])
                   properties:
                     time:
                       type: string
                       maxLength: 40
-                      description: "Everything that was committed up to this moment, such as 2026-11-13T02:30Z."
+                      description: Recovers all transactions committed up to this time, such as 2026-11-13T02:30Z.
                       x-kubernetes-validations:
                         - rule: self.matches('^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9]([.][0-9]{1,6})?)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$')
                           messageExpression: >-
-                            'spec.to.time: must be a time with its zone; got ' + self + '. Write it as 2026-11-13T02:30Z.'
+                            'spec.to.time: must be a time with its zone; got ' + self + '. Use a value such as 2026-11-13T02:30Z.'
                     gtid:
                       type: string
                       maxLength: 1024
-                      description: Everything up to and including this transaction, such as 3e11fa47-71ca-11e1-9e33-c80aa9429562:23.
+                      description: >-
+                        Recovers all transactions up to and including this GTID, such as
+                        3e11fa47-71ca-11e1-9e33-c80aa9429562:23.
                       x-kubernetes-validations:
                         - rule: self.matches('^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(:[a-z_][a-z0-9_]{0,31})?:[1-9][0-9]*$')
                           messageExpression: >-
-                            'spec.to.gtid: must be one transaction; got ' + self + '. Write it as uuid:23.'
+                            'spec.to.gtid: must be a single GTID; got ' + self + '. Use a value such as uuid:23.'
                     beforeGtid:
                       type: string
                       maxLength: 1024
-                      description: Everything before this transaction, for example a DROP TABLE that was a mistake.
+                      description: >-
+                        Recovers all transactions before this GTID, for example that of an accidental DROP TABLE.
                       x-kubernetes-validations:
                         - rule: self.matches('^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(:[a-z_][a-z0-9_]{0,31})?:[1-9][0-9]*$')
                           messageExpression: >-
-                            'spec.to.beforeGtid: must be one transaction; got ' + self + '. Write it as uuid:23.'
+                            'spec.to.beforeGtid: must be a single GTID; got ' + self + '. Use a value such as uuid:23.'
                     latest:
                       type: boolean
-                      description: Everything that was archived.
+                      description: Recovers all archived transactions.
                       x-kubernetes-validations:
                         - rule: self
                           message: "spec.to.latest: must be true; got false. Remove it, or set true."
@@ -172,57 +190,61 @@ spec:
                   minItems: 1
                   maxItems: 128
                   x-kubernetes-list-type: set
-                  description: Only these databases, while the others stay in use; all of the backup when absent. Fixed at creation.
+                  description: >-
+                    Databases to restore. Other databases remain online. Defaults to everything in the backup.
+                    Immutable.
                   items: { type: string, minLength: 1, maxLength: 64 }
                 skipGtids:
                   type: string
                   minLength: 1
                   maxLength: 4096
-                  description: Transactions left out of the replay, such as uuid:23 or uuid:23-25,uuid:40. Fixed at creation.
+                  description: Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. Immutable.
                   x-kubernetes-validations:
                     - rule: self.matches('^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(:([a-z_][a-z0-9_]{0,31}|[1-9][0-9]*(-[1-9][0-9]*)?))+(,[ ]?[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(:([a-z_][a-z0-9_]{0,31}|[1-9][0-9]*(-[1-9][0-9]*)?))+)*$')
-                      message: "spec.skipGtids: must be a set of transactions. Write it as uuid:23 or uuid:23-25,uuid:40."
+                      message: "spec.skipGtids: must be a GTID set. Use a value such as uuid:23 or uuid:23-25,uuid:40."
                 confirm:
                   type: string
                   maxLength: 32
-                  description: The cluster's name once more, because the data of a running cluster is replaced. Fixed at creation.
+                  description: >-
+                    Must equal the cluster's name, to confirm that the data of a running cluster will be replaced.
+                    Immutable.
                 conclude:
                   type: string
                   enum: [accept, revert]
                   description: >-
-                    To be written in phase AwaitingConclusion, when you have looked at the restored data. accept removes the
-                    previous data; revert brings it back.
+                    Set this field in phase AwaitingConclusion, after you have checked the restored data. accept
+                    deletes the previous data, and revert switches back to it.
             status:
               type: object
-              description: The restore as it is. Written by Porpoise alone.
+              description: Observed state of the restore. Read-only.
               properties:
-                phase: { type: string, enum: [Pending, Preparing, Replaying, Swapping, AwaitingConclusion, Accepted, Reverted, Failed], description: "How far it has got, in one word; the conditions say why." }
-                observedGeneration: { type: integer, format: int64, description: metadata.generation this status is about. }
+                phase: { type: string, enum: [Pending, Preparing, Replaying, Swapping, AwaitingConclusion, Accepted, Reverted, Failed], description: "Current phase. The conditions give details." }
+                observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this status describes." }
                 conditions:
                   type: array
                   maxItems: 16
-                  description: The current state of the restore, and since when.
+                  description: Conditions of the restore.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
-                      type: { type: string, maxLength: 64, description: "Complete or Failed." }
-                      status: { type: string, enum: ["True", "False", Unknown], description: Whether it holds. }
-                      reason: { type: string, maxLength: 64, description: "Why, in one word." }
-                      message: { type: string, maxLength: 4096, description: "Why, in a sentence." }
-                      lastTransitionTime: { type: string, format: date-time, description: When status last changed. }
-                      observedGeneration: { type: integer, format: int64, description: metadata.generation it is about. }
+                      type: { type: string, maxLength: 64, description: "Condition type: Complete or Failed." }
+                      status: { type: string, enum: ["True", "False", Unknown], description: "Status of the condition: True, False or Unknown." }
+                      reason: { type: string, maxLength: 64, description: "Machine-readable reason for the condition's status." }
+                      message: { type: string, maxLength: 4096, description: "Human-readable explanation of the condition's status." }
+                      lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
+                      observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 restoredTo: { type: string, maxLength: 1024, description: "Time or transaction that the data was restored to." }
-                instance: { type: string, maxLength: 63, description: "Instance on whose volume the data is exchanged. It keeps the previous data until you conclude." }
+                instance: { type: string, maxLength: 63, description: "Instance on whose volume the data directory is swapped. It keeps the previous data until you set conclude." }
                 swap:
                   type: object
-                  description: "The last exchange of the data: how it is recognised, and how far it is."
+                  description: Identity and progress of the most recent data directory swap.
                   properties:
-                    clusterId: { type: string, maxLength: 36, description: The id that the cluster has after it. }
-                    closedTime: { type: string, format: date-time, description: When the cluster was closed for it. }
-                    orderedTime: { type: string, format: date-time, description: When the instance was told to begin. }
-                    failure: { type: string, maxLength: 4096, description: Why the restored data is given up. }
-                startTime: { type: string, format: date-time, description: When it began. }
-                endTime: { type: string, format: date-time, description: When it ended. }
+                    clusterId: { type: string, maxLength: 36, description: "Cluster ID after the swap." }
+                    closedTime: { type: string, format: date-time, description: "Time at which the cluster stopped accepting clients for the swap." }
+                    orderedTime: { type: string, format: date-time, description: "Time at which the instance was instructed to start the swap." }
+                    failure: { type: string, maxLength: 4096, description: "Reason why the restored data is being discarded." }
+                startTime: { type: string, format: date-time, description: "Start time." }
+                endTime: { type: string, format: date-time, description: "Completion time." }

@@ -1,99 +1,99 @@
 // Generated from crds/mysqlbackup.yaml by `npm run generate`. Do not edit.
 
-/** What is backed up, how and where to. Only expires and deletionPolicy can be changed afterwards. */
+/** Source, method and destination of the backup. Only expires and deletionPolicy can be changed after creation. */
 export interface MySQLBackupSpec {
-  /** Name of the MySQLCluster. Fixed at creation. */
+  /** Name of the MySQLCluster. Immutable. */
   readonly cluster: string;
-  /** Namespace of the MySQLCluster; this one when absent. The cluster must admit this namespace in its allowedNamespaces. Fixed at creation. */
+  /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. Immutable. */
   readonly clusterNamespace?: string;
-  /** Name of a store of the cluster's spec.backup.stores; the first when absent. Fixed at creation. */
+  /** Name of a store in the cluster's spec.backup.stores. Defaults to the first store. Immutable. */
   readonly store?: string;
-  /** Where in the store, below its prefix; by the ids of cluster and backup when absent. Fixed at creation. Not supported yet. */
+  /** Path of the backup in the store, relative to the store's prefix. Defaults to a path derived from the cluster and backup IDs. Immutable. Not supported yet. */
   readonly path?: string;
-  /** clone: a physical copy of the whole server, opened once to prove that it is one. dump: statements, by database, for any MySQL. snapshot: a VolumeSnapshot of a replica's volume, opened once; a copy where the storage takes none of a volume in use. Fixed at creation. Default: "clone". */
+  /** Backup method. clone takes a physical backup of the whole server and verifies it by starting MySQL on it. dump takes a logical backup (SQL statements per database) that any MySQL server can load. snapshot takes and verifies a VolumeSnapshot of a replica's volume, and falls back to clone if the storage cannot snapshot a volume in use. Immutable. Default: "clone". */
   readonly method?: "clone" | "dump" | "snapshot";
-  /** What is read: replica, primary, or the ordinal of an instance, such as 2; the cluster's backup.from when absent. Fixed at creation. */
+  /** Instance to back up: replica, primary, or an instance ordinal such as 2. Defaults to the cluster's backup.from. Immutable. */
   readonly from?: number | string;
-  /** Databases to dump; all when absent. Fixed at creation. */
+  /** Databases to dump. Defaults to all databases. Immutable. */
   readonly databases?: readonly string[];
-  /** Time after which it has failed, such as 6h; the cluster's backup.job.deadline when absent. Fixed at creation. */
+  /** Time limit after which the backup fails, such as 6h. Defaults to the cluster's backup.job.deadline. Immutable. */
   readonly deadline?: string;
-  /** How long after its end this object and its data are removed, such as 30d; the last good backup of a cluster always stays. never keeps it, whatever its schedule says. When absent, only its schedule removes it. */
+  /** Retention period, such as 30d. The object and its data are deleted this long after the backup completes, unless it is the cluster's last successful backup. never keeps the backup regardless of its schedule's retention. If unset, only the schedule's retention applies. */
   readonly expires?: string;
-  /** Whether the data in the store is deleted with this object. What is retained can be restored with store and path. Default: "retain". */
+  /** Whether deleting this object also deletes the backup data in the store. Retained data can be restored by specifying store and path. Default: "retain". */
   readonly deletionPolicy?: "retain" | "delete";
 }
 
 export interface MySQLBackupStatusConditionsItem {
-  /** Complete or Failed. */
+  /** Condition type: Complete or Failed. */
   readonly type: string;
-  /** Whether it holds. */
+  /** Status of the condition: True, False or Unknown. */
   readonly status: "True" | "False" | "Unknown";
-  /** Why, in one word. */
+  /** Machine-readable reason for the condition's status. */
   readonly reason: string;
-  /** Why, in a sentence. */
+  /** Human-readable explanation of the condition's status. */
   readonly message: string;
-  /** When status last changed. */
+  /** Time at which the condition's status last changed. */
   readonly lastTransitionTime: string;
-  /** metadata.generation it is about. */
+  /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
 }
 
-/** Where it is, while it runs. */
+/** Progress of a running backup. */
 export interface MySQLBackupStatusProgress {
-  /** What is done now: starting, copying, checking, storing. */
+  /** Current step: starting, copying, checking or storing. */
   readonly step?: string;
-  /** How much of the step is done, such as 42%. */
+  /** Completed percentage of the current step, such as 42%. */
   readonly percent?: string;
-  /** Bytes of the step that are done, such as 8.2Gi. */
+  /** Bytes processed in the current step, such as 8.2Gi. */
   readonly done?: string;
-  /** Bytes of the step, such as 19.5Gi. */
+  /** Total bytes to process in the current step, such as 19.5Gi. */
   readonly total?: string;
-  /** Bytes a second, such as 80Mi/s. */
+  /** Throughput in bytes per second, such as 80Mi/s. */
   readonly rate?: string;
-  /** How long the step still takes at this rate, such as 3m. */
+  /** Estimated time remaining for the current step, such as 3m. */
   readonly left?: string;
 }
 
-/** The backup as it is. Written by Porpoise alone. */
+/** Observed state of the backup. Read-only. */
 export interface MySQLBackupStatus {
-  /** How far it has got, in one word; the conditions say why. */
+  /** Current phase. The conditions give details. */
   readonly phase?: "Pending" | "Running" | "Verifying" | "Succeeded" | "Failed";
-  /** metadata.generation this status is about. */
+  /** The metadata.generation that this status describes. */
   readonly observedGeneration?: number;
-  /** The current state of the backup, and since when. */
+  /** Conditions of the backup. */
   readonly conditions?: readonly MySQLBackupStatusConditionsItem[];
-  /** Where its data is, such as s3://shop-mysql/5e0c…/base/20261121T023000Z-4b0c1a5e. */
+  /** Location of the backup data, such as s3://shop-mysql/5e0c…/base/20261121T023000Z-4b0c1a5e. */
   readonly location?: string;
-  /** The same below the store's prefix: what bootstrap.restore takes with a store. */
+  /** Path of the backup relative to the store's prefix. Use it as bootstrap.restore.path. */
   readonly path?: string;
-  /** The store as the cluster's spec.backup.stores named it: restoring and deleting need no cluster. */
+  /** Copy of the store's definition from the cluster's spec.backup.stores, so that the backup can be restored or deleted after the cluster is gone. */
   readonly store?: Readonly<Record<string, unknown>>;
-  /** Where it is, while it runs. */
+  /** Progress of a running backup. */
   readonly progress?: MySQLBackupStatusProgress;
-  /** Transactions it holds. */
+  /** GTID set that the backup contains. */
   readonly gtid?: string;
-  /** Version of MySQL that the data belongs to. */
+  /** MySQL version that wrote the data. */
   readonly version?: string;
   /** Size in the store, such as 8.2Gi. */
   readonly size?: string;
-  /** Size of its data, unpacked. */
+  /** Uncompressed size of the data. */
   readonly dataSize?: string;
-  /** VolumeSnapshot that has its data, in the cluster's namespace. */
+  /** Name of the VolumeSnapshot that holds the data, in the cluster's namespace. */
   readonly snapshot?: string;
-  /** Why it is a copy, although method is snapshot. */
+  /** Reason why a backup with method snapshot fell back to clone. */
   readonly noSnapshot?: string;
-  /** Instance it was read from, such as shop-2. */
+  /** Instance that was backed up, such as shop-2. */
   readonly source?: string;
-  /** How many attempts have failed. */
+  /** Number of failed attempts. */
   readonly failures?: number;
-  /** When it is tried again. */
+  /** Time of the next attempt. */
   readonly retryAt?: string;
-  /** When it began. */
+  /** Start time. */
   readonly startTime?: string;
-  /** When it ended. */
+  /** Completion time. */
   readonly endTime?: string;
-  /** Whether it was opened by a mysqld after it was made. */
+  /** Whether the backup was verified by starting mysqld on it. */
   readonly verified?: boolean;
 }
 

@@ -1,89 +1,89 @@
 // Generated from crds/mysqlbackupschedule.yaml by `npm run generate`. Do not edit.
 
-/** Which backups of this schedule are kept: those that any field names. The others are removed with their data. All when absent. The last good one is always kept, and so is one with expires: never. */
+/** Retention policy. A backup is kept if any field selects it; all others are deleted with their data. If unset, all backups are kept. The last successful backup and backups with expires: never are always kept. */
 export interface MySQLBackupScheduleSpecKeep {
-  /** This many of the last ones that succeeded, however old. */
+  /** Number of most recent successful backups to keep, regardless of age. */
   readonly last?: number;
-  /** Those that are younger than this, such as 30d. */
+  /** Keeps backups that are younger than this duration, such as 30d. */
   readonly for?: string;
-  /** The last one of each day, for this many of the last days that have any, in UTC. */
+  /** Number of days (UTC) for which the last backup of the day is kept. Days without a backup do not count. */
   readonly daily?: number;
-  /** The last one of each week, for this many weeks, which begin on Monday. */
+  /** Number of weeks for which the last backup of the week is kept. Weeks start on Monday. */
   readonly weekly?: number;
-  /** The last one of each month, for this many months. */
+  /** Number of months for which the last backup of the month is kept. */
   readonly monthly?: number;
 }
 
-/** What the MySQLBackups of this schedule have; each field is as in MySQLBackup. */
+/** Template for the MySQLBackups that this schedule creates. The fields have the same meaning as in MySQLBackup. */
 export interface MySQLBackupScheduleSpecTemplate {
-  /** Name of a store of the cluster's spec.backup.stores; the first when absent. */
+  /** Name of a store in the cluster's spec.backup.stores. Defaults to the first store. */
   readonly store?: string;
-  /** clone: a physical copy; dump: statements, by database; snapshot: a VolumeSnapshot. Default: "clone". */
+  /** Backup method: clone (physical backup), dump (logical backup) or snapshot (VolumeSnapshot). Default: "clone". */
   readonly method?: "clone" | "dump" | "snapshot";
-  /** What is read: replica, primary, or the ordinal of an instance, such as 2; the cluster's backup.from when absent. */
+  /** Instance to back up: replica, primary, or an instance ordinal such as 2. Defaults to the cluster's backup.from. */
   readonly from?: number | string;
-  /** Databases to dump; all when absent. */
+  /** Databases to dump. Defaults to all databases. */
   readonly databases?: readonly string[];
-  /** Time after which a backup has failed, such as 6h; the cluster's backup.job.deadline when absent. */
+  /** Time limit after which a backup fails, such as 6h. Defaults to the cluster's backup.job.deadline. */
   readonly deadline?: string;
-  /** How long after its end a backup and its data are removed, such as 30d; only by keep when absent. */
+  /** How long after completion each backup and its data are deleted, such as 30d. If unset, only keep applies. */
   readonly expires?: string;
-  /** Whether the data in the store is deleted with a MySQLBackup that somebody deletes by hand. Default: "retain". */
+  /** Whether manually deleting a MySQLBackup also deletes its data in the store. Default: "retain". */
   readonly deletionPolicy?: "retain" | "delete";
 }
 
-/** When backups are made, how, and which are kept. */
+/** Schedule, backup settings and retention policy. */
 export interface MySQLBackupScheduleSpec {
-  /** Name of the MySQLCluster. Fixed at creation. */
+  /** Name of the MySQLCluster. Immutable. */
   readonly cluster: string;
-  /** Namespace of the MySQLCluster; this one when absent. The cluster must admit this namespace in its allowedNamespaces. Fixed at creation. */
+  /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. Immutable. */
   readonly clusterNamespace?: string;
-  /** When, in cron's format: minute, hour, day of the month, month, weekday; 30 2 * * * is every night at half past two. */
+  /** Schedule in cron format: minute, hour, day of month, month, day of week. For example, 30 2 * * * runs every day at 02:30. */
   readonly schedule: string;
-  /** Time zone of the schedule, such as Europe/Berlin; UTC when absent. */
+  /** Time zone of the schedule, such as Europe/Berlin. Defaults to UTC. */
   readonly timeZone?: string;
-  /** true stops making backups; existing ones stay. Default: false. */
+  /** If true, no new backups are started. Existing backups are kept. Default: false. */
   readonly suspend?: boolean;
-  /** true makes the first backup immediately. Default: false. */
+  /** If true, the first backup starts immediately. Default: false. */
   readonly immediate?: boolean;
-  /** How late a missed run (because nobody was there to start it) is still made up for, such as 2h; 2m when absent. Of several that were missed only the newest is. */
+  /** How late a missed run may still start, for example after a controller outage, such as 2h. Defaults to 2m. If several runs were missed, only the latest one starts. */
   readonly startDeadline?: string;
-  /** What happens while the previous backup is still running. forbid skips the run, queue starts it afterwards; never more than one waits. Default: "forbid". */
+  /** What to do if the previous backup is still running. forbid skips the new run. queue starts it afterwards; at most one run is queued. Default: "forbid". */
   readonly concurrency?: "forbid" | "queue";
-  /** Which backups of this schedule are kept: those that any field names. The others are removed with their data. All when absent. The last good one is always kept, and so is one with expires: never. */
+  /** Retention policy. A backup is kept if any field selects it; all others are deleted with their data. If unset, all backups are kept. The last successful backup and backups with expires: never are always kept. */
   readonly keep?: MySQLBackupScheduleSpecKeep;
-  /** What the MySQLBackups of this schedule have; each field is as in MySQLBackup. */
+  /** Template for the MySQLBackups that this schedule creates. The fields have the same meaning as in MySQLBackup. */
   readonly template?: MySQLBackupScheduleSpecTemplate;
 }
 
 export interface MySQLBackupScheduleStatusConditionsItem {
-  /** Ready, Stalled. */
+  /** Condition type: Ready or Stalled. */
   readonly type: string;
-  /** Whether it holds. */
+  /** Status of the condition: True, False or Unknown. */
   readonly status: "True" | "False" | "Unknown";
-  /** Why, in one word. */
+  /** Machine-readable reason for the condition's status. */
   readonly reason: string;
-  /** Why, in a sentence. */
+  /** Human-readable explanation of the condition's status. */
   readonly message: string;
-  /** When status last changed. */
+  /** Time at which the condition's status last changed. */
   readonly lastTransitionTime: string;
-  /** metadata.generation it is about. */
+  /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
 }
 
-/** The schedule as it is. Written by Porpoise alone. */
+/** Observed state of the schedule. Read-only. */
 export interface MySQLBackupScheduleStatus {
-  /** What it is doing, in one word; the conditions say why. */
+  /** Current phase. The conditions give details. */
   readonly phase?: "Pending" | "Active" | "Suspended" | "Failed";
-  /** metadata.generation this status is about. */
+  /** The metadata.generation that this status describes. */
   readonly observedGeneration?: number;
-  /** The current state of the schedule, and since when. */
+  /** Conditions of the schedule. */
   readonly conditions?: readonly MySQLBackupScheduleStatusConditionsItem[];
-  /** When a backup was last started. */
+  /** Time at which the last backup started. */
   readonly lastRun?: string;
-  /** When the next one starts. */
+  /** Time at which the next backup will start. */
   readonly nextRun?: string;
-  /** When a backup last succeeded. */
+  /** Time of the last successful backup. */
   readonly lastSuccess?: string;
 }
 

@@ -1,18 +1,18 @@
 // Generated from crds/mysqlbackupstore.yaml by `npm run generate`. Do not edit.
 
-/** Amazon S3, or anything that speaks its protocol. */
+/** Amazon S3 or S3-compatible object storage. */
 export interface MySQLBackupStoreSpecS3 {
   /** Name of the bucket. */
   readonly bucket: string;
-  /** Prefix of all names in it. */
+  /** Prefix for all object names. */
   readonly prefix?: string;
-  /** Its region. */
+  /** Region of the bucket. */
   readonly region?: string;
-  /** Address, if it is not Amazon's. */
+  /** Endpoint URL of an S3-compatible service. Defaults to Amazon S3. */
   readonly endpoint?: string;
-  /** true puts the bucket into the path, as most services other than Amazon need. Default: false. */
+  /** If true, requests use path-style addressing, which most S3-compatible services require. Default: false. */
   readonly pathStyle?: boolean;
-  /** Secret with the ca.crt to check the address with. */
+  /** Name of a Secret whose ca.crt verifies the endpoint's certificate. */
   readonly caSecretName?: string;
 }
 
@@ -20,7 +20,7 @@ export interface MySQLBackupStoreSpecS3 {
 export interface MySQLBackupStoreSpecGcs {
   /** Name of the bucket. */
   readonly bucket: string;
-  /** Prefix of all names in it. */
+  /** Prefix for all object names. */
   readonly prefix?: string;
 }
 
@@ -28,17 +28,17 @@ export interface MySQLBackupStoreSpecGcs {
 export interface MySQLBackupStoreSpecAzure {
   /** Name of the container. */
   readonly container: string;
-  /** Prefix of all names in it. */
+  /** Prefix for all object names. */
   readonly prefix?: string;
-  /** Address of the storage account, such as https://shop.blob.core.windows.net. */
+  /** URL of the storage account, such as https://shop.blob.core.windows.net. */
   readonly endpoint?: string;
 }
 
-/** A volume of the namespace that several pods may mount at once. */
+/** A PersistentVolumeClaim in the same namespace that several pods can mount concurrently. */
 export interface MySQLBackupStoreSpecPvc {
   /** Name of the PersistentVolumeClaim. */
   readonly claimName: string;
-  /** Directory in it. */
+  /** Directory on the volume. */
   readonly path?: string;
 }
 
@@ -46,60 +46,60 @@ export interface MySQLBackupStoreSpecPvc {
 export interface MySQLBackupStoreSpecNfs {
   /** Host name or address. */
   readonly server: string;
-  /** Directory it exports. */
+  /** Exported directory. */
   readonly path: string;
 }
 
-/** Where it is, and who may use it. */
+/** Location of the store and the namespaces that may use it. */
 export interface MySQLBackupStoreSpec {
-  /** Secret with the credentials; the cloud's own identity of serviceAccountName when absent. */
+  /** Name of the Secret with the credentials. If unset, the workload identity of serviceAccountName is used. */
   readonly secretName?: string;
-  /** ServiceAccount, in the namespace of each cluster, of the pods that read and write there, for a cloud that knows it (workload identity); one without any rights when absent. */
+  /** ServiceAccount for the pods that access the store, for workload identity. It must exist in each cluster's namespace. Defaults to a ServiceAccount without permissions. */
   readonly serviceAccountName?: string;
-  /** Amazon S3, or anything that speaks its protocol. */
+  /** Amazon S3 or S3-compatible object storage. */
   readonly s3?: MySQLBackupStoreSpecS3;
   /** Google Cloud Storage. */
   readonly gcs?: MySQLBackupStoreSpecGcs;
   /** Azure Blob Storage. */
   readonly azure?: MySQLBackupStoreSpecAzure;
-  /** A volume of the namespace that several pods may mount at once. */
+  /** A PersistentVolumeClaim in the same namespace that several pods can mount concurrently. */
   readonly pvc?: MySQLBackupStoreSpecPvc;
   /** An NFS server. */
   readonly nfs?: MySQLBackupStoreSpecNfs;
-  /** Other namespaces whose clusters may use it, or ["*"]. Their Jobs are given its credentials: whoever may read Secrets there can read everything that it holds. */
+  /** Other namespaces whose clusters may use this store, or ["*"] for all. The store's credentials are copied there for the backup Jobs, so anyone who can read Secrets in those namespaces can read the entire store. */
   readonly allowedNamespaces?: readonly string[];
 }
 
 export interface MySQLBackupStoreStatusConditionsItem {
-  /** Ready. */
+  /** Condition type: Ready. */
   readonly type: string;
-  /** Whether it holds. */
+  /** Status of the condition: True, False or Unknown. */
   readonly status: "True" | "False" | "Unknown";
-  /** Why, in one word. */
+  /** Machine-readable reason for the condition's status. */
   readonly reason: string;
-  /** Why, in a sentence. */
+  /** Human-readable explanation of the condition's status. */
   readonly message: string;
-  /** When status last changed. */
+  /** Time at which the condition's status last changed. */
   readonly lastTransitionTime: string;
-  /** metadata.generation it is about. */
+  /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
 }
 
-/** The store as it was seen last. Written by Porpoise alone. */
+/** Observed state of the store. Read-only. */
 export interface MySQLBackupStoreStatus {
-  /** Whether it answers, in one word; the conditions say why. */
+  /** Whether the store is reachable. The conditions give details. */
   readonly phase?: "Checking" | "Ready" | "Unreachable";
-  /** metadata.generation this status is about. */
+  /** The metadata.generation that this status describes. */
   readonly observedGeneration?: number;
-  /** The current state of the store, and since when. */
+  /** Conditions of the store. */
   readonly conditions?: readonly MySQLBackupStoreStatusConditionsItem[];
-  /** Where it is, such as s3://shop-mysql/prod. */
+  /** Location of the store, such as s3://shop-mysql/prod. */
   readonly location?: string;
-  /** Complete backups that it holds. */
+  /** Number of complete backups in the store. */
   readonly backups?: number;
-  /** What it holds altogether, such as 120Gi. */
+  /** Total size of the stored data, such as 120Gi. */
   readonly size?: string;
-  /** When it was last checked. */
+  /** Time of the last health check. */
   readonly checkedAt?: string;
 }
 

@@ -5,55 +5,55 @@ export interface MySQLClusterSpecImagePullSecretsItem {
   readonly name: string;
 }
 
-/** What the scheduler sets aside for each instance. */
+/** Resource requests of each instance. */
 export interface MySQLClusterSpecResourcesRequests {
-  /** Cores, such as 4 or 500m. Default: "500m". */
+  /** CPU cores, such as 4 or 500m. Default: "500m". */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. Default: "1Gi". */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** What an instance can never exceed. Set memory equal to the request for steady behaviour. */
+/** Resource limits of each instance. Set the memory limit equal to the request for predictable behaviour. */
 export interface MySQLClusterSpecResourcesLimits {
-  /** Cores, such as 4 or 500m. Better left out; a throttled primary is a slow primary. */
+  /** CPU cores, such as 4 or 500m. A CPU limit is not recommended, because throttling slows down the primary. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** CPU and memory of each MySQL container. The memory limit (else the request) sizes the buffer pool. A change needs no restart where Kubernetes, 1.33 or later, makes it in place; else the instances restart one by one, the primary last. */
+/** CPU and memory of each MySQL container. The buffer pool is sized from the memory limit, or from the request if there is no limit. On Kubernetes 1.33 or later, pods are resized in place where possible. Otherwise a change causes a rolling restart, with the primary last. */
 export interface MySQLClusterSpecResources {
-  /** What the scheduler sets aside for each instance. */
+  /** Resource requests of each instance. */
   readonly requests?: MySQLClusterSpecResourcesRequests;
-  /** What an instance can never exceed. Set memory equal to the request for steady behaviour. */
+  /** Resource limits of each instance. Set the memory limit equal to the request for predictable behaviour. */
   readonly limits?: MySQLClusterSpecResourcesLimits;
 }
 
-/** Grows each volume automatically before it is full, also while the cluster is paused. The spec stays as it is. */
+/** Expands each volume automatically before it fills up, even while the cluster is paused. storage.size is not modified. */
 export interface MySQLClusterSpecStorageAutoGrow {
-  /** false turns it off. Default: true. */
+  /** Set to false to disable automatic expansion. Default: true. */
   readonly enabled?: boolean;
-  /** Share of a volume in use at which it grows, such as 80%. Default: "80%". */
+  /** Volume usage that triggers an expansion, such as 80%. Default: "80%". */
   readonly at?: string;
-  /** By how much at least, such as 20% of its size or 50Gi. Default: "20%". */
+  /** Minimum increase per expansion, as a percentage or a size, such as 20% or 50Gi. Default: "20%". */
   readonly by?: string;
-  /** Size at which it stops, such as 2Ti. */
+  /** Maximum volume size, such as 2Ti. */
   readonly max: string;
 }
 
-/** Data in the pods instead of on volumes: on the node's disk or in memory, and gone with the pod. A new pod copies them from the other instances. Fixed at creation. */
+/** Stores the data in an emptyDir volume, on the node's disk or in memory, instead of a PersistentVolumeClaim. The data is deleted with the pod, and a new pod clones it from another instance. Immutable. */
 export interface MySQLClusterSpecStorageEmptyDir {
-  /** Memory keeps them in memory, within the container's limit. */
+  /** Set to Memory to store the data in memory. The data counts towards the container's memory limit. */
   readonly medium?: "" | "Memory";
-  /** Most they may take in memory, such as 2Gi. Only with medium Memory, which needs it. */
+  /** Maximum size of the data in memory, such as 2Gi. Required with medium Memory and not allowed otherwise. */
   readonly sizeLimit?: string;
 }
 
-/** VolumeSnapshot of a MySQL data volume that the first instance's volume is made from; the others copy it. Fixed at creation. */
+/** VolumeSnapshot of a MySQL data volume from which the first instance's volume is created. The other instances clone the first. Immutable. */
 export interface MySQLClusterSpecStorageDataSource {
   /** Kind of the source. Default: "VolumeSnapshot". */
   readonly kind?: "VolumeSnapshot";
@@ -62,156 +62,156 @@ export interface MySQLClusterSpecStorageDataSource {
 }
 
 export interface MySQLClusterSpecStorageExtraItem {
-  /** Its name; the claim of shop-0 is <name>-shop-0-0. */
+  /** Name of the volume. The claim of instance shop-0 is named <name>-shop-0-0. */
   readonly name: string;
-  /** Its size, such as 20Gi; it only grows. */
+  /** Size of the volume, such as 20Gi. It can only be increased. */
   readonly size: number | string;
-  /** Its StorageClass; Kubernetes' default class when absent. Fixed. */
+  /** StorageClass of the volume. Defaults to the default StorageClass. Immutable. */
   readonly storageClass?: string;
-  /** Where it is mounted, such as /logs. */
+  /** Mount path in the MySQL container, such as /logs. */
   readonly mountPath: string;
 }
 
 /** The data volume of each instance. */
 export interface MySQLClusterSpecStorage {
-  /** Size of each volume. They grow online, where their StorageClass can expand; none becomes smaller. Default: "10Gi". */
+  /** Size of each volume. Volumes are expanded online if their StorageClass allows it. They cannot shrink. Default: "10Gi". */
   readonly size?: number | string;
-  /** StorageClass of the volumes; Kubernetes' default class when absent. When it changes, the instances get new volumes, one after the other. */
+  /** StorageClass of the volumes. Defaults to the default StorageClass. A change replaces the instances' volumes one at a time. */
   readonly storageClass?: string;
-  /** How a volume is mounted. Fixed at creation. Default: ["ReadWriteOnce"]. */
+  /** Access modes of the volumes. Immutable. Default: ["ReadWriteOnce"]. */
   readonly accessModes?: readonly ("ReadWriteOnce" | "ReadWriteOncePod")[];
-  /** What happens to the volume of an instance that is removed. A retained one is used again when the instance comes back. Default: "retain". */
+  /** Whether an instance's volume is retained or deleted on scale-in. A retained volume is reused on a later scale-out. Default: "retain". */
   readonly scaleIn?: "retain" | "delete";
-  /** Grows each volume automatically before it is full, also while the cluster is paused. The spec stays as it is. */
+  /** Expands each volume automatically before it fills up, even while the cluster is paused. storage.size is not modified. */
   readonly autoGrow?: MySQLClusterSpecStorageAutoGrow;
-  /** Data in the pods instead of on volumes: on the node's disk or in memory, and gone with the pod. A new pod copies them from the other instances. Fixed at creation. */
+  /** Stores the data in an emptyDir volume, on the node's disk or in memory, instead of a PersistentVolumeClaim. The data is deleted with the pod, and a new pod clones it from another instance. Immutable. */
   readonly emptyDir?: MySQLClusterSpecStorageEmptyDir;
-  /** VolumeSnapshot of a MySQL data volume that the first instance's volume is made from; the others copy it. Fixed at creation. */
+  /** VolumeSnapshot of a MySQL data volume from which the first instance's volume is created. The other instances clone the first. Immutable. */
   readonly dataSource?: MySQLClusterSpecStorageDataSource;
-  /** Further volumes of each instance, for logs or temporary files. A change of them restarts the pods, one by one. */
+  /** Additional volumes for each instance, for example for logs or temporary files. A change causes a rolling restart. */
   readonly extra?: readonly MySQLClusterSpecStorageExtraItem[];
 }
 
 export interface MySQLClusterSpecConfigFromItem {
-  /** Name of a ConfigMap of the namespace. */
+  /** Name of a ConfigMap in the same namespace. */
   readonly configMap?: string;
-  /** Name of a Secret of the namespace. */
+  /** Name of a Secret in the same namespace. */
   readonly secret?: string;
-  /** Its key with the text; all keys, in order of their names, when absent. */
+  /** Key to read. Defaults to all keys, in alphabetical order. */
   readonly key?: string;
 }
 
-/** When another instance takes over. */
+/** Failure detection and failover settings. */
 export interface MySQLClusterSpecFailover {
-  /** How often the primary says that it is alive. Set more for networks across regions. Default: "150ms". */
+  /** Interval between the primary's heartbeats. Increase it for networks that span regions. Default: "150ms". */
   readonly heartbeat?: string;
-  /** Silence after which the replicas elect another primary; at least 4 heartbeats. Default: "1s". */
+  /** Time without a heartbeat after which the replicas elect a new primary. It must be at least 4 heartbeat intervals. Default: "1s". */
   readonly electionTimeout?: string;
-  /** false leaves the primary as it is until someone switches over. Default: true. */
+  /** Set to false to disable automatic failover. The primary then changes only by a manual switchover. Default: true. */
   readonly auto?: boolean;
-  /** While a voting replica is more than half a second behind, each commit takes this much longer, so that it catches up; 0ms never slows them. Without it they yield up to half of their commits a second, for up to 30 s after a voter has come back. */
+  /** Delay added to each commit while a voting replica lags by more than 500 ms, so that it can catch up. 0ms disables write throttling. If unset, write throughput is reduced by up to half, for at most 30 s after a voter rejoins. */
   readonly catchUpDelay?: string;
-  /** For how long a primary whose node is drained serves on, so that it hands over when the other pods have moved; 15s without it. Set 0s where a drained node may be gone in less than a minute. */
+  /** How long the primary keeps serving while its node is being drained, so that the switchover happens after other pods have moved. Defaults to 15s. Set 0s if a drained node can disappear within a minute. */
   readonly drainDelay?: string;
-  /** What a replica's acknowledgement of a commit means. process: it has received it, which survives the death of any process or node; disk: it is on its disk too, which survives a power cut everywhere at once, and costs a disk write a commit. Default: "process". */
+  /** What a replica guarantees when it acknowledges a commit. process: it has received the transaction, which survives the failure of any one process or node. disk: it has also synced the transaction to disk, which survives a simultaneous power loss on all nodes and costs one disk write per commit. Default: "process". */
   readonly durability?: "process" | "disk";
-  /** What happens to a replica with writes that no primary made. quarantine keeps it out until someone decides; rebuild copies its data again from another instance, if a copy of those writes can be kept in /data/discarded and two other instances hold the data. Default: "quarantine". */
+  /** What to do with a replica that has errant transactions. quarantine keeps it out of service until an administrator acts. rebuild clones it from another instance, provided that the errant transactions can be saved in /data/discarded and two other instances hold the data. Default: "quarantine". */
   readonly onDivergence?: "quarantine" | "rebuild";
-  /** Commits wait until an instance in another zone than the primary's has them, so the loss of a zone loses none. While no other zone is there, preferred lets writes go on, and required lets them wait. */
+  /** Makes each commit wait for an acknowledgement from outside the primary's zone, so that losing a zone loses no commit. While no other zone is available, preferred allows writes and required blocks them. */
   readonly zones?: "preferred" | "required";
-  /** With topology async: how long to wait for a dead primary to come back with its last commits before another takes over. Default: "0s". */
+  /** With topology async: how long to wait for a failed primary to return with its latest commits before failing over. Default: "0s". */
   readonly wait?: string;
 }
 
-/** Group Replication's own settings; only with topology group. */
+/** Group Replication settings. Requires topology group. */
 export interface MySQLClusterSpecGroup {
-  /** true lets every member take writes; conflicting ones fail at commit. Default: false. */
+  /** If true, every member accepts writes. Conflicting transactions fail at commit. Default: false. */
   readonly multiPrimary?: boolean;
-  /** With multiPrimary: whether <cluster>-primary leads to all of them or to one, which avoids conflicts. Default: "one". */
+  /** With multiPrimary: whether the Service <cluster>-primary routes to all members, or to one member, which avoids conflicts. Default: "one". */
   readonly writers?: "all" | "one";
-  /** group_replication_consistency: what a read may miss. MySQL's own default when absent. */
+  /** Value of group_replication_consistency, which determines whether reads can be stale. Defaults to the MySQL default. */
   readonly consistency?: "eventual" | "beforeOnPrimaryFailover" | "before" | "after" | "beforeAndAfter";
 }
 
 /** The Service <cluster>-primary, for writes. */
 export interface MySQLClusterSpecServicesPrimary {
-  /** How it is reached: from inside the Kubernetes cluster, by a port of every node, or by a load balancer. Default: "ClusterIP". */
+  /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
-  /** Annotations added to the Service, as load balancers read them. */
+  /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
   /** Labels added to the Service. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Port for MySQL's own protocol; 3306 when absent. */
+  /** Service port for the MySQL protocol. Defaults to 3306. */
   readonly port?: number;
-  /** With NodePort and LoadBalancer: the port of the nodes; Kubernetes chooses when absent. */
+  /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
   readonly nodePort?: number;
-  /** Which load balancer provides it. */
+  /** Load balancer implementation that handles the Service. */
   readonly loadBalancerClass?: string;
-  /** With LoadBalancer: networks that may connect, such as 10.0.0.0/8; all when absent. */
+  /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
-  /** Local keeps the client's address and uses only pods of the node that was asked. */
+  /** Local preserves the client's IP address and routes only to pods on the node that received the connection. */
   readonly externalTrafficPolicy?: "Cluster" | "Local";
-  /** Local uses only pods of the client's own node. */
+  /** Local routes only to pods on the client's node. */
   readonly internalTrafficPolicy?: "Cluster" | "Local";
-  /** Whether it has an IPv4 and an IPv6 address, where Kubernetes has both. */
+  /** Whether the Service is single-stack or dual-stack. */
   readonly ipFamilyPolicy?: "SingleStack" | "PreferDualStack" | "RequireDualStack";
-  /** IPv4, IPv6 or both, the first of which is fixed; Kubernetes' choice when absent. */
+  /** IP families of the Service: IPv4, IPv6 or both. The first entry is immutable. If unset, Kubernetes chooses. */
   readonly ipFamilies?: readonly ("IPv4" | "IPv6")[];
 }
 
-/** A Service of its own for each instance, <cluster>-<n>, for clients that need a particular one. None when absent. */
+/** Creates one Service per instance, named <cluster>-<n>, for clients that need a specific instance. Disabled if unset. */
 export interface MySQLClusterSpecServicesInstances {
-  /** false creates none. Default: true. */
+  /** If false, Porpoise does not create this resource. Default: true. */
   readonly enabled?: boolean;
-  /** How it is reached: from inside the Kubernetes cluster, by a port of every node, or by a load balancer. Default: "ClusterIP". */
+  /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
-  /** Annotations added to the Service, as load balancers read them. */
+  /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
   /** Labels added to the Service. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Port for MySQL's own protocol; 3306 when absent. */
+  /** Service port for the MySQL protocol. Defaults to 3306. */
   readonly port?: number;
-  /** Which load balancer provides it. */
+  /** Load balancer implementation that handles the Service. */
   readonly loadBalancerClass?: string;
-  /** With LoadBalancer: networks that may connect, such as 10.0.0.0/8; all when absent. */
+  /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
-  /** Local keeps the client's address and uses only pods of the node that was asked. */
+  /** Local preserves the client's IP address and routes only to pods on the node that received the connection. */
   readonly externalTrafficPolicy?: "Cluster" | "Local";
-  /** Local uses only pods of the client's own node. */
+  /** Local routes only to pods on the client's node. */
   readonly internalTrafficPolicy?: "Cluster" | "Local";
-  /** Whether it has an IPv4 and an IPv6 address, where Kubernetes has both. */
+  /** Whether the Service is single-stack or dual-stack. */
   readonly ipFamilyPolicy?: "SingleStack" | "PreferDualStack" | "RequireDualStack";
-  /** IPv4, IPv6 or both, the first of which is fixed; Kubernetes' choice when absent. */
+  /** IP families of the Service: IPv4, IPv6 or both. The first entry is immutable. If unset, Kubernetes chooses. */
   readonly ipFamilies?: readonly ("IPv4" | "IPv6")[];
 }
 
 /** The Service <cluster>-replicas, for reads. */
 export interface MySQLClusterSpecServicesReplicas {
-  /** How it is reached: from inside the Kubernetes cluster, by a port of every node, or by a load balancer. Default: "ClusterIP". */
+  /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
-  /** Annotations added to the Service, as load balancers read them. */
+  /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
   /** Labels added to the Service. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Port for MySQL's own protocol; 3306 when absent. */
+  /** Service port for the MySQL protocol. Defaults to 3306. */
   readonly port?: number;
-  /** With NodePort and LoadBalancer: the port of the nodes; Kubernetes chooses when absent. */
+  /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
   readonly nodePort?: number;
-  /** Which load balancer provides it. */
+  /** Load balancer implementation that handles the Service. */
   readonly loadBalancerClass?: string;
-  /** With LoadBalancer: networks that may connect, such as 10.0.0.0/8; all when absent. */
+  /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
-  /** Local keeps the client's address and uses only pods of the node that was asked. */
+  /** Local preserves the client's IP address and routes only to pods on the node that received the connection. */
   readonly externalTrafficPolicy?: "Cluster" | "Local";
-  /** Local uses only pods of the client's own node. */
+  /** Local routes only to pods on the client's node. */
   readonly internalTrafficPolicy?: "Cluster" | "Local";
-  /** Whether it has an IPv4 and an IPv6 address, where Kubernetes has both. */
+  /** Whether the Service is single-stack or dual-stack. */
   readonly ipFamilyPolicy?: "SingleStack" | "PreferDualStack" | "RequireDualStack";
-  /** IPv4, IPv6 or both, the first of which is fixed; Kubernetes' choice when absent. */
+  /** IP families of the Service: IPv4, IPv6 or both. The first entry is immutable. If unset, Kubernetes chooses. */
   readonly ipFamilies?: readonly ("IPv4" | "IPv6")[];
-  /** A replica further behind than this serves no reads until it has caught up. Default: "10s". */
+  /** Maximum replication lag. A replica that exceeds it is removed from the Service until it has caught up. Default: "10s". */
   readonly maxLag?: number | string;
-  /** Whether the primary serves reads too; fallback means only when no replica can. Default: "fallback". */
+  /** Whether the primary also serves reads. With fallback it does so only when no replica is available. Default: "fallback". */
   readonly usePrimary?: "never" | "fallback" | "always";
 }
 
@@ -219,39 +219,39 @@ export interface MySQLClusterSpecServicesReplicas {
 export interface MySQLClusterSpecServices {
   /** The Service <cluster>-primary, for writes. */
   readonly primary?: MySQLClusterSpecServicesPrimary;
-  /** A Service of its own for each instance, <cluster>-<n>, for clients that need a particular one. None when absent. */
+  /** Creates one Service per instance, named <cluster>-<n>, for clients that need a specific instance. Disabled if unset. */
   readonly instances?: MySQLClusterSpecServicesInstances;
   /** The Service <cluster>-replicas, for reads. */
   readonly replicas?: MySQLClusterSpecServicesReplicas;
 }
 
-/** Kubernetes' affinity, added to that of antiAffinity. */
+/** Affinity rules, added to those that antiAffinity generates. */
 export interface MySQLClusterSpecPodAffinity {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecPodTolerationsItem {
-  /** Key of the taint; absent means all. */
+  /** Key of the taint. If unset, all keys match. */
   readonly key?: string;
-  /** Exists needs no value. */
+  /** Equal or Exists. Exists matches any value. */
   readonly operator?: "Exists" | "Equal";
   /** Value of the taint. */
   readonly value?: string;
-  /** Absent means all. */
+  /** Effect of the taint. If unset, all effects match. */
   readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
   /** How long NoExecute is tolerated. */
   readonly tolerationSeconds?: number;
 }
 
 export interface MySQLClusterSpecPodTopologySpreadConstraintsItem {
-  /** Largest difference between two places. */
+  /** Maximum difference in the number of pods between two topology domains. */
   readonly maxSkew: number;
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey: string;
   /** What to do when the constraint cannot be met. */
   readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
@@ -260,24 +260,24 @@ export interface MySQLClusterSpecPodTopologySpreadConstraintsItem {
 export interface MySQLClusterSpecPodEnvItem {
   /** Name of the variable. */
   readonly name: string;
-  /** Its value. */
+  /** Value of the variable. */
   readonly value?: string;
-  /** Where its value comes from, as in a pod. */
+  /** Source of the variable's value, as in a pod spec. */
   readonly valueFrom?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecPodInitContainersItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecPodSidecarsItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecPodVolumesItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
@@ -288,31 +288,31 @@ export interface MySQLClusterSpecPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** What the MySQL container runs after its start and before its end. */
+/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
 export interface MySQLClusterSpecPodLifecycle {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly preStop?: Readonly<Record<string, unknown>>;
 }
 
-/** Kubernetes' settings of the pods. A change restarts the instances one by one, the primary last. */
+/** Settings of the MySQL pods. A change causes a rolling restart, with the primary last. */
 export interface MySQLClusterSpecPod {
   /** Labels added to the pods. */
   readonly labels?: Readonly<Record<string, string>>;
   /** Annotations added to the pods. */
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Whether two instances may share a node (or a zone, see topologyKey). required leaves a pod pending rather than put it next to another one. Default: "preferred". */
+  /** Whether two instances may share a node, or another topology domain (see topologyKey). With required, a pod stays Pending rather than share one. Default: "preferred". */
   readonly antiAffinity?: "none" | "preferred" | "required";
-  /** Node label that distinguishes the places, such as topology.kubernetes.io/zone. Default: "kubernetes.io/hostname". */
+  /** Node label that defines the topology domain for antiAffinity, such as topology.kubernetes.io/zone. Default: "kubernetes.io/hostname". */
   readonly topologyKey?: string;
-  /** Kubernetes' affinity, added to that of antiAffinity. */
+  /** Affinity rules, added to those that antiAffinity generates. */
   readonly affinity?: MySQLClusterSpecPodAffinity;
   /** Labels a node must have. */
   readonly nodeSelector?: Readonly<Record<string, string>>;
   /** Taints of nodes that the pods tolerate. */
   readonly tolerations?: readonly MySQLClusterSpecPodTolerationsItem[];
-  /** Kubernetes' constraints on how the pods spread. */
+  /** Topology spread constraints of the pods. */
   readonly topologySpreadConstraints?: readonly MySQLClusterSpecPodTopologySpreadConstraintsItem[];
   /** PriorityClass of the pods. */
   readonly priorityClassName?: string;
@@ -320,59 +320,59 @@ export interface MySQLClusterSpecPod {
   readonly schedulerName?: string;
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
-  /** ServiceAccount of the pods instead of the cluster's own, as for a cloud's identity; it gets the rights of Role <cluster>. */
+  /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
   readonly serviceAccountName?: string;
-  /** Security settings of the pods, over Porpoise's own, field by field. The user is fixed at creation. */
+  /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security settings of the MySQL container, over Porpoise's own, field by field. */
+  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** Time a pod has to hand over and shut MySQL down cleanly before it is killed. Default: 120. */
+  /** Seconds that a pod has to switch over and shut MySQL down cleanly before it is killed. Default: 120. */
   readonly terminationGracePeriodSeconds?: number;
   /** Environment variables of the MySQL container. */
   readonly env?: readonly MySQLClusterSpecPodEnvItem[];
-  /** ConfigMaps and Secrets whose keys are variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
-  /** Containers that run, one after the other, before MySQL starts. */
+  /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecPodInitContainersItem[];
-  /** Containers that run next to MySQL. None of them decides whether the pod is ready. */
+  /** Sidecar containers. They do not affect whether the instance counts as ready. */
   readonly sidecars?: readonly MySQLClusterSpecPodSidecarsItem[];
-  /** Further volumes of the pods. */
+  /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecPodVolumesItem[];
-  /** Where the MySQL container mounts them. */
+  /** Additional volume mounts of the MySQL container. */
   readonly volumeMounts?: readonly MySQLClusterSpecPodVolumeMountsItem[];
-  /** How the pods resolve names, as in a pod. */
+  /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** What the MySQL container runs after its start and before its end. */
+  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
   readonly lifecycle?: MySQLClusterSpecPodLifecycle;
 }
 
-/** Kubernetes' affinity, added to that of antiAffinity. */
+/** Affinity rules, added to those that antiAffinity generates. */
 export interface MySQLClusterSpecWitnessPodAffinity {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecWitnessPodTolerationsItem {
-  /** Key of the taint; absent means all. */
+  /** Key of the taint. If unset, all keys match. */
   readonly key?: string;
-  /** Exists needs no value. */
+  /** Equal or Exists. Exists matches any value. */
   readonly operator?: "Exists" | "Equal";
   /** Value of the taint. */
   readonly value?: string;
-  /** Absent means all. */
+  /** Effect of the taint. If unset, all effects match. */
   readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
   /** How long NoExecute is tolerated. */
   readonly tolerationSeconds?: number;
 }
 
 export interface MySQLClusterSpecWitnessPodTopologySpreadConstraintsItem {
-  /** Largest difference between two places. */
+  /** Maximum difference in the number of pods between two topology domains. */
   readonly maxSkew: number;
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey: string;
   /** What to do when the constraint cannot be met. */
   readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
@@ -381,24 +381,24 @@ export interface MySQLClusterSpecWitnessPodTopologySpreadConstraintsItem {
 export interface MySQLClusterSpecWitnessPodEnvItem {
   /** Name of the variable. */
   readonly name: string;
-  /** Its value. */
+  /** Value of the variable. */
   readonly value?: string;
-  /** Where its value comes from, as in a pod. */
+  /** Source of the variable's value, as in a pod spec. */
   readonly valueFrom?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecWitnessPodInitContainersItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecWitnessPodSidecarsItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecWitnessPodVolumesItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
@@ -409,27 +409,27 @@ export interface MySQLClusterSpecWitnessPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** What the MySQL container runs after its start and before its end. */
+/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
 export interface MySQLClusterSpecWitnessPodLifecycle {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly preStop?: Readonly<Record<string, unknown>>;
 }
 
-/** Kubernetes' settings of its pod; what is absent is as in spec.pod. */
+/** Settings of the witness pod. Unset fields are inherited from spec.pod. */
 export interface MySQLClusterSpecWitnessPod {
   /** Labels added to the pods. */
   readonly labels?: Readonly<Record<string, string>>;
   /** Annotations added to the pods. */
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Kubernetes' affinity, added to that of antiAffinity. */
+  /** Affinity rules, added to those that antiAffinity generates. */
   readonly affinity?: MySQLClusterSpecWitnessPodAffinity;
   /** Labels a node must have. */
   readonly nodeSelector?: Readonly<Record<string, string>>;
   /** Taints of nodes that the pods tolerate. */
   readonly tolerations?: readonly MySQLClusterSpecWitnessPodTolerationsItem[];
-  /** Kubernetes' constraints on how the pods spread. */
+  /** Topology spread constraints of the pods. */
   readonly topologySpreadConstraints?: readonly MySQLClusterSpecWitnessPodTopologySpreadConstraintsItem[];
   /** PriorityClass of the pods. */
   readonly priorityClassName?: string;
@@ -439,103 +439,103 @@ export interface MySQLClusterSpecWitnessPod {
   readonly env?: readonly MySQLClusterSpecWitnessPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
-  /** ServiceAccount of the pods instead of the cluster's own, as for a cloud's identity; it gets the rights of Role <cluster>. */
+  /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
   readonly serviceAccountName?: string;
-  /** Security settings of the pods, over Porpoise's own, field by field. The user is fixed at creation. */
+  /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security settings of the MySQL container, over Porpoise's own, field by field. */
+  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys are variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
-  /** Containers that run, one after the other, before MySQL starts. */
+  /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecWitnessPodInitContainersItem[];
-  /** Containers that run next to MySQL. None of them decides whether the pod is ready. */
+  /** Sidecar containers. They do not affect whether the instance counts as ready. */
   readonly sidecars?: readonly MySQLClusterSpecWitnessPodSidecarsItem[];
-  /** Further volumes of the pods. */
+  /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecWitnessPodVolumesItem[];
-  /** Where the MySQL container mounts them. */
+  /** Additional volume mounts of the MySQL container. */
   readonly volumeMounts?: readonly MySQLClusterSpecWitnessPodVolumeMountsItem[];
-  /** How the pods resolve names, as in a pod. */
+  /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** What the MySQL container runs after its start and before its end. */
+  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
   readonly lifecycle?: MySQLClusterSpecWitnessPodLifecycle;
-  /** Whether two of them may share a node. */
+  /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey?: string;
   /** How long a pod may take to shut down cleanly before it is killed. */
   readonly terminationGracePeriodSeconds?: number;
 }
 
-/** One more voter that holds no data: with 2 or 4 instances it makes the number of votes odd. It needs a place of its own, a few megabytes and no MySQL. */
+/** Adds a witness: a voter without data that makes the number of votes odd with 2 or 4 instances. It runs no MySQL and needs its own failure domain and a few megabytes of storage. */
 export interface MySQLClusterSpecWitness {
-  /** Kubernetes' settings of its pod; what is absent is as in spec.pod. */
+  /** Settings of the witness pod. Unset fields are inherited from spec.pod. */
   readonly pod?: MySQLClusterSpecWitnessPod;
 }
 
-/** What the scheduler sets aside for each. */
+/** Resource requests of each pod. */
 export interface MySQLClusterSpecReadReplicasItemResourcesRequests {
-  /** Cores, such as 4 or 500m. */
+  /** CPU cores, such as 4 or 500m. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** What can never be exceeded. */
+/** Resource limits of each pod. */
 export interface MySQLClusterSpecReadReplicasItemResourcesLimits {
-  /** Cores, such as 4 or 500m. */
+  /** CPU cores, such as 4 or 500m. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** CPU and memory of each; as spec.resources when absent. */
+/** CPU and memory of each read replica. Defaults to spec.resources. */
 export interface MySQLClusterSpecReadReplicasItemResources {
-  /** What the scheduler sets aside for each. */
+  /** Resource requests of each pod. */
   readonly requests?: MySQLClusterSpecReadReplicasItemResourcesRequests;
-  /** What can never be exceeded. */
+  /** Resource limits of each pod. */
   readonly limits?: MySQLClusterSpecReadReplicasItemResourcesLimits;
 }
 
-/** The data volume of each; what is absent is as in spec.storage. */
+/** Data volume of each read replica. Unset fields are inherited from spec.storage. */
 export interface MySQLClusterSpecReadReplicasItemStorage {
-  /** Size of each volume. Fixed in this version. */
+  /** Size of each volume. Immutable in this release. */
   readonly size?: number | string;
-  /** StorageClass of the volumes. Fixed in this version. */
+  /** StorageClass of the volumes. Immutable in this release. */
   readonly storageClass?: string;
 }
 
-/** Kubernetes' affinity, added to that of antiAffinity. */
+/** Affinity rules, added to those that antiAffinity generates. */
 export interface MySQLClusterSpecReadReplicasItemPodAffinity {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecReadReplicasItemPodTolerationsItem {
-  /** Key of the taint; absent means all. */
+  /** Key of the taint. If unset, all keys match. */
   readonly key?: string;
-  /** Exists needs no value. */
+  /** Equal or Exists. Exists matches any value. */
   readonly operator?: "Exists" | "Equal";
   /** Value of the taint. */
   readonly value?: string;
-  /** Absent means all. */
+  /** Effect of the taint. If unset, all effects match. */
   readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
   /** How long NoExecute is tolerated. */
   readonly tolerationSeconds?: number;
 }
 
 export interface MySQLClusterSpecReadReplicasItemPodTopologySpreadConstraintsItem {
-  /** Largest difference between two places. */
+  /** Maximum difference in the number of pods between two topology domains. */
   readonly maxSkew: number;
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey: string;
   /** What to do when the constraint cannot be met. */
   readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
@@ -544,24 +544,24 @@ export interface MySQLClusterSpecReadReplicasItemPodTopologySpreadConstraintsIte
 export interface MySQLClusterSpecReadReplicasItemPodEnvItem {
   /** Name of the variable. */
   readonly name: string;
-  /** Its value. */
+  /** Value of the variable. */
   readonly value?: string;
-  /** Where its value comes from, as in a pod. */
+  /** Source of the variable's value, as in a pod spec. */
   readonly valueFrom?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecReadReplicasItemPodInitContainersItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecReadReplicasItemPodSidecarsItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecReadReplicasItemPodVolumesItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
@@ -572,27 +572,27 @@ export interface MySQLClusterSpecReadReplicasItemPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** What the MySQL container runs after its start and before its end. */
+/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
 export interface MySQLClusterSpecReadReplicasItemPodLifecycle {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly preStop?: Readonly<Record<string, unknown>>;
 }
 
-/** Kubernetes' settings of the pods; what is absent is as in spec.pod. */
+/** Settings of the pool's pods. Unset fields are inherited from spec.pod. */
 export interface MySQLClusterSpecReadReplicasItemPod {
   /** Labels added to the pods. */
   readonly labels?: Readonly<Record<string, string>>;
   /** Annotations added to the pods. */
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Kubernetes' affinity, added to that of antiAffinity. */
+  /** Affinity rules, added to those that antiAffinity generates. */
   readonly affinity?: MySQLClusterSpecReadReplicasItemPodAffinity;
   /** Labels a node must have. */
   readonly nodeSelector?: Readonly<Record<string, string>>;
   /** Taints of nodes that the pods tolerate. */
   readonly tolerations?: readonly MySQLClusterSpecReadReplicasItemPodTolerationsItem[];
-  /** Kubernetes' constraints on how the pods spread. */
+  /** Topology spread constraints of the pods. */
   readonly topologySpreadConstraints?: readonly MySQLClusterSpecReadReplicasItemPodTopologySpreadConstraintsItem[];
   /** PriorityClass of the pods. */
   readonly priorityClassName?: string;
@@ -602,106 +602,106 @@ export interface MySQLClusterSpecReadReplicasItemPod {
   readonly env?: readonly MySQLClusterSpecReadReplicasItemPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
-  /** ServiceAccount of the pods instead of the cluster's own, as for a cloud's identity; it gets the rights of Role <cluster>. */
+  /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
   readonly serviceAccountName?: string;
-  /** Security settings of the pods, over Porpoise's own, field by field. The user is fixed at creation. */
+  /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security settings of the MySQL container, over Porpoise's own, field by field. */
+  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys are variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
-  /** Containers that run, one after the other, before MySQL starts. */
+  /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecReadReplicasItemPodInitContainersItem[];
-  /** Containers that run next to MySQL. None of them decides whether the pod is ready. */
+  /** Sidecar containers. They do not affect whether the instance counts as ready. */
   readonly sidecars?: readonly MySQLClusterSpecReadReplicasItemPodSidecarsItem[];
-  /** Further volumes of the pods. */
+  /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecReadReplicasItemPodVolumesItem[];
-  /** Where the MySQL container mounts them. */
+  /** Additional volume mounts of the MySQL container. */
   readonly volumeMounts?: readonly MySQLClusterSpecReadReplicasItemPodVolumeMountsItem[];
-  /** How the pods resolve names, as in a pod. */
+  /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** What the MySQL container runs after its start and before its end. */
+  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
   readonly lifecycle?: MySQLClusterSpecReadReplicasItemPodLifecycle;
-  /** Whether two of them may share a node. */
+  /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey?: string;
   /** How long a pod may take to shut down cleanly before it is killed. */
   readonly terminationGracePeriodSeconds?: number;
 }
 
-/** Its Service, <cluster>-<name>. */
+/** The pool's Service, <cluster>-<name>. */
 export interface MySQLClusterSpecReadReplicasItemService {
-  /** How it is reached: from inside the Kubernetes cluster, by a port of every node, or by a load balancer. ClusterIP when absent. */
+  /** Service type: ClusterIP, NodePort or LoadBalancer. Defaults to ClusterIP. */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
-  /** Annotations added to the Service, as load balancers read them. */
+  /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
   /** Labels added to the Service. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Port for MySQL's own protocol; 3306 when absent. */
+  /** Service port for the MySQL protocol. Defaults to 3306. */
   readonly port?: number;
-  /** With NodePort and LoadBalancer: the port of the nodes; Kubernetes chooses when absent. */
+  /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
   readonly nodePort?: number;
-  /** Which load balancer provides it. */
+  /** Load balancer implementation that handles the Service. */
   readonly loadBalancerClass?: string;
-  /** With LoadBalancer: networks that may connect, such as 10.0.0.0/8; all when absent. */
+  /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
-  /** Local keeps the client's address and uses only pods of the node that was asked. */
+  /** Local preserves the client's IP address and routes only to pods on the node that received the connection. */
   readonly externalTrafficPolicy?: "Cluster" | "Local";
-  /** Local uses only pods of the client's own node. */
+  /** Local routes only to pods on the client's node. */
   readonly internalTrafficPolicy?: "Cluster" | "Local";
-  /** Whether it has an IPv4 and an IPv6 address, where Kubernetes has both. */
+  /** Whether the Service is single-stack or dual-stack. */
   readonly ipFamilyPolicy?: "SingleStack" | "PreferDualStack" | "RequireDualStack";
-  /** IPv4, IPv6 or both, the first of which is fixed; Kubernetes' choice when absent. */
+  /** IP families of the Service: IPv4, IPv6 or both. The first entry is immutable. If unset, Kubernetes chooses. */
   readonly ipFamilies?: readonly ("IPv4" | "IPv6")[];
 }
 
 export interface MySQLClusterSpecReadReplicasItem {
   /** Name of the pool: its instances are <cluster>-<name>-<n>, its Service is <cluster>-<name>. */
   readonly name: string;
-  /** Number of instances in the pool; 1 when absent. */
+  /** Number of instances in the pool. Defaults to 1. */
   readonly instances?: number;
-  /** How long after the primary they apply a change, such as 1h: time to save what was deleted by mistake. A delayed pool is not in <cluster>-replicas. 0s when absent. */
+  /** Replication delay, such as 1h, which gives time to recover accidentally deleted data. A delayed pool is excluded from the Service <cluster>-replicas. Defaults to 0s. */
   readonly delay?: number | string;
-  /** CPU and memory of each; as spec.resources when absent. */
+  /** CPU and memory of each read replica. Defaults to spec.resources. */
   readonly resources?: MySQLClusterSpecReadReplicasItemResources;
-  /** The data volume of each; what is absent is as in spec.storage. */
+  /** Data volume of each read replica. Unset fields are inherited from spec.storage. */
   readonly storage?: MySQLClusterSpecReadReplicasItemStorage;
-  /** Kubernetes' settings of the pods; what is absent is as in spec.pod. */
+  /** Settings of the pool's pods. Unset fields are inherited from spec.pod. */
   readonly pod?: MySQLClusterSpecReadReplicasItemPod;
-  /** Its Service, <cluster>-<name>. */
+  /** The pool's Service, <cluster>-<name>. */
   readonly service?: MySQLClusterSpecReadReplicasItemService;
 }
 
-/** What the scheduler sets aside for each. */
+/** Resource requests of each pod. */
 export interface MySQLClusterSpecOverridesItemResourcesRequests {
-  /** Cores, such as 4 or 500m. */
+  /** CPU cores, such as 4 or 500m. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** What can never be exceeded. */
+/** Resource limits of each pod. */
 export interface MySQLClusterSpecOverridesItemResourcesLimits {
-  /** Cores, such as 4 or 500m. */
+  /** CPU cores, such as 4 or 500m. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** CPU and memory of these. */
+/** CPU and memory of the selected instances. */
 export interface MySQLClusterSpecOverridesItemResources {
-  /** What the scheduler sets aside for each. */
+  /** Resource requests of each pod. */
   readonly requests?: MySQLClusterSpecOverridesItemResourcesRequests;
-  /** What can never be exceeded. */
+  /** Resource limits of each pod. */
   readonly limits?: MySQLClusterSpecOverridesItemResourcesLimits;
 }
 
-/** The data volumes of these. */
+/** Data volumes of the selected instances. */
 export interface MySQLClusterSpecOverridesItemStorage {
   /** Size of each volume, such as 200Gi. */
   readonly size?: number | string;
@@ -709,33 +709,33 @@ export interface MySQLClusterSpecOverridesItemStorage {
   readonly storageClass?: string;
 }
 
-/** Kubernetes' affinity, added to that of antiAffinity. */
+/** Affinity rules, added to those that antiAffinity generates. */
 export interface MySQLClusterSpecOverridesItemPodAffinity {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecOverridesItemPodTolerationsItem {
-  /** Key of the taint; absent means all. */
+  /** Key of the taint. If unset, all keys match. */
   readonly key?: string;
-  /** Exists needs no value. */
+  /** Equal or Exists. Exists matches any value. */
   readonly operator?: "Exists" | "Equal";
   /** Value of the taint. */
   readonly value?: string;
-  /** Absent means all. */
+  /** Effect of the taint. If unset, all effects match. */
   readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
   /** How long NoExecute is tolerated. */
   readonly tolerationSeconds?: number;
 }
 
 export interface MySQLClusterSpecOverridesItemPodTopologySpreadConstraintsItem {
-  /** Largest difference between two places. */
+  /** Maximum difference in the number of pods between two topology domains. */
   readonly maxSkew: number;
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey: string;
   /** What to do when the constraint cannot be met. */
   readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
@@ -744,24 +744,24 @@ export interface MySQLClusterSpecOverridesItemPodTopologySpreadConstraintsItem {
 export interface MySQLClusterSpecOverridesItemPodEnvItem {
   /** Name of the variable. */
   readonly name: string;
-  /** Its value. */
+  /** Value of the variable. */
   readonly value?: string;
-  /** Where its value comes from, as in a pod. */
+  /** Source of the variable's value, as in a pod spec. */
   readonly valueFrom?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecOverridesItemPodInitContainersItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecOverridesItemPodSidecarsItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecOverridesItemPodVolumesItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
@@ -772,27 +772,27 @@ export interface MySQLClusterSpecOverridesItemPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** What the MySQL container runs after its start and before its end. */
+/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
 export interface MySQLClusterSpecOverridesItemPodLifecycle {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly preStop?: Readonly<Record<string, unknown>>;
 }
 
-/** Kubernetes' settings of these pods. */
+/** Pod settings of the selected instances. */
 export interface MySQLClusterSpecOverridesItemPod {
   /** Labels added to the pods. */
   readonly labels?: Readonly<Record<string, string>>;
   /** Annotations added to the pods. */
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Kubernetes' affinity, added to that of antiAffinity. */
+  /** Affinity rules, added to those that antiAffinity generates. */
   readonly affinity?: MySQLClusterSpecOverridesItemPodAffinity;
   /** Labels a node must have. */
   readonly nodeSelector?: Readonly<Record<string, string>>;
   /** Taints of nodes that the pods tolerate. */
   readonly tolerations?: readonly MySQLClusterSpecOverridesItemPodTolerationsItem[];
-  /** Kubernetes' constraints on how the pods spread. */
+  /** Topology spread constraints of the pods. */
   readonly topologySpreadConstraints?: readonly MySQLClusterSpecOverridesItemPodTopologySpreadConstraintsItem[];
   /** PriorityClass of the pods. */
   readonly priorityClassName?: string;
@@ -802,152 +802,152 @@ export interface MySQLClusterSpecOverridesItemPod {
   readonly env?: readonly MySQLClusterSpecOverridesItemPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
-  /** ServiceAccount of the pods instead of the cluster's own, as for a cloud's identity; it gets the rights of Role <cluster>. */
+  /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
   readonly serviceAccountName?: string;
-  /** Security settings of the pods, over Porpoise's own, field by field. The user is fixed at creation. */
+  /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security settings of the MySQL container, over Porpoise's own, field by field. */
+  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys are variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
-  /** Containers that run, one after the other, before MySQL starts. */
+  /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecOverridesItemPodInitContainersItem[];
-  /** Containers that run next to MySQL. None of them decides whether the pod is ready. */
+  /** Sidecar containers. They do not affect whether the instance counts as ready. */
   readonly sidecars?: readonly MySQLClusterSpecOverridesItemPodSidecarsItem[];
-  /** Further volumes of the pods. */
+  /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecOverridesItemPodVolumesItem[];
-  /** Where the MySQL container mounts them. */
+  /** Additional volume mounts of the MySQL container. */
   readonly volumeMounts?: readonly MySQLClusterSpecOverridesItemPodVolumeMountsItem[];
-  /** How the pods resolve names, as in a pod. */
+  /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** What the MySQL container runs after its start and before its end. */
+  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
   readonly lifecycle?: MySQLClusterSpecOverridesItemPodLifecycle;
-  /** Whether two of them may share a node. */
+  /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey?: string;
   /** How long a pod may take to shut down cleanly before it is killed. */
   readonly terminationGracePeriodSeconds?: number;
 }
 
 export interface MySQLClusterSpecOverridesItem {
-  /** Which instances: 0 is <cluster>-0. */
+  /** Ordinals of the instances to which the override applies. 0 is <cluster>-0. */
   readonly ordinals: readonly number[];
-  /** 50 when absent. When all have been well for ten minutes, the primary hands over to the heaviest. One with 0 leads only while no other can. */
+  /** Preference for becoming primary. Defaults to 50. After all instances have been healthy for ten minutes, Porpoise switches over to the instance with the highest weight. An instance with weight 0 is primary only while no other instance can be. */
   readonly weight?: number;
-  /** CPU and memory of these. */
+  /** CPU and memory of the selected instances. */
   readonly resources?: MySQLClusterSpecOverridesItemResources;
-  /** The data volumes of these. */
+  /** Data volumes of the selected instances. */
   readonly storage?: MySQLClusterSpecOverridesItemStorage;
-  /** Kubernetes' settings of these pods. */
+  /** Pod settings of the selected instances. */
   readonly pod?: MySQLClusterSpecOverridesItemPod;
 }
 
-/** How changes that need a restart are made. */
+/** How changes that require a restart are rolled out. */
 export interface MySQLClusterSpecUpdate {
-  /** rolling restarts one instance after the other, replicas first, and hands the primary over before its own turn. onDelete waits until you delete the pod. Default: "rolling". */
+  /** rolling restarts one instance at a time, replicas first, and switches over before restarting the primary. onDelete updates a pod only when you delete it. Default: "rolling". */
   readonly strategy?: "rolling" | "onDelete";
-  /** Number of instances that a change restarts first. The others wait until you set this to 0, or take the change back. Default: 0. */
+  /** Number of instances to update first. The others wait until you set this field to 0 or revert the change. Default: 0. */
   readonly canary?: number;
-  /** How the primary gets its turn: by a switchover, or when you switch over yourself. Default: "switchover". */
+  /** Whether Porpoise switches over automatically before updating the primary, or waits for a manual switchover. Default: "switchover". */
   readonly primary?: "switchover" | "manual";
-  /** How long every instance must have served before the next one is restarted, such as 5m. Default: "0s". */
+  /** How long all instances must have been ready before the next one is restarted, such as 5m. Default: "0s". */
   readonly settle?: string;
-  /** When a new release of Porpoise replaces the agents in running pods: lazy, when a pod is restarted for another reason; now, one after the other, while MySQL keeps running and the primary hands over once; window, the same while one of maintenance.windows is open. Default: "lazy". */
+  /** When the agents in running pods are updated after a Porpoise upgrade. lazy: when a pod restarts for another reason. now: immediately, one at a time, with one switchover and without restarting MySQL. window: like now, but during a maintenance window. Default: "lazy". */
   readonly agent?: "lazy" | "window" | "now";
 }
 
-/** How HAProxy finds out by itself whether an instance that is read can be reached. Who leads the agents tell it. */
+/** HAProxy's health check of the instances that serve reads. The primary is reported by the agents and does not depend on this check. */
 export interface MySQLClusterSpecProxyCheck {
-  /** Time between two checks; 1s when absent. */
+  /** Interval between health checks. Defaults to 1s. */
   readonly interval?: string;
-  /** Failures in a row after which an instance is out; 3 when absent. */
+  /** Consecutive failed checks after which an instance is marked down. Defaults to 3. */
   readonly fall?: number;
-  /** Successes in a row after which it is back; 2 when absent. */
+  /** Consecutive successful checks after which an instance is marked up. Defaults to 2. */
   readonly rise?: number;
 }
 
-/** Its Service, <cluster>-proxy. */
+/** The proxy's Service, <cluster>-proxy. */
 export interface MySQLClusterSpecProxyService {
-  /** How it is reached: from inside the Kubernetes cluster, by a port of every node, or by a load balancer. Default: "ClusterIP". */
+  /** Service type: ClusterIP, NodePort or LoadBalancer. Default: "ClusterIP". */
   readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
-  /** Annotations added to the Service, as load balancers read them. */
+  /** Annotations added to the Service, for example to configure a load balancer. */
   readonly annotations?: Readonly<Record<string, string>>;
   /** Labels added to the Service. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Port for MySQL's own protocol; 3306 when absent. */
+  /** Service port for the MySQL protocol. Defaults to 3306. */
   readonly port?: number;
-  /** With NodePort and LoadBalancer: the port of the nodes; Kubernetes chooses when absent. */
+  /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
   readonly nodePort?: number;
-  /** Which load balancer provides it. */
+  /** Load balancer implementation that handles the Service. */
   readonly loadBalancerClass?: string;
-  /** With LoadBalancer: networks that may connect, such as 10.0.0.0/8; all when absent. */
+  /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
   readonly sourceRanges?: readonly string[];
-  /** Local keeps the client's address and uses only pods of the node that was asked. */
+  /** Local preserves the client's IP address and routes only to pods on the node that received the connection. */
   readonly externalTrafficPolicy?: "Cluster" | "Local";
-  /** Local uses only pods of the client's own node. */
+  /** Local routes only to pods on the client's node. */
   readonly internalTrafficPolicy?: "Cluster" | "Local";
-  /** Whether it has an IPv4 and an IPv6 address, where Kubernetes has both. */
+  /** Whether the Service is single-stack or dual-stack. */
   readonly ipFamilyPolicy?: "SingleStack" | "PreferDualStack" | "RequireDualStack";
-  /** IPv4, IPv6 or both, the first of which is fixed; Kubernetes' choice when absent. */
+  /** IP families of the Service: IPv4, IPv6 or both. The first entry is immutable. If unset, Kubernetes chooses. */
   readonly ipFamilies?: readonly ("IPv4" | "IPv6")[];
 }
 
-/** What the scheduler sets aside for each. */
+/** Resource requests of each pod. */
 export interface MySQLClusterSpecProxyResourcesRequests {
-  /** Cores, such as 4 or 500m. */
+  /** CPU cores, such as 4 or 500m. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** What can never be exceeded. */
+/** Resource limits of each pod. */
 export interface MySQLClusterSpecProxyResourcesLimits {
-  /** Cores, such as 4 or 500m. */
+  /** CPU cores, such as 4 or 500m. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** CPU and memory of each of its pods. */
+/** CPU and memory of each proxy pod. */
 export interface MySQLClusterSpecProxyResources {
-  /** What the scheduler sets aside for each. */
+  /** Resource requests of each pod. */
   readonly requests?: MySQLClusterSpecProxyResourcesRequests;
-  /** What can never be exceeded. */
+  /** Resource limits of each pod. */
   readonly limits?: MySQLClusterSpecProxyResourcesLimits;
 }
 
-/** Kubernetes' affinity, added to that of antiAffinity. */
+/** Affinity rules, added to those that antiAffinity generates. */
 export interface MySQLClusterSpecProxyPodAffinity {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecProxyPodTolerationsItem {
-  /** Key of the taint; absent means all. */
+  /** Key of the taint. If unset, all keys match. */
   readonly key?: string;
-  /** Exists needs no value. */
+  /** Equal or Exists. Exists matches any value. */
   readonly operator?: "Exists" | "Equal";
   /** Value of the taint. */
   readonly value?: string;
-  /** Absent means all. */
+  /** Effect of the taint. If unset, all effects match. */
   readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
   /** How long NoExecute is tolerated. */
   readonly tolerationSeconds?: number;
 }
 
 export interface MySQLClusterSpecProxyPodTopologySpreadConstraintsItem {
-  /** Largest difference between two places. */
+  /** Maximum difference in the number of pods between two topology domains. */
   readonly maxSkew: number;
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey: string;
   /** What to do when the constraint cannot be met. */
   readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
@@ -956,24 +956,24 @@ export interface MySQLClusterSpecProxyPodTopologySpreadConstraintsItem {
 export interface MySQLClusterSpecProxyPodEnvItem {
   /** Name of the variable. */
   readonly name: string;
-  /** Its value. */
+  /** Value of the variable. */
   readonly value?: string;
-  /** Where its value comes from, as in a pod. */
+  /** Source of the variable's value, as in a pod spec. */
   readonly valueFrom?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecProxyPodInitContainersItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecProxyPodSidecarsItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecProxyPodVolumesItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
@@ -984,27 +984,27 @@ export interface MySQLClusterSpecProxyPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** What the MySQL container runs after its start and before its end. */
+/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
 export interface MySQLClusterSpecProxyPodLifecycle {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly preStop?: Readonly<Record<string, unknown>>;
 }
 
-/** Kubernetes' settings of its pods. */
+/** Settings of the proxy pods. */
 export interface MySQLClusterSpecProxyPod {
   /** Labels added to the pods. */
   readonly labels?: Readonly<Record<string, string>>;
   /** Annotations added to the pods. */
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Kubernetes' affinity, added to that of antiAffinity. */
+  /** Affinity rules, added to those that antiAffinity generates. */
   readonly affinity?: MySQLClusterSpecProxyPodAffinity;
   /** Labels a node must have. */
   readonly nodeSelector?: Readonly<Record<string, string>>;
   /** Taints of nodes that the pods tolerate. */
   readonly tolerations?: readonly MySQLClusterSpecProxyPodTolerationsItem[];
-  /** Kubernetes' constraints on how the pods spread. */
+  /** Topology spread constraints of the pods. */
   readonly topologySpreadConstraints?: readonly MySQLClusterSpecProxyPodTopologySpreadConstraintsItem[];
   /** PriorityClass of the pods. */
   readonly priorityClassName?: string;
@@ -1014,292 +1014,292 @@ export interface MySQLClusterSpecProxyPod {
   readonly env?: readonly MySQLClusterSpecProxyPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
-  /** ServiceAccount of the pods instead of the cluster's own, as for a cloud's identity; it gets the rights of Role <cluster>. */
+  /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
   readonly serviceAccountName?: string;
-  /** Security settings of the pods, over Porpoise's own, field by field. The user is fixed at creation. */
+  /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security settings of the MySQL container, over Porpoise's own, field by field. */
+  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys are variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
-  /** Containers that run, one after the other, before MySQL starts. */
+  /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecProxyPodInitContainersItem[];
-  /** Containers that run next to MySQL. None of them decides whether the pod is ready. */
+  /** Sidecar containers. They do not affect whether the instance counts as ready. */
   readonly sidecars?: readonly MySQLClusterSpecProxyPodSidecarsItem[];
-  /** Further volumes of the pods. */
+  /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecProxyPodVolumesItem[];
-  /** Where the MySQL container mounts them. */
+  /** Additional volume mounts of the MySQL container. */
   readonly volumeMounts?: readonly MySQLClusterSpecProxyPodVolumeMountsItem[];
-  /** How the pods resolve names, as in a pod. */
+  /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** What the MySQL container runs after its start and before its end. */
+  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
   readonly lifecycle?: MySQLClusterSpecProxyPodLifecycle;
-  /** Whether two of them may share a node. */
+  /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey?: string;
   /** How long a pod may take to shut down cleanly before it is killed. */
   readonly terminationGracePeriodSeconds?: number;
 }
 
-/** A proxy in front of the cluster; Service <cluster> then leads to it. Ports: 3306 writes, 3307 reads, 3308 both, split by statement (router, proxysql), 3309 writes with the PROXY protocol (haproxy, router). docs/proxies.md. */
+/** Deploys a proxy in front of the cluster and routes the Service <cluster> to it. Ports: 3306 for writes, 3307 for reads, 3308 for read/write splitting (router, proxysql) and 3309 for writes with the PROXY protocol (haproxy, router). See docs/proxies.md. */
 export interface MySQLClusterSpecProxy {
-  /** haproxy: by connection, cheapest; router: MySQL Router beside it, which splits reads from writes at a port of its own; proxysql: few connections to MySQL for many clients. Default: "none". */
+  /** Proxy to deploy. haproxy routes connections and uses the fewest resources. router adds MySQL Router to HAProxy, for read/write splitting on a separate port. proxysql pools many client connections onto a few MySQL connections. Default: "none". */
   readonly type?: "none" | "haproxy" | "router" | "proxysql";
   /** Number of proxy pods. Default: 2. */
   readonly instances?: number;
-  /** Lines added to its own configuration file. */
+  /** Lines appended to the proxy's configuration file. */
   readonly config?: string;
-  /** How HAProxy finds out by itself whether an instance that is read can be reached. Who leads the agents tell it. */
+  /** HAProxy's health check of the instances that serve reads. The primary is reported by the agents and does not depend on this check. */
   readonly check?: MySQLClusterSpecProxyCheck;
-  /** Connections that each of its pods accepts at each port; 4000 when absent. */
+  /** Maximum number of connections per proxy pod and port. Defaults to 4000. */
   readonly maxConnections?: number;
-  /** Its Service, <cluster>-proxy. */
+  /** The proxy's Service, <cluster>-proxy. */
   readonly service?: MySQLClusterSpecProxyService;
-  /** CPU and memory of each of its pods. */
+  /** CPU and memory of each proxy pod. */
   readonly resources?: MySQLClusterSpecProxyResources;
-  /** Kubernetes' settings of its pods. */
+  /** Settings of the proxy pods. */
   readonly pod?: MySQLClusterSpecProxyPod;
 }
 
-/** cert-manager's issuer that signs the certificate: for sans alone, without them for all names of the cluster's Services. Setting it for the first time restarts the instances, one after the other. */
+/** The cert-manager issuer that signs the server certificate. The certificate covers only sans if that is set, and otherwise all names of the cluster's Services. Setting this field for the first time causes a rolling restart. */
 export interface MySQLClusterSpecTlsIssuer {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
-  /** Its kind: Issuer of the namespace, ClusterIssuer, or one of another group. Default: "Issuer". */
+  /** Kind of the issuer: Issuer, ClusterIssuer, or a kind from another API group. Default: "Issuer". */
   readonly kind?: string;
-  /** Its API group. Default: "cert-manager.io". */
+  /** API group of the issuer. Default: "cert-manager.io". */
   readonly group?: string;
 }
 
-/** Certificates of MySQL. By default they are from the cluster's own CA, in Secret <cluster>-ca; renewed and put into use without a restart. */
+/** TLS settings of MySQL. By default, certificates are issued by the cluster's own CA (Secret <cluster>-ca) and are renewed and reloaded without a restart. */
 export interface MySQLClusterSpecTls {
-  /** true refuses clients that do not encrypt. Default: false. */
+  /** If true, unencrypted client connections are rejected. Default: false. */
   readonly required?: boolean;
-  /** cert-manager's issuer that signs the certificate: for sans alone, without them for all names of the cluster's Services. Setting it for the first time restarts the instances, one after the other. */
+  /** The cert-manager issuer that signs the server certificate. The certificate covers only sans if that is set, and otherwise all names of the cluster's Services. Setting this field for the first time causes a rolling restart. */
   readonly issuer?: MySQLClusterSpecTlsIssuer;
-  /** Secret of yours with tls.crt and its chain, tls.key, and ca.crt unless a public authority signed it. Setting it for the first time restarts the instances, one after the other. */
+  /** Name of a Secret with your own certificate: tls.crt (with its chain), tls.key and, unless a public CA signed it, ca.crt. Setting this field for the first time causes a rolling restart. */
   readonly secretName?: string;
-  /** Further host names and addresses that the certificate is valid for, such as db.example.com. A certificate of yours must be valid for these, or without them for the primary's Service. */
+  /** Additional host names and IP addresses for the certificate, such as db.example.com. A certificate that you supply must be valid for these names or, if none are set, for the primary's Service. */
   readonly sans?: readonly string[];
   /** How long a certificate is valid. Default: "90d". */
   readonly duration?: string;
-  /** How long before it expires it is renewed. Default: "30d". */
+  /** How long before its expiry a certificate is renewed. Default: "30d". */
   readonly renewBefore?: string;
-  /** Oldest TLS that MySQL speaks; 1.2 when absent. */
+  /** Minimum TLS version that MySQL accepts. Defaults to 1.2. */
   readonly minVersion?: "1.2" | "1.3";
 }
 
-/** Rules for people's passwords: those of MySQLUsers and of accounts created in MySQL. The accounts in the cluster's own Secrets are exempt. */
+/** Password policy for MySQLUsers and for accounts created directly in MySQL. The accounts in the cluster's own Secrets are exempt. */
 export interface MySQLClusterSpecPasswordsPolicy {
   /** Minimum number of characters. */
   readonly minLength?: number;
-  /** How many earlier passwords may not be used again in MySQL. */
+  /** Number of previous passwords that cannot be reused in MySQL. */
   readonly history?: number;
-  /** For how long an earlier one may not be used again in MySQL, such as 365d. */
+  /** Period during which a previous password cannot be reused in MySQL, such as 365d. */
   readonly reuse?: string;
-  /** After how long one expires, such as 180d. One that Porpoise makes is replaced instead. */
+  /** Time after which a password expires, such as 180d. Generated passwords are rotated instead. */
   readonly lifetime?: string;
-  /** Wrong passwords in a row that lock an account. */
+  /** Number of consecutive failed logins that lock an account. */
   readonly failedLogins?: number;
-  /** How long it stays locked; 1d when absent. */
+  /** How long an account stays locked after too many failed logins. Defaults to 1d. */
   readonly lockTime?: string;
 }
 
-/** Length, characters and rotation of the passwords that Porpoise creates, and rules for all others. */
+/** Format and rotation of generated passwords, and the policy for all other passwords. */
 export interface MySQLClusterSpecPasswords {
-  /** Characters of a password that Porpoise makes; the agents' own have 24. Default: 24. */
+  /** Length of generated passwords. The agents' passwords always have 24 characters. Default: 24. */
   readonly length?: number;
-  /** Characters that it may have in addition to letters and digits; - and _ when absent. */
+  /** Symbols that generated passwords may contain in addition to letters and digits. Defaults to - and _. */
   readonly symbols?: string;
-  /** How often the passwords are replaced, such as 90d; never when absent. A MySQLUser's own rotate takes precedence; the agents' own passwords stay. */
+  /** Rotation interval for generated passwords, such as 90d. If unset, they are not rotated. A MySQLUser's rotate field takes precedence. The agents' passwords are not rotated. */
   readonly rotate?: string;
-  /** How long the old one continues to work when there is a new one. Default: "24h". */
+  /** How long the previous password remains valid after a rotation. Default: "24h". */
   readonly overlap?: string;
-  /** Rules for people's passwords: those of MySQLUsers and of accounts created in MySQL. The accounts in the cluster's own Secrets are exempt. */
+  /** Password policy for MySQLUsers and for accounts created directly in MySQL. The accounts in the cluster's own Secrets are exempt. */
   readonly policy?: MySQLClusterSpecPasswordsPolicy;
 }
 
-/** Secret with the key that all other keys are encrypted with. Whoever loses it loses the data. */
+/** Secret with the key that encrypts all other keys. The data cannot be recovered without it. */
 export interface MySQLClusterSpecEncryptionKeyring {
   /** Name of the Secret. */
   readonly secretName: string;
-  /** Its key, of 16 bytes at least. While it is being replaced, the previous one is in <key>.former. Default: "key". */
+  /** Key in the Secret that holds the encryption key, which must be at least 16 bytes long. During a rotation, put the previous value in <key>.former. Default: "key". */
   readonly key?: string;
 }
 
-/** Encrypts the data on the volumes. Fixed at creation. */
+/** Enables encryption at rest for the data volumes. Immutable. */
 export interface MySQLClusterSpecEncryption {
-  /** Secret with the key that all other keys are encrypted with. Whoever loses it loses the data. */
+  /** Secret with the key that encrypts all other keys. The data cannot be recovered without it. */
   readonly keyring: MySQLClusterSpecEncryptionKeyring;
   /** Encrypts the binary and relay logs too. Default: true. */
   readonly binlog?: boolean;
 }
 
 export interface MySQLClusterSpecBootstrapInitSqlFromItem {
-  /** Name of a ConfigMap of the namespace. */
+  /** Name of a ConfigMap in the same namespace. */
   readonly configMap?: string;
-  /** Name of a Secret of the namespace. */
+  /** Name of a Secret in the same namespace. */
   readonly secret?: string;
-  /** Its key with the text; all keys, in order of their names, when absent. */
+  /** Key to read. Defaults to all keys, in alphabetical order. */
   readonly key?: string;
-  /** Name of one of backup.stores, for SQL that is larger than a ConfigMap. */
+  /** Name of a store in backup.stores, for SQL files that are too large for a ConfigMap. */
   readonly store?: string;
-  /** Where the file is in the store, such as dumps/shop.sql.gz. */
+  /** Path of the file in the store, such as dumps/shop.sql.gz. */
   readonly path?: string;
 }
 
-/** An empty server, or one that SQL fills. */
+/** Initialises an empty server and optionally loads SQL files. */
 export interface MySQLClusterSpecBootstrapInit {
-  /** Name of its first database. Default: "app". */
+  /** Name of the initial database. Default: "app". */
   readonly database?: string;
-  /** Account that has all privileges in it; its password is in Secret <cluster>-app. Default: "app". */
+  /** Account with all privileges on the initial database. Its password is in the Secret <cluster>-app. Default: "app". */
   readonly owner?: string;
-  /** Character set of the database; that of the server, utf8mb4, when absent. */
+  /** Character set of the database. Defaults to the server's character set, utf8mb4. */
   readonly charset?: string;
   /** Collation of the database. */
   readonly collation?: string;
-  /** Names of time zones, such as Europe/Berlin: every cluster has them. Default: false. */
+  /** Has no effect: every cluster has the time zone tables, so named zones such as Europe/Berlin always work. Default: false. */
   readonly timeZones?: boolean;
-  /** SQL that creates the first instance's data, in this order. Plain, or packed with gzip or zstd. */
+  /** SQL files to load into the first instance, in order. They may be plain text or compressed with gzip or zstd. */
   readonly sqlFrom?: readonly MySQLClusterSpecBootstrapInitSqlFromItem[];
 }
 
-/** How far the changes after the backup are replayed from the archive; the backup alone when absent. */
+/** Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the backup is restored. */
 export interface MySQLClusterSpecBootstrapRestoreTo {
-  /** Everything that was committed up to this moment, such as 2026-11-13T02:30:00Z. */
+  /** Recovers all transactions committed up to this time, such as 2026-11-13T02:30:00Z. */
   readonly time?: string;
-  /** These GTIDs and everything before them. */
+  /** Recovers all transactions up to and including these GTIDs. */
   readonly gtid?: string;
-  /** Everything before this GTID, for example that of a wrong DELETE. */
+  /** Recovers all transactions before this GTID, for example that of an accidental DELETE. */
   readonly beforeGtid?: string;
-  /** Everything there is. */
+  /** Recovers all archived transactions. */
   readonly latest?: boolean;
 }
 
-/** A backup. The first instance begins with it, the others copy from that one. Once the cluster has its data, this may be removed or changed; that takes effect if the cluster is created again. */
+/** Restores a backup into the first instance, which the other instances then clone. Once the cluster has its data, this field may be changed or removed; that has an effect only if the cluster is re-created. */
 export interface MySQLClusterSpecBootstrapRestore {
-  /** Name of a MySQLBackup of the namespace, about a cluster of the same one. */
+  /** Name of a MySQLBackup. Both the backup and its source cluster must be in this namespace. */
   readonly backup?: string;
-  /** Name of one of backup.stores, for a backup without an object. */
+  /** Name of a store in backup.stores, for a backup that has no MySQLBackup object. */
   readonly store?: string;
-  /** Where the backup is in the store, as in status.path of its MySQLBackup; or the id of a cluster, for the best of its backups. */
+  /** Path of the backup in the store, as in the MySQLBackup's status.path. If a cluster ID is given instead, Porpoise selects the most suitable backup of that cluster. */
   readonly path?: string;
-  /** How far the changes after the backup are replayed from the archive; the backup alone when absent. */
+  /** Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the backup is restored. */
   readonly to?: MySQLClusterSpecBootstrapRestoreTo;
-  /** Transactions left out of the replay, such as uuid:23 or uuid:23-25,uuid:40. */
+  /** Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. */
   readonly skipGtids?: string;
 }
 
 export interface MySQLClusterSpecBootstrapCloneEndpointsItem {
   /** Host name or address. */
   readonly host: string;
-  /** Port; 3306 when absent. */
+  /** MySQL port. Defaults to 3306. */
   readonly port?: number;
-  /** The one with the highest weight that answers is used; 50 when absent. */
+  /** Priority of the endpoint. The reachable endpoint with the highest weight is used. Defaults to 50. */
   readonly weight?: number;
 }
 
-/** How far the servers are trusted. */
+/** TLS verification of the source servers. */
 export interface MySQLClusterSpecBootstrapCloneTls {
-  /** identity: certificate and host name; ca: certificate; none: encrypted only. Default: "identity". */
+  /** identity verifies the certificate and the host name. ca verifies only the certificate. none encrypts without verification. Default: "identity". */
   readonly verify?: "identity" | "ca" | "none";
-  /** Secret with ca.crt; the public authorities when absent. */
+  /** Name of a Secret with ca.crt. Defaults to the public certificate authorities. */
   readonly caSecretName?: string;
 }
 
-/** A copy, made once, of a MySQLCluster or of a server outside. */
+/** Copies the data once from another MySQLCluster or from an external server. */
 export interface MySQLClusterSpecBootstrapClone {
-  /** A MySQLCluster. */
+  /** Name of the source MySQLCluster. */
   readonly cluster?: string;
-  /** Namespace of that cluster, if different. Its trustedNamespaces must list this one; allowedNamespaces is enough if you may edit that cluster. */
+  /** Namespace of the source cluster, if different. Its trustedNamespaces must list this namespace; allowedNamespaces is sufficient if you are allowed to edit the source cluster. */
   readonly namespace?: string;
-  /** Servers elsewhere, instead of cluster. */
+  /** Addresses of external source servers. Mutually exclusive with cluster. */
   readonly endpoints?: readonly MySQLClusterSpecBootstrapCloneEndpointsItem[];
-  /** Secret with username and password of an account there that may replicate. */
+  /** Name of a Secret with the username and password of a replication account on the source. */
   readonly secretName?: string;
-  /** How far the servers are trusted. */
+  /** TLS verification of the source servers. */
   readonly tls?: MySQLClusterSpecBootstrapCloneTls;
-  /** clone: the data files, of a cluster; dump: SQL, of a server outside. auto takes the one that fits. Default: "auto". */
+  /** clone copies the data files of a MySQLCluster. dump makes a logical copy of an external server. auto chooses by the type of source. Default: "auto". */
   readonly method?: "auto" | "clone" | "dump";
-  /** Of a server outside: only these databases. */
+  /** Databases to copy from an external server. Defaults to all databases. */
   readonly databases?: readonly string[];
-  /** Of a server outside: the accounts that are copied too, such as api@%. */
+  /** Accounts to copy from an external server, such as api@%. */
   readonly users?: readonly string[];
 }
 
-/** What the data of a new cluster is created from; an empty database app with its account app when absent. init is fixed at creation. */
+/** Initial data of a new cluster. Defaults to an empty database named app, owned by the account app. init is immutable. */
 export interface MySQLClusterSpecBootstrap {
-  /** An empty server, or one that SQL fills. */
+  /** Initialises an empty server and optionally loads SQL files. */
   readonly init?: MySQLClusterSpecBootstrapInit;
-  /** A backup. The first instance begins with it, the others copy from that one. Once the cluster has its data, this may be removed or changed; that takes effect if the cluster is created again. */
+  /** Restores a backup into the first instance, which the other instances then clone. Once the cluster has its data, this field may be changed or removed; that has an effect only if the cluster is re-created. */
   readonly restore?: MySQLClusterSpecBootstrapRestore;
-  /** A copy, made once, of a MySQLCluster or of a server outside. */
+  /** Copies the data once from another MySQLCluster or from an external server. */
   readonly clone?: MySQLClusterSpecBootstrapClone;
 }
 
 export interface MySQLClusterSpecReplicaOfEndpointsItem {
   /** Host name or address. */
   readonly host: string;
-  /** Port; 3306 when absent. */
+  /** MySQL port. Defaults to 3306. */
   readonly port?: number;
-  /** The one with the highest weight that answers is used; 50 when absent. */
+  /** Priority of the endpoint. The reachable endpoint with the highest weight is used. Defaults to 50. */
   readonly weight?: number;
 }
 
-/** How far the servers are trusted. */
+/** TLS verification of the source servers. */
 export interface MySQLClusterSpecReplicaOfTls {
-  /** identity: certificate and host name; ca: certificate; none: encrypted only. Default: "identity". */
+  /** identity verifies the certificate and the host name. ca verifies only the certificate. none encrypts without verification. Default: "identity". */
   readonly verify?: "identity" | "ca" | "none";
-  /** Secret with ca.crt; the public authorities when absent. */
+  /** Name of a Secret with ca.crt. Defaults to the public certificate authorities. */
   readonly caSecretName?: string;
 }
 
-/** Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the writes; MySQLOperation promote does that in one act. With endpoints and no clusterId it begins as a copy of a server that Porpoise does not run, and follows that until promote. */
+/** Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving replicaOf from one cluster to the other switches the writer; a promote operation does this in one step. With endpoints and no clusterId, the cluster copies an external server and replicates from it until it is promoted. */
 export interface MySQLClusterSpecReplicaOf {
-  /** A MySQLCluster. */
+  /** Name of the source MySQLCluster. */
   readonly cluster?: string;
-  /** Namespace of that cluster, if different. Its trustedNamespaces must list this one; allowedNamespaces is enough if you may edit that cluster. */
+  /** Namespace of the source cluster, if different. Its trustedNamespaces must list this namespace; allowedNamespaces is sufficient if you are allowed to edit the source cluster. */
   readonly namespace?: string;
-  /** Servers elsewhere, instead of cluster. */
+  /** Addresses of external source servers. Mutually exclusive with cluster. */
   readonly endpoints?: readonly MySQLClusterSpecReplicaOfEndpointsItem[];
-  /** Secret with username and password of an account there that may replicate. */
+  /** Name of a Secret with the username and password of a replication account on the source. */
   readonly secretName?: string;
-  /** How far the servers are trusted. */
+  /** TLS verification of the source servers. */
   readonly tls?: MySQLClusterSpecReplicaOfTls;
-  /** Of a server outside: only these databases. */
+  /** Databases to copy from an external server. Defaults to all databases. */
   readonly databases?: readonly string[];
-  /** Of a server outside: the accounts that are copied too, such as api@%. */
+  /** Accounts to copy from an external server, such as api@%. */
   readonly users?: readonly string[];
-  /** status.clusterId of a MySQLCluster in another Kubernetes. endpoints lead to its primary; without them it is followed by store alone. */
+  /** The status.clusterId of a source MySQLCluster in another Kubernetes cluster. endpoints must route to its primary. Without endpoints, this cluster replicates only from store. */
   readonly clusterId?: string;
-  /** One of spec.backup.stores that has the other cluster's backups and archive: the first copy comes from there, and whatever its primary cannot give. */
+  /** Name of a store in spec.backup.stores that holds the source cluster's backups and binary log archive. It supplies the initial data and any transactions that the source's primary cannot send. */
   readonly store?: string;
-  /** How long after the other it applies a change, such as 1h. Default: "0s". */
+  /** Replication delay relative to the source, such as 1h. Default: "0s". */
   readonly delay?: string;
 }
 
-/** A MySQLBackupStore, which many clusters use. */
+/** Reference to a shared MySQLBackupStore. */
 export interface MySQLClusterSpecBackupStoresItemRef {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
-  /** Its namespace, where it is another; its allowedNamespaces must name this one. */
+  /** Namespace of the MySQLBackupStore, if different. Its allowedNamespaces must list this namespace. */
   readonly namespace?: string;
 }
 
-/** Amazon S3, or anything that speaks its protocol. */
+/** Amazon S3 or S3-compatible object storage. */
 export interface MySQLClusterSpecBackupStoresItemS3 {
   /** Name of the bucket. */
   readonly bucket: string;
-  /** Prefix of all names in it. */
+  /** Prefix for all object names. */
   readonly prefix?: string;
-  /** Its region. */
+  /** Region of the bucket. */
   readonly region?: string;
-  /** Address, if it is not Amazon's. */
+  /** Endpoint URL of an S3-compatible service. Defaults to Amazon S3. */
   readonly endpoint?: string;
-  /** true puts the bucket into the path, as most services other than Amazon need. */
+  /** If true, requests use path-style addressing, which most S3-compatible services require. */
   readonly pathStyle?: boolean;
-  /** Secret with the ca.crt to check the address with. */
+  /** Name of a Secret whose ca.crt verifies the endpoint's certificate. */
   readonly caSecretName?: string;
 }
 
@@ -1307,7 +1307,7 @@ export interface MySQLClusterSpecBackupStoresItemS3 {
 export interface MySQLClusterSpecBackupStoresItemGcs {
   /** Name of the bucket. */
   readonly bucket: string;
-  /** Prefix of all names in it. */
+  /** Prefix for all object names. */
   readonly prefix?: string;
 }
 
@@ -1315,17 +1315,17 @@ export interface MySQLClusterSpecBackupStoresItemGcs {
 export interface MySQLClusterSpecBackupStoresItemAzure {
   /** Name of the container. */
   readonly container: string;
-  /** Prefix of all names in it. */
+  /** Prefix for all object names. */
   readonly prefix?: string;
-  /** Address of the storage account, such as https://shop.blob.core.windows.net. */
+  /** URL of the storage account, such as https://shop.blob.core.windows.net. */
   readonly endpoint?: string;
 }
 
-/** A volume of the namespace that several pods may mount at once. */
+/** A PersistentVolumeClaim in the same namespace that several pods can mount concurrently. */
 export interface MySQLClusterSpecBackupStoresItemPvc {
   /** Name of the PersistentVolumeClaim. */
   readonly claimName: string;
-  /** Directory in it. */
+  /** Directory on the volume. */
   readonly path?: string;
 }
 
@@ -1333,86 +1333,86 @@ export interface MySQLClusterSpecBackupStoresItemPvc {
 export interface MySQLClusterSpecBackupStoresItemNfs {
   /** Host name or address. */
   readonly server: string;
-  /** Directory it exports. */
+  /** Exported directory. */
   readonly path: string;
 }
 
 export interface MySQLClusterSpecBackupStoresItem {
-  /** Name by which backups and schedules choose it. */
+  /** Name by which backups and schedules refer to the store. */
   readonly name: string;
-  /** Secret with the credentials; the cloud's own identity of serviceAccountName when absent. */
+  /** Name of the Secret with the credentials. If unset, the workload identity of serviceAccountName is used. */
   readonly secretName?: string;
-  /** ServiceAccount of the pods that read and write there, for a cloud that knows it (workload identity); one without any rights when absent. */
+  /** ServiceAccount for the pods that access the store, for workload identity. Defaults to a ServiceAccount without permissions. */
   readonly serviceAccountName?: string;
-  /** A MySQLBackupStore, which many clusters use. */
+  /** Reference to a shared MySQLBackupStore. */
   readonly ref?: MySQLClusterSpecBackupStoresItemRef;
-  /** Amazon S3, or anything that speaks its protocol. */
+  /** Amazon S3 or S3-compatible object storage. */
   readonly s3?: MySQLClusterSpecBackupStoresItemS3;
   /** Google Cloud Storage. */
   readonly gcs?: MySQLClusterSpecBackupStoresItemGcs;
   /** Azure Blob Storage. */
   readonly azure?: MySQLClusterSpecBackupStoresItemAzure;
-  /** A volume of the namespace that several pods may mount at once. */
+  /** A PersistentVolumeClaim in the same namespace that several pods can mount concurrently. */
   readonly pvc?: MySQLClusterSpecBackupStoresItemPvc;
   /** An NFS server. */
   readonly nfs?: MySQLClusterSpecBackupStoresItemNfs;
 }
 
-/** Keeps the binary logs in a store, so that any moment can be restored. On as soon as stores has one. */
+/** Continuous binary log archiving for point-in-time recovery. Enabled by default when a store is configured. */
 export interface MySQLClusterSpecBackupArchive {
-  /** false keeps none; only backups themselves can be restored. Default: true. */
+  /** Set to false to disable archiving. Backups can still be restored, but point-in-time recovery is unavailable. Default: true. */
   readonly enabled?: boolean;
-  /** Name of one of stores; the first when absent. */
+  /** Name of the store for the archive. Defaults to the first store. */
   readonly store?: string;
-  /** The most that is lost if the whole cluster is lost. Default: "30s". */
+  /** Upload interval. This is the recovery point objective (RPO) if the whole cluster is lost. Default: "30s". */
   readonly interval?: string;
-  /** How far back any moment can be restored. Default: "7d". */
+  /** Length of the point-in-time recovery window. Default: "7d". */
   readonly keep?: string;
 }
 
-/** Encrypts what goes into the stores. Whoever loses the key loses the backups. */
+/** Encrypts backups and archived binary logs. They cannot be restored without the key. */
 export interface MySQLClusterSpecBackupEncryption {
-  /** Secret with the key: 64 hexadecimal digits. */
+  /** Name of the Secret with the encryption key, which consists of 64 hexadecimal digits. */
   readonly secretName: string;
-  /** Its key. Default: "key". */
+  /** Key in the Secret that holds the encryption key. Default: "key". */
   readonly key?: string;
 }
 
-/** Volume that exists for as long as a backup runs. */
+/** Temporary volume that exists while a backup runs. */
 export interface MySQLClusterSpecBackupScratch {
-  /** Its size, such as 100Gi; 1.2 times the data when absent. */
+  /** Size of the temporary volume, such as 100Gi. Defaults to 1.2 times the size of the data. */
   readonly size?: string;
-  /** Its StorageClass; that of the data volumes when absent. */
+  /** StorageClass of the temporary volume. Defaults to that of the data volumes. */
   readonly storageClass?: string;
 }
 
-/** Kubernetes' affinity, added to that of antiAffinity. */
+/** Affinity rules, added to those that antiAffinity generates. */
 export interface MySQLClusterSpecBackupJobPodAffinity {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecBackupJobPodTolerationsItem {
-  /** Key of the taint; absent means all. */
+  /** Key of the taint. If unset, all keys match. */
   readonly key?: string;
-  /** Exists needs no value. */
+  /** Equal or Exists. Exists matches any value. */
   readonly operator?: "Exists" | "Equal";
   /** Value of the taint. */
   readonly value?: string;
-  /** Absent means all. */
+  /** Effect of the taint. If unset, all effects match. */
   readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
   /** How long NoExecute is tolerated. */
   readonly tolerationSeconds?: number;
 }
 
 export interface MySQLClusterSpecBackupJobPodTopologySpreadConstraintsItem {
-  /** Largest difference between two places. */
+  /** Maximum difference in the number of pods between two topology domains. */
   readonly maxSkew: number;
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey: string;
   /** What to do when the constraint cannot be met. */
   readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
@@ -1421,24 +1421,24 @@ export interface MySQLClusterSpecBackupJobPodTopologySpreadConstraintsItem {
 export interface MySQLClusterSpecBackupJobPodEnvItem {
   /** Name of the variable. */
   readonly name: string;
-  /** Its value. */
+  /** Value of the variable. */
   readonly value?: string;
-  /** Where its value comes from, as in a pod. */
+  /** Source of the variable's value, as in a pod spec. */
   readonly valueFrom?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecBackupJobPodInitContainersItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecBackupJobPodSidecarsItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
 export interface MySQLClusterSpecBackupJobPodVolumesItem {
-  /** Its name. */
+  /** Name of the container, volume or object that this entry describes. */
   readonly name: string;
 }
 
@@ -1449,27 +1449,27 @@ export interface MySQLClusterSpecBackupJobPodVolumeMountsItem {
   readonly mountPath: string;
 }
 
-/** What the MySQL container runs after its start and before its end. */
+/** Lifecycle hooks (postStart and preStop) of the MySQL container. */
 export interface MySQLClusterSpecBackupJobPodLifecycle {
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly postStart?: Readonly<Record<string, unknown>>;
-  /** As in a pod. */
+  /** Same as the field of this name in a pod spec. */
   readonly preStop?: Readonly<Record<string, unknown>>;
 }
 
-/** Kubernetes' settings of their pods; what is absent is as in spec.pod. */
+/** Settings of the Jobs' pods. Unset fields are inherited from spec.pod. */
 export interface MySQLClusterSpecBackupJobPod {
   /** Labels added to the pods. */
   readonly labels?: Readonly<Record<string, string>>;
   /** Annotations added to the pods. */
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Kubernetes' affinity, added to that of antiAffinity. */
+  /** Affinity rules, added to those that antiAffinity generates. */
   readonly affinity?: MySQLClusterSpecBackupJobPodAffinity;
   /** Labels a node must have. */
   readonly nodeSelector?: Readonly<Record<string, string>>;
   /** Taints of nodes that the pods tolerate. */
   readonly tolerations?: readonly MySQLClusterSpecBackupJobPodTolerationsItem[];
-  /** Kubernetes' constraints on how the pods spread. */
+  /** Topology spread constraints of the pods. */
   readonly topologySpreadConstraints?: readonly MySQLClusterSpecBackupJobPodTopologySpreadConstraintsItem[];
   /** PriorityClass of the pods. */
   readonly priorityClassName?: string;
@@ -1479,409 +1479,409 @@ export interface MySQLClusterSpecBackupJobPod {
   readonly env?: readonly MySQLClusterSpecBackupJobPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
-  /** ServiceAccount of the pods instead of the cluster's own, as for a cloud's identity; it gets the rights of Role <cluster>. */
+  /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
   readonly serviceAccountName?: string;
-  /** Security settings of the pods, over Porpoise's own, field by field. The user is fixed at creation. */
+  /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
   readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security settings of the MySQL container, over Porpoise's own, field by field. */
+  /** Security context of the MySQL container. Each field overrides Porpoise's default. */
   readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys are variables of the MySQL container. */
+  /** ConfigMaps and Secrets whose keys become environment variables of the MySQL container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
-  /** Containers that run, one after the other, before MySQL starts. */
+  /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecBackupJobPodInitContainersItem[];
-  /** Containers that run next to MySQL. None of them decides whether the pod is ready. */
+  /** Sidecar containers. They do not affect whether the instance counts as ready. */
   readonly sidecars?: readonly MySQLClusterSpecBackupJobPodSidecarsItem[];
-  /** Further volumes of the pods. */
+  /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecBackupJobPodVolumesItem[];
-  /** Where the MySQL container mounts them. */
+  /** Additional volume mounts of the MySQL container. */
   readonly volumeMounts?: readonly MySQLClusterSpecBackupJobPodVolumeMountsItem[];
-  /** How the pods resolve names, as in a pod. */
+  /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** What the MySQL container runs after its start and before its end. */
+  /** Lifecycle hooks (postStart and preStop) of the MySQL container. */
   readonly lifecycle?: MySQLClusterSpecBackupJobPodLifecycle;
-  /** Whether two of them may share a node. */
+  /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
-  /** Node label that distinguishes the places, such as nodes or zones. */
+  /** Node label that defines the topology domains, such as nodes or zones. */
   readonly topologyKey?: string;
   /** How long a pod may take to shut down cleanly before it is killed. */
   readonly terminationGracePeriodSeconds?: number;
 }
 
-/** The Jobs that do it. */
+/** Settings of the backup Jobs. */
 export interface MySQLClusterSpecBackupJob {
-  /** Kubernetes' settings of their pods; what is absent is as in spec.pod. */
+  /** Settings of the Jobs' pods. Unset fields are inherited from spec.pod. */
   readonly pod?: MySQLClusterSpecBackupJobPod;
-  /** After how long a backup has failed, such as 6h; 24h when absent. */
+  /** Time limit after which a backup fails, such as 6h. Defaults to 24h. */
   readonly deadline?: string;
-  /** How often a failed backup is tried again, each time after a longer pause. */
+  /** Number of retries for a failed backup, with exponential backoff. */
   readonly retries?: number;
 }
 
-/** Where backups go, and how they are made. */
+/** Backup stores and backup settings. */
 export interface MySQLClusterSpecBackup {
-  /** Places for backups; the first is the default. */
+  /** Backup stores. The first is the default. */
   readonly stores?: readonly MySQLClusterSpecBackupStoresItem[];
-  /** Keeps the binary logs in a store, so that any moment can be restored. On as soon as stores has one. */
+  /** Continuous binary log archiving for point-in-time recovery. Enabled by default when a store is configured. */
   readonly archive?: MySQLClusterSpecBackupArchive;
-  /** What is copied: a replica (the primary where there is none), the primary, or the instance of this ordinal. Default: "replica". */
+  /** Instance to back up: replica (or the primary if there is no replica), primary, or an instance ordinal. Default: "replica". */
   readonly from?: string;
-  /** How backups are compressed. none saves CPU: encrypted data do not get smaller. Default: "zstd". */
+  /** Compression of backups. Use none to save CPU if the data is encrypted at rest, because such data does not compress. Default: "zstd". */
   readonly compression?: "zstd" | "none";
-  /** Encrypts what goes into the stores. Whoever loses the key loses the backups. */
+  /** Encrypts backups and archived binary logs. They cannot be restored without the key. */
   readonly encryption?: MySQLClusterSpecBackupEncryption;
-  /** Bytes a second that a backup may read and send, such as 100Mi. When absent, only copying is limited: to 64Mi from a replica, 32Mi from the primary. */
+  /** Maximum bytes per second that a backup reads and uploads, such as 100Mi. If unset, only the clone step is limited: to 64Mi from a replica and 32Mi from the primary. */
   readonly rateLimit?: string;
-  /** Parts of 8 MiB that a backup sends to S3 or Azure at once, each on a connection of its own. Default: 1. */
+  /** Number of 8 MiB parts uploaded to S3 or Azure concurrently, each on its own connection. Default: 1. */
   readonly parallel?: number;
-  /** Volume that exists for as long as a backup runs. */
+  /** Temporary volume that exists while a backup runs. */
   readonly scratch?: MySQLClusterSpecBackupScratch;
-  /** The Jobs that do it. */
+  /** Settings of the backup Jobs. */
   readonly job?: MySQLClusterSpecBackupJob;
 }
 
-/** What the scheduler sets aside for each. */
+/** Resource requests of each pod. */
 export interface MySQLClusterSpecMonitoringExporterResourcesRequests {
-  /** Cores, such as 4 or 500m. */
+  /** CPU cores, such as 4 or 500m. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** What can never be exceeded. */
+/** Resource limits of each pod. */
 export interface MySQLClusterSpecMonitoringExporterResourcesLimits {
-  /** Cores, such as 4 or 500m. */
+  /** CPU cores, such as 4 or 500m. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** Its CPU and memory. */
+/** CPU and memory of the exporter. */
 export interface MySQLClusterSpecMonitoringExporterResources {
-  /** What the scheduler sets aside for each. */
+  /** Resource requests of each pod. */
   readonly requests?: MySQLClusterSpecMonitoringExporterResourcesRequests;
-  /** What can never be exceeded. */
+  /** Resource limits of each pod. */
   readonly limits?: MySQLClusterSpecMonitoringExporterResourcesLimits;
 }
 
-/** mysqld_exporter, in a pod of its own. */
+/** Settings of mysqld_exporter, which runs in a separate pod. */
 export interface MySQLClusterSpecMonitoringExporter {
-  /** false runs none. Default: true. */
+  /** Set to false to disable the exporter. Default: true. */
   readonly enabled?: boolean;
-  /** What it collects in addition to its own choice, such as info_schema.tables. */
+  /** Collectors to enable in addition to the defaults, such as info_schema.tables. */
   readonly collectors?: readonly string[];
-  /** Further arguments. */
+  /** Additional command-line arguments for the exporter. */
   readonly args?: readonly string[];
-  /** Another image. */
+  /** Overrides the default image. */
   readonly image?: string;
-  /** Its CPU and memory. */
+  /** CPU and memory of the exporter. */
   readonly resources?: MySQLClusterSpecMonitoringExporterResources;
 }
 
-/** Object that tells the Prometheus operator where to look. */
+/** PodMonitor for the Prometheus Operator. */
 export interface MySQLClusterSpecMonitoringPodMonitor {
-  /** false creates none. Default: true. */
+  /** If false, Porpoise does not create this resource. Default: true. */
   readonly enabled?: boolean;
-  /** How often to look, such as 30s; Prometheus' own when absent. */
+  /** Scrape interval, such as 30s. Defaults to the global Prometheus scrape interval. */
   readonly interval?: string;
-  /** Labels of the object, by which Prometheus or Grafana finds it. */
+  /** Labels added to the object so that Prometheus or Grafana selects it. */
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** ConfigMap <cluster>-dashboard for Grafana. */
+/** Grafana dashboards, in the ConfigMap <cluster>-dashboard. */
 export interface MySQLClusterSpecMonitoringDashboard {
-  /** false creates none. Default: true. */
+  /** If false, Porpoise does not create this resource. Default: true. */
   readonly enabled?: boolean;
-  /** Labels of the object, by which Prometheus or Grafana finds it. */
+  /** Labels added to the object so that Prometheus or Grafana selects it. */
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** PrometheusRule <cluster>. */
+/** Alerting rules, in the PrometheusRule <cluster>. */
 export interface MySQLClusterSpecMonitoringAlerts {
-  /** false creates none. Default: true. */
+  /** If false, Porpoise does not create this resource. Default: true. */
   readonly enabled?: boolean;
-  /** Labels of the object, by which Prometheus or Grafana finds it. */
+  /** Labels added to the object so that Prometheus or Grafana selects it. */
   readonly labels?: Readonly<Record<string, string>>;
 }
 
 export interface MySQLClusterSpecMonitoringQueriesFromItem {
-  /** Name of a ConfigMap of the namespace. */
+  /** Name of a ConfigMap in the same namespace. */
   readonly configMap?: string;
-  /** Name of a Secret of the namespace. */
+  /** Name of a Secret in the same namespace. */
   readonly secret?: string;
-  /** Its key with the text; all keys, in order of their names, when absent. */
+  /** Key to read. Defaults to all keys, in alphabetical order. */
   readonly key?: string;
 }
 
-/** MySQL's metrics for Prometheus, from a pod of their own, with alerts and dashboards; {} is all. The agents' own metrics are always there. */
+/** Prometheus monitoring: a MySQL exporter in a separate pod, alerts and dashboards. An empty object ({}) enables all of them. The agents always expose their own metrics. */
 export interface MySQLClusterSpecMonitoring {
-  /** false turns all of it off. Default: true. */
+  /** Set to false to disable the exporter, PodMonitor, alerts and dashboards. Default: true. */
   readonly enabled?: boolean;
-  /** mysqld_exporter, in a pod of its own. */
+  /** Settings of mysqld_exporter, which runs in a separate pod. */
   readonly exporter?: MySQLClusterSpecMonitoringExporter;
-  /** Object that tells the Prometheus operator where to look. */
+  /** PodMonitor for the Prometheus Operator. */
   readonly podMonitor?: MySQLClusterSpecMonitoringPodMonitor;
-  /** ConfigMap <cluster>-dashboard for Grafana. */
+  /** Grafana dashboards, in the ConfigMap <cluster>-dashboard. */
   readonly dashboard?: MySQLClusterSpecMonitoringDashboard;
-  /** PrometheusRule <cluster>. */
+  /** Alerting rules, in the PrometheusRule <cluster>. */
   readonly alerts?: MySQLClusterSpecMonitoringAlerts;
-  /** Files with queries of yours whose results are metrics too. A replica is asked; who may write these files reads the cluster's data. */
+  /** Files with custom queries whose results are exported as metrics. The queries run on a replica. Anyone who can edit these files can read the cluster's data. */
   readonly queriesFrom?: readonly MySQLClusterSpecMonitoringQueriesFromItem[];
 }
 
-/** Statements that took a long time. */
+/** The slow query log. */
 export interface MySQLClusterSpecLogsSlow {
-  /** false turns it off. Default: true. */
+  /** Set to false to disable automatic expansion. Default: true. */
   readonly enabled?: boolean;
-  /** How long a statement has to take. Default: "1s". */
+  /** Execution time above which a statement is logged. Default: "1s". */
   readonly over?: string;
 }
 
-/** What the scheduler sets aside for each. */
+/** Resource requests of each pod. */
 export interface MySQLClusterSpecLogsResourcesRequests {
-  /** Cores, such as 4 or 500m. */
+  /** CPU cores, such as 4 or 500m. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** What can never be exceeded. */
+/** Resource limits of each pod. */
 export interface MySQLClusterSpecLogsResourcesLimits {
-  /** Cores, such as 4 or 500m. */
+  /** CPU cores, such as 4 or 500m. */
   readonly cpu?: number | string;
   /** Memory, such as 16Gi. */
   readonly memory?: number | string;
-  /** Space on the node's own disk, such as 2Gi. MySQL's temporary files are on the data volume. */
+  /** Ephemeral storage on the node, such as 2Gi. MySQL's temporary files are on the data volume. */
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** Not needed: no container of its own follows the logs. */
+/** Not needed, because no separate container collects the logs. */
 export interface MySQLClusterSpecLogsResources {
-  /** What the scheduler sets aside for each. */
+  /** Resource requests of each pod. */
   readonly requests?: MySQLClusterSpecLogsResourcesRequests;
-  /** What can never be exceeded. */
+  /** Resource limits of each pod. */
   readonly limits?: MySQLClusterSpecLogsResourcesLimits;
 }
 
-/** What the pods print to their standard output, besides the log of Porpoise itself. */
+/** MySQL logs that the pods write to standard output, in addition to Porpoise's own log. */
 export interface MySQLClusterSpecLogs {
   /** MySQL's error log. Default: true. */
   readonly error?: boolean;
-  /** Statements that took a long time. */
+  /** The slow query log. */
   readonly slow?: MySQLClusterSpecLogsSlow;
-  /** Every statement, at most 100 a second; expensive. Default: false. */
+  /** Enables the general query log, limited to 100 statements per second. It reduces throughput noticeably. Default: false. */
   readonly general?: boolean;
-  /** Who logged in or was refused, and statements that change more than rows; as expensive as general. Default: false. */
+  /** Enables the audit log: successful and failed logins, and statements that change schemas, accounts or server state. It costs as much as the general log. Default: false. */
   readonly audit?: boolean;
-  /** Statements are printed with their values, which may be secrets. Default: false. */
+  /** If true, logged statements include their literal values, which may be sensitive. Default: false. */
   readonly values?: boolean;
-  /** json: each line is an object. text: it begins with the name of the log. When absent: json if slow, general or audit is on. */
+  /** Log format. json writes one object per line. text prefixes each line with the log's name. Defaults to json if slow, general or audit is enabled. */
   readonly format?: "json" | "text";
-  /** Not needed: no container of its own follows the logs. */
+  /** Not needed, because no separate container collects the logs. */
   readonly resources?: MySQLClusterSpecLogsResources;
 }
 
 export interface MySQLClusterSpecNetworkPolicyClientsItem {
-  /** Pods of this namespace. */
+  /** Selects pods by label. */
   readonly podSelector?: Readonly<Record<string, unknown>>;
-  /** Namespaces. */
+  /** Selects namespaces by label. */
   readonly namespaceSelector?: Readonly<Record<string, unknown>>;
-  /** Networks. */
+  /** Selects IP address ranges. */
   readonly ipBlock?: Readonly<Record<string, unknown>>;
 }
 
 export interface MySQLClusterSpecNetworkPolicyMonitoringItem {
-  /** Pods of this namespace. */
+  /** Selects pods by label. */
   readonly podSelector?: Readonly<Record<string, unknown>>;
-  /** Namespaces. */
+  /** Selects namespaces by label. */
   readonly namespaceSelector?: Readonly<Record<string, unknown>>;
-  /** Networks. */
+  /** Selects IP address ranges. */
   readonly ipBlock?: Readonly<Record<string, unknown>>;
 }
 
-/** A NetworkPolicy for the pods; the agents' port is open to peers and the controller only. None when absent. */
+/** Creates a NetworkPolicy for the pods, which restricts the agents' port to members and the controller. Disabled if unset. */
 export interface MySQLClusterSpecNetworkPolicy {
-  /** false creates none. Default: true. */
+  /** If false, Porpoise does not create this resource. Default: true. */
   readonly enabled?: boolean;
-  /** Who may connect to MySQL, as in a NetworkPolicy's from; anyone when absent. */
+  /** Sources that may connect to MySQL, in the format of a NetworkPolicy's from field. Defaults to all sources. */
   readonly clients?: readonly MySQLClusterSpecNetworkPolicyClientsItem[];
-  /** Who may read metrics and health (port 8080); anyone when absent. */
+  /** Sources that may access the metrics and health port (8080). Defaults to all sources. */
   readonly monitoring?: readonly MySQLClusterSpecNetworkPolicyMonitoringItem[];
 }
 
-/** The PodDisruptionBudget that drains of nodes respect. */
+/** Settings of the PodDisruptionBudget. */
 export interface MySQLClusterSpecPdb {
-  /** How many of the instances with a vote may be drained at a time. With one or two instances it does not apply, because their nodes could never be drained. 0 blocks every drain, however many there are. Default: 1. */
+  /** Number of voting instances that may be evicted concurrently. It does not apply to clusters with one or two instances, whose nodes could otherwise never be drained. 0 blocks all evictions, regardless of cluster size. Default: 1. */
   readonly maxUnavailable?: number;
 }
 
 export interface MySQLClusterSpecMaintenanceWindowsItem {
-  /** When they begin, in cron's format: 0 3 * * 0 is Sundays at three. */
+  /** Start of the window in cron format. For example, 0 3 * * 0 is every Sunday at 03:00. */
   readonly schedule: string;
-  /** How long each is, such as 2h. */
+  /** Length of the window, such as 2h. */
   readonly duration: string;
-  /** Time zone of the schedule, such as Europe/Berlin; UTC when absent. */
+  /** Time zone of the schedule, such as Europe/Berlin. Defaults to UTC. */
   readonly timeZone?: string;
 }
 
 export interface MySQLClusterSpecMaintenanceHoursItem {
-  /** When they begin, in cron's format: 0 7 * * 1-5 is at seven on workdays. */
+  /** Start of the period in cron format. For example, 0 7 * * 1-5 is 07:00 from Monday to Friday. */
   readonly schedule: string;
-  /** How long each is, such as 12h. */
+  /** Length of the period, such as 12h. */
   readonly duration: string;
-  /** Time zone of the schedule, such as Europe/Berlin; UTC when absent. */
+  /** Time zone of the schedule, such as Europe/Berlin. Defaults to UTC. */
   readonly timeZone?: string;
 }
 
-/** Times for what Porpoise does automatically. */
+/** Maintenance windows and scheduled running hours. */
 export interface MySQLClusterSpecMaintenance {
-  /** Times at which interruptions are acceptable. */
+  /** Maintenance windows, during which disruptions are acceptable. */
   readonly windows?: readonly MySQLClusterSpecMaintenanceWindowsItem[];
-  /** Times at which the cluster runs; at their end it is stopped, and started when the next one begins. What you set in stopped holds until then. Absent, it runs always. */
+  /** Running hours. The cluster is stopped at the end of each period and started at the beginning of the next. A manual change to stopped lasts until then. If unset, the cluster runs continuously. */
   readonly hours?: readonly MySQLClusterSpecMaintenanceHoursItem[];
-  /** When changes that need a restart are made: at once, or while a window is open. Default: "now". */
+  /** When changes that require a restart are applied: immediately, or during a maintenance window. Default: "now". */
   readonly restarts?: "now" | "window";
-  /** patch takes new patches of the version's series by itself, while a window is open: from the catalog, or those that a release of Porpoise ships. Default: "none". */
+  /** Set to patch to upgrade automatically to new patch versions of the same series during a maintenance window. The versions come from the image catalog or from the Porpoise release. Default: "none". */
   readonly upgrade?: "none" | "patch";
 }
 
 /** What happens when the MySQLCluster is deleted. */
 export interface MySQLClusterSpecDeletion {
-  /** true refuses to delete the cluster; one that was deleted while no webhook answered keeps running. Default: false. */
+  /** If true, requests to delete the cluster are rejected. A cluster that was deleted while the webhook was unavailable keeps running. Default: false. */
   readonly protect?: boolean;
-  /** Whether the data volumes, and the Secrets with their passwords, stay when the cluster is deleted; applying the same object again brings it back. Default: "retain". */
+  /** Whether the data volumes and password Secrets are retained when the cluster is deleted. If they are, applying the same manifest again restores the cluster. Default: "retain". */
   readonly volumes?: "retain" | "delete";
-  /** true backs the cluster up when it is deleted; it serves until that has succeeded, and goes then. Default: false. */
+  /** If true, a backup is taken when the cluster is deleted. The cluster keeps serving until the backup succeeds. Default: false. */
   readonly finalBackup?: boolean;
 }
 
-/** Labels and annotations on all objects that Porpoise creates for this cluster, including its pods, which a change restarts. Secrets and volumes get them only when they are created. */
+/** Labels and annotations for all objects that Porpoise creates for this cluster. A change restarts the pods. Secrets and volumes receive them only at creation. */
 export interface MySQLClusterSpecInheritedMetadata {
-  /** Labels. */
+  /** Labels to add. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Annotations. */
+  /** Annotations to add. */
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-/** What the cluster should be. Everything has a default. */
+/** Desired state of the cluster. Every field is optional. */
 export interface MySQLClusterSpec {
-  /** How the instances replicate, and who elects the primary. raft: semi-synchronous replication, and the agents in the pods elect; no acknowledged commit is lost. async: the same, but commits wait for no replica, and a failover may lose the last of them. group is Group Replication. Default: "raft". */
+  /** Replication topology. raft uses semi-synchronous replication, and the agents in the pods elect the primary; no acknowledged commit is lost. async elects in the same way, but commits do not wait for a replica, so a failover can lose the latest commits. group uses Group Replication. Default: "raft". */
   readonly topology?: "raft" | "group" | "async";
-  /** Number of MySQL instances, each a full copy of the data and a vote. 3 survive the loss of one, 5 of two; 1 is a standalone server. Can be changed at any time, also with kubectl scale: voters join and leave one at a time, and an instance is removed only when the others no longer count on it. Default: 3. */
+  /** Number of MySQL instances. Each holds all data and votes in elections. 3 instances tolerate one failure, 5 tolerate two, and 1 is a standalone server. It can be changed at any time, also with kubectl scale. Voters join and leave one at a time, and an instance is removed only after it has left the quorum. Default: 3. */
   readonly instances?: number;
-  /** MySQL version: the series (8.0, 8.4 or 9.7), or the patch of 9.7 that this release of Porpoise ships (9.7.4), which is the same image; any other patch needs image. What runs is in status.version. Another series restarts the instances one by one, the primary last. Default: "9.7". */
+  /** MySQL version: a release series (8.0, 8.4 or 9.7), or the 9.7 patch version that this Porpoise release ships (9.7.4), which selects the same image. Any other patch version requires image. status.version shows the running version. Changing the series causes a rolling restart, with the primary last. Default: "9.7". */
   readonly version?: number | string;
-  /** Engine image to run instead of the one that belongs to the version. A change restarts the instances one by one, the primary last. */
+  /** MySQL image. Overrides the default image of the version. A change causes a rolling restart, with the primary last. */
   readonly image?: string;
-  /** Where imageCatalog is read: in Porpoise's namespace or in this one. When absent, a cluster keeps the catalog that it uses, and a new cluster prefers the installation's. Whoever can write that ConfigMap chooses the image. */
+  /** Namespace in which imageCatalog is looked up: Porpoise's namespace or the cluster's. If unset, an existing cluster keeps its current catalog, and a new cluster prefers the one in Porpoise's namespace. Anyone who can edit that ConfigMap controls the image. */
   readonly imageCatalogScope?: "installation" | "namespace";
-  /** ConfigMap that says which image belongs to which version, in this namespace or, for the whole installation, in Porpoise's. When an entry changes, its clusters follow one after the other. */
+  /** Name of a ConfigMap that maps versions to images, in the cluster's namespace or, for all clusters, in Porpoise's namespace. When an entry changes, the clusters that use it are updated one at a time. */
   readonly imageCatalog?: string;
-  /** When the nodes pull the image; Kubernetes' default when absent. */
+  /** Image pull policy. Defaults to the Kubernetes default. */
   readonly imagePullPolicy?: "Always" | "IfNotPresent" | "Never";
-  /** Secrets of the namespace with the registry's credentials. */
+  /** Secrets in the same namespace that hold registry credentials. */
   readonly imagePullSecrets?: readonly MySQLClusterSpecImagePullSecretsItem[];
-  /** CPU and memory of each MySQL container. The memory limit (else the request) sizes the buffer pool. A change needs no restart where Kubernetes, 1.33 or later, makes it in place; else the instances restart one by one, the primary last. */
+  /** CPU and memory of each MySQL container. The buffer pool is sized from the memory limit, or from the request if there is no limit. On Kubernetes 1.33 or later, pods are resized in place where possible. Otherwise a change causes a rolling restart, with the primary last. */
   readonly resources?: MySQLClusterSpecResources;
   /** The data volume of each instance. */
   readonly storage?: MySQLClusterSpecStorage;
-  /** Options of [mysqld], such as max_connections: 800. true is ON, false is OFF, 70% is that share of the memory. Options that MySQL can change online cause no restart; those that replication and failover depend on belong to Porpoise. */
+  /** MySQL server options (the [mysqld] section), such as max_connections: 800. true means ON, false means OFF, and a percentage such as 70% is relative to the container's memory. Dynamic options are applied without a restart. Options that replication and failover depend on are managed by Porpoise and cannot be set. */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
-  /** ConfigMaps and Secrets with texts in the format of my.cnf, whose [mysqld] options apply unless config has others; a later text comes before an earlier one. Changes of them are followed. All options that are in force can be read in status.effective, also those from Secrets. */
+  /** ConfigMaps and Secrets that contain option files in my.cnf format. Their [mysqld] options apply unless config overrides them, and later files override earlier ones. Changes are applied automatically. status.effective shows all options in effect, including those from Secrets. */
   readonly configFrom?: readonly MySQLClusterSpecConfigFromItem[];
-  /** When another instance takes over. */
+  /** Failure detection and failover settings. */
   readonly failover?: MySQLClusterSpecFailover;
-  /** Group Replication's own settings; only with topology group. */
+  /** Group Replication settings. Requires topology group. */
   readonly group?: MySQLClusterSpecGroup;
   /** The Services clients connect to. */
   readonly services?: MySQLClusterSpecServices;
-  /** Kubernetes' settings of the pods. A change restarts the instances one by one, the primary last. */
+  /** Settings of the MySQL pods. A change causes a rolling restart, with the primary last. */
   readonly pod?: MySQLClusterSpecPod;
-  /** One more voter that holds no data: with 2 or 4 instances it makes the number of votes odd. It needs a place of its own, a few megabytes and no MySQL. */
+  /** Adds a witness: a voter without data that makes the number of votes odd with 2 or 4 instances. It runs no MySQL and needs its own failure domain and a few megabytes of storage. */
   readonly witness?: MySQLClusterSpecWitness;
-  /** Pools of further copies for reads: they have no vote, acknowledge nothing, and never become primary. */
+  /** Pools of read replicas. They do not vote, do not acknowledge commits and never become primary. */
   readonly readReplicas?: readonly MySQLClusterSpecReadReplicasItem[];
-  /** What is different for some of the instances. */
+  /** Settings that override the cluster's for specific instances. */
   readonly overrides?: readonly MySQLClusterSpecOverridesItem[];
-  /** Ordinals that no instance may have: [1] with 3 instances is <cluster>-0, -2 and -3. Removes just this one, for example on a node that is about to go: another takes its place first. */
+  /** Ordinals to leave unused. For example, [1] with 3 instances gives <cluster>-0, -2 and -3. Use it to remove a specific instance, such as one on a node that is being retired. The replacement joins first. */
   readonly skipOrdinals?: readonly number[];
-  /** How changes that need a restart are made. */
+  /** How changes that require a restart are rolled out. */
   readonly update?: MySQLClusterSpecUpdate;
-  /** A proxy in front of the cluster; Service <cluster> then leads to it. Ports: 3306 writes, 3307 reads, 3308 both, split by statement (router, proxysql), 3309 writes with the PROXY protocol (haproxy, router). docs/proxies.md. */
+  /** Deploys a proxy in front of the cluster and routes the Service <cluster> to it. Ports: 3306 for writes, 3307 for reads, 3308 for read/write splitting (router, proxysql) and 3309 for writes with the PROXY protocol (haproxy, router). See docs/proxies.md. */
   readonly proxy?: MySQLClusterSpecProxy;
-  /** Certificates of MySQL. By default they are from the cluster's own CA, in Secret <cluster>-ca; renewed and put into use without a restart. */
+  /** TLS settings of MySQL. By default, certificates are issued by the cluster's own CA (Secret <cluster>-ca) and are renewed and reloaded without a restart. */
   readonly tls?: MySQLClusterSpecTls;
-  /** Where root may log in from: local, inside the pods only; remote, from the network too, over TLS and with the password of Secret <cluster>-root. Default: "local". */
+  /** Where root may log in from. local: only from inside the pods. remote: also over the network, with TLS and the password in the Secret <cluster>-root. Default: "local". */
   readonly rootAccess?: "local" | "remote";
-  /** Length, characters and rotation of the passwords that Porpoise creates, and rules for all others. */
+  /** Format and rotation of generated passwords, and the policy for all other passwords. */
   readonly passwords?: MySQLClusterSpecPasswords;
-  /** Encrypts the data on the volumes. Fixed at creation. */
+  /** Enables encryption at rest for the data volumes. Immutable. */
   readonly encryption?: MySQLClusterSpecEncryption;
-  /** What the data of a new cluster is created from; an empty database app with its account app when absent. init is fixed at creation. */
+  /** Initial data of a new cluster. Defaults to an empty database named app, owned by the account app. init is immutable. */
   readonly bootstrap?: MySQLClusterSpecBootstrap;
-  /** Follows another cluster and takes no writes of its own. When replicaOf moves from one of the two to the other, so do the writes; MySQLOperation promote does that in one act. With endpoints and no clusterId it begins as a copy of a server that Porpoise does not run, and follows that until promote. */
+  /** Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving replicaOf from one cluster to the other switches the writer; a promote operation does this in one step. With endpoints and no clusterId, the cluster copies an external server and replicates from it until it is promoted. */
   readonly replicaOf?: MySQLClusterSpecReplicaOf;
-  /** Where backups go, and how they are made. */
+  /** Backup stores and backup settings. */
   readonly backup?: MySQLClusterSpecBackup;
-  /** MySQL's metrics for Prometheus, from a pod of their own, with alerts and dashboards; {} is all. The agents' own metrics are always there. */
+  /** Prometheus monitoring: a MySQL exporter in a separate pod, alerts and dashboards. An empty object ({}) enables all of them. The agents always expose their own metrics. */
   readonly monitoring?: MySQLClusterSpecMonitoring;
-  /** What the pods print to their standard output, besides the log of Porpoise itself. */
+  /** MySQL logs that the pods write to standard output, in addition to Porpoise's own log. */
   readonly logs?: MySQLClusterSpecLogs;
-  /** A NetworkPolicy for the pods; the agents' port is open to peers and the controller only. None when absent. */
+  /** Creates a NetworkPolicy for the pods, which restricts the agents' port to members and the controller. Disabled if unset. */
   readonly networkPolicy?: MySQLClusterSpecNetworkPolicy;
-  /** The PodDisruptionBudget that drains of nodes respect. */
+  /** Settings of the PodDisruptionBudget. */
   readonly pdb?: MySQLClusterSpecPdb;
-  /** Times for what Porpoise does automatically. */
+  /** Maintenance windows and scheduled running hours. */
   readonly maintenance?: MySQLClusterSpecMaintenance;
-  /** true removes all pods, after a clean shutdown, and keeps the volumes; false brings them back. Default: false. */
+  /** If true, MySQL is shut down cleanly and all pods are removed. The volumes are kept. Set to false to start the cluster again. Default: false. */
   readonly stopped?: boolean;
-  /** true lets clients read and not write. The primary hands over to put it into force. Default: false. */
+  /** If true, clients can read but not write. Applying the change causes a switchover. Default: false. */
   readonly readOnly?: boolean;
   /** What happens when the MySQLCluster is deleted. */
   readonly deletion?: MySQLClusterSpecDeletion;
-  /** true makes the controller leave the cluster alone; the agents continue, failover included. Default: false. */
+  /** If true, the controller stops reconciling the cluster. The agents keep running and still perform failovers. Default: false. */
   readonly paused?: boolean;
-  /** Other namespaces whose objects may name this cluster; "*" is all. They can operate it, back it up, make databases, and have accounts on databases that they name, but no more (docs/security.md, Cross-namespace access). */
+  /** Other namespaces whose objects may refer to this cluster, or "*" for all. They are limited to operations, backups, databases, and accounts with privileges on named databases (docs/security.md, Cross-namespace access). */
   readonly allowedNamespaces?: readonly string[];
-  /** Other namespaces whose objects may do all that those of this one may; "*" is all. Besides what allowedNamespaces gives: accounts on the whole server and with roles, adopt, restores, replica clusters and clones, and operations that choose an image, reconfigure, promote or accept data loss. */
+  /** Other namespaces that have the same access as the cluster's own namespace, or "*" for all. In addition to what allowedNamespaces permits, they may use global privileges, roles, adopt, restores, replica clusters, clones, and operations that choose an image, reconfigure, promote or accept data loss. */
   readonly trustedNamespaces?: readonly string[];
-  /** Labels and annotations on all objects that Porpoise creates for this cluster, including its pods, which a change restarts. Secrets and volumes get them only when they are created. */
+  /** Labels and annotations for all objects that Porpoise creates for this cluster. A change restarts the pods. Secrets and volumes receive them only at creation. */
   readonly inheritedMetadata?: MySQLClusterSpecInheritedMetadata;
-  /** MySQL's server_id of instance 0; the others count up from it. Computed from the cluster's UID when absent. Fixed at creation. */
+  /** The server_id of instance 0. The other instances use consecutive values. Defaults to a value derived from the cluster's UID. Immutable. */
   readonly serverIdBase?: number;
 }
 
 export interface MySQLClusterStatusConditionsItem {
-  /** Ready, Available, FaultTolerant and so on; Supported is not reported yet. */
+  /** Condition type, such as Ready, Available or FaultTolerant. */
   readonly type: string;
-  /** Whether it holds. */
+  /** Status of the condition: True, False or Unknown. */
   readonly status: "True" | "False" | "Unknown";
-  /** Why, in one word. */
+  /** Machine-readable reason for the condition's status. */
   readonly reason: string;
-  /** Why, in a sentence. */
+  /** Human-readable explanation of the condition's status. */
   readonly message: string;
-  /** When status last changed. */
+  /** Time at which the condition's status last changed. */
   readonly lastTransitionTime: string;
-  /** metadata.generation it is about. */
+  /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
 }
 
-/** Votes. */
+/** State of the quorum. */
 export interface MySQLClusterStatusQuorum {
-  /** Instances with a vote. */
+  /** Number of voting members. */
   readonly voters?: number;
-  /** Votes that elect a primary. */
+  /** Number of votes required to elect a primary. */
   readonly needed?: number;
-  /** Voters that answer. */
+  /** Number of reachable voting members. */
   readonly alive?: number;
 }
 
-/** Its data volume. */
+/** Usage of the data volume. */
 export interface MySQLClusterStatusMembersItemDisk {
   /** Free space, such as 8Gi. */
   readonly free?: string;
@@ -1889,167 +1889,167 @@ export interface MySQLClusterStatusMembersItemDisk {
   readonly total?: string;
 }
 
-/** The last end of its mysqld that nobody had asked for. */
+/** The last unexpected exit of mysqld. */
 export interface MySQLClusterStatusMembersItemLastEnd {
-  /** When, or when it was found out. */
+  /** Time at which the exit occurred or was detected. */
   readonly at?: string;
-  /** By a signal, with a code, or together with its container. */
+  /** How mysqld exited: by a signal, with an exit code, or together with its container. */
   readonly how?: string;
-  /** What MySQL logged last as errors, before it ended. */
+  /** The last errors that MySQL logged before the exit. */
   readonly errors?: readonly string[];
 }
 
 export interface MySQLClusterStatusMembersItem {
   /** Name of the instance, such as shop-0. */
   readonly name: string;
-  /** Its role at the moment. */
+  /** Current role of the member. */
   readonly role: "primary" | "replica" | "learner" | "witness" | "unknown";
-  /** Whether it serves. */
+  /** Whether the member is ready to serve clients. */
   readonly ready: boolean;
-  /** What it is doing or waiting for. */
+  /** What the member is doing or waiting for. */
   readonly phase?: string;
-  /** Since when it has not answered; absent while it answers. */
+  /** Time since which the member has been unreachable. Omitted while it responds. */
   readonly silentSince?: string;
-  /** How far it is behind, such as 12ms. */
+  /** Replication lag, such as 12ms. */
   readonly lag?: string;
-  /** GTIDs it has executed. */
+  /** The member's executed GTID set. */
   readonly executed?: string;
-  /** GTIDs that nobody else has; normally empty. */
+  /** Errant transactions: GTIDs that no other member has. Normally empty. */
   readonly errant?: string;
-  /** Zone of its node, where Kubernetes tells it to pods. */
+  /** Zone of the member's node, if Kubernetes exposes it to pods. */
   readonly zone?: string;
-  /** Its node. */
+  /** Node on which the member runs. */
   readonly node?: string;
-  /** Its data volume. */
+  /** Usage of the data volume. */
   readonly disk?: MySQLClusterStatusMembersItemDisk;
-  /** The last end of its mysqld that nobody had asked for. */
+  /** The last unexpected exit of mysqld. */
   readonly lastEnd?: MySQLClusterStatusMembersItemLastEnd;
-  /** True while its volume is being deleted: it goes with its pod. */
+  /** True if the member's volume is marked for deletion. The volume is removed when the pod is deleted. */
   readonly volumeDeleted?: boolean;
-  /** Revision of the pod template it runs. */
+  /** Pod template revision that the member runs. */
   readonly revision?: string;
 }
 
 export interface MySQLClusterStatusVolumesItem {
-  /** Name of its PersistentVolumeClaim, such as data-shop-0-0. */
+  /** Name of the PersistentVolumeClaim, such as data-shop-0-0. */
   readonly name: string;
-  /** Whose it is. */
+  /** Instance that uses the volume. */
   readonly instance: string;
-  /** Size it is to have, by the spec, by autoGrow, or because a person enlarged it. */
+  /** Desired size, as determined by the spec, autoGrow or a manual expansion. */
   readonly wanted: string;
-  /** Size it has. */
+  /** Actual size. */
   readonly has: string;
-  /** Its StorageClass. */
+  /** StorageClass of the volume. */
   readonly storageClass?: string;
-  /** What its growth or exchange waits for; absent when it is as it is wanted. */
+  /** What the volume's expansion or replacement is waiting for. Omitted when the volume is up to date. */
   readonly waitsFor?: string;
-  /** Since when it waits. */
+  /** Time at which the wait began. */
   readonly since?: string;
 }
 
-/** Restarts that a change of the spec needs. */
+/** Progress of the rolling update. */
 export interface MySQLClusterStatusRollout {
-  /** Revision of the pod template that is wanted. */
+  /** Desired pod template revision. */
   readonly revision?: string;
-  /** Instances that run it. */
+  /** Number of instances that run the desired revision. */
   readonly updated?: number;
-  /** Instances there are. */
+  /** Total number of instances. */
   readonly total?: number;
-  /** When the change was seen that restarts are made for; absent when there are none. */
+  /** Time at which the change being rolled out was first observed. Omitted when no restart is pending. */
   readonly since?: string;
-  /** What the next restart waits for; absent when nothing is to be done. */
+  /** What the next restart is waiting for. Omitted when no restart is pending. */
   readonly waitingFor?: string;
 }
 
-/** Where to connect, as host:port. */
+/** Client endpoints, as host:port. */
 export interface MySQLClusterStatusEndpoints {
-  /** The cluster's own name: reads and writes. */
+  /** Read-write endpoint of the Service that has the cluster's name. */
   readonly service?: string;
-  /** Reads and writes. */
+  /** Read-write endpoint of the primary. */
   readonly primary?: string;
-  /** Reads. */
+  /** Read-only endpoint of the replicas. */
   readonly replicas?: string;
 }
 
-/** Pods of the proxy; absent when there is none. */
+/** State of the proxy pods. Omitted if no proxy is configured. */
 export interface MySQLClusterStatusProxy {
-  /** Those that are wanted. */
+  /** Desired number of proxy pods. */
   readonly instances?: number;
-  /** Those that take connections. */
+  /** Number of ready proxy pods. */
   readonly ready?: number;
 }
 
-/** Secrets of the namespace with accounts and certificates. */
+/** Names of the Secrets with credentials and certificates. */
 export interface MySQLClusterStatusSecrets {
-  /** Account of the application. */
+  /** Secret with the application's credentials. */
   readonly app?: string;
-  /** Account of the administrator. */
+  /** Secret with the root credentials. */
   readonly root?: string;
-  /** Certificate authority that clients trust. */
+  /** Secret with the CA certificate that clients should trust. */
   readonly ca?: string;
 }
 
-/** The last time the primary changed. */
+/** The most recent failover or switchover. */
 export interface MySQLClusterStatusLastFailover {
-  /** When. */
+  /** Time at which the primary changed. */
   readonly at?: string;
   /** The previous primary. */
   readonly from?: string;
   /** The new primary. */
   readonly to?: string;
-  /** Why, such as mysqld-died. */
+  /** Cause of the change, such as mysqld-died. */
   readonly reason?: string;
-  /** From the start of the election until it was open for writes, such as 640ms. */
+  /** Time from the start of the election until the new primary accepted writes, such as 640ms. */
   readonly outage?: string;
   /** GTIDs of the old primary that were never acknowledged and were removed. */
   readonly discarded?: string;
 }
 
-/** A storage that has refused a snapshot of a volume in use: backups with method snapshot are copies. */
+/** Set if the storage driver rejected a snapshot of a volume in use. Backups with method snapshot then fall back to clone. */
 export interface MySQLClusterStatusBackupNoSnapshots {
-  /** Of which class it is; empty for volumes without one. */
+  /** The affected StorageClass. Empty for volumes without a class. */
   readonly storageClass?: string;
-  /** When that was found out. It is tried again 30 days later. */
+  /** Time at which the snapshot was rejected. Snapshots are tried again after 30 days. */
   readonly since?: string;
 }
 
-/** What can be restored. */
+/** Last backup and point-in-time recovery window. */
 export interface MySQLClusterStatusBackup {
-  /** End of the last good backup. */
+  /** Completion time of the last successful backup. */
   readonly last?: string;
-  /** Earliest moment that a restore can reach. */
+  /** Earliest restorable point in time. */
   readonly restorableFrom?: string;
-  /** Latest moment that a restore can reach. */
+  /** Latest restorable point in time. */
   readonly restorableTo?: string;
-  /** How far the archive of binary logs is behind, such as 12s. */
+  /** Lag of the binary log archive, such as 12s. */
   readonly archiveLag?: string;
-  /** Instances that delete no binary logs, because the archive is behind and still has to read them. */
+  /** Instances that have suspended binary log purging because the logs have not been archived yet. */
   readonly keepingLogs?: readonly string[];
-  /** A storage that has refused a snapshot of a volume in use: backups with method snapshot are copies. */
+  /** Set if the storage driver rejected a snapshot of a volume in use. Backups with method snapshot then fall back to clone. */
   readonly noSnapshots?: MySQLClusterStatusBackupNoSnapshots;
 }
 
-/** What the cluster began with, where that was a backup. */
+/** The backup from which the cluster was bootstrapped, if any. */
 export interface MySQLClusterStatusRestored {
   /** Name of the MySQLBackup. */
   readonly backup?: string;
-  /** Where the backup is in its store. */
+  /** Path of the backup in its store. */
   readonly path?: string;
-  /** The moment that the data are from: when the last transaction was committed, or else when the backup was made. */
+  /** Point in time of the restored data: the commit time of the last transaction or, if that is unknown, the time of the backup. */
   readonly time?: string;
-  /** When the last transaction was committed, if the archive knows it. */
+  /** Commit time of the last restored transaction, if the archive records it. */
   readonly to?: string;
-  /** All transactions that it contained. */
+  /** GTID set of the restored data. */
   readonly gtid?: string;
-  /** Accounts of the backup that can log in with their previous passwords, and that no MySQLUser declares, such as api@%. */
+  /** Restored accounts that no MySQLUser declares and that can still log in with their previous passwords, such as api@%. */
   readonly accounts?: readonly string[];
 }
 
 /** The certificate that MySQL presents. */
 export interface MySQLClusterStatusTls {
-  /** Who signed it. */
+  /** Issuer of the certificate. */
   readonly issuer?: string;
-  /** When it expires. */
+  /** Expiry time of the certificate. */
   readonly notAfter?: string;
 }
 
@@ -2064,29 +2064,29 @@ export interface MySQLClusterStatusAccessApprovalsItem {
 
 /** Access to clusters in other namespaces. */
 export interface MySQLClusterStatusAccess {
-  /** Clusters that this one may follow or clone while their allowedNamespaces lists this namespace. */
+  /** Clusters that this cluster may replicate from or clone, as long as their allowedNamespaces lists this namespace. */
   readonly approvals?: readonly MySQLClusterStatusAccessApprovalsItem[];
 }
 
-/** The cluster that this one follows, or is about to. */
+/** State of replication from the source cluster. */
 export interface MySQLClusterStatusReplicaOf {
-  /** Waiting, CatchingUp, Following, Stalled; HandingOver, while the writer changes; Writing, until this one has given the writes away; Returning, after the other has taken them by force. */
+  /** Replication state: Waiting, CatchingUp, Following or Stalled; HandingOver during a planned promotion; Writing until this cluster has been demoted; Returning while it rejoins after a forced promotion of the other cluster. */
   readonly state?: string;
-  /** Its namespace and name, such as dc1/shop; of a server outside, its host and port; in another Kubernetes, its id @ where it is read. */
+  /** The replication source: namespace/name for a cluster (such as dc1/shop), host:port for an external server, or ID@location for a cluster in another Kubernetes cluster. */
   readonly source?: string;
-  /** How far it is behind, such as 12ms. */
+  /** Replication lag, such as 12ms. */
   readonly lag?: string;
-  /** What it waits for, and who can end that. */
+  /** What replication is waiting for, and any action required. */
   readonly message?: string;
-  /** Which of its Secrets differ from the other's, and what that means for a promote. */
+  /** Secrets that differ from the source cluster's, and the effect on a promotion. */
   readonly secrets?: string;
-  /** After a forced promotion of the other, the transactions that only this one had, and where they are kept. */
+  /** Transactions that were discarded from this cluster after a forced promotion of the other cluster, and where they are saved. */
   readonly givenUp?: string;
 }
 
-/** What the cluster is. Written by Porpoise alone. */
+/** Observed state of the cluster. Read-only. */
 export interface MySQLClusterStatus {
-  /** What the cluster is doing, in one word; the conditions say why. */
+  /** Current phase. The conditions give details. */
   readonly phase?:
     | "Creating"
     | "Ready"
@@ -2100,55 +2100,55 @@ export interface MySQLClusterStatus {
     | "NoQuorum"
     | "Failed"
     | "Deleting";
-  /** metadata.generation this status is about. */
+  /** The metadata.generation that this status describes. */
   readonly observedGeneration?: number;
-  /** The current state of the cluster, and since when. */
+  /** Conditions of the cluster. */
   readonly conditions?: readonly MySQLClusterStatusConditionsItem[];
-  /** Instances that exist, as spec.instances counts them. */
+  /** Current number of instances, counted in the same way as spec.instances. */
   readonly instances?: number;
-  /** Instances that serve / instances wanted, such as 3/3. */
+  /** Ready instances / desired instances, such as 3/3. */
   readonly ready?: string;
   /** Label selector of the instances' pods. */
   readonly selector?: string;
-  /** The instance that takes writes, such as shop-0. */
+  /** Current primary instance, such as shop-0. */
   readonly primary?: string;
-  /** Number of the primary's election; it only grows. */
+  /** Election term of the current primary. It never decreases. */
   readonly term?: number;
-  /** Delay of the slowest replica, such as 12ms. */
+  /** Replication lag of the slowest replica, such as 12ms. */
   readonly lag?: string;
-  /** What the primary says of its commits where they do not wait for replicas: lossy, or certified by a group with so many writers. */
+  /** Commit mode that the primary reports when it does not use semi-synchronous replication: lossy, or certified by Group Replication with the given number of writers. */
   readonly commits?: string;
-  /** MySQL version that runs. */
+  /** Running MySQL version. */
   readonly version?: string;
-  /** Image that runs. */
+  /** Running MySQL image. */
   readonly image?: string;
   /** UUID given to this cluster's data at creation. */
   readonly clusterId?: string;
-  /** UUIDs it had before; a recovery after the loss of the majority gives a new one. */
+  /** Previous cluster IDs. Recovery from quorum loss assigns a new ID. */
   readonly formerClusterIds?: readonly string[];
-  /** Votes. */
+  /** State of the quorum. */
   readonly quorum?: MySQLClusterStatusQuorum;
-  /** Each member as its own agent sees it. */
+  /** State of each member, as reported by its agent. */
   readonly members?: readonly MySQLClusterStatusMembersItem[];
-  /** Each volume of the instances, with the size that is wanted and the one it has. */
+  /** Desired and actual size of each instance volume. */
   readonly volumes?: readonly MySQLClusterStatusVolumesItem[];
-  /** Restarts that a change of the spec needs. */
+  /** Progress of the rolling update. */
   readonly rollout?: MySQLClusterStatusRollout;
-  /** Changes to the spec that have not been made yet, and what they wait for; absent when there are none. */
+  /** Spec changes that have not been applied yet, and what they are waiting for. Omitted when there are none. */
   readonly pending?: readonly string[];
-  /** Where to connect, as host:port. */
+  /** Client endpoints, as host:port. */
   readonly endpoints?: MySQLClusterStatusEndpoints;
-  /** Pods of the proxy; absent when there is none. */
+  /** State of the proxy pods. Omitted if no proxy is configured. */
   readonly proxy?: MySQLClusterStatusProxy;
-  /** Secrets of the namespace with accounts and certificates. */
+  /** Names of the Secrets with credentials and certificates. */
   readonly secrets?: MySQLClusterStatusSecrets;
-  /** The last time the primary changed. */
+  /** The most recent failover or switchover. */
   readonly lastFailover?: MySQLClusterStatusLastFailover;
-  /** What can be restored. */
+  /** Last backup and point-in-time recovery window. */
   readonly backup?: MySQLClusterStatusBackup;
   /** Error of the last failed attempt to restore, clone or initialise the data of a new cluster. Removed when an attempt succeeds. */
   readonly bootstrapError?: string;
-  /** What the cluster began with, where that was a backup. */
+  /** The backup from which the cluster was bootstrapped, if any. */
   readonly restored?: MySQLClusterStatusRestored;
   /** The certificate that MySQL presents. */
   readonly tls?: MySQLClusterStatusTls;
@@ -2156,9 +2156,9 @@ export interface MySQLClusterStatus {
   readonly linkAccount?: string;
   /** Access to clusters in other namespaces. */
   readonly access?: MySQLClusterStatusAccess;
-  /** The cluster that this one follows, or is about to. */
+  /** State of replication from the source cluster. */
   readonly replicaOf?: MySQLClusterStatusReplicaOf;
-  /** Options of [mysqld] as computed, those of config included. */
+  /** Effective [mysqld] options, including those from config. */
   readonly effective?: Readonly<Record<string, string>>;
 }
 

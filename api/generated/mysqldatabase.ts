@@ -1,51 +1,51 @@
 // Generated from crds/mysqldatabase.yaml by `npm run generate`. Do not edit.
 
-/** The database as it should be. */
+/** Desired state of the database. */
 export interface MySQLDatabaseSpec {
-  /** Name of the MySQLCluster. Fixed at creation. */
+  /** Name of the MySQLCluster. Immutable. */
   readonly cluster: string;
-  /** Namespace of the MySQLCluster; this one when absent. The cluster must admit this namespace in its allowedNamespaces. Fixed at creation. */
+  /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. Immutable. */
   readonly clusterNamespace?: string;
-  /** Name of the database in MySQL; metadata.name when absent. Fixed at creation. */
+  /** Name of the database in MySQL. Defaults to metadata.name. Immutable. */
   readonly name?: string;
-  /** Character set of new tables, such as utf8mb4; the server's default when absent. Tables that exist keep theirs. */
+  /** Default character set for new tables, such as utf8mb4. Defaults to the server's setting. Existing tables are not converted. */
   readonly charset?: string;
-  /** Collation of new tables, such as utf8mb4_0900_ai_ci; the character set's default when absent. Tables that exist keep theirs. */
+  /** Default collation for new tables, such as utf8mb4_0900_ai_ci. Defaults to the character set's default collation. Existing tables are not converted. */
   readonly collation?: string;
-  /** true encrypts new tables, whatever the SQL statement says; needs the cluster's encryption, which encrypts all databases anyway. Default: false. */
+  /** If true, new tables are encrypted regardless of the SQL statement. Requires the cluster's spec.encryption, which already encrypts all databases. Default: false. */
   readonly encrypted?: boolean;
-  /** true refuses every change in this database, as during a migration. Default: false. */
+  /** If true, all changes to the database are rejected, for example during a migration. Default: false. */
   readonly readOnly?: boolean;
-  /** present creates the database and keeps it as written here; absent drops it with all its tables, whatever deletionPolicy says. Default: "present". */
+  /** present creates the database and keeps it in sync with this spec. absent drops the database and all its tables, regardless of deletionPolicy. Default: "present". */
   readonly ensure?: "present" | "absent";
-  /** true takes over a database of this name that exists in MySQL already; otherwise it is left alone and Ready is False. Default: false. */
+  /** If true, Porpoise takes over an existing database of the same name. Otherwise that database is left unchanged and Ready is False. Default: false. */
   readonly adopt?: boolean;
-  /** Whether the database with all its tables is dropped with this object. Default: "retain". */
+  /** Whether deleting this object drops the database and all its tables. Default: "retain". */
   readonly deletionPolicy?: "retain" | "delete";
 }
 
 export interface MySQLDatabaseStatusConditionsItem {
-  /** Ready, Stalled. */
+  /** Condition type: Ready or Stalled. */
   readonly type: string;
-  /** Whether it holds. */
+  /** Status of the condition: True, False or Unknown. */
   readonly status: "True" | "False" | "Unknown";
-  /** Why, in one word. */
+  /** Machine-readable reason for the condition's status. */
   readonly reason: string;
-  /** Why, in a sentence. */
+  /** Human-readable explanation of the condition's status. */
   readonly message: string;
-  /** When status last changed. */
+  /** Time at which the condition's status last changed. */
   readonly lastTransitionTime: string;
-  /** metadata.generation it is about. */
+  /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
 }
 
-/** The database as it is. Written by Porpoise alone. */
+/** Observed state of the database. Read-only. */
 export interface MySQLDatabaseStatus {
-  /** What is being done, in one word; the conditions say why. */
+  /** Current phase. The conditions give details. */
   readonly phase?: "Pending" | "Ready" | "Failed" | "Deleting";
-  /** metadata.generation this status is about. */
+  /** The metadata.generation that this status describes. */
   readonly observedGeneration?: number;
-  /** The current state of the database, and since when. */
+  /** Conditions of the database. */
   readonly conditions?: readonly MySQLDatabaseStatusConditionsItem[];
   /** Name of the database in MySQL. */
   readonly name?: string;

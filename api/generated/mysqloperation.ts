@@ -1,96 +1,96 @@
 // Generated from crds/mysqloperation.yaml by `npm run generate`. Do not edit.
 
-/** Of type switchover. */
+/** Parameters of a switchover operation. */
 export interface MySQLOperationSpecSwitchover {
-  /** Instance that becomes primary, such as shop-2; the one furthest ahead when absent. */
+  /** Instance to promote, such as shop-2. Defaults to the most up-to-date replica. */
   readonly to?: string;
 }
 
-/** Of type failover, when too few voters are left for an election. */
+/** Parameters of a failover operation, which recovers from quorum loss. */
 export interface MySQLOperationSpecFailover {
-  /** Instance that becomes primary, such as shop-2. */
+  /** Instance to promote, such as shop-2. */
   readonly to: string;
-  /** true accepts that commits this instance does not have are lost. Default: false. */
+  /** Set to true to accept the loss of transactions that the target instance does not have. Default: false. */
   readonly acceptDataLoss?: boolean;
 }
 
-/** Of type restart. */
+/** Parameters of a restart operation. */
 export interface MySQLOperationSpecRestart {
-  /** Instances to restart, such as shop-1; all when absent, the primary last after a switchover. */
+  /** Instances to restart, such as shop-1. Defaults to all instances. The primary restarts last, after a switchover. */
   readonly instances?: readonly string[];
 }
 
-/** Of type rebuild. */
+/** Parameters of a rebuild operation. */
 export interface MySQLOperationSpecRebuild {
-  /** Instances whose data is created again, one after the other, such as shop-1. */
+  /** Instances to rebuild, one at a time, such as shop-1. */
   readonly instances: readonly string[];
-  /** Where the data comes from: another instance, or the last backup. Default: "clone". */
+  /** Source of the data: another instance or the latest backup. Default: "clone". */
   readonly from?: "clone" | "backup";
-  /** true gives up the instance's data although nobody else has all of it. Default: false. */
+  /** Set to true to discard the instance's data even if it has transactions that no other instance has. Default: false. */
   readonly acceptLoss?: boolean;
 }
 
-/** Of type upgrade. */
+/** Parameters of an upgrade operation. */
 export interface MySQLOperationSpecUpgrade {
   /** Version to upgrade to, such as 9.7.4. */
   readonly version: string;
-  /** Engine image of that version, for a cluster that names its own; written with it. */
+  /** MySQL image of the target version, for a cluster that sets spec.image. It is written to the cluster together with the version. */
   readonly image?: string;
-  /** true changes nothing, and lists the options, accounts and programs that stand in the way. Default: false. */
+  /** If true, the operation changes nothing and only lists the options, accounts and stored programs that block the upgrade. Default: false. */
   readonly checkOnly?: boolean;
 }
 
-/** Of type reconfigure. */
+/** Parameters of a reconfigure operation. */
 export interface MySQLOperationSpecReconfigure {
-  /** Options written to the cluster's spec.config, and put back when an instance does not come up with them. */
+  /** Options to write to the cluster's spec.config. They are rolled back if an instance fails to start with them. */
   readonly config: Readonly<Record<string, string | number | boolean>>;
 }
 
-/** Of type promote, of a cluster with replicaOf. */
+/** Parameters of a promote operation, for a cluster with replicaOf. */
 export interface MySQLOperationSpecPromote {
-  /** planned waits until everything has arrived; forced is for when the other cluster is lost. Default: "planned". */
+  /** planned waits until all transactions have been replicated. Use forced when the source cluster is lost. Default: "planned". */
   readonly mode?: "planned" | "forced";
-  /** Of mode forced. true accepts that commits which have not arrived are lost; without it the operation only says which. */
+  /** With mode forced, set to true to accept the loss of transactions that have not been replicated. Otherwise the operation only reports what would be lost. */
   readonly acceptDataLoss?: boolean;
-  /** Of a cluster with replicaOf.endpoints. true says whether it could take the writes, and does nothing. */
+  /** For a cluster with replicaOf.endpoints. If true, the operation only reports whether the cluster can be promoted. */
   readonly checkOnly?: boolean;
 }
 
-/** Of type rotate. */
+/** Parameters of a rotate operation. */
 export interface MySQLOperationSpecRotate {
-  /** What is replaced: generated passwords; the certificates that the cluster's own CA signed; that CA, and them with it; or the master keys of an encrypted cluster, whose instances restart one by one. */
+  /** What to rotate: generated passwords, the certificates issued by the cluster's CA, the CA together with those certificates, or the master keys of an encrypted cluster. Rotating master keys causes a rolling restart. */
   readonly what: "passwords" | "certificates" | "ca" | "keyring";
-  /** Accounts of MySQLUsers whose generated passwords are replaced; all of them when absent. */
+  /** MySQLUser accounts whose generated passwords are rotated. Defaults to all of them. */
   readonly accounts?: readonly string[];
-  /** When the previous passwords stop working: auto, after the cluster's passwords.overlap; manual, when the next ones come. Default: "auto". */
+  /** When the previous passwords stop working. auto: after the cluster's passwords.overlap. manual: at the next rotation. Default: "auto". */
   readonly discard?: "auto" | "manual";
 }
 
-/** Of type fence: mysqld is stopped and stays stopped, while its pod keeps running. */
+/** Parameters of a fence operation, which keeps mysqld stopped while its pod continues to run. */
 export interface MySQLOperationSpecFence {
   /** Instances to fence, such as shop-1. */
   readonly instances: readonly string[];
 }
 
-/** Of type unfence. */
+/** Parameters of an unfence operation. */
 export interface MySQLOperationSpecUnfence {
-  /** Instances that run again, such as shop-1. */
+  /** Instances to unfence, such as shop-1. */
   readonly instances: readonly string[];
 }
 
-/** Of type verify. */
+/** Parameters of a verify operation. */
 export interface MySQLOperationSpecVerify {
-  /** Databases whose checksums are compared on all instances; all when absent. */
+  /** Databases whose checksums are compared across all instances. Defaults to all databases. */
   readonly databases?: readonly string[];
 }
 
-/** What is done. Only cancel and ttl can be changed afterwards. */
+/** The action to perform. Only cancel and ttl can be changed after creation. */
 export interface MySQLOperationSpec {
-  /** Name of the MySQLCluster. Fixed at creation, as everything here but cancel and ttl. */
+  /** Name of the MySQLCluster. Immutable, like all fields except cancel and ttl. */
   readonly cluster: string;
-  /** Namespace of the MySQLCluster; this one when absent. The cluster must admit this namespace in its allowedNamespaces. */
+  /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. */
   readonly clusterNamespace?: string;
-  /** switchover hands the primary over; restart restarts instances one by one; rebuild creates an instance's data again from the others; stop and start take all pods away and bring them back. Its details are in the block of the same name. */
+  /** Operation type. For example, switchover changes the primary, restart restarts instances one at a time, rebuild replaces an instance's data, stop removes all pods and start re-creates them. Parameters go in the field that has the type's name. */
   readonly type:
     | "switchover"
     | "failover"
@@ -105,89 +105,89 @@ export interface MySQLOperationSpec {
     | "fence"
     | "unfence"
     | "verify";
-  /** Of type switchover. */
+  /** Parameters of a switchover operation. */
   readonly switchover?: MySQLOperationSpecSwitchover;
-  /** Of type failover, when too few voters are left for an election. */
+  /** Parameters of a failover operation, which recovers from quorum loss. */
   readonly failover?: MySQLOperationSpecFailover;
-  /** Of type restart. */
+  /** Parameters of a restart operation. */
   readonly restart?: MySQLOperationSpecRestart;
-  /** Of type rebuild. */
+  /** Parameters of a rebuild operation. */
   readonly rebuild?: MySQLOperationSpecRebuild;
-  /** Of type upgrade. */
+  /** Parameters of an upgrade operation. */
   readonly upgrade?: MySQLOperationSpecUpgrade;
-  /** Of type reconfigure. */
+  /** Parameters of a reconfigure operation. */
   readonly reconfigure?: MySQLOperationSpecReconfigure;
-  /** Of type promote, of a cluster with replicaOf. */
+  /** Parameters of a promote operation, for a cluster with replicaOf. */
   readonly promote?: MySQLOperationSpecPromote;
-  /** Of type rotate. */
+  /** Parameters of a rotate operation. */
   readonly rotate?: MySQLOperationSpecRotate;
-  /** Of type fence: mysqld is stopped and stays stopped, while its pod keeps running. */
+  /** Parameters of a fence operation, which keeps mysqld stopped while its pod continues to run. */
   readonly fence?: MySQLOperationSpecFence;
-  /** Of type unfence. */
+  /** Parameters of an unfence operation. */
   readonly unfence?: MySQLOperationSpecUnfence;
-  /** Of type verify. */
+  /** Parameters of a verify operation. */
   readonly verify?: MySQLOperationSpecVerify;
-  /** When it begins. With window it waits until one of the cluster's maintenance.windows is open, and holds up no other operation meanwhile. Default: "now". */
+  /** When the operation starts. With window, it waits for one of the cluster's maintenance.windows without blocking other operations. Default: "now". */
   readonly at?: "now" | "window";
-  /** Time after which it has failed, counted from its creation, with at window from its beginning; 7d at most, whatever it says. An operation that is still in the queue by then is not begun. Default: "1h". */
+  /** Time limit after which the operation fails, capped at 7d. It is counted from creation or, with at: window, from the start of the operation. An operation that is still queued at the limit is not started. Default: "1h". */
   readonly timeout?: number | string;
-  /** How long after its end this record is deleted. Can be changed at any time. Default: "7d". */
+  /** How long after completion this object is deleted. It can be changed at any time. Default: "7d". */
   readonly ttl?: number | string;
-  /** true restarts or rebuilds an instance although others do not serve, as long as a majority serves without it; fences one also where none does. For types restart, rebuild and fence. Default: false. */
+  /** For restart, rebuild and fence. If true, an instance is restarted or rebuilt even when other instances are not ready, provided that a majority remains available. An instance is fenced even if no majority remains. Default: false. */
   readonly force?: boolean;
-  /** true removes it from the queue, or ends it where nothing is left half done. */
+  /** Set to true to cancel the operation. A queued operation never starts, and a running one stops at the next safe point. */
   readonly cancel?: boolean;
 }
 
 export interface MySQLOperationStatusConditionsItem {
-  /** Complete or Failed. */
+  /** Condition type: Complete or Failed. */
   readonly type: string;
-  /** Whether it holds. */
+  /** Status of the condition: True, False or Unknown. */
   readonly status: "True" | "False" | "Unknown";
-  /** Why, in one word. */
+  /** Machine-readable reason for the condition's status. */
   readonly reason: string;
-  /** Why, in a sentence. */
+  /** Human-readable explanation of the condition's status. */
   readonly message: string;
-  /** When status last changed. */
+  /** Time at which the condition's status last changed. */
   readonly lastTransitionTime: string;
-  /** metadata.generation it is about. */
+  /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
 }
 
 export interface MySQLOperationStatusStepsItem {
-  /** What, such as restart shop-1. */
+  /** Name of the step, such as restart shop-1. */
   readonly name: string;
-  /** How far it has got. */
+  /** Phase of the step. */
   readonly phase: "Pending" | "Running" | "Succeeded" | "Failed" | "Skipped";
-  /** What it waits for or how it ended. */
+  /** What the step is waiting for, or its result. */
   readonly message?: string;
-  /** When it began. */
+  /** Start time. */
   readonly startTime?: string;
-  /** When it ended. */
+  /** Completion time. */
   readonly endTime?: string;
 }
 
-/** The act as it is. Written by Porpoise alone. */
+/** Observed state of the operation. Read-only. */
 export interface MySQLOperationStatus {
-  /** How far it has got, in one word; the conditions say why. */
+  /** Current phase. The conditions give details. */
   readonly phase?: "Queued" | "Running" | "Succeeded" | "Failed" | "Cancelled";
-  /** metadata.generation this status is about. */
+  /** The metadata.generation that this status describes. */
   readonly observedGeneration?: number;
-  /** The current state of the act, and since when. */
+  /** Conditions of the operation. */
   readonly conditions?: readonly MySQLOperationStatusConditionsItem[];
-  /** Steps done / steps, such as 1/3. */
+  /** Completed steps / total steps, such as 1/3. */
   readonly progress?: string;
-  /** What it consists of, in order. */
+  /** Steps of the operation, in order. */
   readonly steps?: readonly MySQLOperationStatusStepsItem[];
-  /** What it changes, as it was before: the primary, the fields that it wrote. */
+  /** State before the operation: the primary, and the previous values of the fields that the operation changed. */
   readonly before?: Readonly<Record<string, string>>;
-  /** How it ended, in a sentence. */
+  /** Human-readable result of the operation. */
   readonly result?: string;
-  /** When it began. */
+  /** Start time. */
   readonly startTime?: string;
-  /** When it ended. */
+  /** Completion time. */
   readonly completionTime?: string;
-  /** How long it took, such as 4s. */
+  /** Duration of the operation, such as 4s. */
   readonly duration?: string;
 }
 

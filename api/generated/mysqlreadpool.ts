@@ -1,41 +1,41 @@
 // Generated from crds/mysqlreadpool.yaml by `npm run generate`. Do not edit.
 
-/** Which pool, and how large. */
+/** The pool and its desired size. */
 export interface MySQLReadPoolSpec {
-  /** Name of the MySQLCluster, in this namespace. Fixed at creation. */
+  /** Name of the MySQLCluster, in this namespace. Immutable. */
   readonly cluster: string;
-  /** Name of the pool in its spec.readReplicas. Fixed at creation. */
+  /** Name of the pool in the cluster's spec.readReplicas. Immutable. */
   readonly pool: string;
-  /** Number of instances in the pool. Leave it out of git where an autoscaler sets it. Default: 1. */
+  /** Number of instances in the pool. Omit it from your manifests if an autoscaler manages it. Default: 1. */
   readonly instances?: number;
 }
 
 export interface MySQLReadPoolStatusConditionsItem {
-  /** Ready. */
+  /** Condition type: Ready. */
   readonly type: string;
-  /** Whether it holds. */
+  /** Status of the condition: True, False or Unknown. */
   readonly status: "True" | "False" | "Unknown";
-  /** Why, in one word. */
+  /** Machine-readable reason for the condition's status. */
   readonly reason: string;
-  /** Why, in a sentence. */
+  /** Human-readable explanation of the condition's status. */
   readonly message: string;
-  /** When status last changed. */
+  /** Time at which the condition's status last changed. */
   readonly lastTransitionTime: string;
-  /** metadata.generation it is about. */
+  /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
 }
 
-/** The pool as it is. Written by Porpoise alone. */
+/** Observed state of the pool. Read-only. */
 export interface MySQLReadPoolStatus {
-  /** What is being done, in one word; the conditions say why. */
+  /** Current phase. The conditions give details. */
   readonly phase?: "Scaling" | "Ready" | "Waiting";
-  /** metadata.generation this status is about. */
+  /** The metadata.generation that this status describes. */
   readonly observedGeneration?: number;
-  /** The current state of the pool, and since when. */
+  /** Conditions of the pool. */
   readonly conditions?: readonly MySQLReadPoolStatusConditionsItem[];
-  /** Instances that there are. */
+  /** Current number of instances. */
   readonly instances?: number;
-  /** Label selector of their pods. */
+  /** Label selector of the pool's pods. */
   readonly selector?: string;
 }
 

@@ -1,73 +1,73 @@
 // Generated from crds/mysqlrestore.yaml by `npm run generate`. Do not edit.
 
-/** How far the changes after the backup are replayed from the archive; the backup alone when absent. Fixed at creation. */
+/** Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the backup is restored. Immutable. */
 export interface MySQLRestoreSpecTo {
-  /** Everything that was committed up to this moment, such as 2026-11-13T02:30Z. */
+  /** Recovers all transactions committed up to this time, such as 2026-11-13T02:30Z. */
   readonly time?: string;
-  /** Everything up to and including this transaction, such as 3e11fa47-71ca-11e1-9e33-c80aa9429562:23. */
+  /** Recovers all transactions up to and including this GTID, such as 3e11fa47-71ca-11e1-9e33-c80aa9429562:23. */
   readonly gtid?: string;
-  /** Everything before this transaction, for example a DROP TABLE that was a mistake. */
+  /** Recovers all transactions before this GTID, for example that of an accidental DROP TABLE. */
   readonly beforeGtid?: string;
-  /** Everything that was archived. */
+  /** Recovers all archived transactions. */
   readonly latest?: boolean;
 }
 
-/** What is restored, and to where. Only conclude can be changed afterwards. */
+/** Source and target of the restore. Only conclude can be changed after creation. */
 export interface MySQLRestoreSpec {
-  /** Name of the MySQLCluster whose data is replaced. Fixed at creation. */
+  /** Name of the MySQLCluster whose data is replaced. Immutable. */
   readonly cluster: string;
-  /** Namespace of the MySQLCluster; this one when absent. The cluster must admit this namespace in its allowedNamespaces. Fixed at creation. */
+  /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. Immutable. */
   readonly clusterNamespace?: string;
-  /** Name of a MySQLBackup of this namespace. Fixed at creation. */
+  /** Name of a MySQLBackup in this namespace. Immutable. */
   readonly backup?: string;
-  /** In place of a backup, a copy of the cluster that this one follows (its replicaOf). Fixed at creation. */
+  /** If true, the data is cloned from the cluster's replication source (replicaOf) instead of a backup. Immutable. */
   readonly followed?: boolean;
-  /** For a backup whose MySQLBackup is gone: a store of the cluster's spec.backup.stores. Fixed at creation. */
+  /** Name of a store in the cluster's spec.backup.stores, for a backup that has no MySQLBackup object. Immutable. */
   readonly store?: string;
-  /** Where in that store, below its prefix. Fixed at creation. */
+  /** Path of the backup in the store, relative to the store's prefix. Immutable. */
   readonly path?: string;
-  /** How far the changes after the backup are replayed from the archive; the backup alone when absent. Fixed at creation. */
+  /** Point-in-time recovery target, up to which archived binary logs are replayed. If unset, only the backup is restored. Immutable. */
   readonly to?: MySQLRestoreSpecTo;
-  /** Only these databases, while the others stay in use; all of the backup when absent. Fixed at creation. */
+  /** Databases to restore. Other databases remain online. Defaults to everything in the backup. Immutable. */
   readonly databases?: readonly string[];
-  /** Transactions left out of the replay, such as uuid:23 or uuid:23-25,uuid:40. Fixed at creation. */
+  /** Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. Immutable. */
   readonly skipGtids?: string;
-  /** The cluster's name once more, because the data of a running cluster is replaced. Fixed at creation. */
+  /** Must equal the cluster's name, to confirm that the data of a running cluster will be replaced. Immutable. */
   readonly confirm?: string;
-  /** To be written in phase AwaitingConclusion, when you have looked at the restored data. accept removes the previous data; revert brings it back. */
+  /** Set this field in phase AwaitingConclusion, after you have checked the restored data. accept deletes the previous data, and revert switches back to it. */
   readonly conclude?: "accept" | "revert";
 }
 
 export interface MySQLRestoreStatusConditionsItem {
-  /** Complete or Failed. */
+  /** Condition type: Complete or Failed. */
   readonly type: string;
-  /** Whether it holds. */
+  /** Status of the condition: True, False or Unknown. */
   readonly status: "True" | "False" | "Unknown";
-  /** Why, in one word. */
+  /** Machine-readable reason for the condition's status. */
   readonly reason: string;
-  /** Why, in a sentence. */
+  /** Human-readable explanation of the condition's status. */
   readonly message: string;
-  /** When status last changed. */
+  /** Time at which the condition's status last changed. */
   readonly lastTransitionTime: string;
-  /** metadata.generation it is about. */
+  /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
 }
 
-/** The last exchange of the data: how it is recognised, and how far it is. */
+/** Identity and progress of the most recent data directory swap. */
 export interface MySQLRestoreStatusSwap {
-  /** The id that the cluster has after it. */
+  /** Cluster ID after the swap. */
   readonly clusterId?: string;
-  /** When the cluster was closed for it. */
+  /** Time at which the cluster stopped accepting clients for the swap. */
   readonly closedTime?: string;
-  /** When the instance was told to begin. */
+  /** Time at which the instance was instructed to start the swap. */
   readonly orderedTime?: string;
-  /** Why the restored data is given up. */
+  /** Reason why the restored data is being discarded. */
   readonly failure?: string;
 }
 
-/** The restore as it is. Written by Porpoise alone. */
+/** Observed state of the restore. Read-only. */
 export interface MySQLRestoreStatus {
-  /** How far it has got, in one word; the conditions say why. */
+  /** Current phase. The conditions give details. */
   readonly phase?:
     | "Pending"
     | "Preparing"
@@ -77,19 +77,19 @@ export interface MySQLRestoreStatus {
     | "Accepted"
     | "Reverted"
     | "Failed";
-  /** metadata.generation this status is about. */
+  /** The metadata.generation that this status describes. */
   readonly observedGeneration?: number;
-  /** The current state of the restore, and since when. */
+  /** Conditions of the restore. */
   readonly conditions?: readonly MySQLRestoreStatusConditionsItem[];
   /** Time or transaction that the data was restored to. */
   readonly restoredTo?: string;
-  /** Instance on whose volume the data is exchanged. It keeps the previous data until you conclude. */
+  /** Instance on whose volume the data directory is swapped. It keeps the previous data until you set conclude. */
   readonly instance?: string;
-  /** The last exchange of the data: how it is recognised, and how far it is. */
+  /** Identity and progress of the most recent data directory swap. */
   readonly swap?: MySQLRestoreStatusSwap;
-  /** When it began. */
+  /** Start time. */
   readonly startTime?: string;
-  /** When it ended. */
+  /** Completion time. */
   readonly endTime?: string;
 }
 

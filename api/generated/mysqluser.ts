@@ -1,108 +1,108 @@
 // Generated from crds/mysqluser.yaml by `npm run generate`. Do not edit.
 
-/** Where its password is, if it is yours. When absent, Porpoise creates one and keeps it in the Secret <name>-mysql. */
+/** Secret with a password that you supply. If unset, Porpoise generates a password and stores it in the Secret <name>-mysql. */
 export interface MySQLUserSpecPassword {
-  /** Name of a Secret of this namespace. */
+  /** Name of a Secret in the same namespace. */
   readonly secretName: string;
-  /** Key of the Secret with the password. Default: "password". */
+  /** Key in the Secret that holds the password. Default: "password". */
   readonly key?: string;
 }
 
 export interface MySQLUserSpecGrantsItem {
-  /** Where: shop.* is a database, shop.orders a table, *.* the whole server. */
+  /** Privilege level: shop.* for a database, shop.orders for a table, or *.* for global privileges. */
   readonly scope: string;
-  /** MySQL's privileges, such as SELECT or REPLICATION CLIENT. Those that can defeat fencing (SUPER and its parts) are refused. */
+  /** MySQL privileges, such as SELECT or REPLICATION CLIENT. Privileges that can bypass fencing (SUPER and the dynamic privileges that replace it) are rejected. */
   readonly privileges?: readonly string[];
-  /** A named set instead of privileges. readOnly and readWrite: data; owner: data and definitions of a database; monitor: what exporters read; cdc: what replicas of changes read; admin: what root has, to grant it with grantOption alone. The last three are for the whole server. */
+  /** Predefined set of privileges. readOnly and readWrite give access to data. owner adds DDL on a database. monitor is for exporters, and cdc for change data capture clients. admin has root's privileges, but can grant them only with grantOption. monitor, cdc and admin require global scope. */
   readonly preset?: "readOnly" | "readWrite" | "owner" | "monitor" | "cdc" | "admin";
-  /** Whether it may grant this to others; false when absent. */
+  /** Whether the account may grant these privileges to others. Defaults to false. */
   readonly grantOption?: boolean;
 }
 
-/** MySQL's limits of an account; 0 or absent is none. */
+/** Resource limits of the account. 0 or unset means unlimited. */
 export interface MySQLUserSpecLimits {
-  /** Connections at a time. */
+  /** Maximum number of concurrent connections. */
   readonly connections?: number;
-  /** Statements in an hour. */
+  /** Maximum number of statements per hour. */
   readonly queriesPerHour?: number;
-  /** Statements that change data in an hour. */
+  /** Maximum number of data-modifying statements per hour. */
   readonly updatesPerHour?: number;
-  /** Logins in an hour. */
+  /** Maximum number of logins per hour. */
   readonly connectionsPerHour?: number;
 }
 
-/** The account as it should be. */
+/** Desired state of the account. */
 export interface MySQLUserSpec {
-  /** Name of the MySQLCluster. Fixed at creation. */
+  /** Name of the MySQLCluster. Immutable. */
   readonly cluster: string;
-  /** Namespace of the MySQLCluster; this one when absent. The cluster must admit this namespace in its allowedNamespaces. Fixed at creation. */
+  /** Namespace of the MySQLCluster. Defaults to this object's namespace. A cluster in another namespace must list this namespace in allowedNamespaces. Immutable. */
   readonly clusterNamespace?: string;
-  /** Name of the account in MySQL; metadata.name when absent. Fixed at creation. */
+  /** Name of the account in MySQL. Defaults to metadata.name. Immutable. */
   readonly name?: string;
-  /** Where it may connect from, in MySQL's format: %, 10.1.%, 10.1.0.0/255.255.0.0, app.example.com. Each is a separate account with the same password and grants. Default: ["%"]. */
+  /** Hosts from which the user may connect, in MySQL's format: %, 10.1.%, 10.1.0.0/255.255.0.0, app.example.com. Each is a separate account with the same password and grants. Default: ["%"]. */
   readonly hosts?: readonly string[];
-  /** Where its password is, if it is yours. When absent, Porpoise creates one and keeps it in the Secret <name>-mysql. */
+  /** Secret with a password that you supply. If unset, Porpoise generates a password and stores it in the Secret <name>-mysql. */
   readonly password?: MySQLUserSpecPassword;
-  /** How often a generated password is replaced, such as 90d. The old one continues to work for the cluster's passwords.overlap. Never when absent. */
+  /** Rotation interval for a generated password, such as 90d. The previous password remains valid for the cluster's passwords.overlap. If unset, the cluster's passwords.rotate applies. */
   readonly rotate?: string;
-  /** What a connection needs in addition to the password. ssl is an encrypted connection, x509 a client certificate of the cluster's CA. Default: "none". */
+  /** TLS requirement of the account. ssl requires an encrypted connection. x509 requires a client certificate from the cluster's CA. Default: "none". */
   readonly require?: "none" | "ssl" | "x509";
-  /** true issues a client certificate and keeps it renewed in the Secret <name>-client. Default: false. */
+  /** If true, Porpoise issues and renews a client certificate in the Secret <name>-client. Default: false. */
   readonly clientCertificate?: boolean;
-  /** What it may do. Everything else is revoked. */
+  /** Privileges of the account. All other privileges are revoked. */
   readonly grants?: readonly MySQLUserSpecGrantsItem[];
-  /** MySQL roles it has, active from its login on. */
+  /** MySQL roles granted to the account and activated at login. */
   readonly roles?: readonly string[];
-  /** MySQL's limits of an account; 0 or absent is none. */
+  /** Resource limits of the account. 0 or unset means unlimited. */
   readonly limits?: MySQLUserSpecLimits;
-  /** true refuses its logins; open connections stay. Default: false. */
+  /** If true, the account is locked. Existing connections stay open. Default: false. */
   readonly locked?: boolean;
-  /** present creates the account and keeps it as written here; absent drops it from MySQL, whatever deletionPolicy says. Default: "present". */
+  /** present creates the account and keeps it in sync with this spec. absent drops the account, regardless of deletionPolicy. Default: "present". */
   readonly ensure?: "present" | "absent";
-  /** true takes over an account of this name that exists in MySQL already, with its password and grants replaced; otherwise it is left alone and Ready is False. Default: false. */
+  /** If true, Porpoise takes over an existing account of the same name and replaces its password and grants. Otherwise that account is left unchanged and Ready is False. Default: false. */
   readonly adopt?: boolean;
-  /** Whether the account in MySQL is dropped with this object. Default: "delete". */
+  /** Whether deleting this object drops the account in MySQL. Default: "delete". */
   readonly deletionPolicy?: "delete" | "retain";
 }
 
 export interface MySQLUserStatusConditionsItem {
-  /** Ready, Stalled. */
+  /** Condition type: Ready or Stalled. */
   readonly type: string;
-  /** Whether it holds. */
+  /** Status of the condition: True, False or Unknown. */
   readonly status: "True" | "False" | "Unknown";
-  /** Why, in one word. */
+  /** Machine-readable reason for the condition's status. */
   readonly reason: string;
-  /** Why, in a sentence. */
+  /** Human-readable explanation of the condition's status. */
   readonly message: string;
-  /** When status last changed. */
+  /** Time at which the condition's status last changed. */
   readonly lastTransitionTime: string;
-  /** metadata.generation it is about. */
+  /** The metadata.generation that this condition describes. */
   readonly observedGeneration?: number;
 }
 
-/** The same Secret where the Service Binding specification looks for it. */
+/** Reference to the same Secret for the Service Binding specification. */
 export interface MySQLUserStatusBinding {
   /** Name of the Secret. */
   readonly name?: string;
 }
 
-/** The account as it is. Written by Porpoise alone. */
+/** Observed state of the account. Read-only. */
 export interface MySQLUserStatus {
-  /** What is being done, in one word; the conditions say why. */
+  /** Current phase. The conditions give details. */
   readonly phase?: "Pending" | "Ready" | "Failed" | "Deleting";
-  /** metadata.generation this status is about. */
+  /** The metadata.generation that this status describes. */
   readonly observedGeneration?: number;
-  /** The current state of the account, and since when. */
+  /** Conditions of the account. */
   readonly conditions?: readonly MySQLUserStatusConditionsItem[];
   /** Name of the account in MySQL. */
   readonly name?: string;
-  /** Hosts the account exists for. */
+  /** Hosts for which the account exists. */
   readonly hosts?: readonly string[];
-  /** Secret of this namespace to connect with. */
+  /** Name of the Secret with the connection details. */
   readonly secret?: string;
-  /** When its password was last replaced. */
+  /** Time of the last password change. */
   readonly passwordChangedAt?: string;
-  /** The same Secret where the Service Binding specification looks for it. */
+  /** Reference to the same Secret for the Service Binding specification. */
   readonly binding?: MySQLUserStatusBinding;
 }
 

@@ -53,10 +53,10 @@ function keeps(name: string, { required = [], properties = {} }: Schema): string
   return `has(${now}) == has(${before}) && (!has(${now}) || ${now} == ${before})`;
 }
 
-/** The fields of a schema that are fixed at creation by a rule of it, with that rule. */
+/** The fields of a schema that are cannot be changed after creation by a rule of it, with that rule. */
 const fixedBy = (schema: Schema): (readonly [name: string, rule: string])[] =>
   (schema["x-kubernetes-validations"] ?? []).flatMap(({ rule, fieldPath = "", message = "" }) =>
-    /^spec\.\S+: fixed at creation/.test(message) && /^\.\w+$/.test(fieldPath)
+    /^spec\.\S+: cannot be changed after creation/.test(message) && /^\.\w+$/.test(fieldPath)
       ? [[fieldPath.slice(1), rule] as const]
       : [],
   );
@@ -101,7 +101,7 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
     expect(open.map(([at]) => at)).toEqual([]);
   });
 
-  test("holds each field that is fixed at creation, also against being added or taken away", () => {
+  test("holds each field that cannot be changed after creation, also against being added or taken away", () => {
     const parents = fields.filter(([, schema]) => fixedBy(schema).length > 0);
     const wrong = parents.flatMap(([path, schema]) =>
       fixedBy(schema)
@@ -111,21 +111,23 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
     expect(wrong).toEqual([]);
     const messages = parents.flatMap(([path, schema]) =>
       (schema["x-kubernetes-validations"] ?? [])
-        .filter(({ message = "" }) => message.includes("fixed at creation"))
+        .filter(({ message = "" }) => message.includes("cannot be changed after creation"))
         .map(({ fieldPath = "", message }) => [`${path}${fieldPath}`.slice(1), message]),
     );
     const instead = kind === "MySQLCluster" ? "cluster" : kind;
     // Where the first data came from means nothing to a follower.
     const way = (field = "") =>
-      kind === "MySQLCluster" && !/dataSource|bootstrap/.test(field) ? " with replicaOf, promote it" : "";
+      kind === "MySQLCluster" && !/dataSource|bootstrap/.test(field)
+        ? "Create a replica cluster (replicaOf) and promote it"
+        : `Create a new ${instead}`;
     expect(messages).toEqual(
-      messages.map(([field]) => [field, `${field}: fixed at creation. Make a new ${instead}${way(field)}.`]),
+      messages.map(([field]) => [field, `${field}: cannot be changed after creation. ${way(field)}.`]),
     );
   });
 
   test("lets no more be changed afterwards than it says", () => {
     const spec = at(schemaOf(crd), "spec");
-    const said = /Only (.+) can be changed afterwards/s.exec(spec.description ?? "")?.[1];
+    const said = /Only (.+) can be changed after creation/s.exec(spec.description ?? "")?.[1];
     if (said === undefined) return;
     const fixed = fixedBy(spec).map(([name]) => name);
     const free = Object.keys(spec.properties ?? {}).filter((name) => !fixed.includes(name));
@@ -144,7 +146,7 @@ describe.each(crds.map((crd) => ({ kind: crd.spec.names.kind, crd })))("$kind", 
       expect.arrayContaining(["type", "status", "reason", "message", "lastTransitionTime"]),
     );
     const known: readonly string[] = CONDITIONS_OF[kind as keyof typeof CONDITIONS_OF];
-    const named = (at(condition, "type").description ?? "").match(/\b[A-Z]\w+/g) ?? [];
+    const named = (at(condition, "type").description ?? "").match(/(?<= )[A-Z]\w+/g) ?? [];
     expect(named.length).toBeGreaterThan(0);
     expect(named.filter((word) => !known.includes(word))).toEqual([]);
   });
