@@ -1,4 +1,4 @@
-/** The archive of a cluster as it lies in a store. */
+/** Reads a cluster's binary log archive from a store. */
 import { Readable } from "node:stream";
 import { ARCHIVE_FOLDER, pieceNumber, type ArchivedPiece } from "../../api/wire/archive";
 import { errorText } from "../../api/kinds/errorText";
@@ -13,30 +13,30 @@ import type { History } from "./history";
 import { scanPiece } from "./transactions";
 
 export interface Archive extends History {
-  /** What of these pieces is not in the store as it should be, in sentences. */
+  /** Returns a message for each segment whose data is missing or has the wrong size. */
   missingOf(pieces: readonly ArchivedPiece[]): string[];
   /**
-   * Whether the key fits, and nobody has changed what the piece says. One that is only passed on the way may
-   * have a former key.
-   * @throws BadKey
+   * Checks the segment's key and signature. This is separate from reading, because a segment that planning
+   * only passes over may use a previous key.
+   * @throws BackupKeyError
    */
   assertOpens(piece: ArchivedPiece): void;
-  /** That it is whole to its end, where there is a key to tell. @throws Error when it may not be */
+  /** @throws Error if the archive is encrypted and segments may have been removed from its end */
   assertEnd(): void;
-  /** The binary log of a piece. It has been checked once the stream has ended well. @throws BadKey */
+  /** Streams a segment's binary log, which is verified only when the stream ends. @throws BackupKeyError */
   open(piece: ArchivedPiece): Readable;
   /**
-   * Why reading the piece failed: a broken one seldom unpacks, and then nobody has come to its end, where it
-   * is checked.
+   * Explains a failed read. A corrupt segment usually fails to decompress before its digest is checked, so
+   * this checks the digest.
    */
   explain(piece: ArchivedPiece, error: unknown): Promise<Error>;
 }
 
-/** @param cluster its folder in the store: its id */
+/** @param cluster the cluster's ID, which is its folder in the store */
 export async function openArchive(store: Store, cluster: string, key: Buffer | undefined): Promise<Archive> {
   const pieces = new Pieces(store, cluster, key);
-  // Before the list: the archive goes on meanwhile, and what is reached must not need a piece that was not
-  // there yet.
+  // The checkpoint is read before the listing. Archiving continues meanwhile, and the checkpoint must not
+  // refer to a segment that was not listed.
   const mark = await pieces.marks.read();
   const objects = await pieces.list();
   const bytesOf = new Map(objects.map(({ key: name, bytes }) => [name, bytes]));
@@ -105,7 +105,7 @@ const partOf = ({ data: name, bytes, sha256, iv }: ArchivedPiece) => ({
   ...(iv !== undefined && { iv }),
 });
 
-/** An error of the source ends it, too. */
+/** Errors of the source are passed on to the returned stream. */
 function unpacked(source: AsyncIterable<Buffer>): Readable {
   const data = decompressor();
   const stored = Readable.from(source, { objectMode: false });

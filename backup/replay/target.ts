@@ -1,6 +1,6 @@
 /**
- * What a restore shall hold: the moment or transaction that the user names, as a GTID set and a place in the
- * archive. It goes by the order of the log: clocks of members differ.
+ * Resolves the time or transaction that the user requested to a GTID set and a position in the archive. Log
+ * order decides, because members' clocks differ.
  */
 import type { ArchivedPiece } from "../../api/wire/archive";
 import type { RestoreTarget } from "../../api/wire/backups";
@@ -22,22 +22,22 @@ import { firstPlace, follows, stretchesOf, type Committed, type History, type Sc
 import { parseMoment, type Micros } from "./moment";
 
 export interface Target {
-  /** What the restored server will have executed: no more, no less. */
+  /** The exact set that the restored server will have executed. */
   readonly gtids: GtidSet;
-  /** The first place that is not needed. */
+  /** The index of the first segment that is not needed. */
   readonly places: number;
-  /** Where the last piece ends for this target, in bytes; absent = it is needed whole. */
+  /** The byte offset at which to stop in the last segment. Absent if all of it is needed. */
   readonly end?: number;
-  /** Of the last transaction; absent = before the archive. */
+  /** The commit time of the last transaction. Absent if it precedes the archive. */
   readonly lastCommit?: Micros;
   /**
-   * The archive does not know since when the cluster held this. It did at this moment only if a backup with
-   * exactly these transactions had ended by then.
+   * Set to the target time if the archive does not show when the cluster reached this GTID set. The target is
+   * then valid only if a backup with exactly this set had finished by that time.
    */
   readonly unprovenAt?: Micros;
 }
 
-/** @throws Error saying why there is no such place, and what is possible */
+/** @throws Error if the target is not in the archive */
 export async function findTarget(history: History, to: RestoreTarget): Promise<Target> {
   if (to.time !== undefined) return atMoment(history, parseMoment(to.time));
   if (to.gtid !== undefined) return upTo(history, parseGtidSet(to.gtid));
@@ -59,7 +59,7 @@ async function atMoment(history: History, moment: Micros): Promise<Target> {
   return length === 0 ? { ...all, unprovenAt: moment } : all;
 }
 
-/** In a quiet hour the archive says that there is nothing new. */
+/** While the cluster is idle, the checkpoint extends the archive beyond its last commit. */
 async function knownUntil(history: History): Promise<Micros | undefined> {
   const last = await lastPiece(history);
   const known = [history.reached?.at, last?.lastCommit].flatMap((text) =>
@@ -74,20 +74,20 @@ const lastPiece = async (history: History): Promise<ArchivedPiece | undefined> =
 async function everything(history: History): Promise<Target> {
   const { numbers, reached } = history;
   const last = await lastPiece(history);
-  // Should pieces be missing at the end, this tells it. It may be older than the last piece.
+  // The checkpoint reveals missing segments at the end, unless it is older than the last segment.
   const told = reached && reached.number >= (last?.number ?? 0) ? parseGtidSet(reached.gtids) : EMPTY;
   const gtids = unionGtid(last ? knownAfter(last) : EMPTY, told);
   return { gtids, places: numbers.length, ...(last && { lastCommit: parseMoment(last.lastCommit) }) };
 }
 
-/** Of the whole history. */
+/** Returns every GTID that the archive accounts for. */
 export const knownTransactions = async (history: History): Promise<GtidSet> =>
   (await everything(history)).gtids;
 
 async function upTo(history: History, wanted: GtidSet): Promise<Target> {
   const { place, here } = await pieceOf(history, wanted);
   let left = countGtid(here);
-  // The one behind the last of them.
+  // Stops at the transaction after the last requested one.
   const isBeyond = ({ gtid }: Committed): boolean => {
     if (left === 0) return true;
     if (hasGtid(here, gtid)) left -= 1;
@@ -105,11 +105,11 @@ async function before(history: History, wanted: GtidSet): Promise<Target> {
 
 interface TargetPiece {
   readonly place: number;
-  /** Those of the wanted ones that are in this piece. */
+  /** The requested transactions that are in this segment. */
   readonly here: GtidSet;
 }
 
-/** The piece that has the last of these transactions. */
+/** Finds the segment that contains the last of these transactions. */
 async function pieceOf(history: History, wanted: GtidSet): Promise<TargetPiece> {
   if (countGtid(wanted) === 0) throw new Error("no transaction is named. Write it as uuid:23");
   const place = await placeOf(history, wanted);
@@ -138,11 +138,10 @@ async function placeOf(history: History, wanted: GtidSet): Promise<number | unde
 
 interface Until {
   readonly isBeyond: (transaction: Committed) => boolean;
-  /** Where a moment is asked for. */
+  /** The target time, if the target is a time. */
   readonly moment?: Micros;
 }
 
-/** Up to a transaction of this piece. */
 async function within(history: History, place: number, { isBeyond, moment }: Until): Promise<Target> {
   const piece = await history.piece(place);
   const scanned = await history.scan(piece, isBeyond);

@@ -76,7 +76,7 @@ const backup = (offset: number, number: number, isStamped = true) => ({
 });
 type Backup = ReturnType<typeof backup>;
 
-/** @returns the path of the chosen backup, then the numbers of the pieces */
+/** @returns the path of the chosen backup, then the numbers of the segments */
 async function plan(pieces: readonly ArchivedPiece[], backups: readonly Backup[], to: RestoreTarget) {
   const shelf = {
     paths: backups.map(({ path }) => path),
@@ -147,7 +147,7 @@ describe("retention", () => {
     });
   });
 
-  test("keeps the pieces of the oldest backup's own timeline", async () => {
+  test("keeps the segments of the oldest backup's own timeline", async () => {
     const read = async (number: number) => FORKED[number - 1];
     expect(await firstNeeded(read, progressOf(FORKED), backup(OLD, 28))).toBe(2);
     expect(await firstNeeded(read, progressOf(FORKED), backup(NEW, 18))).toBe(3);

@@ -22,7 +22,7 @@ export interface TimelineHistory extends History {
   readonly id: number;
   /** Absent for timeline 1. */
   readonly startedAt?: string;
-  /** The last moment that it covers. Absent for the current timeline. */
+  /** The latest time that it covers. Absent for the current timeline. */
   readonly endedAt?: string;
   readonly last?: ArchivedPiece;
 }
@@ -61,7 +61,7 @@ function endOfTimeline(last: ArchivedPiece, next: ArchivedPiece): ArchiveReached
 const knows = ({ last }: TimelineHistory, gtids: GtidSet): boolean =>
   last !== undefined && containsGtid(knownAfter(last), gtids);
 
-/** The timeline that was current at a moment. */
+/** Returns the timeline that was current at the given time. */
 export const timelineAt = (timelines: Timelines, moment: string): TimelineHistory | undefined =>
   timelines.find(({ startedAt }) => startedAt === undefined || parseMoment(startedAt) <= parseMoment(moment));
 
@@ -76,7 +76,7 @@ export function selectTimeline(
   return timelines.find((timeline) => knows(timeline, wanted)) ?? current;
 }
 
-/** Explains the last fork to somebody whose restore was refused. */
+/** Explains the latest fork in the error of a rejected restore. */
 export function describeFork([current, former]: Timelines): string | undefined {
   if (former === undefined) return undefined;
   return (
@@ -85,7 +85,10 @@ export function describeFork([current, former]: Timelines): string | undefined {
   );
 }
 
-/** Whether a timeline contains this very transaction. @returns undefined when the archive does not tell */
+/**
+ * Compares both the GTID and the commit time. @returns undefined if the archive has no record of the GTID's
+ * commit
+ */
 export async function containsCommit(
   timeline: TimelineHistory,
   stamp: CommitStamp,
@@ -105,7 +108,7 @@ async function archivedCommitTime(
     const piece = await timeline.piece(place);
     if (piece.previous?.gtid === gtid) return parseMoment(piece.previous.committedAt);
     if (!hasGtid(parseGtidSet(piece.gtids), gtid)) return undefined;
-    // A restore does not need a piece that ends with the backup, and may not have the key to it.
+    // A restore does not need a segment that ends with the backup, and may not have its key.
     if (piece.lastCommit === stamp.committedAt) return parseMoment(piece.lastCommit);
     let committedAt: Micros | undefined;
     await timeline.scan(piece, (transaction) => {

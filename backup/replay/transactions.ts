@@ -1,16 +1,16 @@
-/** Reads the transactions of a piece as it comes from the store: only their heads, whatever their length. */
+/** Reads the transaction headers in a binary log stream and skips the bodies, whatever their size. */
 import { eventHeader, HEADER_BYTES, HEADS, MAGIC, transactionHead } from "../../api/mysql/binlog";
 import { EMPTY, parseGtidSet, unionGtid, type GtidSet } from "../../api/mysql/gtid";
 import { ByteReader } from "../binlogs/byteReader";
 import type { Committed, Scanned } from "./history";
 
 export interface Placed extends Committed {
-  /** Where it begins, and the first byte behind it. */
+  /** The transaction's first byte. `end` is the byte after its last. */
   readonly offset: number;
   readonly end: number;
 }
 
-/** @throws Error when this is no binary log */
+/** @throws Error if the stream is not a binary log */
 export async function* transactionsOf(source: AsyncIterable<Buffer>): AsyncGenerator<Placed> {
   const bytes = new ByteReader(source);
   try {
@@ -32,10 +32,10 @@ export async function* transactionsOf(source: AsyncIterable<Buffer>): AsyncGener
   }
 }
 
-/** So many names are folded into the set at once: one by one it would be copied for each. */
+/** GTIDs are merged in batches, because every merge copies the set. */
 const FOLDED = 1_000;
 
-/** The transactions before the first one that `isBeyond` tells. */
+/** Collects the transactions before the first one for which `isBeyond` returns true. */
 export async function scanPiece(
   source: AsyncIterable<Buffer>,
   isBeyond: (transaction: Committed) => boolean,

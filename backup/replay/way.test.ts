@@ -1,4 +1,4 @@
-/** What is read of a store before a restore, where that needs no mysqld. */
+/** Tests how a point-in-time recovery is planned from a store, without mysqld. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -51,7 +51,7 @@ const find = (path: string, time: Date) =>
   );
 const ago = (seconds: number): Date => new Date(Date.now() - seconds * 1_000);
 
-test("a moment just now: the archive is awaited, which is an interval behind", async () => {
+test("waits for the archive to reach a very recent target time", async () => {
   await backUp(PATH, ago(600));
   await reach(ago(30));
   const finding = find(ID, ago(1));
@@ -59,13 +59,13 @@ test("a moment just now: the archive is awaited, which is an interval behind", a
   expect((await finding).plan).toMatchObject({ base: { path: PATH }, pieces: [] });
 }, 30_000);
 
-test("an archive that has stood still for long is not", async () => {
+test("does not wait for an archive that stopped long ago", async () => {
   await backUp(PATH, ago(6_000));
   await reach(ago(3_000));
   await expect(find(PATH, ago(1))).rejects.toThrow(/is later than what was archived: the latest moment is/);
 });
 
-test("a backup that is not whole is passed over, and named where no other does", async () => {
+test("skips an incomplete backup, and reports it if no other backup is usable", async () => {
   const newer = `${ID}/base/20261122T023000Z-4b0c1a5e`;
   await backUp(PATH, ago(6_000));
   await backUp(newer, ago(3_000));
@@ -82,14 +82,14 @@ test("a backup that is not whole is passed over, and named where no other does",
 
 const uuid = GTIDS.slice(0, 36);
 
-test("the archive may store a piece while a restore looks at it: the latest is what was there", async () => {
+test("ignores a segment that is archived while a restore to latest is being planned", async () => {
   await backUp(PATH, ago(600));
   await reach(ago(10));
   const reached = { format: 1, at: ago(1).toISOString(), gtids: `${uuid}:1-10`, number: 1 };
   const busy: Store = Object.assign(Object.create(store) as Store, {
     async *list(prefix: string) {
       yield* store.list(prefix);
-      if (prefix.endsWith("/log/")) await put(`${ID}/log/reached.json`, reached); // With its piece.
+      if (prefix.endsWith("/log/")) await put(`${ID}/log/reached.json`, reached); // As if a segment was added.
     },
   });
   const config = { store: { kind: "directory", path: directory }, path: ID, data: "/data" } as const;
@@ -98,7 +98,7 @@ test("the archive may store a piece while a restore looks at it: the latest is w
   expect(plan).toMatchObject({ base: { path: PATH }, pieces: [] });
 });
 
-describe("the key was changed while the archive went on", () => {
+describe("archive whose encryption key was changed", () => {
   const [former, present] = ["a", "b"].map((digit) => Buffer.from(digit.repeat(64), "hex"));
   const none = { firstCommit: ago(300).toISOString(), lastCommit: ago(300).toISOString(), version: "9.7.4" };
   const piece = async (
@@ -118,7 +118,7 @@ describe("the key was changed while the archive went on", () => {
   test.each<[string, Buffer | undefined]>([
     ["from another one", former],
     ["from none", undefined],
-  ])("%s: a backup that was made since leads on, whatever key the older pieces have", async (_, key) => {
+  ])("restores from a later backup although older segments use %s", async (_, key) => {
     for (const number of [1, 2, 3, 4])
       await piece(number, { before: `${uuid}:1-${number}`, gtids: `${uuid}:${number + 1}`, key });
     await piece(5, { before: `${uuid}:1-5`, gtids: `${uuid}:6-9`, key: present });
@@ -132,7 +132,7 @@ describe("the key was changed while the archive went on", () => {
   });
 });
 
-test("an encrypted archive without its end: the latest is refused, a moment is not", async () => {
+test("rejects latest, and any time after the last segment, for an encrypted archive without a signed checkpoint", async () => {
   const key = Buffer.alloc(32, 1);
   const pieces = new Pieces(store, ID, key);
   await backUp(PATH, ago(600), key);
@@ -140,7 +140,7 @@ test("an encrypted archive without its end: the latest is refused, a moment is n
   const facts = { before: GTIDS, gtids: `${uuid}:10`, firstCommit: at, lastCommit: at, version: "9.7.4" };
   const data = Readable.from([Buffer.from("a piece")]) as AsyncIterable<Buffer>;
   await pieces.add(1, { data, facts: { ...facts, serverUuid: uuid } });
-  // As whoever has taken away the pieces behind it would write it.
+  // An unsigned checkpoint, as written by an attacker who has removed the later segments.
   await reach(ago(10));
   const access = { store, key, signal: AbortSignal.timeout(50_000) };
   const find = (to: RestoreTarget) =>
@@ -153,7 +153,7 @@ test("an encrypted archive without its end: the latest is refused, a moment is n
   await expect(find({ latest: true })).rejects.toThrow("it lacks 1 transactions");
 });
 
-test("without an archive only backups can be restored", async () => {
+test("rejects point-in-time recovery when there is no archive", async () => {
   await backUp(PATH, ago(60));
   await expect(find(PATH, ago(1))).rejects.toThrow(
     /has no archived binary logs of cluster .*: only its backups/,

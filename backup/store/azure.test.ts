@@ -1,4 +1,4 @@
-/** Azure's credentials in the spellings that people use. Nothing is asked here. */
+/** Tests the common spellings of Azure credentials. No requests are sent. */
 import { AnonymousCredential, StorageSharedKeyCredential } from "@azure/storage-blob";
 import { expect, test } from "vitest";
 import { Azure, serviceOf } from "./azure";
@@ -21,19 +21,19 @@ test.each([
   {
     connectionString: `DefaultEndpointsProtocol=https;AccountName=shop;AccountKey=${KEY};EndpointSuffix=core.windows.net`,
   },
-])("account and key in %j", (secret) => {
+])("finds the Azure account and key in %j", (secret) => {
   const { url, credential, accountName } = serviceWith(secret);
   expect(url).toMatch(/^https:\/\/shop\.blob\.core\.windows\.net\/?$/);
   expect(credential).toBeInstanceOf(StorageSharedKeyCredential);
   expect(accountName).toBe("shop");
 });
 
-test("the account's name may be in the address alone", () => {
+test("takes the Azure account name from the endpoint", () => {
   const { credential } = serviceWith({ accountKey: KEY }, "https://shop.blob.core.windows.net/");
   expect((credential as StorageSharedKeyCredential).accountName).toBe("shop");
 });
 
-test("a shared access signature, with or without its question mark", () => {
+test("accepts a shared access signature with or without a leading question mark", () => {
   for (const AZURE_STORAGE_SAS_TOKEN of ["sv=1&sig=x", "?sv=1&sig=x"]) {
     const { url, credential } = serviceWith({ AZURE_STORAGE_SAS_TOKEN, AZURE_STORAGE_ACCOUNT: "shop" });
     expect(url).toBe("https://shop.blob.core.windows.net/?sv=1&sig=x");
@@ -41,7 +41,7 @@ test("a shared access signature, with or without its question mark", () => {
   }
 });
 
-test("what is missing is said", () => {
+test("reports which Azure credential is missing", () => {
   expect(() => serviceWith({ AZURE_STORAGE_KEY: KEY })).toThrow(
     "the storage account has no name; set azure.endpoint",
   );
@@ -51,13 +51,13 @@ test("what is missing is said", () => {
 });
 
 test.each([
-  // In Azure's own words.
+  // Azure's messages.
   ["AuthenticationFailed", "Server failed to authenticate the request.", "credentials"],
   ["AuthorizationFailure", "This request is not authorized to perform this operation.", "rights"],
   ["AuthorizationPermissionMismatch", "This request is not authorized to …", "rights"],
-  // In Azurite's.
+  // Azurite's message.
   ["AuthorizationFailure", "Server failed to authenticate the request. Make sure that …", "credentials"],
-] as const)("%s: %s", (code, message, problem) => {
+] as const)("classifies the Azure error %s: %s", (code, message, problem) => {
   const secret = credentialsOf([["AZURE_STORAGE_KEY", KEY]]);
   const config = {
     kind: "azure",

@@ -37,7 +37,6 @@ const THERE_ALREADY = ["BlobAlreadyExists", "ConditionNotMet"];
 
 const UNKNOWN = /failed to authenticate the request/i;
 
-/** Azure Blob Storage. */
 export class Azure implements Backend {
   readonly place: string;
   readonly secrets: readonly string[];
@@ -47,7 +46,7 @@ export class Azure implements Backend {
 
   private constructor(container: ContainerClient, { credentials, limits }: Opening) {
     this.container = container;
-    // Not the whole address: it may be signed.
+    // Omits the query string, which may hold a signature.
     const { origin, pathname } = new URL(container.url);
     this.place = `container ${container.containerName} at ${origin}${pathname.replace(/\/[^/]*$/, "")}`;
     this.secrets = credentials?.values ?? [];
@@ -61,7 +60,7 @@ export class Azure implements Backend {
 
   readonly problemOf = (error: unknown): Problem => {
     if (error instanceof NoIdentity) return error.problem;
-    // Azurite calls a wrong key so, in the words that Azure has for AuthenticationFailed.
+    // For a wrong key, Azurite returns this code with the message that Azure uses for AuthenticationFailed.
     const isUnknown = codesOf(error).includes("AuthorizationFailure") && UNKNOWN.test(errorText(error));
     return isUnknown ? "credentials" : problemOf(error, PROBLEMS);
   };
@@ -76,7 +75,7 @@ export class Azure implements Backend {
         this.requests.once((until) => blob.upload(bytes, bytes.length, until), bytes.length),
       );
     }
-    // Blocks of two writers of the same blob must not mix.
+    // A unique prefix keeps the blocks of concurrent writers apart.
     const upload = randomUUID();
     const blocks: string[] = [];
     let size = 0;
@@ -95,7 +94,10 @@ export class Azure implements Backend {
     );
   }
 
-  /** Where nothing may be overwritten, an attempt whose answer was lost forbids the next one. */
+  /**
+   * In an immutable container, a write whose response was lost makes the retry fail. A blob of the right size
+   * counts as success.
+   */
   private async writeOnce(blob: BlockBlobClient, size: number, write: () => Promise<unknown>): Promise<void> {
     await this.requests.repeat(async (attempt) => {
       try {
@@ -118,7 +120,7 @@ export class Azure implements Backend {
       );
       return true;
     } catch (error) {
-      // A container that forbids to overwrite may say that first.
+      // An immutable container may report its policy instead of the conflict.
       if (codesOf(error).some((code) => THERE_ALREADY.includes(code)) || this.problemOf(error) === "kept")
         return false;
       throw error;
@@ -128,7 +130,7 @@ export class Azure implements Backend {
   async read(key: string, from: number, version?: string): Promise<Opened> {
     const blob = this.container.getBlobClient(key);
     const conditions = version === undefined ? {} : { ifMatch: version };
-    // The library's own way to read on knows no limit for silence.
+    // The SDK's own download retries have no idle timeout.
     const options = { conditions, maxRetryRequests: 0 };
     const answer = await this.requests.ask((until) =>
       blob.download(from, undefined, { ...until, ...options }),
@@ -161,7 +163,7 @@ export class Azure implements Backend {
   }
 }
 
-/** Without credentials: the identity of the pod. @throws StoreError when they lack something */
+/** Uses the pod's workload identity if there are no credentials. @throws StoreError if they are incomplete */
 export function serviceOf({ endpoint }: AzureConfig, credentials?: Credentials): BlobServiceClient {
   const options = { retryOptions: { maxTries: 1 } };
   const connection = credentials?.find(...AZURE_KEYS.connection);
@@ -184,5 +186,5 @@ export function serviceOf({ endpoint }: AzureConfig, credentials?: Credentials):
   return new BlobServiceClient(url, new StorageSharedKeyCredential(account ?? accountOf(url), key), options);
 }
 
-/** `shop` of https://shop.blob.core.windows.net. */
+/** Returns `shop` for https://shop.blob.core.windows.net. */
 const accountOf = (url: string): string => new URL(url).hostname.split(".")[0] ?? "";

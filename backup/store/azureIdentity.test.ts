@@ -1,6 +1,4 @@
-/**
- * A pod with Azure workload identity exchanges its ServiceAccount's token; here with a server on loopback.
- */
+/** Tests the token exchange of Azure workload identity against a server on loopback. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -37,7 +35,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-test("the pod's token for one of Azure's", async () => {
+test("exchanges the ServiceAccount token for an Azure access token", async () => {
   answer = { access_token: "azure's", expires_in: 3_600 };
   const { token, expiresOnTimestamp } = await workloadIdentity(env).getToken(SCOPE);
   expect(token).toBe("azure's");
@@ -50,7 +48,7 @@ test("the pod's token for one of Azure's", async () => {
   });
 });
 
-test("a refusal says why", async () => {
+test("reports why Azure rejected the workload identity", async () => {
   answer = {
     error: "invalid_client",
     error_description: "AADSTS70021: no matching credential\r\nTrace ID: 1",
@@ -60,7 +58,7 @@ test("a refusal says why", async () => {
   );
 });
 
-test("a pod without an identity", async () => {
+test("lists the missing variables when the pod has no Azure workload identity", async () => {
   await expect(workloadIdentity({}).getToken(SCOPE)).rejects.toThrow(
     "looked for AZURE_CLIENT_ID, AZURE_TENANT_ID, AZURE_FEDERATED_TOKEN_FILE (Azure Workload Identity)",
   );

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { NoIdentity, soughtOfAzure } from "./identity";
 import { StoreError } from "./store";
 
-/** What the library asks a credential for; it keeps the token until shortly before its end. */
+/** The token that the SDK expects from a credential. The SDK caches it until shortly before it expires. */
 interface Token {
   readonly token: string;
   readonly expiresOnTimestamp: number;
@@ -13,7 +13,7 @@ const VARIABLES = ["AZURE_CLIENT_ID", "AZURE_TENANT_ID", "AZURE_FEDERATED_TOKEN_
 const PUBLIC_CLOUD = "https://login.microsoftonline.com/";
 const LIMIT_MS = 30_000;
 
-/** Azure workload identity: gives the token of the pod's ServiceAccount in exchange for one of Azure's. */
+/** Exchanges the token of the pod's ServiceAccount for an Azure access token. */
 export const workloadIdentity = (env: NodeJS.ProcessEnv = process.env) => ({
   async getToken(scopes: string | string[]): Promise<Token> {
     const [client, tenant, file] = VARIABLES.map((name) => env[name]);
@@ -26,7 +26,7 @@ export const workloadIdentity = (env: NodeJS.ProcessEnv = process.env) => ({
       grant_type: "client_credentials",
       scope: [scopes].flat().join(" "),
       client_assertion_type: "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
-      // Read each time: Kubernetes renews it.
+      // The file is read every time because Kubernetes rotates the token.
       client_assertion: (await readFile(file, "utf8")).trim(),
     });
     const url = new URL(`${tenant}/oauth2/v2.0/token`, env.AZURE_AUTHORITY_HOST ?? PUBLIC_CLOUD);

@@ -5,19 +5,19 @@ import type { Limits } from "./requests";
 import type { StoredObject } from "./store";
 
 /**
- * What each kind of store does in its own way; the rest is in common.ts. Keys are whole ones, with the
- * prefix. Errors are those of the kind's library: `problemOf` reads them.
+ * The operations that differ between kinds of store. The shared logic is in common.ts. Keys include the
+ * prefix, and errors come straight from the SDK, to be interpreted by `classifyError`.
  */
 export interface Backend {
   /** For messages: `bucket shop at http://minio:9000`. */
   readonly place: string;
-  /** Never to be shown. */
+  /** Values that must be redacted from messages. */
   readonly secrets: readonly string[];
   problemOf(error: unknown): Problem;
   put(key: string, body: Readable): Promise<void>;
-  /** Sends one request that writes, and does not repeat it. @returns false when there is one already */
+  /** Writes once, without retrying. @returns false if the object already exists */
   create(key: string, body: Buffer): Promise<boolean>;
-  /** The object from the byte `from` on; of the `version` that was read before, if one is given. */
+  /** Reads from the byte offset `from`. Pass `version` to continue reading the same version of the object. */
   read(key: string, from: number, version?: string): Promise<Opened>;
   list(prefix: string): AsyncIterable<StoredObject>;
   remove(key: string): Promise<void>;
@@ -25,14 +25,13 @@ export interface Backend {
 
 export interface Opened {
   readonly body: Readable;
-  /** Of the whole object. */
+  /** The size of the entire object. */
   readonly bytes: number;
   readonly version?: string;
 }
 
-/** What a backend is opened with, besides its configuration. */
 export interface Opening {
-  /** Absent: the identity that the cloud gives the pod. */
+  /** If undefined, the pod's workload identity is used. */
   readonly credentials: Credentials | undefined;
   readonly limits: Limits;
 }

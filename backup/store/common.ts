@@ -4,16 +4,12 @@ import { storeError } from "./problems";
 import { Requests, silence, type Limits } from "./requests";
 import { NoObject, StoreError, type Store, type StoredObject } from "./store";
 
-/**
- * One request each: many stores do not know how to delete several objects at once, or know it differently.
- */
+/** Each deletion is a separate request, because stores differ in their support for batch deletion. */
 const DELETED_AT_ONCE = 16;
-/** So often a download is continued that broke off without a single byte. */
+/** How often a download is resumed without receiving a single byte. */
 const VAIN_ATTEMPTS = 5;
 
-/**
- * A Store over any backend: prefix, errors as sentences, downloads that continue after a broken connection.
- */
+/** Adds a key prefix, readable errors and resumable downloads to any backend. */
 export class CommonStore implements Store {
   private readonly prefix: string;
 
@@ -28,7 +24,7 @@ export class CommonStore implements Store {
 
   async put(key: string, body: Readable): Promise<void> {
     const whole = this.whole(key);
-    // Nothing more would come of it, and an empty object would take the place of what was meant.
+    // A consumed stream would silently store an empty object.
     if (body.readableEnded || body.destroyed) throw new Error(`${key}: its stream has been read before`);
     let failure: { readonly error: unknown } | undefined;
     const chunks = async function* (): AsyncGenerator<Buffer, void, void> {
@@ -42,12 +38,12 @@ export class CommonStore implements Store {
         yield next.value as Buffer;
       }
     };
-    // A store that fails ends the stream early, which is an error of the stream to Node.js.
+    // A failing store closes the stream early, which Node.js reports as a stream error.
     body.on("error", () => undefined);
     try {
       await this.backend.put(whole, Readable.from(chunks()));
     } catch (error) {
-      // A source that fails is no fault of the store, and its error says more than a store could.
+      // If the source failed, the store is not at fault and the source's error is more useful.
       throw failure ? failure.error : this.explain(key, error);
     } finally {
       body.destroy();
@@ -61,7 +57,7 @@ export class CommonStore implements Store {
       return await requests.repeat(
         async (attempt) =>
           (await this.backend.create(whole, body)) ||
-          // The answer to an earlier attempt was lost: the one that is there may be ours.
+          // The response to an earlier attempt was lost, so the existing object may be this one.
           (attempt > 1 && (await this.holds(key, body))),
       );
     } catch (error) {
@@ -73,7 +69,7 @@ export class CommonStore implements Store {
     const first = await this.open(key, 0);
     first.body.on("error", () => undefined);
     const stream = Readable.from(this.chunks(key, first), { objectMode: false });
-    // Nobody may have read from it yet; then nothing else would close the connection.
+    // If the stream is closed without being read, nothing else would close the connection.
     return stream.once("close", () => first.body.destroy());
   }
 
@@ -106,7 +102,7 @@ export class CommonStore implements Store {
     }
   }
 
-  /** @throws on a key that some store would take for another */
+  /** @throws StoreError for a key that some store would normalise to a different key */
   private whole(key: string): string {
     if (key.split("/").some((part) => ["", ".", ".."].includes(part)))
       throw new StoreError(`${JSON.stringify(key)} is no key: its parts must not be empty, "." or ".."`);
@@ -128,8 +124,7 @@ export class CommonStore implements Store {
   }
 
   /**
-   * All bytes. After a broken connection it continues behind the last byte that came: a restore reads for
-   * hours.
+   * Resumes after the last received byte if the connection breaks, because a restore may download for hours.
    */
   private async *chunks(key: string, first: Opened): AsyncGenerator<Buffer, void, void> {
     let { body } = first;
@@ -157,7 +152,7 @@ export class CommonStore implements Store {
   }
 }
 
-/** Fails when no byte comes for `ms`. The time in which the reader is busy does not count. */
+/** Fails if no data arrives for `ms`. Time spent waiting for the consumer does not count. */
 async function* unlessSilent(body: Readable, ms: number): AsyncGenerator<Buffer, void, void> {
   const watch = (): NodeJS.Timeout => setTimeout(() => body.destroy(silence(ms)), ms);
   let timer = watch();

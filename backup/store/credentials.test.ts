@@ -1,4 +1,4 @@
-/** The Secrets that people have already work: those of the clouds' tools and of other operators. */
+/** Tests that existing Secrets from cloud tools and other operators work unchanged. */
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,17 +18,17 @@ const S3_SECRETS: readonly Readonly<Record<string, string>>[] = [
   { cloud: "[default]\naws_access_key_id = id\naws_secret_access_key=key\n" },
 ];
 
-test.each(S3_SECRETS)("keys of S3 in %j", (secret) => {
+test.each(S3_SECRETS)("finds the S3 keys in %j", (secret) => {
   const found = keysOf(credentialsOf(Object.entries(secret)));
   expect(found).toEqual({ accessKeyId: "id", secretAccessKey: "key" });
 });
 
-test("a session's token goes with its keys", () => {
+test("passes on a session token with the S3 keys", () => {
   const session = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "key", AWS_SESSION_TOKEN: "token" };
   expect(keysOf(credentialsOf(Object.entries(session)))).toMatchObject({ sessionToken: "token" });
 });
 
-test("a Secret that lacks something is named by its keys, not by its values", () => {
+test("lists the keys of an incomplete Secret, but not its values", () => {
   const credentials = credentialsOf([
     ["user", "porpoise"],
     ["empty", "\n"],

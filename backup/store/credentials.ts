@@ -3,18 +3,16 @@ import { join } from "node:path";
 import { CREDENTIAL_LINE, plainKey } from "../../api/wire/storeKeys";
 import { StoreError } from "./store";
 
-/**
- * The keys of a user's Secret, in whatever spelling: those of the clouds' own tools, and of other operators.
- */
+/** The entries of a user's Secret, under any of the spellings that cloud tools and other operators use. */
 export interface Credentials {
-  /** The first value that goes by one of these names, written as `accesskeyid`. */
+  /** Returns the value of the first matching name. Names must be normalised, such as `accesskeyid`. */
   find(...names: readonly string[]): string | undefined;
-  /** As the user wrote them. */
+  /** The keys as the user wrote them. */
   readonly names: readonly string[];
   readonly values: readonly string[];
 }
 
-/** Pure. Values may end in a line break, as `kubectl create secret --from-file` leaves them. */
+/** Trims values, because `kubectl create secret --from-file` keeps a trailing newline. */
 export function credentialsOf(entries: readonly (readonly [name: string, value: string])[]): Credentials {
   const whole = entries
     .map(([name, value]) => [name, value.trim()] as const)
@@ -39,6 +37,5 @@ export async function readCredentials(folder: string): Promise<Credentials> {
   );
 }
 
-/** For a Secret that lacks what its kind of store needs. */
 export const lacking = ({ names }: Credentials, wanted: string): StoreError =>
   new StoreError(`the store's Secret has ${names.join(", ") || "nothing"}; put ${wanted} into it`);

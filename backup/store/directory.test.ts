@@ -1,4 +1,4 @@
-/** A directory keeps the promises of all stores, and leaves nothing behind on its volume. */
+/** Tests that a directory meets the store contract and leaves nothing behind on its volume. */
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, utimes, writeFile } from "node:fs/promises";
@@ -11,10 +11,7 @@ import { createLocked, lockOf } from "./lockFile";
 import { openStore } from "./open";
 import { storeError } from "./problems";
 
-/**
- * In memory where that can be: thousands of files are written to the disk one by one, which would take a
- * minute.
- */
+/** Uses memory if possible, because syncing thousands of files to disk would take a minute. */
 const PLACE = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 let parent: string;
 beforeAll(async () => {
@@ -24,9 +21,9 @@ afterAll(() => rm(parent, { recursive: true }));
 
 const open = (name: string) => openStore({ kind: "directory", path: join(parent, name) });
 
-describe("the directory", () => keepsItsPromises(() => open("contract")));
+describe("directory store", () => keepsItsPromises(() => open("contract")));
 
-test("it leaves no empty folders, and nothing unfinished", async () => {
+test("a directory store leaves no empty folders or unfinished files", async () => {
   const store = await open("tidy");
   await store.put("cluster/base/one/data", text("data"));
   await store.put("cluster/base/two", text("data"));
@@ -37,7 +34,7 @@ test("it leaves no empty folders, and nothing unfinished", async () => {
   expect(await readdir(join(parent, "tidy/.unfinished"))).toEqual([]);
 });
 
-test("what a killed process left is not listed, and removed a day later", async () => {
+test("a directory store hides a killed process's unfinished files and removes them after a day", async () => {
   const folder = join(parent, "killed/.unfinished");
   await mkdir(folder, { recursive: true });
   for (const name of ["old", "new"]) await writeFile(join(folder, name), "half");
@@ -49,7 +46,7 @@ test("what a killed process left is not listed, and removed a day later", async 
   expect(await readdir(folder)).toEqual(["new"]);
 });
 
-test("a volume's own files are no objects", async () => {
+test("a directory store does not list the volume's own files", async () => {
   const root = join(parent, "volume");
   for (const folder of ["lost+found", ".snapshot/daily"])
     await mkdir(join(root, folder), { recursive: true });
@@ -59,7 +56,7 @@ test("a volume's own files are no objects", async () => {
   expect(await keysOf(store, "")).toEqual(["a"]);
 });
 
-test("folders may vanish while others write into them", async () => {
+test("a directory store tolerates folders being removed during concurrent writes", async () => {
   const store = await open("busy");
   const rounds = Array.from({ length: 200 }, (_, index) => index);
   await Promise.all(
@@ -73,7 +70,7 @@ test("folders may vanish while others write into them", async () => {
   );
 });
 
-test("links are not followed, and what is no file is not read", async () => {
+test("a directory store does not follow links or read special files", async () => {
   const store = await open("links");
   await store.put("folder/a", text("a"));
   await writeFile(join(parent, "secret"), "a secret");
@@ -85,7 +82,7 @@ test("links are not followed, and what is no file is not read", async () => {
   expect(await readFile(join(parent, "secret"), "utf8")).toBe("a secret");
 });
 
-test("what may not be done is told with the file", async () => {
+test("a directory store names the file in a permission error", async () => {
   const store = await open("foreign");
   await store.put("folder/a", text("a"));
   const error = Object.assign(new Error("x"), { code: "EACCES", path: join(parent, "foreign/folder/a") });
@@ -95,13 +92,13 @@ test("what may not be done is told with the file", async () => {
   );
 });
 
-test("a path that is a file is refused in one sentence", async () => {
+test("a directory store reports a readable error when its path is a file", async () => {
   await writeFile(join(parent, "file"), "");
   const store = await open("file");
   await expect(store.put("a", text("a"))).rejects.toThrow(/^directory \S+file: it refused \(.*\); correct/);
 });
 
-test("without hard links, too, one of several gets the name", async () => {
+test("without hard links, exactly one concurrent writer creates the file", async () => {
   const folder = join(parent, "locked");
   await mkdir(folder);
   const names = ["a", "b", "c", "d"];

@@ -10,34 +10,34 @@ import { createLocked } from "./lockFile";
 import { codesOf, problemOf, type Problem } from "./problems";
 import { StoreError, type StoredObject } from "./store";
 
-/** Below the directory: what is being written, until it is whole. */
+/** The subfolder that holds files until they are completely written. */
 const UNFINISHED = ".unfinished";
-/** A file there that nobody has written to for this long was left by a process that was killed. */
+/** An unfinished file that has not changed for this long was left by a killed process. */
 const ABANDONED_MS = 24 * 3_600_000;
 
-/** What volumes have in their root of their own: snapshots, `lost+found`. No key begins so. */
+/** Matches a volume's own top-level entries, such as snapshots and `lost+found`. No key starts with them. */
 const isOfVolume = (name: string): boolean => name.startsWith(".") || name === "lost+found";
 
-/** Read at once. */
 const CHUNK_BYTES = 2 ** 18;
 
 /**
- * Whoever can write to the volume could lead a Job to a file of its own pod, or to a pipe that never ends.
+ * Without these flags, anyone who can write to the volume could make a Job read a file in its own pod or
+ * block on a pipe.
  */
 const READ = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 const noFile = (key: string): StoreError =>
   new StoreError(`${key} is no file but a link or the like: put what it leads to in its place`);
 
-/** To write into a folder that others remove at the same moment. */
+/** Limits the attempts to write into a folder that other processes are removing concurrently. */
 const MOST_ATTEMPTS = 20;
 
-/** How file systems without hard links answer, as Azure Files by SMB and some in user space. */
+/** The errors of file systems without hard links, such as Azure Files over SMB and some FUSE file systems. */
 const NO_HARD_LINKS = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EMLINK"];
 
 const isCode = (error: unknown, ...codes: readonly string[]): boolean =>
   codesOf(error).some((code) => codes.includes(code));
 
-/** A directory on a volume that several pods may mount, NFS included; made when it is not there. */
+/** A directory on a volume that several pods may mount, including NFS. It is created if necessary. */
 export class Directory implements Backend {
   readonly place: string;
   readonly secrets: readonly string[] = [];
@@ -69,7 +69,7 @@ export class Directory implements Backend {
         } catch (error) {
           if (isCode(error, ...NO_HARD_LINKS)) return createLocked(file, target);
           if (!isCode(error, "EEXIST")) throw error;
-          // NFS may have lost the answer to a link that it made.
+          // NFS may have created the link and lost the response.
           return (await stat(file)).nlink > 1;
         }
       }),
@@ -93,7 +93,7 @@ export class Directory implements Backend {
     yield* this.below(prefix.slice(0, prefix.lastIndexOf("/") + 1), prefix);
   }
 
-  /** Removes the folders, too, that are empty then. */
+  /** Also removes any folders that become empty. */
   async remove(key: string): Promise<void> {
     await rm(join(this.root, key));
     try {
@@ -118,7 +118,7 @@ export class Directory implements Backend {
     }
   }
 
-  /** Writes the whole body to the disk under another name, then lets `finish` give it its own. */
+  /** Writes and syncs the body under a temporary name, then lets `finish` give it its final name. */
   private async write<T>(body: Readable, finish: (file: string) => Promise<T>): Promise<T> {
     const folder = join(this.root, UNFINISHED);
     await mkdir(folder, { recursive: true });
@@ -134,9 +134,7 @@ export class Directory implements Backend {
     }
   }
 
-  /**
-   * Makes the folder of the key, gives the file its name there, and has the new names written to the disk.
-   */
+  /** Creates the key's folder, calls `name` to put the file there, and syncs the new directory entries. */
   private async inFolder<T>(key: string, name: (target: string) => Promise<T>): Promise<T> {
     const target = join(this.root, key);
     const folder = dirname(target);
@@ -146,7 +144,7 @@ export class Directory implements Backend {
     };
     for (let attempt = 1; ; attempt++) {
       const done = await tried().catch((error: unknown) => {
-        // Another process removed the folder since, because it was empty.
+        // Another process removed the folder in the meantime because it was empty.
         if (isCode(error, "ENOENT") && attempt < MOST_ATTEMPTS) return undefined;
         throw error;
       });
@@ -157,16 +155,13 @@ export class Directory implements Backend {
   }
 }
 
-/**
- * Writes the names in a folder to the disk. `made` is the outermost folder that is new: its own name is in
- * the one above.
- */
+/** Syncs a folder and any new parents. `made` is the outermost new folder, so its parent is synced too. */
 async function syncFolders(folder: string, made = ""): Promise<void> {
   await syncFolder(folder);
   if (folder.length >= made.length && made !== "") await syncFolders(dirname(folder), made);
 }
 
-/** None where the folder is gone. */
+/** Returns an empty list if the folder does not exist. */
 async function entriesOf(folder: string): Promise<Dirent[]> {
   try {
     return await readdir(folder, { withFileTypes: true });
@@ -189,7 +184,7 @@ async function syncFolder(path: string): Promise<void> {
   try {
     await folder.sync();
   } catch (error) {
-    // Some network file systems cannot, and need it not.
+    // Some network file systems neither support nor need this.
     if (!isCode(error, "EINVAL", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EBADF")) throw error;
   } finally {
     await folder.close();

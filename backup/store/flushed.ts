@@ -1,12 +1,11 @@
 import { open, type FileHandle } from "node:fs/promises";
 
-/** So many new bytes go to the disk together. */
+/** A background sync starts after this many new bytes. */
 const FLUSHED_BYTES = 32 * 2 ** 20;
 
 /**
- * Writes a new file whose bytes go to the disk while more come, so that little is left to wait for at the
- * end. Resolves when all is written, to a promise that it is on the disk; whoever does not await that loses
- * its error.
+ * Writes a new file and syncs it in the background, so that the final sync is short. Resolves when all data
+ * is written. The caller must await `onDisk`, or a sync error is lost.
  */
 export async function writeFlushed(
   path: string,
@@ -29,7 +28,7 @@ export async function writeFlushed(
   return { onDisk };
 }
 
-/** A disk that becomes full takes a part of it first, without an error. */
+/** A disk that is filling up first accepts a partial write without an error. */
 async function writeAll(file: FileHandle, chunk: Buffer): Promise<void> {
   for (let at = 0; at < chunk.length;) at += (await file.write(chunk, at)).bytesWritten;
 }
@@ -37,7 +36,7 @@ async function writeAll(file: FileHandle, chunk: Buffer): Promise<void> {
 class Flushing {
   private unflushed = 0;
   private underWay: Promise<void> | undefined;
-  /** The kernel tells a lost write once: whoever asks next is told that all is well. */
+  /** The kernel reports a failed write only once, so a later sync would succeed. */
   private failure: { readonly error: unknown } | undefined;
 
   constructor(private readonly file: FileHandle) {}
@@ -52,7 +51,7 @@ class Flushing {
       .finally(() => (this.underWay = undefined));
   }
 
-  /** @throws what any flush has failed with */
+  /** @throws the error of any failed sync */
   async end(): Promise<void> {
     try {
       await this.underWay;
