@@ -47,7 +47,8 @@ export async function openArchive(store: Store, cluster: string, key: Buffer | u
   const read = async (number: number): Promise<ArchivedPiece> => {
     const name = keyOf(folder, `${pieceNumber(number)}.json`);
     const piece = await pieces.read(number);
-    if (piece === undefined) throw new Error(`${name} was deleted a moment ago. Try again`);
+    if (piece === undefined)
+      throw new Error(`${name} was deleted while the archive was being read. Try again`);
     return piece;
   };
   const assertOpens = (piece: ArchivedPiece): void =>
@@ -60,7 +61,7 @@ export async function openArchive(store: Store, cluster: string, key: Buffer | u
     assertOpens(last);
     if (last.path !== undefined && reached === undefined)
       throw new Error(
-        `nothing proves where the archive of ${cluster} ends: its last pieces may have been taken away. Name a time or a transaction in place of latest`,
+        `cannot verify where the binary log archive of cluster ${cluster} ends, so its last segments may have been removed. Specify a time or a GTID instead of latest`,
       );
   };
   const open = (piece: ArchivedPiece): Readable => {
@@ -70,7 +71,7 @@ export async function openArchive(store: Store, cluster: string, key: Buffer | u
   const explain = async (piece: ArchivedPiece, error: unknown): Promise<Error> => {
     const checked =
       error instanceof BrokenPart ? undefined : await checkParts([partOf(piece)], get).catch(errorText);
-    const text = `piece ${piece.number} of the archive: ${checked ?? errorText(error)}`;
+    const text = `cannot read binary log segment ${piece.number}: ${checked ?? errorText(error)}`;
     return new Error(text, { cause: error });
   };
   return {

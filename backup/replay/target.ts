@@ -53,7 +53,7 @@ async function atMoment(history: History, moment: Micros): Promise<Target> {
   const known = await knownUntil(history);
   if (known === undefined || moment > known)
     throw new Error(
-      `${timeOf(moment)} is later than what was archived${known === undefined ? "" : `: the latest moment is ${timeOf(known)}`}. Name an earlier one, or latest: true`,
+      `${timeOf(moment)} is after the end of the binary log archive${known === undefined ? "" : `: the latest restorable time is ${timeOf(known)}`}. Choose an earlier time, or set latest: true`,
     );
   const all = await everything(history);
   return length === 0 ? { ...all, unprovenAt: moment } : all;
@@ -98,7 +98,9 @@ async function upTo(history: History, wanted: GtidSet): Promise<Target> {
 
 async function before(history: History, wanted: GtidSet): Promise<Target> {
   if (countGtid(wanted) > 1)
-    throw new Error(`${formatGtidSet(wanted)} are several transactions. Name the first of them`);
+    throw new Error(
+      `beforeGtid ${formatGtidSet(wanted)} is more than one transaction. Specify the first one only`,
+    );
   const { place, here } = await pieceOf(history, wanted);
   return within(history, place, { isBeyond: ({ gtid }) => hasGtid(here, gtid) });
 }
@@ -111,18 +113,20 @@ interface TargetPiece {
 
 /** Finds the segment that contains the last of these transactions. */
 async function pieceOf(history: History, wanted: GtidSet): Promise<TargetPiece> {
-  if (countGtid(wanted) === 0) throw new Error("no transaction is named. Write it as uuid:23");
+  if (countGtid(wanted) === 0) throw new Error("the target GTID is empty. Specify it in the form uuid:23");
   const place = await placeOf(history, wanted);
   if (place === undefined) {
     const { gtids } = await everything(history);
     const unknown = formatGtidSet(subtractGtid(wanted, gtids)) || formatGtidSet(wanted);
-    throw new Error(`the archive does not know ${unknown}. It has ${formatGtidSet(gtids) || "nothing"}`);
+    throw new Error(
+      `the binary log archive does not contain ${unknown}. It covers ${formatGtidSet(gtids) || "no transactions"}`,
+    );
   }
   const piece = await history.piece(place);
   const here = subtractGtid(wanted, knownBefore(piece));
   if (here.size === 0)
     throw new Error(
-      `${formatGtidSet(wanted)} was committed before ${piece.firstCommit}, where the archive ${place === 0 ? "begins" : "goes on after a gap"}: only a backup can hold it. Name a later transaction, or restore a backup alone`,
+      `${formatGtidSet(wanted)} was committed before the binary log archive ${place === 0 ? "starts" : "resumes after a gap"} at ${piece.firstCommit}, so only a backup can contain it. Choose a later transaction, or restore a backup without a target`,
     );
   return { place, here };
 }

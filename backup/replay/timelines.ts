@@ -81,7 +81,7 @@ export function describeFork([current, former]: Timelines): string | undefined {
   if (former === undefined) return undefined;
   return (
     `The history of the cluster forked: timeline ${former.id} ends at ${former.endedAt}, and timeline ${current.id} starts at ${current.startedAt}. ` +
-    `Timeline ${current.id} needs a backup that began after its start. To restore timeline ${former.id}, name a time up to its end`
+    `Timeline ${current.id} needs a backup that was started after that time. To restore timeline ${former.id}, specify a time up to its end`
   );
 }
 

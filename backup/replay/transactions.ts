@@ -15,7 +15,7 @@ export async function* transactionsOf(source: AsyncIterable<Buffer>): AsyncGener
   const bytes = new ByteReader(source);
   try {
     const magic = await bytes.take(MAGIC.length);
-    if (magic?.equals(MAGIC) !== true) throw new Error("it is no binary log");
+    if (magic?.equals(MAGIC) !== true) throw new Error("the data is not a binary log");
     for (;;) {
       const { offset } = bytes;
       const header = await bytes.take(HEADER_BYTES);

@@ -62,7 +62,9 @@ test("waits for the archive to reach a very recent target time", async () => {
 test("does not wait for an archive that stopped long ago", async () => {
   await backUp(PATH, ago(6_000));
   await reach(ago(3_000));
-  await expect(find(PATH, ago(1))).rejects.toThrow(/is later than what was archived: the latest moment is/);
+  await expect(find(PATH, ago(1))).rejects.toThrow(
+    /is after the end of the binary log archive: the latest restorable time is/,
+  );
 });
 
 test("skips an incomplete backup, and reports it if no other backup is usable", async () => {
@@ -75,7 +77,7 @@ test("skips an incomplete backup, and reports it if no other backup is usable", 
   await store.delete([`${PATH}/${partName(0)}`]);
   await expect(find(ID, ago(60))).rejects.toThrow(
     new RegExp(
-      `^no backup leads there: ${PATH} is not whole: data\\.0000\\.tar\\.zst is missing; ${newer} is not whole`,
+      `^no backup can be restored to the target: backup ${PATH} is incomplete: data\\.0000\\.tar\\.zst is missing; backup ${newer} is incomplete`,
     ),
   );
 });
@@ -116,8 +118,8 @@ describe("archive whose encryption key was changed", () => {
     );
 
   test.each<[string, Buffer | undefined]>([
-    ["from another one", former],
-    ["from none", undefined],
+    ["another key", former],
+    ["no key", undefined],
   ])("restores from a later backup although older segments use %s", async (_, key) => {
     for (const number of [1, 2, 3, 4])
       await piece(number, { before: `${uuid}:1-${number}`, gtids: `${uuid}:${number + 1}`, key });
@@ -128,7 +130,9 @@ describe("archive whose encryption key was changed", () => {
     await new Pieces(store, ID, present).marks.write(reached);
     const { plan } = await latest(present);
     expect(plan.pieces.map(({ number }) => number)).toEqual([6]);
-    await expect(latest(former)).rejects.toThrow(/is encrypted with key [0-9a-f]{16}; got key [0-9a-f]{16}/);
+    await expect(latest(former)).rejects.toThrow(
+      /is encrypted with key [0-9a-f]{16}, but the supplied key is [0-9a-f]{16}/,
+    );
   });
 });
 
@@ -145,17 +149,21 @@ test("rejects latest, and any time after the last segment, for an encrypted arch
   const access = { store, key, signal: AbortSignal.timeout(50_000) };
   const find = (to: RestoreTarget) =>
     findWay({ store: { kind: "directory", path: directory }, path: ID, to, data: "/data" }, access);
-  await expect(find({ latest: true })).rejects.toThrow(/^nothing proves where the archive of \S+ ends/);
-  await expect(find({ time: ago(200).toISOString() })).rejects.toThrow(/is later than what was archived/);
+  await expect(find({ latest: true })).rejects.toThrow(
+    /^cannot verify where the binary log archive of cluster \S+ ends/,
+  );
+  await expect(find({ time: ago(200).toISOString() })).rejects.toThrow(
+    /is after the end of the binary log archive/,
+  );
   await pieces.marks.write({ format: 1, at: ago(10).toISOString(), gtids: `${uuid}:1-10`, number: 1 });
   expect((await find({ latest: true })).plan.pieces).toHaveLength(1);
   await store.delete([`${ID}/log/0000000001.json`]);
-  await expect(find({ latest: true })).rejects.toThrow("it lacks 1 transactions");
+  await expect(find({ latest: true })).rejects.toThrow("it is missing 1 transaction committed");
 });
 
 test("rejects point-in-time recovery when there is no archive", async () => {
   await backUp(PATH, ago(60));
   await expect(find(PATH, ago(1))).rejects.toThrow(
-    /has no archived binary logs of cluster .*: only its backups/,
+    /has no archived binary logs of cluster .*, so point-in-time recovery is not possible/,
   );
 });

@@ -43,10 +43,10 @@ test("accepts a shared access signature with or without a leading question mark"
 
 test("reports which Azure credential is missing", () => {
   expect(() => serviceWith({ AZURE_STORAGE_KEY: KEY })).toThrow(
-    "the storage account has no name; set azure.endpoint",
+    "the Azure storage account is not specified; set azure.endpoint",
   );
   expect(() => serviceWith({ account: "shop", user: "x" })).toThrow(
-    "the store's Secret has account, user; put AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or",
+    "the store's Secret has no usable credentials (keys found: account, user); add AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or",
   );
 });
 

@@ -171,7 +171,7 @@ export function serviceOf({ endpoint }: AzureConfig, credentials?: Credentials):
   const account = credentials?.find(...AZURE_KEYS.account) ?? process.env.AZURE_STORAGE_ACCOUNT;
   if (endpoint === undefined && account === undefined)
     throw new StoreError(
-      "the storage account has no name; set azure.endpoint, as https://ACCOUNT.blob.core.windows.net",
+      "the Azure storage account is not specified; set azure.endpoint to https://ACCOUNT.blob.core.windows.net",
     );
   const url = endpoint?.replace(/\/+$/, "") ?? `https://${account}.blob.core.windows.net`;
   if (credentials === undefined) return new BlobServiceClient(url, workloadIdentity(), options);

@@ -54,7 +54,7 @@ test("reports why Azure rejected the workload identity", async () => {
     error_description: "AADSTS70021: no matching credential\r\nTrace ID: 1",
   };
   await expect(workloadIdentity(env).getToken(SCOPE)).rejects.toThrow(
-    /^Azure refuses client, the identity of the pod's ServiceAccount, at http:\/\/127\S+ \(AADSTS70021: no matching credential\); check/,
+    /^Azure rejected client, the identity of the pod's ServiceAccount, at http:\/\/127\S+ \(AADSTS70021: no matching credential\); check/,
   );
 });
 

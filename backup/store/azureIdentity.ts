@@ -38,7 +38,7 @@ export const workloadIdentity = (env: NodeJS.ProcessEnv = process.env) => ({
     };
     if (told.access_token === undefined)
       throw new StoreError(
-        `Azure refuses ${client}, the identity of the pod's ServiceAccount, at ${url.origin} (${told.error_description?.split(/[\r\n]/)[0] ?? answer.status}); check its federated credential`,
+        `Azure rejected ${client}, the identity of the pod's ServiceAccount, at ${url.origin} (${told.error_description?.split(/[\r\n]/)[0] ?? answer.status}); check its federated credential`,
       );
     return { token: told.access_token, expiresOnTimestamp: Date.now() + (told.expires_in ?? 0) * 1000 };
   },

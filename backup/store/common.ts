@@ -25,7 +25,8 @@ export class CommonStore implements Store {
   async put(key: string, body: Readable): Promise<void> {
     const whole = this.whole(key);
     // A consumed stream would silently store an empty object.
-    if (body.readableEnded || body.destroyed) throw new Error(`${key}: its stream has been read before`);
+    if (body.readableEnded || body.destroyed)
+      throw new Error(`cannot upload ${key}: its stream has been read before`);
     let failure: { readonly error: unknown } | undefined;
     const chunks = async function* (): AsyncGenerator<Buffer, void, void> {
       const source = body[Symbol.asyncIterator]();
@@ -105,7 +106,9 @@ export class CommonStore implements Store {
   /** @throws StoreError for a key that some store would normalise to a different key */
   private whole(key: string): string {
     if (key.split("/").some((part) => ["", ".", ".."].includes(part)))
-      throw new StoreError(`${JSON.stringify(key)} is no key: its parts must not be empty, "." or ".."`);
+      throw new StoreError(
+        `${JSON.stringify(key)} is not a valid object key: path segments must not be empty, "." or ".."`,
+      );
     return this.prefix + key;
   }
 
@@ -137,7 +140,7 @@ export class CommonStore implements Store {
           yield chunk;
         }
         if (at >= first.bytes) return;
-        throw new Error(`it ended at byte ${at} of ${first.bytes}`);
+        throw new Error(`the download ended at byte ${at} of ${first.bytes}`);
       } catch (error) {
         if (++vain > VAIN_ATTEMPTS) throw this.explain(key, error);
         ({ body } = await this.open(key, at, first.version));

@@ -34,10 +34,10 @@ test("lists the keys of an incomplete Secret, but not its values", () => {
     ["empty", "\n"],
   ]);
   expect(lacking(credentials, "AWS_ACCESS_KEY_ID").message).toBe(
-    "the store's Secret has user; put AWS_ACCESS_KEY_ID into it",
+    "the store's Secret has no usable credentials (keys found: user); add AWS_ACCESS_KEY_ID to it",
   );
   expect(() => keysOf(credentialsOf([]))).toThrow(
-    "the store's Secret has nothing; put AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY into it",
+    "the store's Secret has no usable credentials (keys found: none); add AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to it",
   );
 });
 

@@ -38,4 +38,6 @@ export async function readCredentials(folder: string): Promise<Credentials> {
 }
 
 export const lacking = ({ names }: Credentials, wanted: string): StoreError =>
-  new StoreError(`the store's Secret has ${names.join(", ") || "nothing"}; put ${wanted} into it`);
+  new StoreError(
+    `the store's Secret has no usable credentials (keys found: ${names.join(", ") || "none"}); add ${wanted} to it`,
+  );

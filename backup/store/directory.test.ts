@@ -77,7 +77,7 @@ test("a directory store does not follow links or read special files", async () =
   await symlink(join(parent, "secret"), join(parent, "links/folder/link"));
   execFileSync("mkfifo", [join(parent, "links/folder/pipe")]);
   for (const name of ["link", "pipe"])
-    await expect(store.get(`folder/${name}`)).rejects.toThrow(`folder/${name} is no file but a link or`);
+    await expect(store.get(`folder/${name}`)).rejects.toThrow(`folder/${name} is not a regular file`);
   await store.delete(["folder/link", "folder/pipe", "folder/a"]);
   expect(await readFile(join(parent, "secret"), "utf8")).toBe("a secret");
 });
@@ -88,14 +88,16 @@ test("a directory store names the file in a permission error", async () => {
   const error = Object.assign(new Error("x"), { code: "EACCES", path: join(parent, "foreign/folder/a") });
   const { place, problemOf } = new Directory({ kind: "directory", path: join(parent, "foreign") });
   expect(storeError(place, problemOf(error), error, []).message).toBe(
-    `directory ${parent}/foreign: this Job may not do this (EACCES at ${parent}/foreign/folder/a); make it writable for user 999, whom the Jobs run as`,
+    `directory ${parent}/foreign: permission denied (EACCES at ${parent}/foreign/folder/a); make the directory writable for user 999, which backup Jobs run as`,
   );
 });
 
 test("a directory store reports a readable error when its path is a file", async () => {
   await writeFile(join(parent, "file"), "");
   const store = await open("file");
-  await expect(store.put("a", text("a"))).rejects.toThrow(/^directory \S+file: it refused \(.*\); correct/);
+  await expect(store.put("a", text("a"))).rejects.toThrow(
+    /^directory \S+file: the request failed \(.*\); fix/,
+  );
 });
 
 test("without hard links, exactly one concurrent writer creates the file", async () => {

@@ -26,7 +26,9 @@ const CHUNK_BYTES = 2 ** 18;
  */
 const READ = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 const noFile = (key: string): StoreError =>
-  new StoreError(`${key} is no file but a link or the like: put what it leads to in its place`);
+  new StoreError(
+    `${key} is not a regular file. If it is a symbolic link, replace it with the file that it points to`,
+  );
 
 /** Limits the attempts to write into a folder that other processes are removing concurrently. */
 const MOST_ATTEMPTS = 20;
