@@ -1,5 +1,5 @@
 /**
- * What Google's uploads in parts say of themselves; the rest is in test/process/long/stores.test.ts, on a
+ * Tests the range headers of resumable uploads. test/process/long/stores.test.ts tests the rest against a
  * server.
  */
 import { expect, test } from "vitest";
@@ -10,13 +10,13 @@ test.each([
   [100, 100, true, "bytes 100-199/200"],
   [0, 0, true, "bytes */0"],
   [200, 0, true, "bytes */200"],
-])("from %i, %i bytes, the last: %s", (from, length, last, range) => {
+])("formats the Content-Range for offset %i and %i bytes (last part: %s)", (from, length, last, range) => {
   expect(rangeOf(from, length, last)).toBe(range);
 });
 
 test.each([
   ["bytes=0-99", 100],
   [null, 0],
-])("%s has come", (range, bytes) => {
+])("parses the uploaded byte count from the Range header %s", (range, bytes) => {
   expect(takenOf(range)).toBe(bytes);
 });

@@ -35,7 +35,7 @@ interface Answer<T> {
   readonly data: T;
 }
 
-/** The status after each part but the last. */
+/** The status returned for every part except the last. */
 const UNFINISHED = 308;
 
 interface Listing {
@@ -44,8 +44,8 @@ interface Listing {
 }
 
 /**
- * Google Cloud Storage, by its JSON interface. Google's client library for it has limits of its own for time
- * and memory; only its part for identities is used here.
+ * Uses the JSON API of Google Cloud Storage directly, because Google's storage library imposes its own time
+ * and memory limits. Only Google's authentication library is used.
  */
 export class Gcs implements Backend {
   readonly place: string;
@@ -77,7 +77,7 @@ export class Gcs implements Backend {
   readonly problemOf = (error: unknown): Problem =>
     error instanceof NoIdentity ? error.problem : (PROBLEMS[reasonOf(error)] ?? problemOf(error, PROBLEMS));
 
-  /** Part by part; the object is there when the last one is. */
+  /** Uploads in parts. The object appears when the last part is stored. */
   async put(name: string, body: Readable): Promise<void> {
     const begin = { method: "POST", url: `/upload${this.objects}` } as const;
     const params = { uploadType: "resumable", name };
@@ -94,7 +94,7 @@ export class Gcs implements Backend {
           const answer = await this.call({ ...until, ...session, headers: range, data });
           const isWhole = answer.status !== UNFINISHED;
           taken = isWhole ? from + bytes.length : takenOf(answer.headers.get("range"));
-          // Google may take less than it is sent. Asked again, it gets the rest.
+          // Google may accept fewer bytes than were sent. The retry sends the rest.
           if (taken < from + bytes.length || isWhole !== last)
             throw Object.assign(new Error(`took ${taken} bytes`), { code: "EPIPE" });
         }, bytes.length);
@@ -115,7 +115,7 @@ export class Gcs implements Backend {
       await this.requests.once((until) => this.call({ ...until, ...call, headers }), data.length);
       return true;
     } catch (error) {
-      // A bucket that forbids to overwrite may say that first.
+      // A bucket with a retention policy may report that policy instead of the conflict.
       if (statusOf(error) === 412 || this.problemOf(error) === "kept") return false;
       throw error;
     }
@@ -154,7 +154,7 @@ export class Gcs implements Backend {
     await this.aboutObject(key, (until) => this.call({ ...until, method: "DELETE", url }));
   }
 
-  /** 404 may mean the object or the bucket: listing tells. */
+  /** A 404 can refer to the object or the bucket, so a listing is used to tell them apart. */
   private async aboutObject<T>(key: string, request: (until: Until) => Promise<T>): Promise<T> {
     try {
       return await this.requests.ask(request);
@@ -166,7 +166,10 @@ export class Gcs implements Backend {
     }
   }
 
-  /** With its token, which the library keeps: what the search for it meets is no answer of the store. */
+  /**
+   * Also fetches the token, which the library caches, so that identity errors are not mistaken for store
+   * errors.
+   */
   private async findIdentity(): Promise<AuthClient> {
     try {
       const client = await this.auth.getClient();
@@ -189,7 +192,7 @@ export class Gcs implements Backend {
   }
 }
 
-/** Google's own word for what is wrong: one status has many meanings. */
+/** Returns Google's reason code, since one HTTP status has many meanings. */
 function reasonOf(error: unknown): string {
   const { response } = (error ?? {}) as { readonly response?: { readonly data?: Refusal | string } };
   const data = response?.data;
@@ -200,13 +203,16 @@ interface Refusal {
   readonly error?: { readonly errors?: readonly { readonly reason?: string }[] };
 }
 
-/** `bytes 0-99/*`, and for the last part with the size of the whole; an empty one has no range. Pure. */
+/**
+ * Returns a value such as `bytes 0-99/*`. The last part includes the total size, and an empty part has no
+ * range.
+ */
 export function rangeOf(from: number, length: number, last: boolean): string {
   const end = from + length;
   return `bytes ${length === 0 ? "*" : `${from}-${end - 1}`}/${last ? end : "*"}`;
 }
 
-/** One request's data with the object's name and content, by RFC 2387. */
+/** Builds an RFC 2387 body with the object's name and content. */
 function withName(name: string, content: Buffer): { readonly data: Buffer; readonly type: string } {
   const boundary = randomUUID();
   const head = (type: string): string => `--${boundary}\r\ncontent-type: ${type}\r\n\r\n`;
@@ -215,30 +221,27 @@ function withName(name: string, content: Buffer): { readonly data: Buffer; reado
   return { data, type: `multipart/related; boundary=${boundary}` };
 }
 
-/** How many bytes Google has, by its header `bytes=0-99`; absent: none. Pure. */
+/** Parses a Range header such as `bytes=0-99`. Without the header, Google has received nothing. */
 export const takenOf = (range: string | null): number => {
   const end = /-(\d+)$/.exec(range ?? "")?.[1];
   return end === undefined ? 0 : Number(end) + 1;
 };
 
-/** A service account's key, or a description of where another identity's token comes from. */
+/** Accepts a service account key or the configuration of a federated identity. */
 function identityOf(key: Readonly<Record<string, string>>): GoogleAuthOptions {
   const { type, client_email: email, private_key: secret, private_key_id: keyId } = key;
   if (type !== "service_account") return { credentials: key };
   return { authClient: new JWT({ email, key: secret, keyId, scopes: [SCOPE] }) };
 }
 
-/**
- * The JSON key of a service account, or the file of a federated identity, whatever it is called in the
- * Secret.
- */
+/** Finds a service account key or federated identity file under any name in the Secret. */
 function keyOf(credentials: Credentials): Record<string, string> {
   for (const value of credentials.values.filter((one) => one.startsWith("{")))
     try {
       const key = JSON.parse(value) as Record<string, string>;
       if (typeof key.type === "string") return key;
     } catch {
-      // Not this one.
+      // This value is not JSON, so try the next one.
     }
   throw lacking(credentials, "the JSON key of a service account");
 }

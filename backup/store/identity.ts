@@ -1,7 +1,7 @@
 /**
- * A store without a Secret is reached by the identity that the cloud gives the pod. Where that gives no
- * credentials, people read which one was looked for, and where: it is set up in the cloud, by the
- * ServiceAccount's name.
+ * A store without a Secret uses the pod's workload identity. If that yields no credentials, the error says
+ * which identity was tried and where, because users configure it in their cloud under the ServiceAccount's
+ * name.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { problemOf, type Problem } from "./problems";
@@ -14,7 +14,7 @@ const REMEDY =
 const MOST_CHARACTERS = 300;
 
 export class NoIdentity extends StoreError {
-  /** `sought`: which identity, and where. */
+  /** @param identity describes which identity was tried, and where */
   constructor(
     place: string,
     sought: string,
@@ -26,14 +26,16 @@ export class NoIdentity extends StoreError {
     );
   }
 
-  /** A pod that has just begun may be ahead of the service that gives them. */
+  /**
+   * Connection errors are retried, because a new pod may start before the identity service is ready for it.
+   */
   get problem(): Problem {
     const problem = problemOf(this.reason);
     return problem === "no answer" || problem === "busy" ? problem : "credentials";
   }
 }
 
-/** Of Amazon's, by the variables that it sets in a pod. Pure, like the others. */
+/** Derives the identity from the variables that EKS sets in a pod. */
 export function soughtOfAmazon(env: Environment): string {
   const { AWS_ROLE_ARN: role, AWS_WEB_IDENTITY_TOKEN_FILE: file } = env;
   const { AWS_CONTAINER_CREDENTIALS_FULL_URI: agent, AWS_ENDPOINT_URL_STS: sts = "Amazon STS" } = env;
@@ -49,6 +51,6 @@ export function soughtOfGoogle(env: Environment): string {
   return `the Workload Identity of the pod's ServiceAccount at ${host}`;
 }
 
-/** `missing`: of the variables that Azure sets in a pod with the label for it. */
+/** @param missing the absent variables, which Azure sets in pods that have the workload identity label */
 export const soughtOfAzure = (missing: readonly string[]): string =>
   `${missing.join(", ")} (Azure Workload Identity) in the pod's environment`;

@@ -1,7 +1,4 @@
-/**
- * Buckets and containers that forbid to overwrite or to delete, in the words of Google and Azure; and answers
- * that are lost.
- */
+/** Tests the retention policy errors of Google and Azure, and lost responses. */
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { ImitatedStore, storeError, type Answer } from "../../test/samples/imitatedStore";
@@ -26,7 +23,7 @@ describe("Google Cloud Storage", () => {
   });
 
   test.each(["retentionPolicyNotMet", "objectUnderActiveHold"])(
-    "403 %s is no lack of rights",
+    "treats 403 %s as a retention policy, not a missing permission",
     async (reason) => {
       server.answer = () => refusal(403, reason);
       const store = await openStore(server.config);
@@ -44,15 +41,18 @@ describe("Azure Blob Storage", () => {
     server = await ImitatedStore.start("azure");
   });
 
-  test.each(["BlobImmutableDueToPolicy", "BlobImmutableDueToLegalHold"])("409 %s", async (code) => {
-    server.answer = () => storeError(409, code);
-    const store = await openStore(server.config);
-    await expect(store.delete(["a"])).rejects.toThrow(Kept);
-    await expect(store.put("a", text("a"))).rejects.toThrow(KEPT);
-    expect(await store.putIfAbsent("a", Buffer.from("a"))).toBe(false);
-  });
+  test.each(["BlobImmutableDueToPolicy", "BlobImmutableDueToLegalHold"])(
+    "treats 409 %s as a retention policy",
+    async (code) => {
+      server.answer = () => storeError(409, code);
+      const store = await openStore(server.config);
+      await expect(store.delete(["a"])).rejects.toThrow(Kept);
+      await expect(store.put("a", text("a"))).rejects.toThrow(KEPT);
+      expect(await store.putIfAbsent("a", Buffer.from("a"))).toBe(false);
+    },
+  );
 
-  test("a write whose answer was lost forbids the next one: it is known by its size", async () => {
+  test("recognises by its size an immutable blob whose write response was lost", async () => {
     let stored: number | undefined;
     server.answer = ({ method, body }) => {
       if (method === "HEAD") return { status: 200, headers: { "content-length": String(stored) } };
@@ -65,7 +65,7 @@ describe("Azure Blob Storage", () => {
   });
 });
 
-test("after a refusal nothing more is asked to be deleted", async () => {
+test("stops deleting objects after the store rejects a deletion", async () => {
   server = await ImitatedStore.start("azure");
   server.answer = () => storeError(409, "BlobImmutableDueToPolicy");
   const keys = Array.from({ length: 1_000 }, (_, at) => `marks/${at}`);

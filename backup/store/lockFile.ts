@@ -9,9 +9,9 @@ const ABANDONED_MS = 30_000;
 const POLL_MS = 100;
 
 /**
- * Gives `file` the name `target` unless there is such a file, where the file system has no hard links: the
- * process that makes the lock file, next to `file`, may look and rename. @returns false when there is one
- * already
+ * Renames `file` to `target` unless the target exists, on file systems without hard links. Only the process
+ * that creates the lock file may check and rename.
+ * @returns false if the target already exists
  */
 export async function createLocked(
   file: string,
@@ -38,7 +38,7 @@ export async function createLocked(
   }
 }
 
-/** Next to `file`, not in the folder that is listed. */
+/** The lock is next to `file`, so that it does not appear in listings. */
 export const lockOf = (file: string, target: string): string =>
   join(dirname(file), `${createHash("sha256").update(target).digest("hex")}.lock`);
 

@@ -5,7 +5,7 @@ import { readCredentials } from "./credentials";
 import { LIMITS, type Limits } from "./requests";
 import type { Store } from "./store";
 
-/** Reads the credentials; asks the store nothing yet. @throws StoreError when they lack something */
+/** Reads the credentials without contacting the store. @throws StoreError if they are incomplete */
 export async function openStore(config: StoreConfig, limits: Limits = LIMITS): Promise<Store> {
   const folder = config.kind === "directory" ? undefined : config.credentials;
   const credentials = folder === undefined ? undefined : await readCredentials(folder);
@@ -13,7 +13,7 @@ export async function openStore(config: StoreConfig, limits: Limits = LIMITS): P
   return new CommonStore(await backendOf(config, { credentials, limits }), prefix, limits);
 }
 
-/** Loads the library of this kind alone: together they take a second and 60 MB. */
+/** Loads only the SDK that is needed. Loading all of them takes a second and 60 MB. */
 async function backendOf(config: StoreConfig, opening: Opening): Promise<Backend> {
   switch (config.kind) {
     case "s3":

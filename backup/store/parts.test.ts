@@ -1,4 +1,4 @@
-/** Streams become parts of one size, whatever their chunks; two parts are in memory at most. */
+/** Tests that streams are split into equal parts regardless of chunk boundaries, with bounded memory. */
 import { Readable } from "node:stream";
 import { describe, expect, test } from "vitest";
 import { PART_BYTES, partsOf, sendParts } from "./parts";
@@ -20,18 +20,18 @@ test.each([
     ["abcd", "efgh", "ijkl."],
   ],
   [["abcdefghijklm"], ["abcd", "efgh", "ijkl", "m."]],
-])("%j in parts of 4", async (chunks, parts) => {
+])("splits %j into parts of 4 bytes", async (chunks, parts) => {
   expect(await cut(chunks, 4)).toEqual(parts);
 });
 
-test("a backup's objects, of 1 GiB, have few enough parts for any store", () => {
+test("a 1 GiB backup object has few enough upload parts for any store", () => {
   expect(1024 ** 3 / PART_BYTES).toBeLessThan(1_000);
 });
 
-describe("sending", () => {
+describe("multipart upload", () => {
   const parts = () => partsOf(Readable.from(["abcd", "efgh", "ij"].map((one) => Buffer.from(one))), 4);
 
-  test("one part after the other, while the next one is read", async () => {
+  test("sends parts one at a time while reading the next", async () => {
     const sent: string[] = [];
     let sending = 0;
     await sendParts(parts(), async ({ bytes }, number) => {
@@ -46,7 +46,7 @@ describe("sending", () => {
   });
 
   test.each([2, 3, 8])(
-    "%i at once, which end in any order: none is overwritten meanwhile",
+    "does not reuse a buffer in flight when %i concurrent parts finish out of order",
     async (atOnce) => {
       const texts = Array.from({ length: 20 }, (_, number) => String(1000 + number));
       const sent: string[] = [];
@@ -62,7 +62,7 @@ describe("sending", () => {
     },
   );
 
-  test.each([1, 3])("the failure of part %i is told when the others have ended", async (failing) => {
+  test.each([1, 3])("reports the failure of part %i after the other parts have finished", async (failing) => {
     let sending = 0;
     const send = async (_, number) => {
       if (number === failing) throw new Error("refused");
@@ -74,7 +74,7 @@ describe("sending", () => {
     expect(sending).toBe(0);
   });
 
-  test("a part that fails ends it", async () => {
+  test("stops when a part fails", async () => {
     const sent: number[] = [];
     const sending = sendParts(parts(), async (_, number) => {
       sent.push(number);
@@ -84,7 +84,7 @@ describe("sending", () => {
     expect(sent).toEqual([1, 2]);
   });
 
-  test("a source that fails ends it when the part under way has been sent", async () => {
+  test("waits for the part in flight when the source fails", async () => {
     let sent = 0;
     const source = Readable.from(
       (function* () {

@@ -1,23 +1,26 @@
 import type { Readable } from "node:stream";
 
 export interface Part {
-  /** Valid while it is being sent by `sendParts`, with the same `atOnce`. */
+  /**
+   * The buffer is reused. It stays valid while `sendUploadParts` sends it, provided both use the same
+   * concurrency.
+   */
   readonly bytes: Buffer;
   readonly last: boolean;
 }
 
 /**
- * In memory are the parts that are being sent, and the one that is read. At most stores an object has 10,000
- * parts (78 GiB), at some 1,000 (7.8 GiB): enough, since backups are cut into objects of 1 GiB.
+ * Memory holds the parts being sent and the one being read. Most stores allow 10,000 parts per object (78
+ * GiB) and some only 1,000 (7.8 GiB), which is enough because backups are split into objects of 1 GiB.
  */
 export const PART_BYTES = 8 * 1024 * 1024;
 
-/** Most objects are small: the first part's buffer begins with this, and grows. */
+/** Most objects are small, so the first part's buffer starts at this size and grows. */
 const SMALL_BYTES = 64 * 1024;
 
 /**
- * Cuts a stream into parts of `size` bytes; the last may be shorter or empty. @throws when the stream does
- * not end well
+ * Splits a stream into parts of `size` bytes. The last part may be shorter or empty. @throws the stream's
+ * error
  */
 export async function* partsOf(
   body: Readable,
@@ -45,7 +48,7 @@ export async function* partsOf(
   yield { bytes: buffer.subarray(0, used), last: true };
 }
 
-/** The first part: an object that is no longer needs but one request. */
+/** If the first part is also the last, the object can be uploaded in one request. */
 export async function firstOf(parts: AsyncGenerator<Part, void, void>): Promise<Part> {
   const { value, done } = await parts.next();
   if (done === true) throw new Error("a stream without parts");
@@ -61,8 +64,8 @@ export async function* startingWith(
 }
 
 /**
- * Sends `atOnce` parts at a time, and reads the next one meanwhile. Nothing is being sent any longer when it
- * returns or throws.
+ * Sends up to `concurrency` parts while reading the next one. No request is still in flight when it returns
+ * or throws.
  */
 export async function sendParts(
   parts: AsyncIterable<Part>,
@@ -73,10 +76,11 @@ export async function sendParts(
   let number = 0;
   try {
     for await (const part of parts) {
-      // The oldest, not the first to end: its buffer is the next to be filled.
+      // Waits for the oldest part rather than the fastest, because its buffer is reused next.
       if (underWay.length >= atOnce) await underWay.shift();
       const sending = send(part, ++number);
-      // Awaited above or below; without this a failure ends the process while the next part is read.
+      // The promise is awaited later. Without this, a failure during the next read would be an unhandled
+      // rejection.
       sending.catch(() => undefined);
       underWay.push(sending);
     }

@@ -1,4 +1,4 @@
-/** What goes wrong is told in one sentence: where, what, how to mend it; and without a secret. */
+/** Tests that a store error gives the location, cause and remedy without revealing secrets. */
 import { expect, test } from "vitest";
 import { problemOf, storeError } from "./problems";
 
@@ -17,18 +17,18 @@ test.each([
   [coded("Special", { statusCode: 500 }), "full"],
   [new Error("?"), "other"],
   ["a string", "other"],
-])("%s is: %s", (error, problem) => {
+])("classifies the store error %s as %s", (error, problem) => {
   expect(problemOf(error, { Special: "full" })).toBe(problem);
 });
 
-test("the sentence", () => {
+test("a store error gives the location, cause, code and remedy", () => {
   const error = storeError("bucket shop at http://minio:9000", "missing", coded("NoSuchBucket"), []);
   expect(error.message).toBe(
     "bucket shop at http://minio:9000: it does not exist (NoSuchBucket); create it, or correct its name",
   );
 });
 
-test("a store's own words are quoted without secrets and signatures", () => {
+test("redacts secrets and URL signatures from a store's own message", () => {
   const words = new Error(
     "GET https://a.example/b?sig=abc%2F refused for key hunter2hunter2\n  at somewhere",
   );

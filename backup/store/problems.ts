@@ -1,7 +1,7 @@
 import { errorText } from "../../api/kinds/errorText";
 import { Kept, StoreError } from "./store";
 
-/** Why a store did not do what it was asked, and what the user can do about it. */
+/** The cause of a failed store request, which determines the message and whether the request is retried. */
 export type Problem =
   | "credentials"
   | "rights"
@@ -92,7 +92,7 @@ const PROBLEM_OF_STATUS: Readonly<Record<number, Problem>> = {
   507: "full",
 };
 
-/** What the libraries' errors have in common, as far as they have it. */
+/** The fields that an error from any of the SDKs may have. */
 interface Told {
   readonly name?: unknown;
   readonly code?: unknown;
@@ -104,18 +104,18 @@ interface Told {
   readonly $metadata?: { readonly httpStatusCode?: number };
 }
 
-/** An error and what it was caused by, the outermost first. */
+/** Yields an error and its causes, outermost first. */
 function* causesOf(error: unknown): Generator<Told> {
   for (let at = error; typeof at === "object" && at !== null; at = (at as Told).cause) yield at;
 }
 
-/** All that the error calls itself: a store's code, Node.js' code, the name of its class. */
+/** Returns the store codes, Node.js codes and names of an error and its causes. */
 export const codesOf = (error: unknown): string[] =>
   [...causesOf(error)]
     .flatMap(({ Code, code, name }) => [Code, code, name])
     .filter((one): one is string => typeof one === "string" && one !== "Error");
 
-/** The HTTP status that the store answered with, if it answered. */
+/** Returns undefined if the store did not respond. */
 export function statusOf(error: unknown): number | undefined {
   for (const { status, statusCode, code, $metadata } of causesOf(error)) {
     const found = [$metadata?.httpStatusCode, statusCode, status, Number(code)].find(
@@ -126,7 +126,7 @@ export function statusOf(error: unknown): number | undefined {
   return undefined;
 }
 
-/** `known` has the codes that only this kind of store knows. */
+/** @param known the codes that are specific to one kind of store */
 export function problemOf(error: unknown, known: Readonly<Record<string, Problem>> = {}): Problem {
   const codes = codesOf(error);
   for (const code of codes) {
@@ -137,12 +137,12 @@ export function problemOf(error: unknown, known: Readonly<Record<string, Problem
 }
 
 const MOST_CHARACTERS = 300;
-/** Shorter values of a Secret are no secrets: names, regions. */
+/** Shorter values in a Secret, such as names and regions, are not redacted. */
 const SHORTEST_SECRET = 8;
 
 /**
- * One sentence for the user: `bucket shop at http://minio:9000: it does not exist (NoSuchBucket): create it,
- * …`. What the library says is quoted only where nothing better is known, and without any of the `secrets`.
+ * Builds a message such as `bucket shop at http://minio:9000: it does not exist (NoSuchBucket); create it,
+ * …`. The SDK's message is quoted only for unclassified errors, with `secrets` redacted.
  */
 export function storeError(
   place: string,
@@ -158,14 +158,14 @@ export function storeError(
   return new Kind(`${place}: ${what}${detail === undefined ? "" : ` (${detail})`}; ${remedy}`);
 }
 
-/** Of a file system's error, where it has one. */
+/** Returns the path from a file system error, if it has one. */
 const fileOf = (error: unknown): string[] =>
   [...causesOf(error)].flatMap(({ path }) => (typeof path === "string" ? [path] : [])).slice(0, 1);
 
 function quote(error: unknown, secrets: readonly string[]): string {
   const status = statusOf(error);
   const line = errorText(error).split(/\s*\n\s*/)[0] ?? "";
-  // Addresses may be signed: what follows their "?" is as good as a password.
+  // The query string of a signed URL is as sensitive as a password.
   const unsigned = line.replace(/\?[^\s"']*/g, "");
   const bare = secrets
     .filter((one) => one.length >= SHORTEST_SECRET)

@@ -1,4 +1,4 @@
-/** A store may be out of order for a while; one that stays silent has failed within a stated time. */
+/** Tests the retries and timeouts of store requests. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { problemOf } from "./problems";
@@ -8,7 +8,7 @@ const requests = (limits: { requestMs?: number; patienceMs?: number }) =>
   new Requests({ requestMs: 1_000, patienceMs: 1_000, ...limits }, problemOf);
 const coded = (code: string): Error => Object.assign(new Error(code), { code });
 
-test("what may pass is asked again, anything else is not", async () => {
+test("retries a store request only after a transient error", async () => {
   let asked = 0;
   const answer = async (): Promise<string> => {
     if (++asked < 2) throw coded("ECONNRESET");
@@ -24,7 +24,7 @@ test("what may pass is asked again, anything else is not", async () => {
   expect(asked).toBe(3);
 });
 
-test("silence ends at the limit; data in the request prolongs it", async () => {
+test("times out a store request, allowing extra time for its payload", async () => {
   const silent = ({ abortSignal }: Until): Promise<never> =>
     sleep(60_000, undefined as never, { signal: abortSignal });
   const begun = performance.now();

@@ -1,34 +1,33 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Problem } from "./problems";
 
-/** How long a store may keep us waiting. */
 export interface Limits {
-  /** For the answer to one request; those that carry data get the time for it, too. */
+  /** The timeout of one request. Requests with data get extra time to transfer it. */
   readonly requestMs: number;
-  /** A store that is out of order for longer has failed. */
+  /** How long to keep retrying a failing request. */
   readonly patienceMs: number;
-  /** Parts of an object that are sent at once, where the store takes them in any order; default 1. */
+  /** The number of parts uploaded concurrently, if the store accepts them in any order. Defaults to 1. */
   readonly atOnce?: number;
 }
 
-/** So a store that does not answer has failed after two minutes, or three while a part is being sent. */
+/** An unresponsive store causes a failure after two minutes, or three while a part is being uploaded. */
 export const LIMITS: Limits = { requestMs: 30_000, patienceMs: 120_000 };
 
-/** Slower connections than this, 2 Mbit/s, are taken for broken ones. */
+/** A connection slower than 2 Mbit/s counts as broken. */
 const SLOWEST_BYTES_PER_MS = 256;
 const LONGEST_PAUSE_MS = 10_000;
 
-/** What may be over in a moment. Amazon's library learns the right time from the refusal. */
+/** Clock skew is included because the AWS SDK corrects its clock offset from the error response. */
 const PASSING: readonly Problem[] = ["no answer", "no host", "busy", "clock"];
 
-/** An option of a library's call. */
+/** The option that lets an SDK call be cancelled. */
 export interface Until {
   readonly abortSignal: AbortSignal;
 }
 
 /**
- * The requests to one store. The libraries' own retries are off: they know no limit for silence, or each
- * another one.
+ * Applies timeouts and retries to one store's requests. The SDKs' own retries are disabled, because their
+ * timeouts are missing or inconsistent.
  */
 export class Requests {
   constructor(
@@ -36,12 +35,12 @@ export class Requests {
     private readonly problemOf: (error: unknown) => Problem,
   ) {}
 
-  /** Sends the request until it is answered. `bytes` is what it carries. @throws its last error */
+  /** Sends a request with retries. `bytes` is the size of its payload. @throws the last error */
   ask<T>(request: (until: Until) => Promise<T>, bytes = 0): Promise<T> {
     return this.repeat(() => this.once(request, bytes));
   }
 
-  /** Calls `attempt` with 1, 2, … until it succeeds or fails for good. */
+  /** Calls `attempt` with 1, 2, … until it succeeds, fails permanently or runs out of time. */
   async repeat<T>(attempt: (number: number) => Promise<T>): Promise<T> {
     const end = performance.now() + this.limits.patienceMs;
     for (let number = 1; ; number++) {
@@ -49,7 +48,8 @@ export class Requests {
         return await attempt(number);
       } catch (error) {
         const pauseMs = Math.min(250 * 2 ** number, LONGEST_PAUSE_MS);
-        // One connection that dies in silence is no reason to fail, however much it carried.
+        // Always retries once, because a single dead connection with a large payload can use up the whole
+        // time.
         const isOver = number > 1 && performance.now() + pauseMs > end;
         if (isOver || !PASSING.includes(this.problemOf(error))) throw error;
         await sleep(pauseMs);
@@ -57,7 +57,7 @@ export class Requests {
     }
   }
 
-  /** Sends the request one time. It ends at the limit; a stream that it answers with is not limited. */
+  /** Sends a request once, with a timeout that does not cover a streamed response body. */
   async once<T>(request: (until: Until) => Promise<T>, bytes = 0): Promise<T> {
     const ms = Math.round(this.limits.requestMs + bytes / SLOWEST_BYTES_PER_MS);
     const limit = new AbortController();

@@ -1,6 +1,5 @@
 /**
- * What Amazon, and stores that follow its rules to the letter, want of a request; and which of their errors
- * pass.
+ * Tests the checksums that Amazon S3 and strictly compatible stores require, and which errors are retried.
  */
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -23,7 +22,7 @@ const isWrite = ({ method }: Asked): boolean => method === "PUT";
 const SMALL = Buffer.from("a manifest");
 const LARGE = Buffer.alloc(2 * PART_BYTES + 5, "data");
 
-/** Stores whatever comes. */
+/** Accepts every request. */
 function taking({ method, url, headers }: Asked): Answer {
   if (method === "HEAD") return { status: 404 };
   if (url.includes("uploads"))
@@ -40,7 +39,7 @@ function taking({ method, url, headers }: Asked): Answer {
   return { status: 200, headers: { etag: '"e"', ...(sum !== undefined && { "x-amz-checksum-crc32": sum }) } };
 }
 
-test("a bucket that locks its objects gets a checksum with all that is written", async () => {
+test("sends Content-MD5 with every write, as buckets with Object Lock require", async () => {
   server.answer = (asked) =>
     isWrite(asked) && asked.headers["content-md5"] !== md5(asked.body)
       ? storeError(400, "InvalidRequest")
@@ -56,7 +55,7 @@ test("a bucket that locks its objects gets a checksum with all that is written",
   ]);
 });
 
-test("Amazon gets its own checksums: named at the beginning, with each part, and at the end", async () => {
+test("sends CRC32 checksums to Amazon S3 at the start, with each part and on completion", async () => {
   vi.stubEnv("AWS_ENDPOINT_URL_S3", server.endpoint);
   server.answer = taking;
   const { endpoint: _, ...config } = server.config as { readonly endpoint?: string } & typeof server.config;
@@ -78,7 +77,7 @@ test.each([
   ["http://minio:9000", false],
   ["https://amazonaws.com.example", false],
   ["https://example/amazonaws.com", false],
-])("%s is Amazon's: %s", (endpoint, itIs) => expect(isAmazons(endpoint)).toBe(itIs));
+])("detects whether %s is an AWS endpoint: %s", (endpoint, itIs) => expect(isAmazons(endpoint)).toBe(itIs));
 
 test.each([
   [400, "RequestTimeout"],
@@ -88,14 +87,14 @@ test.each([
   [409, "OperationAborted"],
   [403, "RequestLimitExceeded"],
   [503, "SlowDown"],
-])("%i %s passes: it is asked again", async (status, code) => {
+])("retries after the S3 error %i %s", async (status, code) => {
   let refused = 0;
   server.answer = (asked) => (isWrite(asked) && refused++ === 0 ? storeError(status, code) : taking(asked));
   await (await openStore(server.config)).put("small", Readable.from([SMALL]));
   expect(refused).toBe(2);
 });
 
-test("what a policy keeps is told from missing rights", async () => {
+test("distinguishes an S3 retention policy from a missing permission", async () => {
   server.answer = () => storeError(409, "ObjectLocked");
   const store = await openStore(server.config);
   await expect(store.delete(["a"])).rejects.toThrow(Kept);

@@ -38,15 +38,15 @@ const PROBLEMS: Readonly<Record<string, Problem>> = {
   RequestTimeTooSkewed: "clock",
   // Without pathStyle the bucket is a part of the host name.
   ENOTFOUND: "no host",
-  // Another process writes the same key at this moment.
+  // Another process is writing the same key.
   ConditionalRequestConflict: "busy",
   OperationAborted: "busy",
-  // What a slow or broken connection leaves of a request.
+  // These result from a slow or broken connection.
   RequestTimeout: "busy",
   RequestTimeoutException: "busy",
   IncompleteBody: "busy",
   BadDigest: "busy",
-  // Stores call it by many names that they are asked too often, and often with status 400.
+  // Stores report throttling under many names, often with status 400.
   BandwidthLimitExceeded: "busy",
   LimitExceededException: "busy",
   PriorRequestNotComplete: "busy",
@@ -58,7 +58,7 @@ const PROBLEMS: Readonly<Record<string, Problem>> = {
   Throttling: "busy",
   ThrottlingException: "busy",
   TooManyRequestsException: "busy",
-  // Of Cloudflare, and of Google by this protocol.
+  // Returned by Cloudflare and by Google's S3-compatible API.
   ObjectLocked: "kept",
   RetentionPolicyNotMet: "kept",
   ObjectUnderActiveHold: "kept",
@@ -72,20 +72,20 @@ const PROBLEMS: Readonly<Record<string, Problem>> = {
 };
 
 /**
- * Some servers copy the parts into one file at the end. They may take this share of the time that sending may
- * take.
+ * Some servers copy the parts into one file when an upload completes. The timeout assumes that copying is
+ * this many times faster than uploading.
  */
 const COPIED_TIMES_FASTER = 16;
 
-/** Its endpoints in private networks, too. */
+/** Also matches VPC endpoints. */
 const AMAZONS = /^https?:\/\/([\w.-]+\.)?amazonaws\.com(\.cn)?(:\d+)?(\/|$)/i;
 
-/** Amazon S3, and what speaks its protocol. */
+/** Amazon S3 and S3-compatible stores. */
 export class S3 implements Backend {
   readonly place: string;
   readonly secrets: readonly string[];
   private readonly bucket: string;
-  /** It knows the newer checksums, which the library adds. */
+  /** Amazon S3 supports the newer checksums that the SDK adds. */
   private readonly isAmazons: boolean;
   private readonly client: S3Client;
   private readonly requests: Requests;
@@ -106,7 +106,7 @@ export class S3 implements Backend {
     const { credentials, limits } = opening;
     const client = new S3Client({
       region: config.region ?? credentials?.find(...S3_KEYS.region) ?? process.env.AWS_REGION ?? "us-east-1",
-      // Amazon says where the bucket is; others seldom care.
+      // Amazon redirects to the bucket's region. Most other stores ignore the region.
       followRegionRedirects: true,
       forcePathStyle: pathStyle,
       maxAttempts: 1,
@@ -116,10 +116,10 @@ export class S3 implements Backend {
       },
       // Backups have digests of their own.
       responseChecksumValidation: "WHEN_REQUIRED",
-      // Others than Amazon often refuse its newer checksums: they get the old one.
+      // Other stores often reject the newer checksums, so they get Content-MD5.
       ...(!isAmazons(endpoint) && { requestChecksumCalculation: "WHEN_REQUIRED" }),
       ...(endpoint !== undefined && { endpoint }),
-      // Without any the SDK searches, and finds the pod's identity.
+      // Without credentials, the SDK finds the pod's workload identity.
       ...(credentials && { credentials: keysOf(credentials) }),
     });
     const store = new S3(config, client, opening);
@@ -131,8 +131,8 @@ export class S3 implements Backend {
     error instanceof NoIdentity ? error.problem : problemOf(error, PROBLEMS);
 
   /**
-   * Before each request; the library keeps what it has found. What its search meets is no answer of the
-   * store.
+   * Resolves the identity before each request, so that its errors are not mistaken for store errors. The SDK
+   * caches the result.
    */
   private findIdentity(): void {
     const { middlewareStack, config } = this.client;
@@ -156,7 +156,8 @@ export class S3 implements Backend {
   }
 
   async create(key: string, body: Buffer): Promise<boolean> {
-    // Stores that do not know the condition overwrite: asking first leaves them a moment, not hours.
+    // A store that ignores If-None-Match would overwrite the object. Checking first reduces that to a brief
+    // race.
     if ((await this.sizeOf(key)) !== undefined) return false;
     const write = (condition: { IfNoneMatch?: string }): Promise<unknown> => {
       const command = new PutObjectCommand({ ...this.at(key), ...this.holding(body), ...condition });
@@ -199,13 +200,15 @@ export class S3 implements Backend {
 
   private readonly at = (key: string) => ({ Bucket: this.bucket, Key: key });
 
-  /** Buckets that lock their objects take none without a checksum. */
+  /** Buckets with Object Lock reject writes without a checksum. */
   private readonly holding = (bytes: Buffer) => ({
     Body: bytes,
     ...(!this.isAmazons && { ContentMD5: createHash("md5").update(bytes).digest("base64") }),
   });
 
-  /** undefined also where it may not be asked: writing tells more. */
+  /**
+   * Returns undefined for any error, including a denied request, because the write gives a more useful error.
+   */
   private async sizeOf(key: string): Promise<number | undefined> {
     const command = new HeadObjectCommand(this.at(key));
     try {
@@ -227,7 +230,7 @@ export class S3 implements Backend {
       const part = new UploadPartCommand({ ...upload, ...checked, PartNumber, ...this.holding(bytes) });
       const { ETag, ChecksumCRC32 } = await this.requests.ask(
         (until) => this.client.send(part, until),
-        bytes.length * this.atOnce, // They share the line.
+        bytes.length * this.atOnce, // Concurrent parts share the bandwidth.
       );
       Parts[PartNumber - 1] = { PartNumber, ETag, ...(this.isAmazons && { ChecksumCRC32 }) };
       size += bytes.length;
@@ -239,14 +242,14 @@ export class S3 implements Backend {
         this.requests
           .once((until) => this.client.send(end, until), size / COPIED_TIMES_FASTER)
           .catch(async (error: unknown) => {
-            // The answer to an earlier attempt was lost.
+            // The response to an earlier attempt was lost.
             const isDone = attempt > 1 && codesOf(error).includes("NoSuchUpload");
             if (!isDone || (await this.sizeOf(key)) !== size) throw error;
           }),
       );
     } catch (error) {
-      // Parts cost money until they are removed. If this fails, too, that is left to a lifecycle rule of the
-      // bucket.
+      // Uploaded parts are billed until they are removed. If the abort fails too, that is left to the
+      // bucket's lifecycle rules.
       const abort = new AbortMultipartUploadCommand(upload);
       await this.requests.once((until) => this.client.send(abort, until)).catch(() => undefined);
       throw error;

@@ -1,23 +1,24 @@
 import type { Readable } from "node:stream";
 
 /**
- * A place for backups. A key has slashes, no leading one, and no part that is empty, `.` or `..`. What is
- * stored is there whole or not at all. Every method throws a StoreError, whose one sentence is for the user.
+ * A backup location. Keys are slash-separated, with no leading slash and no segment that is empty, `.` or
+ * `..`. Writes are atomic. Every method may throw a StoreError, whose message is meant for users.
  */
 export interface Store {
   /**
-   * Replaces what is there. @throws Kept where that may not be. The stream may have any length; at most 150
-   * MB of memory are in use for it.
+   * Creates or replaces an object from a stream of any length, using at most 150 MB of memory.
+   * @throws RetentionPolicyError if the object may not be replaced
    */
   put(key: string, body: Readable): Promise<void>;
-  /** @returns false when there is one already, which stays as it is */
+  /** @returns false if the object already exists, in which case it is left unchanged */
   putIfAbsent(key: string, body: Buffer): Promise<boolean>;
-  /** The stream fails when the object cannot be read to its end. @throws NoObject */
+  /** The stream fails if the object cannot be read to its end. @throws ObjectNotFoundError */
   get(key: string): Promise<Readable>;
-  /** All whose keys begin with `prefix`, which need not end at a slash; in no certain order. */
+  /** Lists the keys that start with `prefix`, in no particular order. The prefix need not end at a slash. */
   list(prefix: string): AsyncIterable<StoredObject>;
   /**
-   * In their order, some at once; none more after a failure. One that is not there is no error. @throws Kept
+   * Deletes in order, several at a time, and stops after a failure. Missing objects are ignored.
+   * @throws RetentionPolicyError
    */
   delete(keys: readonly string[]): Promise<void>;
 }
@@ -28,12 +29,10 @@ export interface StoredObject {
   readonly storedAt: Date;
 }
 
-/** What went wrong, and what to do about it, in one sentence without any secret. */
+/** The message gives the cause and remedy, and contains no secrets. */
 export class StoreError extends Error {}
 
-/**
- * A policy of the store forbids to overwrite or delete what is there: for a time, or until somebody lifts it.
- */
+/** A retention policy or hold prevents an object from being overwritten or deleted. */
 export class Kept extends StoreError {}
 
 export class NoObject extends StoreError {
