@@ -96,7 +96,7 @@ export class Gcs implements Backend {
           taken = isWhole ? from + bytes.length : takenOf(answer.headers.get("range"));
           // Google may accept fewer bytes than were sent. The retry sends the rest.
           if (taken < from + bytes.length || isWhole !== last)
-            throw Object.assign(new Error(`took ${taken} bytes`), { code: "EPIPE" });
+            throw Object.assign(new Error(`the store accepted only ${taken} bytes`), { code: "EPIPE" });
         }, bytes.length);
       });
     } catch (error) {

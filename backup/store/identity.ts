@@ -10,7 +10,7 @@ import { StoreError } from "./store";
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const REMEDY =
-  "name the ServiceAccount that the cloud knows in the store's serviceAccountName, or a Secret in its secretName";
+  "set the store's serviceAccountName to a ServiceAccount with a cloud identity, or its secretName to a Secret with credentials";
 const MOST_CHARACTERS = 300;
 
 export class NoIdentity extends StoreError {
@@ -40,9 +40,9 @@ export function soughtOfAmazon(env: Environment): string {
   const { AWS_ROLE_ARN: role, AWS_WEB_IDENTITY_TOKEN_FILE: file } = env;
   const { AWS_CONTAINER_CREDENTIALS_FULL_URI: agent, AWS_ENDPOINT_URL_STS: sts = "Amazon STS" } = env;
   if (role !== undefined && file !== undefined)
-    return `${role} by the token of the pod's ServiceAccount (IRSA) at ${sts}`;
+    return `${role} using the token of the pod's ServiceAccount (IRSA) at ${sts}`;
   if (agent !== undefined) return `the EKS Pod Identity of the pod's ServiceAccount at ${agent}`;
-  return "AWS_ROLE_ARN (IRSA) and AWS_CONTAINER_CREDENTIALS_FULL_URI (EKS Pod Identity) in the pod's environment, which are not set, and a role of its node";
+  return "AWS_ROLE_ARN (IRSA) and AWS_CONTAINER_CREDENTIALS_FULL_URI (EKS Pod Identity) in the pod's environment, which are not set, and the node's IAM role";
 }
 
 export function soughtOfGoogle(env: Environment): string {

@@ -8,7 +8,7 @@ import { Kept } from "./store";
 let server: ImitatedStore;
 afterEach(() => server.close());
 
-const KEPT = /: a policy of it forbids to overwrite or delete what it has \(\w+\); wait until/;
+const KEPT = /: a retention policy or hold prevents overwriting or deleting objects \(\w+\); wait until/;
 const text = (value: string): Readable => Readable.from([Buffer.from(value)]);
 
 describe("Google Cloud Storage", () => {
@@ -31,7 +31,7 @@ describe("Google Cloud Storage", () => {
       await expect(store.put("a", text("a"))).rejects.toThrow(KEPT);
       expect(await store.putIfAbsent("a", Buffer.from("a"))).toBe(false);
       server.answer = () => refusal(403, "forbidden");
-      await expect(store.delete(["a"])).rejects.toThrow("these credentials may not do this");
+      await expect(store.delete(["a"])).rejects.toThrow("access denied");
     },
   );
 });

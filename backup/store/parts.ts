@@ -51,7 +51,7 @@ export async function* partsOf(
 /** If the first part is also the last, the object can be uploaded in one request. */
 export async function firstOf(parts: AsyncGenerator<Part, void, void>): Promise<Part> {
   const { value, done } = await parts.next();
-  if (done === true) throw new Error("a stream without parts");
+  if (done === true) throw new Error("the upload stream produced no parts");
   return value;
 }
 

@@ -37,6 +37,6 @@ test("redacts secrets and URL signatures from a store's own message", () => {
     "a",
   ]);
   expect(message).toBe(
-    "bucket shop: it refused (400 GET https://a.example/b refused for key ***); correct what it names, or look into its logs",
+    "bucket shop: the request failed (400 GET https://a.example/b refused for key ***); fix the reported cause, or check the store's logs",
   );
 });

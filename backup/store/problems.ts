@@ -20,35 +20,29 @@ export type Problem =
   | "other";
 
 const ADVICE: Readonly<Record<Exclude<Problem, "no object">, readonly [what: string, remedy: string]>> = {
-  credentials: ["it refuses the credentials", "correct the Secret of the store"],
-  rights: [
-    "these credentials may not do this",
-    "allow them to read, write, list and delete the objects in it",
-  ],
+  credentials: ["the credentials were rejected", "correct the store's Secret"],
+  rights: ["access denied", "grant the credentials permission to read, write, list and delete objects"],
   missing: ["it does not exist", "create it, or correct its name"],
   kept: [
-    "a policy of it forbids to overwrite or delete what it has",
-    "wait until the time of that policy is over, or shorten it",
+    "a retention policy or hold prevents overwriting or deleting objects",
+    "wait until the retention period ends, or shorten it",
   ],
   region: ["it is in another region", "correct the store's region"],
-  clock: ["its clock and this machine's differ too much", "set the one that is wrong"],
-  full: ["it is full", "make room in it, or make it larger"],
-  "read-only": [
-    "it is read-only",
-    "mount it so that it can be written to, and look into the log of its node for errors of the disk",
-  ],
-  owner: ["this Job may not do this", "make it writable for user 999, whom the Jobs run as"],
-  "no answer": ["it does not answer", "check its address, and whether pods may connect to it"],
+  clock: ["the clocks of the store and this node differ too much", "synchronise them"],
+  full: ["it is full", "free up space or increase its capacity"],
+  "read-only": ["it is read-only", "mount it read-write, and check the node's log for disk errors"],
+  owner: ["permission denied", "make the directory writable for user 999, which backup Jobs run as"],
+  "no answer": ["it is not responding", "check its address and that pods are allowed to connect to it"],
   "no host": [
-    "its host name is not known",
-    "check its endpoint; with most servers other than Amazon's, set pathStyle: true",
+    "its host name cannot be resolved",
+    "check the endpoint, and set pathStyle: true, which most S3-compatible servers need",
   ],
-  busy: ["it is overloaded or has a fault", "look into its logs if this lasts"],
+  busy: ["it is overloaded or has an internal error", "check the store's logs if this persists"],
   certificate: [
     "its certificate is not trusted",
-    "name a Secret with the CA that signed it in the store's caSecretName, and use the name that it is valid for",
+    "set the store's caSecretName to a Secret with the issuing CA, and use a host name that the certificate covers",
   ],
-  other: ["it refused", "correct what it names, or look into its logs"],
+  other: ["the request failed", "fix the reported cause, or check the store's logs"],
 };
 
 const PROBLEM_OF_CODE: Readonly<Record<string, Problem>> = {

@@ -15,7 +15,7 @@ export const LIMITS: Limits = { requestMs: 30_000, patienceMs: 120_000 };
 
 /** A connection slower than 2 Mbit/s counts as broken. */
 const SLOWEST_BYTES_PER_MS = 256;
-const LONGEST_PAUSE_MS = 10_000;
+const RETRY_BACKOFF = { initialMs: 500, maxMs: 10_000 };
 
 /** Clock skew is included because the AWS SDK corrects its clock offset from the error response. */
 const PASSING: readonly Problem[] = ["no answer", "no host", "busy", "clock"];
@@ -47,7 +47,7 @@ export class Requests {
       try {
         return await attempt(number);
       } catch (error) {
-        const pauseMs = Math.min(250 * 2 ** number, LONGEST_PAUSE_MS);
+        const pauseMs = computeBackoffMs(RETRY_BACKOFF, number - 1);
         // Always retries once, because a single dead connection with a large payload can use up the whole
         // time.
         const isOver = number > 1 && performance.now() + pauseMs > end;
@@ -73,4 +73,4 @@ export class Requests {
 }
 
 export const silence = (ms: number): Error =>
-  Object.assign(new Error(`silent for ${Math.round(ms / 1000)} s`), { code: "ETIMEDOUT" });
+  Object.assign(new Error(`no response for ${Math.round(ms / 1000)} s`), { code: "ETIMEDOUT" });

@@ -99,6 +99,6 @@ test("distinguishes an S3 retention policy from a missing permission", async () 
   const store = await openStore(server.config);
   await expect(store.delete(["a"])).rejects.toThrow(Kept);
   await expect(store.put("a", Readable.from([SMALL]))).rejects.toThrow(
-    /: a policy of it forbids to overwrite or delete what it has \(ObjectLocked\); wait until/,
+    /: a retention policy or hold prevents overwriting or deleting objects \(ObjectLocked\); wait until/,
   );
 });
