@@ -1,10 +1,13 @@
 /**
- * Limits what is on its way to one peer. If the network drops packets, every message hangs until its time is
- * out; without a limit they would pile up and arrive stale later. So a few are in flight, only the newest
- * heartbeat waits, and of the rest a short queue drops its oldest (messages may be lost, types.ts 5).
+ * Limits the messages in flight to one peer. If the network drops packets, every message hangs until it times
+ * out, and without a limit they would pile up and arrive stale. Only a few are therefore in flight, only the
+ * newest heartbeat is queued, and a full queue drops its oldest message. Messages may be lost
+ * (agent/raft/types.ts, rule 5).
  */
 export interface QueuedMessage {
-  /** Messages of one kind replace each other while they wait; undefined = each one counts. */
+  /**
+   * A queued message is replaced by a newer one of the same kind. Messages without a kind are never replaced.
+   */
   readonly kind?: string;
   readonly body: string;
 }
@@ -12,17 +15,16 @@ export interface QueuedMessage {
 export interface SendQueueOptions {
   readonly inFlightMax: number;
   readonly waitingMax: number;
-  /** Delivers one message within its time, and handles its failure itself. */
+  /** Delivers one message. It must enforce its own timeout and handle its own errors. */
   readonly deliver: (message: QueuedMessage) => Promise<void>;
 }
 
 export interface SendQueue {
   put(message: QueuedMessage): void;
-  /** For tests and metrics. */
+  /** Returns the queue's size, for tests and metrics. */
   load(): { readonly inFlight: number; readonly waiting: number };
 }
 
-/** A queue to one peer. */
 export function createSendQueue({ inFlightMax, waitingMax, deliver }: SendQueueOptions): SendQueue {
   let inFlight = 0;
   let waiting: QueuedMessage[] = [];

@@ -34,7 +34,7 @@ beforeAll(async () => {
 afterEach(async () => void (await Promise.all(open.splice(0).map((each) => each.close()))));
 afterAll(() => rm(directory, { recursive: true }));
 
-/** Leads to an agent's port. `hold`: what is sent on the connections of now never arrives. */
+/** Starts a TCP proxy to an agent's port. After `hold`, data on the existing connections never arrives. */
 async function cable() {
   const sockets = new Set<Socket>();
   const ends = { to: 0 };
@@ -51,7 +51,7 @@ async function cable() {
 
 type Way = "request" | "wire" | "answer";
 
-/** An agent that replies to each `ask` at once, and notes how each message came. */
+/** Starts an agent that replies to each `ask` immediately and records how each message arrived. */
 async function agent(self: string, port: number, { hasWires = true, certificates = agents } = {}) {
   const addresses = createAddressCache(() => Promise.resolve("127.0.0.1"));
   const options = { self, certificates, addresses, port, timeoutMs: 1_500, log: silentLog, warmEveryMs: 0 };
@@ -74,7 +74,7 @@ async function agent(self: string, port: number, { hasWires = true, certificates
   const close = () => (peers.close(), server.close());
   open.push({ close });
   let asked = 0;
-  /** How the reply came. */
+  /** Sends a message and returns the transport that its reply used. */
   const ask = async (): Promise<Way> => {
     const ask = (asked += 1);
     peers.sendByName(other, { ask });
@@ -93,7 +93,7 @@ async function pair(second = {}) {
 type Agent = Awaited<ReturnType<typeof agent>>;
 const untilAnswered = (a: Agent) => vi.waitUntil(async () => (await a.ask()) === "answer", PATIENT);
 
-test("a reply comes with the answer, once its sender has been seen on a connection of its own", async () => {
+test("a reply is carried in the response frame once its sender has used an outgoing connection", async () => {
   const { a, b } = await pair();
   expect(await a.ask()).toBe("request");
   await untilAnswered(a);
@@ -101,7 +101,7 @@ test("a reply comes with the answer, once its sender has been seen on a connecti
   expect(b.heard.map(({ ask }) => ask)).toEqual(a.heard.map(({ reply }) => reply));
 });
 
-test("both ends learn the other's port for members from frames", async () => {
+test("both sides learn each other's mysqld port from frames", async () => {
   const { a, b } = await pair();
   await untilAnswered(a);
   a.peers.tellPort(() => 3306);
@@ -110,13 +110,13 @@ test("both ends learn the other's port for members from frames", async () => {
   expect([a.peers.mysqldPort("shop-1"), b.peers.mysqldPort("shop-0")]).toEqual([33062, 3306]);
 });
 
-test("an agent without wires gets requests, and sends them", async () => {
+test("an agent without frame channels sends and receives messages as HTTP requests", async () => {
   const { a, b } = await pair({ hasWires: false });
   for (let turn = 0; turn < 5; turn += 1) expect(await a.ask()).toBe("request");
   expect(new Set(b.heard.map(({ way }) => way))).toEqual(new Set(["request"]));
 });
 
-test("messages do not wait behind one that hangs, and a new wire follows", async () => {
+test("messages bypass a hung frame channel, and a new channel replaces it", async () => {
   const { a, b, there } = await pair();
   await untilAnswered(a);
   there.hold();
@@ -128,7 +128,7 @@ test("messages do not wait behind one that hangs, and a new wire follows", async
   expect(b.heard.map(({ ask }) => ask)).not.toContain(-1);
 });
 
-test("the first message reaches the successor of an agent that had a wire", async () => {
+test("the first message after a peer restarts is delivered although its frame channel is dead", async () => {
   const { a, b, there, back } = await pair();
   await untilAnswered(a);
   there.to = (await agent("shop-1", back.port)).port;
@@ -136,7 +136,7 @@ test("the first message reaches the successor of an agent that had a wire", asyn
   expect(await a.ask()).toBe("request");
 });
 
-test("a certificate that names no agent gets no wire", async () => {
+test("a certificate that does not name an agent cannot open a frame channel", async () => {
   const { a, b } = await pair({ certificates: others });
   const headers = { connection: "upgrade", upgrade: WIRE_PROTOCOL, [WIRE_FROM]: "shop-1" };
   const asked = { method: "GET", path: "/v1/raft", headers, timeoutMs: 5_000 } as const;
@@ -153,7 +153,7 @@ async function read(pieces: readonly (string | Buffer)[]) {
   return { frames, isEnded: socket.destroyed };
 }
 
-test("frames are read wherever they are cut", async () => {
+test("frames are parsed wherever the stream is split", async () => {
   const text = Buffer.from(frameText(['{"a":"ä\\n"}', "2"], 3306, "400: no") + frameText([], undefined));
   const frames = [{ messages: [{ a: "ä\n" }, 2], port: "3306", refused: "400: no" }, { messages: [] }];
   for (let at = 0; at < text.length; at += 1)
@@ -165,6 +165,6 @@ test.each([
   ["no object", "null\n"],
   ["no list", '{"messages":1}\n'],
   ["without an end", "x".repeat(MESSAGE_BYTES_MAX + 1)],
-])("what is %s ends the connection", async (_what, text) => {
+])("a frame that %s closes the connection", async (_what, text) => {
   expect(await read([text, frameText(["1"], undefined)])).toEqual({ frames: [], isEnded: true });
 });

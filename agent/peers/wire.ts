@@ -1,20 +1,20 @@
 /**
- * A connection to a peer that carries messages alone, and costs a fraction of a request for each: every frame
- * gets one in answer, which brings what the peer has to say at once. So a heartbeat and its reply are two
- * packets.
+ * A frame channel is a connection to a peer that carries only messages, each at a fraction of the cost of an
+ * HTTP request. Every frame gets a response frame with the peer's immediate replies, so a heartbeat and its
+ * reply take two packets.
  */
 import type { Duplex } from "node:stream";
 import { timedOut } from "../../api/wire/exchange";
 import { readFrames, type Frame } from "./frames";
 
-/** `Upgrade` of a GET of the path for messages. */
+/** The value of the `Upgrade` header in the GET request that opens a channel. */
 export const WIRE_PROTOCOL = "porpoise-frames";
-/** Header of that request: who asks. */
+/** The header of that request that names the calling instance. */
 export const WIRE_FROM = "x-instance";
 
 /**
- * An answer that takes longer may wait for a packet that was lost, which TCP sends again after 0.2 s, 0.6 s
- * and later still. Further messages would wait behind it.
+ * A slower response may be waiting for a lost packet, which TCP retransmits after 0.2 s, 0.6 s and so on.
+ * Further messages would queue behind it.
  */
 const PROMPT_MS = 100;
 
@@ -25,7 +25,7 @@ interface Asked {
   reject(error: Error): void;
 }
 
-/** The end that has connected. */
+/** The client side of a frame channel. */
 export class Wire {
   private readonly asked: Asked[] = [];
 
@@ -47,12 +47,15 @@ export class Wire {
     return !this.socket.destroyed;
   }
 
-  /** Nothing holds up a frame that is sent now. */
+  /** Whether a frame that is sent now would not be stuck behind an earlier one. */
   get isPrompt(): boolean {
     return performance.now() - (this.asked[0]?.at ?? Infinity) < PROMPT_MS && this.isOpen;
   }
 
-  /** The answer. @throws Error when the wire has ended: with the code "ETIMEDOUT" where one came too late */
+  /**
+   * Sends a frame and returns the response. @throws Error if the channel closes, with the code "ETIMEDOUT"
+   * after a timeout.
+   */
   ask(frame: string, timeoutMs: number): Promise<Frame> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => this.close(timedOut(this.address, timeoutMs)), timeoutMs);
@@ -70,7 +73,7 @@ export class Wire {
   }
 }
 
-/** The other end: `answer` makes the text of a frame. */
+/** Runs the server side of a frame channel. The callback returns the serialised response to each frame. */
 export function answerWire(socket: Duplex, answer: (frame: Frame) => string): void {
   socket.on("error", () => undefined);
   socket.on("end", () => socket.destroy());

@@ -1,6 +1,6 @@
 /**
- * How long a member that lost data accepts only leaders that must hold everything: until it holds a marker
- * that was written after it had asked.
+ * A member that lost data votes only for candidates that must have every acknowledged commit. This lasts
+ * until it has a marker that was written after its request.
  */
 import { expect, test } from "vitest";
 import { B, K, b, following, input, leader, member, persisted, words } from "../../test/samples/raft";
@@ -14,7 +14,7 @@ const observed = (received: string): Event => ({
   health: { serving: true, lagMs: 0, address: "" },
 });
 
-test("after a clone it abstains until it holds a marker that it asked for afterwards", () => {
+test("a cloned member abstains until it has a marker that it requested after the clone", () => {
   const [asking, first] = step(abstainer(), observed(""), input);
   expect(words(first)).toEqual([`send markerRequest ${b}`]);
   const [waiting, second] = step(
@@ -30,7 +30,7 @@ test("after a clone it abstains until it holds a marker that it asked for afterw
   expect(step(waiting, observed(`${B}:1-5`), input)[0].durable.abstain).toBe(false);
 });
 
-test("a marker that nobody asked for counts for nothing", () => {
+test("an unsolicited marker does not end abstention", () => {
   const [after] = step(
     abstainer(),
     {
@@ -42,7 +42,7 @@ test("a marker that nobody asked for counts for nothing", () => {
   expect(after.durable.abstain).toBe(true);
 });
 
-test("nor does a marker that was asked for the data before these, however late it comes", () => {
+test("a late reply to an earlier marker request does not end abstention", () => {
   const role = { ...following(b), markerAskedAt: input.now };
   const asked = member({
     durable: { abstain: true, receivedTerm: 7 },
@@ -55,7 +55,7 @@ test("nor does a marker that was asked for the data before these, however late i
   expect(after(input.now).abstain).toBe(false);
 });
 
-test("the leader writes the marker when it is open", () => {
+test("the leader writes a requested marker only when it is open", () => {
   const request: Event = {
     type: "message",
     message: { type: "markerRequest", clusterId: K, from: b, term: 7, asked: 1 },

@@ -1,75 +1,86 @@
-/** Events that enter the core and actions that leave it; types.ts says what the caller owes. */
+/** The events that the core consumes and the actions that it produces. types.ts has the caller's contract. */
 import type { GtidText } from "../../api/mysql/gtid";
 import type { Health, MemberId, Message, Term } from "../../api/wire/raft";
 import type { Durable, Tuning, IntendedMember, ZoneRule } from "./basicTypes";
 
 // ---------------------------------------------------------------- events
 
-/** Time and chance of a step. */
+/** The time and randomness for one step. */
 export interface Input {
-  /** Monotonic milliseconds. */
+  /** Monotonic time in milliseconds. */
   readonly now: number;
-  /** In [0, 1). */
+  /** A random number in [0, 1). */
   readonly chance: number;
 }
 
-/** Ends of verbs. `term` is the one the verb was given. */
+/** The results of mysqld actions. `term` is the term that the action was started with. */
 export type VerbEvent =
-  /** mysqld runs: super_read_only, offline_mode, nothing started. `fresh`: no GTID executed or received. */
+  /** mysqld is running with super_read_only and offline_mode on, and replication has not been started. */
   | { readonly type: "mysqldReady"; readonly received: GtidText; readonly serverUuid: string }
-  /** Receiver stopped (or none ran), set read afterwards: retrieved ∪ executed. */
+  /** The receiver has stopped or was not running. `received` (retrieved ∪ executed) was read afterwards. */
   | { readonly type: "receiverStopped"; readonly term: Term; readonly received: GtidText }
-  /** The set as it is, nothing stopped. */
+  /** The current received set, read without stopping the receiver. */
   | { readonly type: "receivedRead"; readonly term: Term; readonly received: GtidText }
-  /** The fence holds. `killed`: mysqld was killed (`mysqldExited` comes too, before or after). */
+  /**
+   * Fencing is confirmed. If mysqld was `killed`, `mysqldExited` also arrives, before or after this event.
+   */
   | { readonly type: "fenced"; readonly term: Term; readonly killed: boolean }
   | { readonly type: "closedAhead"; readonly term: Term }
   | { readonly type: "drained"; readonly term: Term }
   | { readonly type: "armed"; readonly term: Term }
   | { readonly type: "barrierAcked"; readonly term: Term }
   | { readonly type: "opened"; readonly term: Term }
-  /** The gate is closed and no commit waits. */
+  /** The gate is closed and no commit is waiting. */
   | { readonly type: "quiesced"; readonly term: Term; readonly executed: GtidText }
   /** The receiver is connected to the leader of `term`. */
   | { readonly type: "followed"; readonly term: Term }
-  /** Not followed: the member received what the leader's electedSet lacks. mysqld is offline (I9). */
+  /**
+   * The member did not follow, because it has GTIDs outside the leader's electedSet. mysqld is offline (I9).
+   */
   | { readonly type: "diverged"; readonly term: Term; readonly errant: GtidText }
-  /** The tail was cut and mysqld runs (then `mysqldReady` comes too), or why it has to be cloned. */
+  /**
+   * Either the tail was truncated and mysqld is running (`mysqldReady` also arrives), or `result` gives the
+   * reason why a clone is needed.
+   */
   | {
       readonly type: "rewound";
       readonly term: Term;
       readonly result: "ok" | "impossible" | "committed";
       readonly errant: GtidText;
-      /** What became of a tail that was cut; for people. */
+      /** A message for users about what happened to the truncated tail. */
       readonly kept?: string;
     }
   /**
-   * Not the end of the verb: `clone` is about to remove what no leader has; `gtids` "": it cannot be known
-   * what that is. It comes again when the clone is tried again. `kept`: where a copy is, or why there is
-   * none; for people.
+   * A progress event, not a result: `clone` is about to remove transactions that no leader has. `gtids` is ""
+   * if they cannot be determined. The event repeats if the clone is retried. `kept` tells users where a copy
+   * was saved, or why none was.
    */
   | { readonly type: "discarded"; readonly term: Term; readonly gtids: GtidText; readonly kept: string }
   /**
-   * mysqld runs on the donor's data, under a new server UUID (`mysqldReady` comes too). `complete`: the data
-   * has all that the member had received before, except for what no leader has.
+   * mysqld is running on the donor's data with a new server UUID (`mysqldReady` also arrives). `complete`
+   * means that the data includes everything the member had received, except transactions that no leader has.
    */
   | { readonly type: "cloned"; readonly term: Term; readonly complete: boolean }
   /**
-   * The clone failed before it removed anything: mysqld runs on the member's own data (`mysqldReady` comes
-   * too). `busy`: the donor is giving to another member, and gives to one at a time.
+   * The clone failed before it removed anything, and mysqld is running on the member's own data
+   * (`mysqldReady` also arrives). `busy` means that the donor, which serves one clone at a time, is serving
+   * another member.
    */
   | { readonly type: "cloneAborted"; readonly term: Term; readonly reason: string; readonly busy?: boolean }
   /** The marker is committed. */
   | { readonly type: "marked"; readonly term: Term; readonly marker: GtidText; readonly to: MemberId }
-  /** Commits wait for k acknowledgements from here on; with 0 semi-sync is off. */
+  /** Commits now wait for k acknowledgements. If k is 0, semi-sync is disabled. */
   | { readonly type: "acksSet"; readonly term: Term; readonly k: number }
-  /** The member can no longer acknowledge anything: its account is locked there, its dump thread is gone. */
+  /**
+   * The member can no longer acknowledge: the replication account is locked for its address and its dump
+   * thread is gone.
+   */
   | { readonly type: "excluded"; readonly term: Term; readonly member: MemberId }
-  /** The member may replicate from here again. */
+  /** The member may replicate from this mysqld again. */
   | { readonly type: "admitted"; readonly term: Term; readonly member: MemberId }
   /**
-   * The verb ended without its result; `reason` is for people. `dataLost`: `startMysqld` or `rewind` saw no
-   * data where the member has had some, and started nothing.
+   * The action failed, and `reason` is a message for users. `dataLost` means that `startMysqld` or `rewind`
+   * found no data although the member has had some, and did not start mysqld.
    */
   | {
       readonly type: "failed";
@@ -82,7 +93,8 @@ export type VerbEvent =
 export type Event =
   | VerbEvent
   /**
-   * The first event of a process. `mysqld`: what the supervisor has; `writable`: it may be open for writes.
+   * The first event of a process. `mysqld` is the state according to the supervisor, and `writable` means
+   * that mysqld may be open for writes.
    */
   | {
       readonly type: "started";
@@ -93,109 +105,119 @@ export type Event =
   | { readonly type: "timer" }
   | { readonly type: "message"; readonly message: Message }
   /**
-   * mysqld ended, except where `startMysqld`, `rewind` or `clone` runs: there its end is part of the verb.
+   * mysqld exited. This is not sent during `startMysqld`, `rewind` or `clone`, where an exit is part of the
+   * action.
    */
   | { readonly type: "mysqldExited" }
   | {
       readonly type: "intent";
       readonly clusterId: string;
-      /** Ids the cluster had before recoveries from the loss of a majority. */
+      /** The IDs that the cluster had before quorum loss recoveries. */
       readonly former: readonly string[];
       readonly members: readonly IntendedMember[];
       readonly initialised: boolean;
       /**
-       * The cluster will be stopped: a leader hands over to nobody, and no member stands for election. Absent
-       * = false.
+       * The cluster is being stopped: the leader does not transfer leadership, and no member becomes a
+       * candidate. Defaults to false.
        */
       readonly stopped?: boolean;
-      /** Policy: a diverged replica replaces its data by another member's. Absent = false. */
+      /** Whether a diverged replica is cloned from another member automatically. Defaults to false. */
       readonly rebuildDiverged?: boolean;
-      /** The cluster begins with the data of a backup, or not at all. Absent = false. */
+      /** The cluster may be bootstrapped only from the data of a backup. Defaults to false. */
       readonly restored?: boolean;
-      /** Absent = whoever votes acknowledges. */
+      /** If absent, every data voter acknowledges. */
       readonly zones?: ZoneRule;
-      /** Absent = commits wait for acknowledgements. */
+      /** If absent, commits wait for acknowledgements. */
       readonly lossy?: { readonly waitMs: number };
       readonly tuning: Tuning;
     }
   /**
-   * Step one of a recovery after the loss of the majority: this member's mysqld still waits for the others
-   * (startWithTail.ts).
+   * Step one of quorum loss recovery, for a member that is still waiting for the others before it starts
+   * mysqld (startWithTail.ts).
    */
   | { readonly type: "recoveryPlanned" }
   /**
-   * Step two of a recovery after the loss of the majority, confirmed by a person who has read what may be
-   * lost: this member continues alone, as cluster `clusterId` (new). Only `recoveryRefusal` can refuse it.
+   * Step two of quorum loss recovery, confirmed by an administrator who has seen what may be lost. This
+   * member becomes the only member of the new cluster `clusterId`. Only `findQuorumRecoveryBlocker` can
+   * prevent that.
    */
   | { readonly type: "recover"; readonly clusterId: string }
-  /** Hand leadership over; `to` is an instance name, undefined = the best. */
+  /** Requests a switchover. `to` is an instance name and defaults to the best target. */
   | { readonly type: "transfer"; readonly to?: string; readonly reason: string }
-  /** The pod will end: hand over if leader, then stop mysqld cleanly. */
+  /** The pod is terminating. The member switches over if it is the leader, then stops mysqld cleanly. */
   | { readonly type: "shutdown" }
   /**
-   * Commits of this leader have waited too long, and are not being sent to replicas: a hung disk, a dead
-   * link.
+   * The leader's commits have waited too long and are not being sent to replicas, because of a hung disk or a
+   * dead connection.
    */
   | { readonly type: "stalled"; readonly term: Term }
-  /** All writers of this leader wait for one of them, which makes progress. `by` is for people. */
+  /** All of the leader's writers are waiting for one that is making progress. `by` describes it for users. */
   | { readonly type: "blocked"; readonly term: Term; readonly by: string }
   /**
-   * The receiver of a follower has stopped by itself, or (`purged`, also as the end of `follow`) cannot
-   * continue: the leader has purged what it needs, or has too much history for a member without data.
+   * A follower's receiver stopped unexpectedly. With `purged`, which can also be the result of `follow`, it
+   * cannot continue: the leader has purged the logs that it needs, or has too much history for an empty
+   * member.
    */
   | { readonly type: "receiverLost"; readonly term: Term; readonly purged: boolean }
-  /** Periodic look at the own mysqld; hints, never for safety. */
+  /** A periodic poll of the local mysqld. The values are hints, and safety never depends on them. */
   | { readonly type: "observed"; readonly received: GtidText; readonly health: Health }
-  /** A replica must be rebuilt (operation or policy), also one that is quarantined. */
+  /** An operation or policy requires the replica to be rebuilt, even if it is quarantined. */
   | { readonly type: "rebuild" };
 
 // ---------------------------------------------------------------- actions
 
-/** By this a member knows which of its transactions its leader lacks. */
+/** The information that a member needs to determine which of its transactions the leader does not have. */
 export interface Elected {
   readonly leader: MemberId;
   readonly electedSet: GtidText;
   readonly leaderUuid: string;
   readonly clusterId: string;
-  /** GTIDs of the markers that the leader may write in this term: no more errant than its barrier. */
+  /**
+   * The GTIDs of the markers that the leader may write in this term. Like its barrier, they are not errant.
+   */
   readonly markers: GtidText;
 }
 
-/** What is done to mysqld. All carry the term they serve. */
+/** An operation on mysqld. Each is started with the term that it belongs to. */
 export type Verb =
   /**
-   * Start mysqld; initialise an empty datadir first, unless there must be data (`dataLost`). Boots
-   * super_read_only, offline_mode, nothing started. When one runs already (the agent was restarted) it is
-   * attached to as it is. Ends as `mysqldReady`.
+   * Starts mysqld with super_read_only and offline_mode on and replication stopped. An empty data directory
+   * is initialised first, unless the member must have data (`dataLost`). If mysqld is already running after
+   * an agent restart, it is adopted unchanged. The result is `mysqldReady`.
    */
   | { readonly verb: "startMysqld" }
-  /** `awaits`: what is on its way is given a moment to arrive. */
+  /** The transactions in `awaits`, which may be in transit, get a short time to arrive first. */
   | { readonly verb: "stopReceiver"; readonly awaits?: GtidText }
   | { readonly verb: "readReceived" }
   /**
-   * offline_mode, KILL the rest, within its time or SIGKILL; then super_read_only. Semi-sync goes off with
-   * `follow`.
+   * Sets offline_mode and kills the remaining connections, or kills mysqld with SIGKILL if that takes too
+   * long. Then sets super_read_only. Semi-sync is disabled later, by `follow`.
    */
   | { readonly verb: "fence" }
-  /** Of a follower: offline_mode=ON, until the next `follow` or `open`. Its receiver runs on. */
+  /** Sets offline_mode=ON on a follower until the next `follow` or `open`. The receiver keeps running. */
   | { readonly verb: "closeAhead" }
-  /** offline_mode=ON, drain the relay log, stop the applier. */
+  /** Sets offline_mode=ON, applies the relay log and stops the applier. */
   | { readonly verb: "drain" }
   /**
-   * Flushes 1, semi-sync on with k, timeout read back, wait_no_replica on. Takes back every lock of earlier
-   * `exclude`s, also those that came with a clone: the core asks again for those it still wants.
+   * Enables flushing on every commit, enables semi-sync with k and wait_no_replica, and verifies the timeout.
+   * Removes all account locks from earlier `exclude` actions, including cloned ones. The core requests those
+   * that it still needs again.
    */
   | { readonly verb: "arm"; readonly k: number }
-  /** super_read_only=OFF; the barrier under GTID `<clusterId>:<term>`; waits for k acknowledgements. */
+  /**
+   * Sets super_read_only=OFF, writes the barrier with the GTID `<clusterId>:<term>` and waits for k
+   * acknowledgements.
+   */
   | { readonly verb: "barrier"; readonly clusterId: string }
-  /** read_only=OFF, offline_mode=OFF. */
+  /** Sets read_only=OFF and offline_mode=OFF. */
   | { readonly verb: "open" }
   | { readonly verb: "quiesce" }
   /**
-   * `replay`: a member without data replays all history, however long; otherwise it may end as `purged`.
-   * `unhurried`: others can acknowledge meanwhile, so clients that still reach the previous primary's gate go
-   * first. `via`: the receiver turns to this member instead, once that has executed all that is here.
-   * `isConnected`: a receiver that runs towards the leader is left as it is.
+   * Points the receiver to the leader.
+   * - `replay`: an empty member replays all history, however long. Otherwise the result may be `purged`.
+   * - `unhurried`: others can acknowledge meanwhile, so the previous primary first rejects its late clients.
+   * - `via`: the receiver points to this member instead, once it has executed all local transactions.
+   * - `isConnected`: a receiver that is already connected to the leader is left running.
    */
   | (Elected & {
       readonly verb: "follow";
@@ -205,12 +227,15 @@ export type Verb =
       readonly via?: MemberId;
       readonly isConnected?: true;
     })
-  /** mysqld is down and was a leader: cut what `electedSet` lacks, start, verify. */
+  /**
+   * On a former leader whose mysqld is down: truncates everything outside `electedSet`, starts mysqld and
+   * verifies it.
+   */
   | { readonly verb: "rewind"; readonly electedSet: GtidText }
   /**
-   * Report what the leader lacks (`discarded`), keep a copy of it, then replace the data by the donor's.
-   * `onlyIfKept`: without a whole copy, leave everything as it is (`cloneAborted`). `urgent`: nobody writes
-   * meanwhile.
+   * Reports (`discarded`) and saves the transactions that the leader does not have, then replaces the data
+   * with the donor's. With `onlyIfKept`, nothing changes unless they were saved completely (`cloneAborted`).
+   * `urgent` means that no client can write in the meantime.
    */
   | (Elected & {
       readonly verb: "clone";
@@ -219,47 +244,57 @@ export type Verb =
       readonly urgent?: true;
     })
   /**
-   * A row under the GTID `marker` (gtid_next): the core knows it before anyone acknowledged it. Each is used
-   * once. May wait for acknowledgements; `marked` is its commit.
+   * Writes a row with the GTID `marker` (gtid_next), so the core knows the GTID before any acknowledgement.
+   * Each GTID is used once. The commit may wait for acknowledgements, and `marked` reports it.
    */
   | { readonly verb: "mark"; readonly to: MemberId; readonly marker: GtidText }
   /**
-   * Change k on an armed mysqld, whether commits wait or not; 0 turns the semi-sync source off, and from 0 it
-   * is armed again.
+   * Changes k on an armed mysqld, even while commits are waiting. Setting 0 disables the semi-sync source,
+   * and raising k from 0 enables it again.
    */
   | { readonly verb: "setAcks"; readonly k: number }
   /**
-   * Make sure that the member acknowledges nothing here: lock the replication account for its address
-   * (unlogged: SET sql_log_bin=0), kill its dump threads, see them gone. `address` "": not known, looked up
-   * by the member's name. Fails while the member reconnects from an address that is not its own. Until it
-   * succeeds the leader of a new term writes no barrier, so it must not fail forever.
+   * Ensures that the member cannot acknowledge to this mysqld: locks the replication account for its address
+   * (with sql_log_bin=0), kills its dump threads and confirms that they are gone. If `address` is "", it is
+   * looked up by the member's name. The action fails while the member reconnects from another address. The
+   * leader of a new term writes no barrier until it succeeds, so it must not fail forever.
    */
   | { readonly verb: "exclude"; readonly member: MemberId; readonly address: string }
-  /** Take the lock of `exclude` back. */
+  /** Removes the account lock that `exclude` created. */
   | { readonly verb: "admit"; readonly member: MemberId; readonly address: string };
 export type VerbName = Verb["verb"];
 
 export type Action =
-  /** Lead the primary's Service to this follower, which is closed, and is about to succeed the leader of `term`. */
+  /**
+   * Points the primary Service to this follower, which is closed and about to succeed the leader of `term`.
+   */
   | { readonly do: "publishAhead"; readonly term: Term }
   | { readonly do: "persist"; readonly durable: Durable }
   | { readonly do: "send"; readonly to: MemberId; readonly message: Message }
-  /** To everyone the intent names, by instance name: for a member that knows no ids yet. */
+  /** Sends to an instance in the intent by name, for use when its member ID is not known yet. */
   | { readonly do: "sendByName"; readonly to: string; readonly message: Message }
   | { readonly do: "verb"; readonly term: Term; readonly verb: Verb }
-  /** The lease holds until then (monotonic ms): beat the supervisor. Only while mysqld may be writable. */
+  /**
+   * Tells the supervisor the monotonic time at which the lease expires. Used only while mysqld may be
+   * writable.
+   */
   | { readonly do: "lease"; readonly until: number }
-  /** mysqld may be writable from here on, or no longer is: the supervisor's watchdog. */
+  /**
+   * Arms the supervisor's watchdog when mysqld may become writable, and disarms it when mysqld no longer is.
+   */
   | { readonly do: "watchdog"; readonly armed: boolean }
-  /** Write the primary's slice, conditional on the term: once the drain is over, and again when open. */
+  /**
+   * Writes the primary's EndpointSlice, conditional on the term: after the drain at the latest, and again
+   * when open.
+   */
   | { readonly do: "publish"; readonly term: Term }
-  /** Proxies and readiness must stop sending clients here; not waited for. */
+  /** Makes proxies and readiness checks stop routing clients here. The core does not wait for them. */
   | { readonly do: "closeGate" }
-  /** Something for people: a Kubernetes event and a log line. */
+  /** Emits a Kubernetes event and a log line. */
   | { readonly do: "announce"; readonly event: Announcement }
   /**
-   * Everything is handed over: stop mysqld (clean when `clean`), then end the process. Not waited for: until
-   * then heartbeats are answered.
+   * Any switchover is finished: stop mysqld (cleanly if `clean`), then exit. This is not awaited, so the
+   * member responds to heartbeats in the meantime.
    */
   | { readonly do: "exit"; readonly clean: boolean };
 
@@ -270,7 +305,10 @@ export type Announcement =
       readonly reason: string;
     }
   | { readonly what: "Fenced"; readonly term: Term; readonly reason: string }
-  /** Cut off, or about to go with a clone. `kept`: where a copy is, or why there is none. */
+  /**
+   * Transactions were truncated, or a clone is about to remove them. `kept` says where a copy is, or why
+   * there is none.
+   */
   | {
       readonly what: "Rewound" | "TransactionsDiscarded";
       readonly gtids: GtidText;
@@ -278,14 +316,17 @@ export type Announcement =
     }
   | { readonly what: "Diverged"; readonly gtids: GtidText }
   | { readonly what: "Cloned"; readonly donor: MemberId }
-  /** No donor gives a copy, for a reason that was not told yet; it is tried again. */
+  /** A clone failed for a reason that has not been reported yet. It will be retried. */
   | { readonly what: "CloneFailed"; readonly reason: string }
-  /** Joined: follows for the first time (said by itself), or became a voter (said by the leader). */
+  /**
+   * A member reports MemberJoined when it first follows, and the leader reports it when the member becomes a
+   * voter.
+   */
   | { readonly what: "MemberJoined" | "MemberRemoved"; readonly member: MemberId; readonly term: Term }
-  /** A person gave up what only the lost majority held. */
+  /** An administrator gave up the transactions that only the lost majority had. */
   | { readonly what: "Recovered"; readonly clusterId: string; readonly former: string; readonly term: Term }
-  /** Agreed to, and no longer possible when its turn came. */
+  /** A switchover was accepted, but was no longer possible when it was due to start. */
   | { readonly what: "SwitchoverDropped"; readonly reason: string }
-  /** `by`: what writes wait for. */
+  /** `by` describes what the writes are waiting for. */
   | { readonly what: "WritesBlocked"; readonly by: string }
   | { readonly what: "VerbFailed"; readonly verb: VerbName; readonly reason: string };

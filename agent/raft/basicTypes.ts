@@ -1,10 +1,10 @@
-/** What actions and the state are made of besides messages: members, and what must survive a crash. */
+/** Types shared by the actions and the state: members, and the state that must survive a crash. */
 import type { GtidText } from "../../api/mysql/gtid";
 import type { WantedRole } from "../../api/wire/intent";
 import type { Configuration, MemberId, Term } from "../../api/wire/raft";
 
 /**
- * `name`: an instance's name. Its member id belongs to the volume: after the volume is emptied, it is another
+ * `name` is an instance name. A member ID belongs to the volume, so an instance with a wiped volume is a new
  * member.
  */
 export interface IntendedMember {
@@ -12,26 +12,31 @@ export interface IntendedMember {
   readonly role: WantedRole;
 }
 
-/** `spec.failover.zones`: whether writes wait when no other zone is there, and where each instance is. */
+/**
+ * `spec.failover.zones`: whether writes wait when no other zone is available, and the zone of each instance.
+ */
 export interface ZoneRule {
   readonly rule: "preferred" | "required";
-  /** By instance name. */
+  /** Maps instance names to zones. */
   readonly of: Readonly<Record<string, string>>;
 }
 
-/** A data voter that left the configuration and may still acknowledge: no member has seen it stop. */
+/** A data voter that left the configuration and may still acknowledge, because no member has seen it stop. */
 export interface RemovedVoter {
   readonly member: MemberId;
-  /** Where it was last seen; "" = not known here. */
+  /** The last known address, or "" if unknown. */
   readonly address: string;
 }
 
-/** What must survive a crash of the agent: `state.json`. */
+/** The state that must survive an agent crash. It is stored in `state.json`. */
 export interface Durable {
   readonly memberId: MemberId;
-  /** UUID of the cluster, source of the barriers' GTIDs; "" until the member belongs to one. */
+  /**
+   * The cluster's UUID, which is the source of the barriers' GTIDs. It is "" until the member joins a
+   * cluster.
+   */
   readonly clusterId: string;
-  /** The ids it had before recoveries from the loss of a majority, oldest first. */
+  /** The cluster's IDs before quorum loss recoveries, oldest first. */
   readonly former: readonly string[];
   readonly term: Term;
   readonly vote?: MemberId;
@@ -39,33 +44,36 @@ export interface Durable {
   /** The last term this member won. */
   readonly ledTerm: Term;
   /**
-   * Since it won, the member has not followed any leader: its binary log may end in commits that no replica
-   * acknowledged. Once its mysqld is dead, it starts only after an elected leader was heard or an election
-   * timeout has passed.
+   * The member has not followed a leader since it last won, so its binary log may end in unacknowledged
+   * commits. If mysqld dies, it is restarted only after an elected leader makes contact or an election
+   * timeout passes.
    */
   readonly tail: boolean;
   /**
-   * Its mysqld was started with that tail uncut, since there was no leader: crash recovery has committed it
-   * in the engine, so it can no longer be cut off, and finding it there later is no alarm.
+   * mysqld was started with the tail because there was no leader. Crash recovery has committed the tail in
+   * the storage engine, so it can no longer be truncated, and finding it there later is not divergence.
    */
   readonly uncut: boolean;
   /**
-   * Of the tail: it led while commits waited for nobody, so the engine has committed it. Absent = no.
+   * The member was leader while commits did not wait for acknowledgements, so the storage engine has
+   * committed its tail. Defaults to false.
    */
   readonly lossy?: boolean;
   /** The last term whose leader this member received from. */
   readonly receivedTerm: Term;
   /**
-   * The member must not stand for election, and votes only by the rule for abstainers (protocol.md,
+   * The member cannot be a candidate, and votes only by the rules for abstaining members (protocol.md,
    * Abstaining).
    */
   readonly abstain: boolean;
   /**
-   * Set before a CLONE begins, cleared when mysqld runs on the clone: an interrupted clone is begun again.
+   * Set before a clone starts and cleared when mysqld runs on the cloned data, so that an interrupted clone
+   * is restarted.
    */
   readonly cloning: boolean;
   /**
-   * GTIDs that make this member diverged and that no crash explains; "" = none. Rebuilt only by policy (I9).
+   * Errant GTIDs that no crash explains, or "" if there are none. A member with such GTIDs has diverged and
+   * is rebuilt only on request or by policy (I9).
    */
   readonly quarantined: GtidText;
   /** Every server UUID this member's mysqld ever had. */
@@ -73,23 +81,23 @@ export interface Durable {
   /** Server UUIDs of all members, past and present, from heartbeats. */
   readonly knownUuids: readonly string[];
   /**
-   * Data voters that left the configuration while it was on this disk and that no member saw stop: their
-   * receivers may still be connected to this member from a term it led, and acknowledge.
+   * Data voters that were removed from the configuration stored here, and that no member has seen stop. Their
+   * receivers may still point to this member from a term in which it was leader, and may acknowledge.
    */
   readonly left: readonly RemovedVoter[];
   /**
-   * The longest promise to a leader that may be outstanding, ms (votePromise.ts). Absent: none was given yet.
+   * The longest promise to a leader that may be outstanding (votePromise.ts). Absent if none has been made.
    */
   readonly patienceMs?: number;
 }
 
-/** Timing the election depends on, all in ms; see timing.ts for what follows from what. */
+/** The timing settings for elections. timing.ts shows how they are derived. */
 export interface Tuning {
   readonly heartbeatMs: number;
   readonly electionMinMs: number;
   readonly electionMaxMs: number;
   /** lease + time to fence < electionMinMs */
   readonly leaseMs: number;
-  /** false: it stands for election only when asked to (TimeoutNow). */
+  /** If false, the member becomes a candidate only on request (TimeoutNow). */
   readonly autoFailover: boolean;
 }

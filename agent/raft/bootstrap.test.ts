@@ -20,7 +20,7 @@ import type { Event, Heartbeat, State } from "./index";
 const hear = (state: State, more: Partial<Heartbeat> = {}) =>
   step(state, { type: "message", message: heartbeat(more) }, input);
 
-describe("the birth of a cluster", () => {
+describe("cluster bootstrap", () => {
   const newborn = (id: string): State => ({
     ...initialState(freshDurable(id), tuning),
     mysqld: "running",
@@ -48,7 +48,7 @@ describe("the birth of a cluster", () => {
       [state, []] as readonly [State, readonly ReturnType<typeof step>[1][number][]],
     );
 
-  test("the first named member founds it once all are present and empty", () => {
+  test("the first voter bootstraps the cluster once all members are present and empty", () => {
     const [some] = told(newborn(a), intent, hello(b));
     expect(some.durable.config).toBeUndefined();
     const [all, actions] = told(some, hello(c));
@@ -59,7 +59,7 @@ describe("the birth of a cluster", () => {
     expect(words(actions)).toEqual(["persist", `send bootstrap ${b}`, `send bootstrap ${c}`]);
   });
 
-  test("never with a member that holds data, nor again once it was, nor by another member", () => {
+  test("does not happen if a member has data, if the cluster was initialised, or on any member but the first", () => {
     expect(told(newborn(a), intent, hello(b), hello(c, false))[0].durable.config).toBeUndefined();
     expect(
       told(newborn(a), { ...intent, initialised: true }, hello(b), hello(c))[0].durable.config,
@@ -67,29 +67,29 @@ describe("the birth of a cluster", () => {
     expect(told(newborn(b), intent, hello(a), hello(c))[0].durable.config).toBeUndefined();
   });
 
-  describe("with the data of a backup", () => {
+  describe("from a backup", () => {
     const restored = (id: string, received = `${A}:1-9`): State => ({
       ...newborn(id),
       restored: true,
       received,
     });
 
-    test("the first named member founds it alone, whoever else is there: two empty voters could outvote it", () => {
+    test("the first voter forms the cluster alone, because two empty voters could outvote it", () => {
       const [state, actions] = told(restored(a), { ...intent, restored: true }, hello(b), hello(c));
       expect(state.durable.config).toEqual({ term: 1, version: 1, voters: [a], witnesses: [], k: 0 });
       expect(words(actions)).toContain("persist");
-      // The others stay what they are until its leader takes them in.
+      // The other members have no configuration until the leader adds them.
       expect(
         told(newborn(b), { ...intent, restored: true }, hello(a, false), hello(c))[0].durable.config,
       ).toBe(undefined);
     });
 
-    test("nobody founds it where the data are missing", () =>
+    test("no cluster is formed if the restored data is missing", () =>
       expect(
         told(newborn(a), { ...intent, restored: true }, hello(b), hello(c))[0].durable.config,
       ).toBeUndefined());
 
-    test("not before mysqld runs, not twice, and not under the id of the cluster that the backup is of", () => {
+    test("no cluster is formed before mysqld runs, a second time, or with the backup's cluster ID", () => {
       const founded = (state: State, more = {}) => told(state, { ...intent, ...more })[0].durable.config;
       expect(founded({ ...restored(a), mysqld: "starting" })).toBeUndefined();
       expect(founded(restored(a), { initialised: true })).toBeUndefined();
@@ -97,14 +97,14 @@ describe("the birth of a cluster", () => {
     });
   });
 
-  test("a voter that missed the bootstrap hears it in answer to its hello", () => {
+  test("a voter that missed the bootstrap message receives it in response to its hello", () => {
     const [founder] = told(newborn(a), intent, hello(b), hello(c));
     const [, actions] = step(founder, hello(b), input);
     const [joined] = told(newborn(b), intent, { type: "message", message: sent(actions)[0] as never });
     expect(joined.durable.config?.voters).toEqual([a, b, c]);
   });
 
-  test("an emptied volume is a new member: a learner of the leader it says hello to", () => {
+  test("a member with a wiped volume becomes a learner of the leader that receives its hello", () => {
     const [state] = step(leader(), hello("x-1.new"), input);
     expect(state.observers).toEqual([{ id: "x-1.new", dataless: false }]);
     const [learner, actions] = hear({
@@ -115,7 +115,7 @@ describe("the birth of a cluster", () => {
     expect(sent(actions)).toMatchObject([{ type: "heartbeatReply", abstain: false, receiving: 0 }]);
   });
 
-  test("messages of another cluster are void", () => {
+  test("messages from another cluster are ignored", () => {
     const state = member();
     expect(hear(state, { clusterId: A })).toEqual([state, []]);
   });

@@ -1,8 +1,8 @@
 /**
- * A cluster is formed once, with all members present and empty, and an intent that says that there was none
- * before (protocol.md, Membership). The first named member makes the configuration; the others take it only
- * while they have none. Any member that has it sends it to a voter without one that says hello, so a lost
- * message does no harm.
+ * A cluster is bootstrapped only once, when all members are present and empty and the intent states that it
+ * has never been initialised (protocol.md, Membership). The first voter in the intent creates the
+ * configuration, and the others accept it only while they have none. Any member with the configuration
+ * returns it in response to a voter's `hello`, so a lost message does no harm.
  */
 import { instanceOfMember } from "../../api/kinds/names";
 import { fullK } from "./eligibleMembers";
@@ -38,12 +38,12 @@ import type {
   IntendedMember,
 } from "./types";
 
-/** A hello older than this proves no presence. */
+/** An older `hello` does not prove that its sender is still present. */
 const HELLO_FRESH_MS = 5_000;
 
 export function onIntent(state: State, event: Extract<Event, { type: "intent" }>, input: Input): Step {
   const { clusterId, members, initialised, tuning, stopped, rebuildDiverged, restored, zones, lossy } = event;
-  // An intent from before a recovery: the controller does not know of it yet.
+  // This intent predates a recovery that the controller does not know about yet.
   if (state.durable.former.includes(clusterId)) return unchanged({ ...state, tuning });
   const since = same(members, state.intent?.members) ? state.intent?.since : input.now;
   const intent = {
@@ -63,14 +63,15 @@ export function onIntent(state: State, event: Extract<Event, { type: "intent" }>
 }
 
 /**
- * A member without a configuration does so at once; a restarted learner knows no leader that it could wait
- * for.
+ * A member without a configuration sends `hello` immediately. So does a restarted learner, which knows no
+ * leader to wait for.
  */
 const mustSayHello = (state: State): boolean =>
   state.durable.config === undefined || (!isVoter(state) && state.deadlines.hello === undefined);
 
 /**
- * A member outside the configuration announces itself: to form a cluster, or as a learner to its next leader.
+ * A member outside the configuration announces itself, either to bootstrap a cluster or to become a learner
+ * of the next leader.
  */
 export function onHelloTimer(state: State, input: Input): Step {
   const { intent, durable, tuning } = state;
@@ -126,9 +127,9 @@ function tryBootstrap(state: State, input: Input): Step {
 }
 
 /**
- * With the data of a backup the first member forms the cluster alone: two empty voters could elect one of
- * themselves. Not under the cluster id of the backup: the barriers of its first terms would be in the data
- * already, and MySQL skips a GTID that it knows and says OK (I5).
+ * With restored data, the first member forms the cluster alone, because two empty voters could otherwise
+ * elect an empty leader. It must not use the backup's cluster ID: the barriers of the first terms would
+ * already be in the data, and MySQL skips a known GTID and returns OK (I5).
  */
 function formAlone(state: State, clusterId: string, input: Input): Step {
   if (state.mysqld !== "running" || lastTermOf(state.received, clusterId) > 0) return unchanged(state);
@@ -145,7 +146,7 @@ function firstConfig(
   return { term: 1, version: 1, voters, witnesses, k: fullK({ voters, witnesses, ...mode }), ...mode };
 }
 
-/** Its id, when its process says that it is there, empty, and of the kind that is wanted. */
+/** Returns the member if it has reported that it is present, empty and of the intended kind. */
 function presentAndEmpty(
   state: State,
   { name, role }: IntendedMember,
@@ -168,10 +169,10 @@ export function onBootstrap(state: State, { clusterId, config }: Bootstrap, inpu
 }
 
 /**
- * Takes a newer configuration from any member that has it. It may say that this member, or all that it knew,
- * have left; or that it is a voter, added by a leader that fell silent before it could say so: its vote may
- * be the missing one. A candidacy under the older configuration is given up: its votes would be counted by
- * another rule than they were asked for.
+ * Adopts a newer configuration from any member. It may show that this member, or every voter that it knew,
+ * was removed. It may also show that a leader added this member and failed before notifying it, in which case
+ * its vote may be needed. A candidate withdraws, because its votes would be requested under one configuration
+ * and counted under another.
  */
 export function learnConfig(state: State, clusterId: string, config: Configuration, input: Input): Step {
   const { durable, role } = state;

@@ -1,4 +1,4 @@
-/** The small steps of which a change of the configuration is made. */
+/** The individual steps of a configuration change. */
 import { sendHeartbeats } from "./sendHeartbeats";
 import { containsText, markerOf } from "./logComparison";
 import { chain, persist, unchanged, verb } from "./state";
@@ -9,8 +9,8 @@ const ADD_PAUSE_MS = 2_000;
 const ADD_PAUSE_MAX_MS = 60_000;
 
 /**
- * How many of them report that they hold the change's marker. Reports count, not acknowledgements. An
- * abstainer counts, as its acknowledgement does: it lost only older data.
+ * Counts the members in `ids` that report having the change's marker. This uses reports, not
+ * acknowledgements. An abstaining member counts, as its acknowledgements do, because it lost only older data.
  */
 export function holdersOf({ role, durable }: State, { marker }: Change, ids: readonly MemberId[]): number {
   if (role.role !== "leader" || marker === undefined) return 0;
@@ -19,7 +19,7 @@ export function holdersOf({ role, durable }: State, { marker }: Change, ids: rea
   return ids.filter((id) => holds(role.peers[id])).length;
 }
 
-/** All members hear of it at once. */
+/** Persists the configuration and immediately sends it to all members. */
 export function install(state: State, config: Configuration, input: Input, left = state.durable.left): Step {
   return chain(persist(state, { config, left }), (now) => sendHeartbeats(now, input));
 }
@@ -54,7 +54,7 @@ export function withoutChange(state: State): State {
   return state.role.role === "leader" ? { ...state, role: { ...state.role, change: undefined } } : state;
 }
 
-/** Its raised k is taken back next: the configuration in force asks for no more. */
+/** The next step lowers k again, because the current configuration does not require the raised value. */
 export function giveUp(state: State, { now }: Input): Step {
   const next = withoutChange(state);
   if (next.role.role !== "leader") return unchanged(next);
@@ -64,8 +64,9 @@ export function giveUp(state: State, { now }: Input): Step {
 }
 
 /**
- * Not while a marker's commit waits: with a higher k it would wait for the member that is added only after
- * the next marker, which is written after it (protocol.md, Membership).
+ * k is not raised while a marker's commit is waiting. With a higher k, that commit would wait for the new
+ * member, which joins only after the next marker, and markers are written sequentially (protocol.md,
+ * Membership).
  */
 export function raise(
   state: State,

@@ -1,4 +1,6 @@
-/** A member whose history is gone everywhere needs a copy, and its donor gives none. */
+/**
+ * A member needs a clone because the binary logs were purged everywhere, but the clone keeps being aborted.
+ */
 import { describe, expect, test } from "vitest";
 import { heartbeat, input, member, NOW, words } from "../../test/samples/raft";
 import { step, type Event, type State } from "./index";
@@ -13,7 +15,7 @@ interface Round {
   readonly told: readonly string[];
 }
 
-/** It follows, finds that the leader has purged what it needs, asks for a copy, and is refused. */
+/** The member follows, finds that the leader has purged the logs, and starts a clone that is aborted. */
 function refused({ state, now }: Round, reason: string, more: Partial<Event> = {}): Round {
   const told: string[] = [];
   const events: Event[] = [
@@ -31,7 +33,7 @@ function refused({ state, now }: Round, reason: string, more: Partial<Event> = {
   return { state: after, now: after.deadlines.retry ?? NaN, told };
 }
 
-/** Pauses in ms, and what was told, when it is refused for these reasons one after the other. */
+/** Aborts one clone per reason, and returns the retry time and the announcements after each. */
 function story(reasons: readonly string[], more: Partial<Event> = {}): Round[] {
   const rounds: Round[] = [{ state: hear(member(), NOW)[0], now: NOW, told: [] }];
   for (const reason of reasons) rounds.push(refused(rounds.at(-1) as Round, reason, more));
@@ -40,14 +42,14 @@ function story(reasons: readonly string[], more: Partial<Event> = {}): Round[] {
 const pauses = (rounds: readonly Round[]): number[] =>
   rounds.slice(1).map(({ now }, index) => now - (rounds[index]?.now ?? NaN));
 
-describe("a copy that is refused", () => {
-  test("is asked for ever more rarely, though the member follows in between", () => {
+describe("an aborted clone", () => {
+  test("is retried with backoff, even though the member follows in between", () => {
     expect(pauses(story(new Array<string>(7).fill("no")))).toEqual([
       1_000, 2_000, 4_000, 8_000, 15_000, 15_000, 15_000,
     ]);
   });
 
-  test("is told once for each cause; numbers make it no other", () => {
+  test("is reported once per cause, ignoring numbers in the message", () => {
     const rounds = story(["donor 1: no", "donor 2: no", "it has no room", "donor 3: no"]);
     expect(rounds.map(({ told }) => told.filter((each) => each !== "tell VerbFailed"))).toEqual([
       [],
@@ -58,20 +60,20 @@ describe("a copy that is refused", () => {
     ]);
   });
 
-  test("by a donor that gives to another is no fault, and waited for no longer than 10 s", () => {
+  test("is not reported if the donor is busy, and is retried within 10 s", () => {
     const rounds = story(new Array<string>(6).fill("too many"), { busy: true });
     expect(rounds.flatMap(({ told }) => told)).not.toContain("tell CloneFailed");
     expect(pauses(rounds).at(-1)).toBe(10_000);
   });
 
-  test("may be had from the next leader: that one is asked at once", () => {
+  test("is retried immediately when there is a new leader", () => {
     const { state, now } = story(new Array<string>(6).fill("no")).at(-1) as Round;
     const waits = now - 20_000;
     expect(words(hear(state, waits)[1])).not.toContain("verb follow");
     expect(words(hear(state, waits, 8)[1])).toContain("verb follow");
   });
 
-  test("does not delay a member that gets one when a person asks", () => {
+  test("does not delay the member after a manual rebuild succeeds", () => {
     const { state, now } = story(new Array<string>(6).fill("no")).at(-1) as Round;
     const before = now - 10_000;
     const [cloning] = step(state, { type: "rebuild" }, at(before));
@@ -79,7 +81,7 @@ describe("a copy that is refused", () => {
     expect(copied.deadlines.retry).toBeUndefined();
   });
 
-  test("long ago makes no later pause longer", () => {
+  test("does not increase the backoff an hour later", () => {
     const { state, now } = story(new Array<string>(6).fill("no")).at(-1) as Round;
     const later = { state, now: now + 3_600_000, told: [] };
     expect(pauses([later, refused(later, "no")])).toEqual([1_000]);

@@ -1,4 +1,7 @@
-/** How a member's data is replaced by a donor's. What the leader lacks is reported before it goes. */
+/**
+ * Replaces a member's data with a donor's. Transactions that the leader does not have are reported before
+ * they are removed.
+ */
 import { kindOf } from "./electionBackOff";
 import { giveMysqldTo, chain, deadline, persist, unchanged, announce, verb } from "./state";
 import { markersOf } from "./logComparison";
@@ -6,15 +9,15 @@ import { NO_TAIL } from "./startWithTail";
 import type { Elected, Event, Follower, Heartbeat, Input, RefusedClones, State, Step } from "./types";
 
 /**
- * Between two refused copies. They are counted apart from other failures, because a member whose missing
- * transactions are purged everywhere follows for a moment each time before it notices, and that resets the
+ * The delay after an aborted clone. Aborted clones are counted separately from other failures: a member whose
+ * missing transactions have been purged everywhere follows briefly before each attempt, which resets the
  * other count.
  */
 const PAUSE_MS = { first: 1_000, max: 15_000, maxWhileBusy: 10_000 } as const;
-/** Refusals older than this are not counted. */
+/** Aborted clones older than this are not counted. */
 const FORGOTTEN_MS = 60_000;
 
-/** What a follower knows of its leader, to compare its own data with. */
+/** Extracts what a follower needs in order to compare its data with the leader's. */
 export const elected = ({ from, electedSet, serverUuid, clusterId, term }: Heartbeat): Elected => ({
   leader: from,
   electedSet,
@@ -24,8 +27,9 @@ export const elected = ({ from, electedSet, serverUuid, clusterId, term }: Heart
 });
 
 /**
- * The flag is on disk, with the receiver stopped, before the data goes: what the member acknowledged is lost
- * with it. So is what no leader has: the verb finds it in every case, and `onDiscarded` reports it.
+ * The flags are persisted and the receiver is stopped before the data is removed, because the transactions
+ * that the member acknowledged are removed with it. So are any that no leader has: the action always looks
+ * for those, and `onTransactionsDiscarded` reports them.
  */
 export function clone(state: State, how: { readonly onlyIfKept?: true } = {}): Step {
   if (state.role.role !== "follower" || state.role.heard === undefined) return unchanged(state);
@@ -37,22 +41,24 @@ export function clone(state: State, how: { readonly onlyIfKept?: true } = {}): S
     giveMysqldTo(
       { ...now, role, beforeClone: { abstain, cloning } },
       "cloning",
-      // A leader that cannot open yet may be waiting for this copy (after a power cut all replicas take one).
+      // A leader that cannot open yet may be waiting for this clone. After a power loss, all replicas are
+      // cloned.
       verb(now, { verb: "clone", ...elected(heard), donor, ...how, ...(heard.open ? {} : { urgent: true }) }),
     ),
   );
 }
 
 /**
- * Continues an interrupted clone. It may have removed all data, with what had diverged: that is saved whole,
- * or still there.
+ * Resumes an interrupted clone, which may already have removed all data. Any errant transactions have either
+ * been saved completely or are still present.
  */
 export const resumeClone = (state: State): Step =>
   clone(state, state.durable.quarantined === "" ? {} : { onlyIfKept: true });
 
 /**
- * No donor answered. The member has all that it ever acknowledged, and the others may need its vote if their
- * leader is gone. A tail is in the engine now, because the clone had to start mysqld.
+ * No donor responded. The member still has everything that it acknowledged, and the others may need its vote
+ * if the leader is lost. Any tail is now committed in the storage engine, because the clone had to start
+ * mysqld.
  */
 export function onCloneAborted(
   state: State,
@@ -63,7 +69,7 @@ export function onCloneAborted(
   const failures = state.failures + 1;
   const replays = state.replays === true || !busy;
   const before = lately(state, input);
-  // A donor that is busy with another member is no fault, and soon free.
+  // A donor that is busy with another member is not an error and will soon be free.
   const isNews = !busy && !before.causes.includes(kindOf(reason));
   const maxMs = busy ? PAUSE_MS.maxWhileBusy : PAUSE_MS.max;
   const refusedClones: RefusedClones = {
@@ -94,7 +100,7 @@ const lately = ({ refusedClones }: State, { now }: Input): Omit<RefusedClones, "
     ? refusedClones
     : { times: 0, causes: [] };
 
-/** Another leader may have what the last one lacked: it is asked at once. */
+/** A new leader may have what the previous one did not, so the member retries immediately. */
 export function askNextLeader(state: State): State {
   const { refusedClones } = state;
   if (refusedClones === undefined) return state;
@@ -111,8 +117,8 @@ export function onDiscarded(state: State, { gtids, kept }: Extract<Event, { type
 }
 
 /**
- * A member that again has all that it ever acknowledged may vote by GTID sets, and stand for election, at
- * once: its leader may be gone by now.
+ * A member that again has everything it acknowledged stops abstaining immediately, because its leader may
+ * have failed in the meantime.
  */
 export function onCloned(state: State, complete: boolean): Step {
   if (state.mysqld !== "cloning") return unchanged(state);
@@ -121,7 +127,7 @@ export function onCloned(state: State, complete: boolean): Step {
   return chain(
     persist(
       {
-        // A pause after earlier refusals must not keep it from following.
+        // The backoff from earlier aborted clones must not delay following.
         ...deadline(state, { retry: undefined }),
         mysqld: "running",
         copied: true,
@@ -137,9 +143,9 @@ export function onCloned(state: State, complete: boolean): Step {
   );
 }
 
-/** An operator or a policy gives the member's data up. */
+/** An administrator or a policy has requested that the member's data be replaced. */
 export function onRebuild(state: State): Step {
-  // Else a start, rewind or clone would overlap.
+  // The clone must not overlap a start, a rewind or another clone.
   const idle = state.mysqld === "running" || state.mysqld === "down";
   if (state.dataless || state.role.role !== "follower" || state.role.heard === undefined || !idle)
     return unchanged(state);

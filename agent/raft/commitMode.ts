@@ -1,7 +1,7 @@
 /**
- * Whether commits wait for replicas (`topology: raft`) or for nobody (`async`), and the way from one to the
- * other under writers (protocol.md, Asynchronous clusters). The configuration says which: whoever leads by it does
- * the same, whatever intent it has heard.
+ * Switches online between commits that wait for replicas (`topology: raft`) and commits that do not
+ * (`async`). See protocol.md, Asynchronous clusters. The mode is part of the configuration, so every leader
+ * uses the same mode, whichever intent it has received.
  */
 import { done, enter, giveUp, holdersOf, install, mark, raise } from "./changeSteps";
 import { isAlive, safeK } from "./eligibleMembers";
@@ -9,12 +9,14 @@ import { countMissing } from "./logComparison";
 import { chain, dataVoters, persist, unchanged } from "./state";
 import type { Change, Configuration, Input, MemberId, State, Step } from "./types";
 
-/** Commits wait meanwhile. */
+/** Commits are blocked while semi-sync is being enabled. */
 const GUARD_LIMIT_MS = 1_500;
-/** A replica that lacks more transactions would hold up writers for longer than that. */
+/** A replica that is further behind would block writers for longer than the timeout. */
 const LACKS_MAX = 10_000;
 
-/** The next step of an open leader; undefined = commits wait as the intent says, or cannot yet. */
+/**
+ * Returns an open leader's next step, or undefined if the mode matches the intent or cannot be changed yet.
+ */
 export function changeMode(state: State, input: Input): Step | undefined {
   const { role, intent, durable } = state;
   const { config } = durable;
@@ -22,7 +24,7 @@ export function changeMode(state: State, input: Input): Step | undefined {
   const isWantedLossy = intent?.lossy !== undefined;
   if (isWantedLossy === (config.lossy === true)) return undefined;
   if (isWantedLossy) {
-    // On disk before the first commit that only this member has.
+    // The flag must be on disk before the first commit that only this member has.
     return chain(persist(state, { lossy: true }), (now) =>
       install(now, { ...config, version: config.version + 1, lossy: true, k: 0 }, input),
     );
@@ -33,7 +35,7 @@ export function changeMode(state: State, input: Input): Step | undefined {
   return canGuard(state, config, since) ? enter(state, change) : undefined;
 }
 
-/** Whether commits that wait from now on would soon be acknowledged. */
+/** Checks whether commits would be acknowledged promptly if they started to wait now. */
 function canGuard(state: State, config: Configuration, now: number): boolean {
   const { role, durable, received } = state;
   if (role.role !== "leader") return false;
@@ -49,8 +51,8 @@ const othersWithData = ({ durable }: State, config: Configuration): readonly Mem
   dataVoters(config).filter((id) => id !== durable.memberId);
 
 /**
- * Commits wait first, then enough replicas hold a marker, and with it all that was committed before. Only
- * then the configuration promises it.
+ * First commits start to wait. Then enough replicas must have a marker, and therefore every earlier commit.
+ * Only then does the configuration guarantee durability.
  */
 export function continueGuarding(state: State, change: Change, input: Input): Step {
   const { role, durable, intent } = state;

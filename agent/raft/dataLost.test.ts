@@ -1,6 +1,6 @@
 /**
- * I1: a member whose data directory was emptied while its record remained is not a new one, and does not vote
- * for a candidate that lacks what it had.
+ * I1: a member whose data directory was emptied but whose state.json remains is not a new member. It must not
+ * vote for a candidate that is missing transactions it had.
  */
 import { expect, test } from "vitest";
 import { a, b, config, heartbeat, input, member, NOW, voteRequest, words } from "../../test/samples/raft";
@@ -18,7 +18,7 @@ test.each([
   { verb: "startMysqld", mysqld: "starting" },
   { verb: "rewind", mysqld: "rewinding" },
 ] as const)(
-  "found by $verb: it abstains, and is cloned from the next leader it hears",
+  "when $verb finds the data missing, the member abstains and is cloned once a leader makes contact",
   ({ verb, mysqld }) => {
     const ballot = { request: voteRequest(), stage: "waiting" } as const;
     const [after, actions] = step(member({ state: { mysqld, ballot } }), lost(verb), input);
@@ -33,7 +33,7 @@ test.each([
 test.each([
   { name: "a single instance", only: { ...config, voters: [a], k: 0 } },
   { name: "one with a witness", only: { ...config, voters: [a, b], witnesses: [b], k: 0 } },
-])("$name has nobody to clone from: it looks again until the data are back", ({ only }) => {
+])("$name has no donor, so it retries until its data is put back", ({ only }) => {
   const starting = member({ durable: { config: only }, state: { mysqld: "starting" } });
   const [waiting, actions] = step(starting, lost("startMysqld"), input);
   expect(words(actions)).toEqual(["tell VerbFailed"]);
@@ -48,7 +48,7 @@ test.each([
   expect(back).toMatchObject({ mysqld: "running", dataLost: false });
 });
 
-test("what a verb that was overtaken found says nothing", () => {
+test("a data loss report from a superseded action is ignored", () => {
   const cloning = member({ state: { mysqld: "cloning" } });
   expect(step(cloning, lost("startMysqld"), input)[0]).toMatchObject({ mysqld: "cloning" });
 });

@@ -1,4 +1,4 @@
-/** The candidate's side: silence, pre-vote, candidacy, victory (protocol.md, Election). */
+/** The candidate's side of an election: timeout, pre-vote, candidacy and result (protocol.md, Election). */
 import { electionQuorum } from "../../api/plan/quorum";
 import { learnConfig } from "./bootstrap";
 import { candidacy, containsText, logSummaryOf } from "./logComparison";
@@ -24,7 +24,7 @@ import { onLeaderless } from "./startWithTail";
 import { canStand } from "./vote";
 import type { Candidate, Input, PreVoteReply, State, Step, Term, TimeoutNow, VoteReply } from "./types";
 
-/** The election timeout has passed without a leader, or it is time to ask again. */
+/** The election timeout has passed without a leader, or it is time to repeat a pre-vote. */
 export function onElectionTimeout(state: State, input: Input): Step {
   const next = rearmElection(state, input);
   if (next.role.role === "leader" || !canStand(next) || next.intent?.stopped === true) return unchanged(next);
@@ -34,19 +34,19 @@ export function onElectionTimeout(state: State, input: Input): Step {
   return next.tuning.autoFailover || standsAnyway(next) ? askForPreVotes(next, input) : unchanged(next);
 }
 
-/** Begins a pre-vote, or asks once more for the same term. */
+/** Starts a pre-vote, or repeats it for the same term. */
 function askForPreVotes(state: State, input: Input): Step {
   const term = state.durable.term + 1;
   const before = state.role.role === "preCandidate" && state.role.term === term ? state.role : undefined;
   const since = before?.since ?? input.now;
   const isEarly = input.now - since < longestWaitMs(state.tuning);
   const next = isEarly ? askSoon(state, input) : state;
-  // Its set is being read.
+  // The received set is still being read.
   if (isEarly && before !== undefined && before.standing === undefined) return unchanged(next);
   const role: Candidate = {
     role: "preCandidate",
     term,
-    // An answer to the last question may be on its way; what this member holds only grows.
+    // Keep earlier votes: a response may still be in transit, and this member's set only grows.
     votes: before?.votes ?? [],
     transfer: 0,
     cause: state.cause ?? "leader-silent",
@@ -57,21 +57,22 @@ function askForPreVotes(state: State, input: Input): Step {
 }
 
 /**
- * A member that has promised the silent leader more time than this one ignores pre-votes until that time has
- * passed, at the latest after the longest wait. Another election timeout would cost up to a second more.
+ * A voter with a longer promise to the unresponsive leader ignores pre-votes until that promise expires, at
+ * the latest after the maximum promise. Waiting for another election timeout would cost up to a second more.
  */
 const askSoon = (state: State, { now, chance }: Input): State =>
   deadline(state, { election: now + state.tuning.heartbeatMs * (1 + chance) });
 
 /**
- * Where a failover needs all of them, `autoFailover` decides nothing: some member must lead after a restart.
+ * `autoFailover` does not apply to clusters that cannot fail over without all their members, because they
+ * still need a leader after a restart.
  */
 function standsAnyway({ durable: { config } }: State): boolean {
   if (config === undefined) return false;
   return dataVoters(config).length === 1 || (config.voters.length === 2 && config.witnesses.length === 0);
 }
 
-/** The set was read, nothing stopped: ask around whether an election could be won. */
+/** The received set has been read without stopping the receiver. Finds out whether this member could win. */
 export function askPreVotes(state: State, input: Input): Step {
   const { role, durable } = state;
   if (role.role !== "preCandidate" || role.standing !== undefined) return unchanged(state);
@@ -105,7 +106,7 @@ function countPreVotes(state: State, input: Input): Step {
   return becomeCandidate(state, role, input);
 }
 
-/** Enters the next term with the own vote, the own receiver stopped. */
+/** Enters the next term, votes for this member and stops the receiver. */
 export function becomeCandidate(
   state: State,
   { transfer, cause, given }: Pick<Candidate, "transfer" | "cause" | "given">,
@@ -119,7 +120,7 @@ export function becomeCandidate(
   });
 }
 
-/** The receiver has stopped: the set is final, ask for votes with it. */
+/** The receiver has stopped, so the received set is final. Requests votes with that set. */
 export function askVotes(state: State, input: Input): Step {
   const { role, durable } = state;
   if (role.role !== "candidate" || role.standing !== undefined) return unchanged(state);
@@ -148,7 +149,7 @@ function countVotes(state: State, input: Input): Step {
 }
 
 /**
- * TimeoutNow: the leader of this term has given it up and wants this member next (protocol.md, Leadership transfer).
+ * The leader has given up this term and chosen this member to succeed it (protocol.md, Leadership transfer).
  */
 export function onTimeoutNow(state: State, { term, cause, from, votedIf }: TimeoutNow, input: Input): Step {
   if (term !== state.durable.term || !canStand(state) || state.role.role !== "follower")
@@ -159,7 +160,10 @@ export function onTimeoutNow(state: State, { term, cause, from, votedIf }: Timeo
   return becomeCandidate(state, { transfer: term, cause, given }, input);
 }
 
-/** The hand-over of a lossy leader was given up (transfer.ts): nobody else has all that was committed. */
+/**
+ * The leader of an asynchronous cluster abandoned its switchover (transfer.ts), because no other member has
+ * every commit.
+ */
 export function standAgain(state: State, input: Input): Step {
   const { successor, durable } = state;
   if (successor?.id !== durable.memberId) return unchanged(state);
@@ -170,7 +174,7 @@ export function standAgain(state: State, input: Input): Step {
 }
 
 /**
- * A late answer of a higher term must not separate a follower from a leader whose lease counts on it (I7).
+ * A late response with a higher term must not make a follower leave a leader whose lease depends on it (I7).
  */
 function enterHigherTerm(state: State, term: Term, input: Input): Step {
   if (state.role.role !== "leader" && leaderIsAlive(state, 0, input)) return unchanged(state);

@@ -5,7 +5,7 @@ import type { State } from "./types";
 
 const at = (now: number) => ({ now, chance: 0.5 });
 
-/** Elected in the present term, and refused by its mysqld. */
+/** Makes the member the leader of the current term and fails its barrier. */
 function fall(state: State, reason: string, now: number): State {
   const led: State = { ...state, writable: true, role: leading({ phase: "barrier" }) };
   const [fenced] = step(led, { type: "failed", term: 7, verb: "barrier", reason }, at(now));
@@ -15,12 +15,12 @@ function fall(state: State, reason: string, now: number): State {
 const stands = (state: State, now: number): boolean =>
   step(state, { type: "timer" }, at(now))[0].role.role === "preCandidate";
 
-test("a promotion that fails once costs nothing: the next election may be won by this member", () => {
+test("a single failed promotion does not delay the member's next candidacy", () => {
   const once = fall(member(), "x", NOW);
   expect(stands(once, NOW + 2_000)).toBe(true);
 });
 
-test("who fails for the same reason again stands more and more rarely; GTIDs in it make it no other", () => {
+test("repeated promotion failures with the same reason back off, ignoring GTIDs in the message", () => {
   const twice = fall(
     fall(member(), "no 1 of aaaaaaaa-0000-4000-8000-000000000001:7", NOW),
     "no 2 of bbbbbbbb-0000-4000-8000-000000000001:8",
@@ -32,7 +32,7 @@ test("who fails for the same reason again stands more and more rarely; GTIDs in 
   expect(nextDeadline(step(thrice, { type: "timer" }, at(NOW + 3_900))[0])).toBe(NOW + 4_000);
 });
 
-test("nor does it stand when it is asked to; another reason counts anew", () => {
+test("a member in election backoff ignores TimeoutNow, and a different failure resets the backoff", () => {
   const twice = fall(fall(member(), "x", NOW), "x", NOW);
   const ask = {
     type: "message",
@@ -42,7 +42,7 @@ test("nor does it stand when it is asked to; another reason counts anew", () => 
   expect(step(fall(twice, "y", NOW), ask, at(NOW + 10))[0].role.role).toBe("candidate");
 });
 
-test("it is over when somebody opens", () => {
+test("the election backoff is cleared when any leader opens", () => {
   const twice = fall(fall(member(), "x", NOW), "x", NOW);
   const heard = { type: "message", message: heartbeat({ from: b, open: true }) } as const;
   const [after] = step({ ...twice, role: following(b) }, heard, at(NOW + 10));

@@ -1,4 +1,6 @@
-/** Which members may join or leave the configuration now, by what the leader knows of them. */
+/**
+ * Determines which members may join or leave the configuration now, from what the leader knows about them.
+ */
 import { instanceOfMember } from "../../api/kinds/names";
 import { acknowledgements, electionQuorum } from "../../api/plan/quorum";
 import { dataVoters } from "./state";
@@ -6,15 +8,16 @@ import type { Configuration, MemberId, Observer, State } from "./types";
 
 type Voters = Pick<Configuration, "voters" | "witnesses" | "lossy">;
 
-/** How many acknowledgements a configuration with these voters needs. */
+/** Returns the k for a configuration with these voters. */
 export const fullK = (config: Voters): number => (config.lossy === true ? 0 : safeK(config));
 
-/** With which an acknowledged commit is in every majority, whatever the configuration asks for. */
+/** Returns the k that puts an acknowledged commit in every majority, ignoring the lossy flag. */
 export const safeK = ({ voters, witnesses }: Voters): number =>
   acknowledgements(voters.length, voters.length - witnesses.length);
 
 /**
- * Observers that the intent wants as voters and that could be one now, even while their predecessor still is.
+ * Lists the non-voters that the intent names as voters and that are ready to become one, even if their
+ * instance's previous member is still a voter.
  */
 export function admissible(state: State, now: number): readonly Observer[] {
   const { role, durable, intent } = state;
@@ -32,7 +35,7 @@ export function admissible(state: State, now: number): readonly Observer[] {
   return state.observers.filter((one) => !voters.includes(one.id) && wanted(one) && able(one));
 }
 
-/** Whether the configuration with it could elect and commit now. */
+/** Checks whether the configuration could elect and commit now if this member were added. */
 export function canAdd(state: State, { id, dataless }: Observer, now: number): boolean {
   const { config } = state.durable;
   if (config === undefined || config.voters.some((one) => instanceOfMember(one) === instanceOfMember(id)))
@@ -41,11 +44,11 @@ export function canAdd(state: State, { id, dataless }: Observer, now: number): b
   return canElectAndCommit(state, { ...config, voters: [...config.voters, id], witnesses }, now);
 }
 
-/** Voters that the intent does not want in their role; those that answer least come first. */
+/** Lists the voters that the intent does not have in their current role, least recently responsive first. */
 export function unwantedVoters({ durable, intent, role }: State): readonly MemberId[] {
   const { config } = durable;
   if (config === undefined || intent === undefined || role.role !== "leader") return [];
-  // An intent without voters is never meant.
+  // An intent without voters is always a mistake.
   if (!intent.members.some(({ role: as }) => as === "voter")) return [];
   const wanted = (id: MemberId): boolean => {
     const as = config.witnesses.includes(id) ? "witness" : "voter";
@@ -55,13 +58,12 @@ export function unwantedVoters({ durable, intent, role }: State): readonly Membe
   return config.voters.filter((id) => !wanted(id)).sort((a, b) => answered(a) - answered(b));
 }
 
-/** Whether the configuration without it could elect and commit now. */
+/** Checks whether the configuration could elect and commit now without this voter. */
 export function canRemove(state: State, id: MemberId, now: number): boolean {
   const rest = without(state, id);
   return rest !== undefined && id !== state.durable.memberId && canElectAndCommit(state, rest, now);
 }
 
-/** Whether the configuration without it could elect now. */
 export function canElectWithout(state: State, id: MemberId, now: number): boolean {
   const rest = without(state, id);
   return rest !== undefined && id !== state.durable.memberId && hasMajority(state, rest, now);
@@ -85,7 +87,9 @@ function canElectAndCommit(state: State, voters: Voters, now: number): boolean {
 const hasMajority = (state: State, { voters }: Voters, now: number): boolean =>
   voters.filter((id) => isAlive(state, id, now)).length >= electionQuorum(voters.length);
 
-/** Whether it is this member, or has answered this leader within the shortest election timeout. */
+/**
+ * True for this member, and for a member that responded to this leader within the minimum election timeout.
+ */
 export function isAlive({ role, durable, tuning }: State, id: MemberId, now: number): boolean {
   if (id === durable.memberId) return true;
   return role.role === "leader" && now - (role.peers[id]?.answeredAt ?? -Infinity) < tuning.electionMinMs;

@@ -16,7 +16,7 @@ export function onHeartbeat(state: State, heartbeat: Heartbeat, input: Input): S
     enterTermOf(state, heartbeat, input),
     (now) => persist(now, learned(now, heartbeat)),
     (now) => heard(now, heartbeat, input),
-    // Before the answer, so that one write brings both to the disk.
+    // This runs before the reply, so that both changes are persisted in one write.
     (now) => tendMysqld(now, input),
     (now) => closeWhenDue(now, heartbeat),
     (now) => [now, [reply(now, heartbeat), ...readForMarker(now, heartbeat)]],
@@ -25,15 +25,14 @@ export function onHeartbeat(state: State, heartbeat: Heartbeat, input: Input): S
 }
 
 /**
- * A member of no cluster joins the one its intent names: as a learner, or as the voter a lost `bootstrap`
- * made it.
+ * A member without a cluster joins the one that its intent names, either as a learner or as a voter whose
+ * `bootstrap` message was lost.
  */
 function sameCluster({ durable, intent }: State, { clusterId, config }: Heartbeat): boolean {
-  if (durable.clusterId !== "") return true; // Others were refused by `step`.
+  if (durable.clusterId !== "") return true; // `step` has already dropped other clusters' messages.
   return intent?.clusterId === clusterId && config.term > 0;
 }
 
-/** What a heartbeat changes permanently. */
 function learned({ durable }: State, heartbeat: Heartbeat): Partial<Durable> {
   const { addresses, clusterId, config, knownUuids } = heartbeat;
   const newer = configNewer(config, durable.config);
@@ -50,10 +49,10 @@ function heard(state: State, heartbeat: Heartbeat, input: Input): Step {
   const { now } = input;
   const known: Follower =
     role.role === "follower" && role.leader === heartbeat.from ? role : follower(heartbeat.from);
-  // One that was overtaken must not make a member turn again that was called back.
+  // An out-of-order heartbeat must not repeat a re-pointing that the leader has since cancelled.
   const latest = known.heard !== undefined && known.heard.round > heartbeat.round ? known.heard : heartbeat;
   const listening: Follower = { ...known, heard: latest, heardAt: known.heardAt ?? now };
-  // A learner that no longer hears a leader says hello to the next one.
+  // A learner that loses contact with its leader sends `hello` to find the next one.
   const hello = isVoter(state) ? undefined : now + 2 * state.tuning.electionMaxMs;
   const felt: State = {
     ...state,
@@ -74,7 +73,7 @@ function heard(state: State, heartbeat: Heartbeat, input: Input): Step {
   });
 }
 
-/** The leader waits for a marker that this member may hold by now. */
+/** The leader is waiting for a marker that this member may have received by now. */
 function readForMarker(state: State, { marker }: Heartbeat): Action[] {
   const { role, received, mysqld } = state;
   const follows = role.role === "follower" && role.follow === "done" && mysqld === "running";
@@ -82,14 +81,14 @@ function readForMarker(state: State, { marker }: Heartbeat): Action[] {
   return [verb(state, { verb: "readReceived" })];
 }
 
-/** The set was read because of a marker: the answer cannot wait for the next heartbeat. */
+/** The received set was read because of a marker, so the reply must not wait for the next heartbeat. */
 export function reportMarker(state: State): Step {
   const { role, received } = state;
   const marker = role.role === "follower" ? role.heard?.marker : undefined;
   return marker !== undefined && containsText(received, marker) ? reportReceiving(state) : unchanged(state);
 }
 
-/** This member has left the configuration and no longer acknowledges. */
+/** Notifies the leader once a member that is not a data voter has stopped acknowledging. */
 export const reportNotAcknowledging = (state: State): Step =>
   isDataVoter(state) || state.acknowledging ? unchanged(state) : reportReceiving(state);
 
@@ -115,7 +114,10 @@ function reply(state: State, { from, round }: Heartbeat) {
   });
 }
 
-/** Answers the leader at once when the receiver runs: its barrier waits for that. */
+/**
+ * Replies to the last heartbeat again without waiting for the next. For example, the leader's barrier waits
+ * to learn that the receiver is running.
+ */
 export function reportReceiving(state: State): Step {
   const { role } = state;
   return role.role === "follower" && role.heard !== undefined

@@ -1,4 +1,4 @@
-/** The core's table of contents; types.ts says what a caller owes it. */
+/** The public interface of the Raft core. types.ts has the caller's contract. */
 export { step, nextDeadline } from "./step";
 export { dataVoters, freshDurable, initialState, isVoter } from "./state";
 export { tuningOf } from "./timing";
