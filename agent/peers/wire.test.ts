@@ -161,10 +161,10 @@ test("frames are parsed wherever the stream is split", async () => {
 });
 
 test.each([
-  ["no JSON", "GET / HTTP/1.1\n"],
-  ["no object", "null\n"],
-  ["no list", '{"messages":1}\n'],
-  ["without an end", "x".repeat(MESSAGE_BYTES_MAX + 1)],
+  ["is not JSON", "GET / HTTP/1.1\n"],
+  ["is not an object", "null\n"],
+  ["has no message list", '{"messages":1}\n'],
+  ["is too long", "x".repeat(MESSAGE_BYTES_MAX + 1)],
 ])("a frame that %s closes the connection", async (_what, text) => {
   expect(await read([text, frameText(["1"], undefined)])).toEqual({ frames: [], isEnded: true });
 });

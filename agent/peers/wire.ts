@@ -64,7 +64,7 @@ export class Wire {
     });
   }
 
-  close(error = new Error(`the wire to ${this.address} was closed`)): void {
+  close(error = new Error(`the connection to the agent at ${this.address} was closed`)): void {
     this.socket.destroy();
     for (const { timer, reject } of this.asked.splice(0)) {
       clearTimeout(timer);

@@ -4,9 +4,8 @@ import { containsText, markerOf } from "./logComparison";
 import { chain, persist, unchanged, verb } from "./state";
 import type { Change, Configuration, Input, Leader, MemberId, Peer, State, Step } from "./types";
 
-/** After an addition that was given up; doubled each time. */
-const ADD_PAUSE_MS = 2_000;
-const ADD_PAUSE_MAX_MS = 60_000;
+/** The delay before an abandoned addition is retried. */
+const ADDITION_BACKOFF = { initialMs: 2_000, maxMs: 60_000 } as const;
 
 /**
  * Counts the members in `ids` that report having the change's marker. This uses reports, not
@@ -59,7 +58,7 @@ export function giveUp(state: State, { now }: Input): Step {
   const next = withoutChange(state);
   if (next.role.role !== "leader") return unchanged(next);
   const givenUp = next.role.givenUp + 1;
-  const changeAfter = now + Math.min(ADD_PAUSE_MAX_MS, ADD_PAUSE_MS * 2 ** (givenUp - 1));
+  const changeAfter = now + computeBackoffMs(ADDITION_BACKOFF, givenUp - 1);
   return unchanged({ ...next, role: { ...next.role, givenUp, changeAfter } });
 }
 

@@ -74,7 +74,7 @@ export function onCloneAborted(
   const maxMs = busy ? PAUSE_MS.maxWhileBusy : PAUSE_MS.max;
   const refusedClones: RefusedClones = {
     times: before.times + 1,
-    until: input.now + Math.min(maxMs, PAUSE_MS.first * 2 ** Math.min(before.times, 10)),
+    until: input.now + computeBackoffMs({ initialMs: PAUSE_MS.first, maxMs }, before.times),
     causes: isNews ? [...before.causes, kindOf(reason)] : before.causes,
   };
   const running: State = {

@@ -32,7 +32,7 @@ test.each([
 
 test.each([
   { name: "a single instance", only: { ...config, voters: [a], k: 0 } },
-  { name: "one with a witness", only: { ...config, voters: [a, b], witnesses: [b], k: 0 } },
+  { name: "a single instance with a witness", only: { ...config, voters: [a, b], witnesses: [b], k: 0 } },
 ])("$name has no donor, so it retries until its data is put back", ({ only }) => {
   const starting = member({ durable: { config: only }, state: { mysqld: "starting" } });
   const [waiting, actions] = step(starting, lost("startMysqld"), input);

@@ -6,8 +6,8 @@
 import { deadline, unchanged } from "./state";
 import type { Input, State, Step } from "./types";
 
-/** No pause after the first failure: another member may do better at once. */
-const PAUSE_MS = { first: 2_000, max: 30_000 } as const;
+/** The first failure causes no delay, because another member may succeed immediately. */
+const ELECTION_BACKOFF = { initialMs: 2_000, maxMs: 30_000 } as const;
 
 /** Removes GTIDs, terms and times, which differ between occurrences of the same failure. */
 export const kindOf = (reason: string): string => reason.replace(/[0-9a-f]{8}-[0-9a-f-]{27}|\d+/gi, "");
@@ -16,7 +16,7 @@ export function onPromotionFailure(state: State, reason: string, { now }: Input)
   const { promotionFailures } = state;
   const isSame = promotionFailures !== undefined && kindOf(promotionFailures.reason) === kindOf(reason);
   const times = isSame ? promotionFailures.times + 1 : 1;
-  const pauseMs = times === 1 ? 0 : Math.min(PAUSE_MS.max, PAUSE_MS.first * 2 ** Math.min(times - 2, 10));
+  const pauseMs = times === 1 ? 0 : computeBackoffMs(ELECTION_BACKOFF, times - 2);
   return { ...state, promotionFailures: { reason, times, until: now + pauseMs } };
 }
 
