@@ -1,12 +1,12 @@
 #!/bin/sh
-# mysqldump rounds FLOAT columns to six digits. This dumps the tables that have such columns with every bit. Load its output after the
-# rest: it makes these tables anew. docs/dumps.md has the commands.
+# mysqldump rounds FLOAT columns to six digits. This script dumps the affected tables with full precision. Load its
+# output last, because it re-creates those tables. See docs/dumps.md.
 #
 #   sh examples/floats.sh DATABASE [OPTIONS OF mysql AND mysqldump] >> shop.sql
 {
   database=$1
   shift
-  # Read as a DOUBLE, a FLOAT is told whole. CHAR(96) is the quote of names.
+  # Casting a FLOAT to DOUBLE prints it exactly. CHAR(96) is the backtick.
   tables='SET SESSION group_concat_max_len = 1000000;
     SELECT c.table_name, CONCAT("FALSE UNION ALL SELECT ", GROUP_CONCAT(CHAR(96), REPLACE(c.column_name, CHAR(96), REPEAT(CHAR(96), 2)),
       CHAR(96), IF(c.data_type = "float", "+0e0", "") ORDER BY c.ordinal_position), " FROM ", CHAR(96), c.table_name, CHAR(96))

@@ -1,5 +1,5 @@
-# Two full copies and a witness in three zones, reports on machines of their own, and a copy an hour behind for what
-# was deleted by mistake. Details: docs/members.md.
+# Two instances and a witness in three zones, read replicas for reporting on dedicated nodes, and a replica delayed
+# by one hour for recovering deleted data. See docs/members.md.
 apiVersion: porpoise.dev/v1
 kind: MySQLCluster
 metadata:
@@ -8,12 +8,12 @@ spec:
   instances: 2
   witness:
     pod:
-      nodeSelector: { topology.kubernetes.io/zone: c } # where neither of the two is
+      nodeSelector: { topology.kubernetes.io/zone: c } # a zone without a MySQL instance
   pod:
     antiAffinity: required
     topologyKey: topology.kubernetes.io/zone
   readReplicas:
-    - name: reports # Service shop-reports, and in shop-replicas
+    - name: reports # served by shop-reports and shop-replicas
       instances: 2
       resources: { requests: { memory: 4Gi } }
       pod:

@@ -1,5 +1,5 @@
-# A cluster one would run a shop on: one instance per zone, memory that is neither shared nor overcommitted, and a
-# delete that must be meant. `kubectl apply --dry-run=server` tells what a change would do before it is done.
+# A production cluster: one instance per zone, guaranteed memory and deletion protection. Preview the effect of a
+# change with `kubectl apply --dry-run=server`.
 apiVersion: porpoise.dev/v1
 kind: MySQLCluster
 metadata:
@@ -9,9 +9,9 @@ spec:
   instances: 3
   resources:
     requests: { cpu: "4", memory: 16Gi }
-    limits: { memory: 16Gi } # equal to the request; no CPU limit: a throttled primary is a slow primary
+    limits: { memory: 16Gi } # equal to the request; no CPU limit, because throttling slows the primary
   storage:
-    size: 200Gi # of each instance; cannot be changed afterwards in this version
+    size: 200Gi # per instance; can be increased later
   config:
     max_connections: 800
     innodb_buffer_pool_size: 70% # of the memory limit
@@ -22,12 +22,12 @@ spec:
     electionTimeout: 1s
   services:
     replicas:
-      maxLag: 10s # a replica further behind serves no reads
+      maxLag: 10s # a replica with more lag is removed from the Service
       usePrimary: fallback
   pod:
     antiAffinity: required
     topologyKey: topology.kubernetes.io/zone
-    terminationGracePeriodSeconds: 300 # time to write 16Gi of dirty pages down
+    terminationGracePeriodSeconds: 300 # enough time to flush 16Gi of dirty pages
   networkPolicy:
     clients: [{ podSelector: {} }] # the applications of this namespace
   pdb:

@@ -1,4 +1,4 @@
-# What a release page offers, made by `make release` from a tag. A person looks at it and publishes it.
+# Builds the release artefacts for a tag with `make release`. A maintainer reviews and publishes them.
 name: release
 on:
   push:
@@ -9,7 +9,7 @@ jobs:
   release:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    # Debian 12 as root, which the images are built on.
+    # Building the images requires Debian 12 and root.
     container: node:24-bookworm@sha256:3a09aa6354567619221ef6c45a5051b671f953f0a1924d1f819ffb236e520e6b
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2

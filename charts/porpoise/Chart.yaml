@@ -1,7 +1,7 @@
 apiVersion: v2
 name: porpoise
-description: "MySQL on Kubernetes: failover in about a second, without losing one acknowledged commit"
+description: "A Kubernetes operator for highly available MySQL"
 type: application
-# version and appVersion: scripts/chart.ts writes those of package.json.
+# scripts/chart.ts copies version and appVersion from package.json.
 kubeVersion: ">=1.30.0-0"
 keywords: [mysql, database, operator]

@@ -1,32 +1,33 @@
-# Every value with its default. What each does: docs/install.md. Unknown names are refused (values.schema.json).
+# Default values; see docs/install.md. values.schema.json rejects unknown keys.
 
-# An image of Porpoise that you have made (docs/install.md); the pods of a MySQLCluster take their agent from it, too.
-# Without a repository everything runs on nodeImage, and the programs are applied before the chart.
+# A Porpoise image that you have built (docs/install.md). MySQL pods also take their agent from it. If repository is
+# empty, all components run on nodeImage, and you must apply the code bundles before installing the chart.
 image:
   repository: ""
-  # Empty = the version of the chart.
+  # Defaults to the chart's version.
   tag: ""
-  # As sha256:…, instead of the tag.
+  # Image digest (sha256:…). Overrides the tag.
   digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Any image with Node.js 22 or later for glibc; empty = docker.io/library/node:24-slim.
+# A glibc-based image with Node.js 22 or later. Defaults to docker.io/library/node:24-slim.
 nodeImage: ""
-# Repository of the engine image, the tag is the version of MySQL; empty = docker.io/library/mysql; clusters keep what they have.
+# Repository of the MySQL image; the MySQL version is the tag. Defaults to docker.io/library/mysql. Existing
+# clusters keep their image.
 mysqlImage: ""
-# The exporter of clusters with spec.monitoring; empty = docker.io/prom/mysqld-exporter:v0.19.0.
+# Exporter image for clusters with spec.monitoring. Defaults to docker.io/prom/mysqld-exporter:v0.19.0.
 exporterImage: ""
-# Of clusters with spec.proxy.type haproxy or router; empty = docker.io/library/haproxy:3.2.
+# HAProxy image for spec.proxy.type haproxy and router. Defaults to docker.io/library/haproxy:3.2.
 haproxyImage: ""
-# Of clusters with spec.proxy.type router; empty = container-registry.oracle.com/mysql/community-router:9.7.
+# MySQL Router image. Defaults to container-registry.oracle.com/mysql/community-router:9.7.
 routerImage: ""
-# Of clusters with spec.proxy.type proxysql, 3.0 or later; empty = docker.io/proxysql/proxysql:3.0.11.
+# ProxySQL image, version 3.0 or later. Defaults to docker.io/proxysql/proxysql:3.0.11.
 proxysqlImage: ""
-# DNS domain of this Kubernetes; empty = cluster.local.
+# DNS domain of the Kubernetes cluster. Defaults to cluster.local.
 clusterDomain: ""
 
-# Namespaces that Porpoise looks after, with Roles in them instead of a ClusterRole; empty = all.
+# Namespaces to watch, using Roles instead of a ClusterRole. Defaults to all namespaces.
 watchNamespaces: []
 
 admission:
@@ -34,13 +35,13 @@ admission:
   resources:
     requests: { cpu: 50m, memory: 192Mi }
     limits: { cpu: "2", memory: 512Mi }
-  # A ResourceQuota for the classes named here is made: some Kubernetes (GKE) want one. Empty = no class.
+  # The chart creates a ResourceQuota for this class, because GKE requires one. Set to "" for no PriorityClass.
   priorityClassName: system-cluster-critical
   nodeSelector: {}
-  # Added to those with which a pod leaves a lost node after 10 s.
+  # Added to the default tolerations, which evict a pod from an unreachable node after 10 s.
   tolerations: []
 
-# Always one: nothing waits for it but change.
+# The controller has one replica. While it is down, changes wait, but MySQL and failover keep working.
 controller:
   resources:
     requests: { cpu: 50m, memory: 192Mi }
@@ -53,28 +54,29 @@ logLevel: info
 
 networkPolicy:
   enabled: true
-  # TCP ports at which pods reach the API server.
+  # TCP ports on which pods reach the API server.
   apiServerPorts: [443, 6443]
-  # Networks from which the API server calls the webhooks, as [10.0.0.0/28]; empty = any address may.
+  # Networks from which the API server calls the webhooks, such as [10.0.0.0/28]. Defaults to any address.
   apiServerAddresses: []
 
 webhook:
-  # Where the admission pods take the API server's requests. A control plane that may reach 443 and 10250 alone (private
-  # clusters of GKE) wants 10250.
+  # Port of the admission pods. Use 10250 if the control plane can reach only ports 443 and 10250, as in private GKE
+  # clusters.
   port: 3000
-  # A Secret of type kubernetes.io/tls for pepr-porpoise.pepr-system.svc; empty = made at the first installation
-  # and renewed by the controller. Yours is yours to renew; the pods take up new files without a restart.
+  # A kubernetes.io/tls Secret for pepr-porpoise.pepr-system.svc. By default, the certificate is generated at
+  # installation and renewed by the controller. If you supply one, you must renew it; the pods reload it without a
+  # restart.
   existingSecret: ""
-  # Base64 of the PEM of who signed it; with existingSecret only.
+  # Base64-encoded PEM certificate of the CA that signed existingSecret.
   caBundle: ""
 
-# Adds the right to pods with a fixed user, for OpenShift.
+# On OpenShift, grants permission to run pods with a fixed user ID.
 openshift: false
 
-# The kinds; kept when the release is removed.
+# Installs the CustomResourceDefinitions. They are kept when the release is uninstalled.
 crds:
   install: true
 
-# Makes namespace pepr-system with its labels; for a release that is kept in another namespace.
+# Creates the namespace pepr-system with its labels. Use this if the Helm release is stored in another namespace.
 namespace:
   create: false

@@ -5,4 +5,4 @@ metadata:
 spec:
   cluster: shop
   backup: before
-  confirm: shop # the cluster's name once more: its data are replaced
+  confirm: shop # repeat the cluster's name to confirm that its data will be replaced

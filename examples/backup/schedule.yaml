@@ -1,4 +1,4 @@
-# Every night at half past two; the last seven are kept, and all of the last 30 days.
+# Takes a backup every day at 02:30. Keeps the last seven backups and all backups of the last 30 days.
 apiVersion: porpoise.dev/v1
 kind: MySQLBackupSchedule
 metadata:

@@ -1,11 +1,11 @@
-# For a Prometheus without the Prometheus operator: its configuration, or the part of it about Porpoise.
-# Prometheus needs the right to list and watch pods.
+# Configuration for a Prometheus server that is not managed by the Prometheus Operator. Prometheus needs permission
+# to list and watch pods.
 rule_files: [rules.yaml]
 
 scrape_configs:
-  # Clusters with spec.monitoring: their exporters' pods say by annotations where to ask.
+  # Clusters with spec.monitoring. Annotations on the exporter pods give the scrape address.
   - job_name: mysql
-    honor_labels: true # namespace, cluster, instance and role are the cluster's
+    honor_labels: true # keep the exporter's namespace, cluster, instance and role labels
     kubernetes_sd_configs: [{ role: pod }]
     relabel_configs:
       - source_labels: [__meta_kubernetes_pod_label_app_kubernetes_io_managed_by]
@@ -18,7 +18,7 @@ scrape_configs:
         regex: ([^:]+)(?::\d+)?;(\d+)
         replacement: $1:$2
         target_label: __address__
-      # A pod has two containers, and one address.
+      # Scrape each pod once, although it has two containers.
       - source_labels: [__meta_kubernetes_pod_container_port_name]
         regex: metrics
         action: keep

@@ -231,12 +231,12 @@ groups:
           description: Give them back, or take the namespace off the list.
           page: docs/security.md#deleting-or-adding-a-watched-namespace
       - alert: PorpoiseControllerFails
-        expr: sum by (concern) (increase(porpoise_concern_errors_total[5m])) > 3
+        expr: sum by (reconciler) (increase(porpoise_concern_errors_total[5m])) > 3
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: 'A part of the controller keeps failing: {{ $labels.concern }}.'
+          summary: 'A part of the controller keeps failing: {{ $labels.reconciler }}.'
           description: 'Its log has the error: kubectl -n pepr-system logs deployment/pepr-porpoise-watcher. What a person has to mend is in the cluster''s condition Stalled, too.'
           page: docs/monitoring.md#logs
       - alert: PorpoiseAdmissionFails

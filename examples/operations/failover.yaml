@@ -1,5 +1,5 @@
-# After the loss of a majority: says in its result what may be lost if shop-1 goes on alone, and does nothing else. With
-# acceptDataLoss: true it does so.
+# After quorum loss, reports which transactions could be lost by recovering from shop-1, and changes nothing. Add
+# acceptDataLoss: true to perform the recovery.
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-failover }

@@ -1,4 +1,5 @@
-# Switches mysqld of shop-2 off and leaves its pod running, for work on the files in /data/mysql. unfence.yaml undoes it.
+# Stops mysqld on shop-2 and leaves the pod running, for work on the files in /data/mysql. unfence.yaml reverts
+# this.
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-fence }

@@ -1,4 +1,5 @@
-# Throws the data of shop-2 away and has it cloned from another member. Never the primary, never the last good copy.
+# Deletes the data of shop-2 and clones it from another member. The primary and the last intact copy cannot be
+# rebuilt.
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-rebuild }

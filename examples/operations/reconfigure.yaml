@@ -1,5 +1,5 @@
-# Writes options into the cluster's spec.config and follows them until every instance has them. Puts the former values
-# back when an instance refuses one.
+# Writes options to the cluster's spec.config and waits until every instance has applied them. If an instance
+# rejects one, the previous values are restored.
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-reconfigure }

@@ -1,4 +1,4 @@
-# Restarts every instance, one at a time: replicas first, then leadership is handed over, then the former primary.
+# Performs a rolling restart: the replicas first, then a switchover, then the former primary.
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-restart }

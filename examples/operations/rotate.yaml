@@ -1,4 +1,4 @@
-# Gives the accounts of MySQLUsers new passwords. The former ones work on for spec.passwords.overlap of the cluster.
+# Rotates the passwords of MySQLUsers. The previous passwords remain valid for the cluster's spec.passwords.overlap.
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-rotate }

@@ -1,4 +1,4 @@
-# Brings a stopped cluster back; the instance that holds most becomes primary.
+# Starts a stopped cluster. The most up-to-date instance becomes primary.
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-start }

@@ -1,4 +1,4 @@
-# Takes all pods away, the primary's last; the volumes stay.
+# Stops the cluster by removing all pods, the primary last. The volumes are kept.
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-stop }

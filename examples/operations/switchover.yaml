@@ -1,4 +1,4 @@
-# Hands leadership over to the replica that is furthest ahead, without a restart. To a certain one: switchover: { to: shop-2 }
+# Switches over to the most up-to-date replica without a restart. To choose one, add switchover: { to: shop-2 }
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-switchover }

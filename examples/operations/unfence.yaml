@@ -1,4 +1,4 @@
-# Starts mysqld of shop-2 again. It catches up with the primary, then serves.
+# Starts mysqld on shop-2 again. The instance serves clients once it has caught up with the primary.
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-unfence }

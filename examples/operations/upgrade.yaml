@@ -1,5 +1,5 @@
-# Upgrades MySQL: writes the version into the cluster's spec, follows the rolling restart, and puts the former version
-# back when the first instance does not start with it.
+# Upgrades MySQL: writes the version to the cluster's spec and waits for the rolling update. If the first instance
+# fails to start, the previous version is restored.
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-upgrade }

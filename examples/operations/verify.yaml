@@ -1,4 +1,4 @@
-# Compares the data of all instances while clients write. With databases: [app] only these.
+# Compares the data of all instances online. To limit the comparison, add verify: { databases: [app] }
 apiVersion: porpoise.dev/v1
 kind: MySQLOperation
 metadata: { name: shop-verify }

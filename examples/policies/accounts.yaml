@@ -1,7 +1,8 @@
-# Who lets MySQL's pods, or the Jobs of a store, run under an account of his choice (spec.pod.serviceAccountName,
-# spec.backup.stores[].serviceAccountName) has what that account may do, in Kubernetes and in a cloud. So only people who could have
-# it anyway may name one: by the right to create pods, or tokens of that account. Kubernetes 1.30 or later, after the installation of
-# Porpoise. Objects that name one already go on, and can be changed in all else.
+# A user who chooses the ServiceAccount of the MySQL pods or backup Jobs (spec.pod.serviceAccountName,
+# spec.backup.stores[].serviceAccountName) gains its Kubernetes and cloud permissions. This policy allows that only
+# for users who can already create pods or tokens for that ServiceAccount. Objects that already specify a
+# ServiceAccount keep working, and their other fields can be changed. Requires Kubernetes 1.30 or later. Install
+# Porpoise first.
 #
 #   kubectl apply -f examples/policies/accounts.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -17,7 +18,7 @@ spec:
         resources: [mysqlclusters, mysqlbackupstores]
         operations: [CREATE, UPDATE]
   variables:
-    # As it is to be, and as it was.
+    # The new and the previous spec.
     - name: specs
       expression: "request.operation == 'UPDATE' ? [dyn(object.spec), dyn(oldObject.spec)] : [dyn(object.spec)]"
     - name: pods
@@ -25,7 +26,7 @@ spec:
         variables.specs.map(spec, (has(spec.pod) ? [dyn(spec.pod)] : []) +
         (has(spec.witness) && has(spec.witness.pod) ? [dyn(spec.witness.pod)] : []) +
         (has(spec.readReplicas) ? spec.readReplicas.filter(pool, has(pool.pod)).map(pool, dyn(pool.pod)) : []))
-    # A MySQLBackupStore is one itself.
+    # The spec of a MySQLBackupStore is itself a store definition.
     - name: stores
       expression: >-
         variables.specs.map(spec, [dyn(spec)] +

@@ -1,8 +1,9 @@
-# What Porpoise's controller may not do, whoever holds its account: see docs/security.md. Kubernetes 1.30 or later.
+# Limits what can be done with the controller's ServiceAccount; see docs/security.md. Requires Kubernetes 1.30 or
+# later.
 #
 #   kubectl apply -f examples/policies/controller.yaml
 #
-# Where Porpoise is installed in another namespace than pepr-system, name its account in the three matchConditions.
+# If Porpoise is not installed in pepr-system, change the ServiceAccount name in the matchConditions.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -28,31 +29,31 @@ spec:
       expression: "has(variables.pod.volumes) ? variables.pod.volumes : []"
   validations:
     - expression: "!request.namespace.startsWith('kube-') && request.namespace != 'pepr-system'"
-      message: Porpoise makes no StatefulSet in a namespace of Kubernetes or its own.
+      message: Porpoise may not create a StatefulSet in a Kubernetes system namespace or in its own namespace.
     - expression: >-
         variables.cluster != "" && object.metadata.name.startsWith(variables.cluster + "-") &&
         has(variables.pod.serviceAccountName) && (variables.pod.serviceAccountName == variables.cluster ||
         authorizer.serviceAccount(request.namespace, variables.pod.serviceAccountName)
         .group("porpoise.dev").resource("mysqlclusters").namespace(request.namespace).name(variables.cluster)
         .check("get").allowed())
-      message: A StatefulSet of Porpoise has its cluster's label and name, and runs as that cluster's account or one with its Role.
+      message: A Porpoise StatefulSet must have its cluster's label and name, and use a ServiceAccount with that cluster's Role.
     - expression: >-
         !authorizer.serviceAccount(request.namespace, variables.pod.serviceAccountName)
         .group("").resource("secrets").namespace(request.namespace).check("get").allowed()
-      message: The account of a cluster's pods may read no Secret; this one may.
+      message: The ServiceAccount of a cluster's pods must not have permission to read Secrets.
     - expression: >-
         !(has(variables.pod.hostNetwork) && variables.pod.hostNetwork) &&
         !(has(variables.pod.hostPID) && variables.pod.hostPID) &&
         !(has(variables.pod.hostIPC) && variables.pod.hostIPC)
-      message: Porpoise's pods use nothing of their node.
+      message: Porpoise's pods may not use host namespaces or other node resources.
     - expression: >-
         variables.containers.all(c, has(c.securityContext) &&
         has(c.securityContext.allowPrivilegeEscalation) && !c.securityContext.allowPrivilegeEscalation &&
         !(has(c.securityContext.capabilities) && has(c.securityContext.capabilities.add)))
-      message: Porpoise's containers have no privileges.
+      message: Porpoise's containers must be unprivileged.
     - expression: >-
         variables.volumes.all(v, has(v.emptyDir) || has(v.configMap) || has(v.secret) || has(v.projected))
-      message: Porpoise's pods mount no other volumes than emptyDir, configMap, secret and projected.
+      message: Porpoise's pods may mount only emptyDir, configMap, secret and projected volumes.
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -85,23 +86,23 @@ spec:
       expression: "variables.pod.containers + (has(variables.pod.initContainers) ? variables.pod.initContainers : [])"
   validations:
     - expression: "!request.namespace.startsWith('kube-') && request.namespace != 'pepr-system'"
-      message: Porpoise makes no Job or Deployment in a namespace of Kubernetes or its own.
+      message: Porpoise may not create a Job or Deployment in a Kubernetes system namespace or in its own namespace.
     - expression: >-
         !authorizer.serviceAccount(request.namespace, variables.account)
         .group("").resource("secrets").namespace(request.namespace).check("get").allowed()
-      message: The account of a Job or Deployment may read no Secret; this one may.
+      message: The ServiceAccount of a Job or Deployment must not have permission to read Secrets.
     - expression: >-
         !(has(variables.pod.hostNetwork) && variables.pod.hostNetwork) &&
         !(has(variables.pod.hostPID) && variables.pod.hostPID) &&
         !(has(variables.pod.hostIPC) && variables.pod.hostIPC)
-      message: Porpoise's pods use nothing of their node.
+      message: Porpoise's pods may not use host namespaces or other node resources.
     - expression: >-
         variables.containers.all(c, has(c.securityContext) &&
         has(c.securityContext.allowPrivilegeEscalation) && !c.securityContext.allowPrivilegeEscalation &&
         !(has(c.securityContext.capabilities) && has(c.securityContext.capabilities.add)))
-      message: Porpoise's containers have no privileges.
+      message: Porpoise's containers must be unprivileged.
     - expression: "!has(variables.pod.volumes) || variables.pod.volumes.all(v, !has(v.hostPath))"
-      message: Porpoise's pods mount nothing of their node.
+      message: Porpoise's pods may not mount hostPath volumes.
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -111,7 +112,7 @@ spec:
   policyName: porpoise-controller-jobs
   validationActions: [Deny]
 ---
-# A Secret of type service-account-token is filled with the token of any account of its namespace.
+# A Secret of type service-account-token would give access to the token of any ServiceAccount in its namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -126,7 +127,7 @@ spec:
       expression: request.userInfo.username == "system:serviceaccount:pepr-system:pepr-porpoise-watcher"
   validations:
     - expression: object.type in ["Opaque", "kubernetes.io/tls"]
-      message: Porpoise makes Secrets of type Opaque and kubernetes.io/tls alone.
+      message: Porpoise may create only Secrets of type Opaque or kubernetes.io/tls.
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -136,7 +137,8 @@ spec:
   policyName: porpoise-controller-secrets
   validationActions: [Deny]
 ---
-# The controller has the right to patch pods only to hand it on to each cluster's own Role, which names the cluster's pods.
+# The controller has permission to patch pods only so that it can grant it to each cluster's Role, which is limited
+# to that cluster's pods.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -151,7 +153,7 @@ spec:
       expression: request.userInfo.username == "system:serviceaccount:pepr-system:pepr-porpoise-watcher"
   validations:
     - expression: "false"
-      message: Porpoise's controller changes no pod.
+      message: Porpoise's controller may not modify pods.
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,5 +1,5 @@
-# The pods of a MySQLCluster write the EndpointSlices of its own Services and no others: see docs/security.md. Kubernetes 1.30 or
-# later, after the installation of Porpoise.
+# Restricts the pods of a MySQLCluster to the EndpointSlices of their own Services; see docs/security.md. Requires
+# Kubernetes 1.30 or later. Install Porpoise first.
 #
 #   kubectl apply -f examples/policies/endpointslices.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -8,7 +8,7 @@ metadata:
   name: porpoise-endpointslices
 spec:
   failurePolicy: Fail
-  # Asked for each MySQLCluster of the request's namespace.
+  # The policy is evaluated for each MySQLCluster in the request's namespace.
   paramKind:
     apiVersion: porpoise.dev/v1
     kind: MySQLCluster
@@ -24,7 +24,7 @@ spec:
   variables:
     - name: slices
       expression: "authorizer.group('discovery.k8s.io').resource('endpointslices').namespace(request.namespace)"
-    # Whatever account the pods run under: the cluster's Role lets it write the slices that it names, and no others.
+    # Recognises the pods by the slices that the cluster's Role lets them write, whichever ServiceAccount they use.
     - name: isOfItsPods
       expression: >-
         !variables.slices.check("update").allowed() &&
@@ -35,12 +35,12 @@ spec:
       expression: object.metadata.name.replace(".second", "")
   validations:
     - expression: "!variables.isOfItsPods || variables.slices.name(variables.service).check('update').allowed()"
-      message: The pods of a MySQLCluster write the EndpointSlices of its own Services alone.
+      message: The pods of a MySQLCluster may write only the EndpointSlices of that cluster's Services.
     - expression: >-
         !variables.isOfItsPods ||
         (has(object.metadata.labels) && "kubernetes.io/service-name" in object.metadata.labels &&
         object.metadata.labels["kubernetes.io/service-name"] == variables.service)
-      message: An EndpointSlice of a MySQLCluster belongs to the Service of the same name.
+      message: An EndpointSlice of a MySQLCluster must belong to the Service of the same name.
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,4 +1,5 @@
-# A tenant's namespace on a shared Kubernetes: see docs/security.md. Here the namespace is "retail", and group "retail-developers" works in it.
+# A tenant namespace in a shared Kubernetes cluster; see docs/security.md. In this example, the group
+# "retail-developers" uses the namespace "retail".
 #
 #   kubectl apply -f examples/policies/tenant.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -6,7 +7,7 @@ kind: ClusterRole
 metadata:
   name: porpoise-tenant
 rules:
-  # No */status: what stands there is the controller's own memory.
+  # The status subresources are excluded because the controller stores its state there.
   - apiGroups: [porpoise.dev]
     resources:
       - mysqlclusters
@@ -31,7 +32,8 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: porpois
 subjects:
   - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: retail-developers }
 ---
-# A cluster has six Secrets, a MySQLUser one. What a tenant stores beyond its share in the controller's memory is asked for again and again.
+# A cluster needs six Secrets and a MySQLUser one. Objects beyond a tenant's share of the controller's cache must be
+# fetched from the API server repeatedly.
 apiVersion: v1
 kind: ResourceQuota
 metadata:
@@ -49,7 +51,7 @@ spec:
     count/mysqlbackupstores.porpoise.dev: "10"
     count/mysqlrestores.porpoise.dev: "50"
 ---
-# For all MySQL clusters of the namespace: whoever is not named here reaches none of their ports.
+# Only the sources listed here can reach the MySQL pods of this namespace.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -61,20 +63,20 @@ spec:
     matchExpressions: [{ key: porpoise.dev/cluster, operator: Exists }]
   policyTypes: [Ingress]
   ingress:
-    # The members among themselves: votes, replication, copies, health.
+    # Traffic between members: elections, replication, cloning and health checks.
     - from: [{ podSelector: { matchExpressions: [{ key: porpoise.dev/cluster, operator: Exists }] } }]
       ports: [{ port: 3306 }, { port: 9443 }, { port: 8080 }]
     # The controller.
     - from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: pepr-system } } }]
       ports: [{ port: 9443 }]
-    # Prometheus, where it runs.
+    # The namespace in which Prometheus runs.
     - from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }]
       ports: [{ port: 8080 }]
-    # The applications of this namespace; name others in the same way.
+    # Applications in this namespace. Add other clients in the same way.
     - from: [{ podSelector: {} }]
       ports: [{ port: 3306 }]
 ---
-# The same for their proxies (spec.proxy), through which one comes to MySQL, too.
+# The same restriction for the proxies (spec.proxy), which also give access to MySQL.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,6 @@
-# Amazon EKS with the AWS Load Balancer Controller: an address inside the VPC. By the nodes, which know a new primary at
-# once; with target type ip the load balancer would have to register its pod first.
+# Amazon EKS with the AWS Load Balancer Controller: an address inside the VPC. The targets are the nodes, which
+# route to a new primary immediately. With target type ip, the load balancer would first have to register the new
+# pod.
 apiVersion: porpoise.dev/v1
 kind: MySQLCluster
 metadata: { name: shop }

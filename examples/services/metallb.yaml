@@ -1,4 +1,4 @@
-# MetalLB on machines of your own: an address of the pool "databases" for writes, and one for reads.
+# MetalLB on bare metal: one address from the pool "databases" for writes, and one for reads.
 apiVersion: porpoise.dev/v1
 kind: MySQLCluster
 metadata: { name: shop }

@@ -1,10 +1,10 @@
-{{/* Not generated: what the generated templates include (scripts/chart.ts). */}}
+{{/* Hand-written helpers for the templates that scripts/chart.ts generates. */}}
 
 {{- define "porpoise.image" -}}
 {{ .Values.image.repository }}{{ with .Values.image.digest }}@{{ . }}{{ else }}:{{ .Values.image.tag | default $.Chart.AppVersion }}{{ end }}
 {{- end }}
 
-{{/* Environment that is there only when it is set. */}}
+{{/* Optional environment variables. */}}
 {{- define "porpoise.environment" -}}
 {{- with .Values.watchNamespaces }}
 - name: PORPOISE_NAMESPACES
@@ -25,7 +25,7 @@
 {{- end }}
 {{- end }}
 
-{{/* Whose objects the webhooks see; install/webhooks.ts says why. */}}
+{{/* Namespace selector of the webhooks; see scripts/install/webhooks.ts. */}}
 {{- define "porpoise.watched" -}}
 key: kubernetes.io/metadata.name
 {{- if .Values.watchNamespaces }}
@@ -42,7 +42,7 @@ values:
 {{- end }}
 {{- end }}
 
-{{/* Where agents are; install/network.ts says why. */}}
+{{/* Namespaces in which agents run; see scripts/install/network.ts. */}}
 {{- define "porpoise.agentNamespaces" -}}
 {{- if .Values.watchNamespaces }}
 matchExpressions:
@@ -59,7 +59,7 @@ matchExpressions:
 {{- end }}
 {{- end }}
 
-{{/* Who may ask the webhooks, and where; install/network.ts says why. */}}
+{{/* Sources and ports allowed to reach the webhooks; see scripts/install/network.ts. */}}
 {{- define "porpoise.webhookIngress" -}}
 - ports:
   - protocol: TCP
@@ -81,14 +81,14 @@ matchExpressions:
 {{ .Values.webhook.existingSecret | default "pepr-porpoise-tls" }}
 {{- end }}
 
-{{/* Of our pods; nothing when both have none. */}}
+{{/* PriorityClasses of the controller and admission pods. Empty if neither has one. */}}
 {{- define "porpoise.priorityClasses" -}}
 {{- range list .Values.admission.priorityClassName .Values.controller.priorityClassName | compact | uniq }}
 - {{ . }}
 {{- end }}
 {{- end }}
 
-{{/* Of a list, what is appended to another; nothing when it is empty. */}}
+{{/* Renders list items for appending to another list. Empty for an empty list. */}}
 {{- define "porpoise.items" -}}
 {{- with . }}
 {{- toYaml . }}
