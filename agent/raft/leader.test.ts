@@ -24,8 +24,8 @@ import type { Leader, State } from "./index";
 
 const role = (state: State): Leader => state.role as Leader;
 
-describe("victory", () => {
-  test("a majority of votes: heartbeat at once, drain, the tail begins", () => {
+describe("winning an election", () => {
+  test("the winner drains, persists its tail flag and immediately sends heartbeats", () => {
     const state = member({ durable: { vote: a }, state: { role: candidate() } });
     const [after, actions] = step(
       state,
@@ -48,7 +48,7 @@ describe("victory", () => {
   });
 });
 
-describe("promotion, in this order", () => {
+describe("promotion", () => {
   const at = (phase: Leader["phase"], more: Partial<Leader> = {}): State =>
     leader(
       { phase, ...more },
@@ -61,7 +61,7 @@ describe("promotion, in this order", () => {
     expect(after.writable).toBe(true);
   });
 
-  test("armed: the barrier waits for k followers", () => {
+  test("the barrier waits for k followers after semi-sync is enabled", () => {
     const [gathering, actions] = step(at("arming", { peers: {} }), { type: "armed", term: 7 }, input);
     expect(sent(actions)[0]).toMatchObject({ receivable: true, open: false });
     expect(words(step(gathering, heartbeatReply(b, { receiving: 6 }), input)[1])).not.toContain(
@@ -75,7 +75,7 @@ describe("promotion, in this order", () => {
     { name: "that abstains", reply: { received: `${K}:1-5`, abstain: true }, writes: false },
     { name: "that holds what the leader lacks", reply: { received: `${K}:1-6,${C}:1` }, writes: false },
     { name: "without data", reply: { received: "" }, writes: false },
-  ])("the barrier does not wait until one $name is connected: $writes", ({ reply, writes }) => {
+  ])("writes the barrier before connecting a follower that $name: $writes", ({ reply, writes }) => {
     const [, actions] = step(
       at("gathering", { peers: {} }),
       heartbeatReply(b, { receiving: 6, ...reply }),
@@ -84,12 +84,12 @@ describe("promotion, in this order", () => {
     expect(words(actions).includes("verb barrier")).toBe(writes);
   });
 
-  test("I5, I7: opens with the barrier acknowledged, the watchdog in force, the lease held", () => {
+  test("I5, I7: mysqld opens only with the barrier acknowledged, the watchdog armed and the lease held", () => {
     const [, actions] = step(at("barrier"), { type: "barrierAcked", term: 7 }, input);
     expect(words(actions)).toEqual(["watchdog on", "lease", "verb open"]);
   });
 
-  test("without the lease it waits for a majority's answer", () => {
+  test("a leader without a lease waits for a majority to respond before it opens", () => {
     const [waiting, actions] = step(
       at("barrier", { leaseUntil: NOW - 1 }),
       { type: "barrierAcked", term: 7 },
@@ -99,7 +99,7 @@ describe("promotion, in this order", () => {
     expect(words(step(waiting, heartbeatReply(b), input)[1])).toContain("verb open");
   });
 
-  test("open: publish, tell, and let followers know", () => {
+  test("an opened leader publishes itself, emits an event and notifies its followers", () => {
     const [after, actions] = step(at("opening"), { type: "opened", term: 7 }, input);
     expect(words(actions)).toEqual([
       "publish",
@@ -111,14 +111,14 @@ describe("promotion, in this order", () => {
   });
 
   test.each(["drained", "armed", "barrierAcked", "opened"] as const)(
-    "the end of an older term's verb (%s) is ignored",
+    "the result of an action from an older term (%s) is ignored",
     (type) => {
       const state = at("draining");
       expect(step(state, { type, term: 6 }, input)).toEqual([state, []]);
     },
   );
 
-  test("a failed step hands over; nobody gets in by a half-done promotion", () => {
+  test("a failed step fences mysqld and transfers leadership", () => {
     const [after, actions] = step(
       at("barrier"),
       { type: "failed", term: 7, verb: "barrier", reason: "x" },
@@ -131,12 +131,12 @@ describe("promotion, in this order", () => {
 });
 
 describe("I7: the lease", () => {
-  test("counts from the sending of the round that a majority answered", () => {
+  test("is measured from when the leader sent the heartbeat that a majority replied to", () => {
     const [after] = step(leader({ leaseUntil: 0, peers: {} }), heartbeatReply(b), input);
     expect(role(after).leaseUntil).toBe(NOW - 10 + tuning.leaseMs);
   });
 
-  test("an answer to an older round does not extend it, a stranger's neither", () => {
+  test("is not extended by a reply to an older round or from an unknown member", () => {
     const before = leader();
     expect(role(step(before, heartbeatReply(b, { round: 3 }), input)[0]).leaseUntil).toBe(
       role(before).leaseUntil,
@@ -144,11 +144,11 @@ describe("I7: the lease", () => {
     expect(role(step(before, heartbeatReply("x-9.z"), input)[0]).leaseUntil).toBe(role(before).leaseUntil);
   });
 
-  test("is shorter, with the fence, than the shortest election timeout", () => {
+  test("plus the time for fencing is shorter than the minimum election timeout", () => {
     expect(tuning.leaseMs + 100).toBeLessThan(tuning.electionMinMs);
   });
 
-  test("until it opens it may come late: nobody is let in without it", () => {
+  test("may be acquired late while the leader is still closed to clients", () => {
     const ends = (phase: Leader["phase"], waited: number): boolean => {
       const deadlines = { lease: NOW + waited };
       const state = leader({ phase, electedAt: NOW, leaseUntil: NOW + 400 }, { state: { deadlines } });
@@ -163,7 +163,7 @@ describe("I7: the lease", () => {
     expect([399, 400].map((waited) => ends("opening", waited))).toEqual([false, true]);
   });
 
-  test("from opening on the time of its end is known", () => {
+  test("has its expiry scheduled as soon as the leader starts to open", () => {
     const leasing = leader(
       { phase: "leasing", leaseUntil: NOW - 1 },
       { state: { deadlines: { lease: NOW + 2_000 } } },
@@ -173,7 +173,7 @@ describe("I7: the lease", () => {
     expect(opening.deadlines.lease).toBe(role(opening).leaseUntil);
   });
 
-  test("once lost: silent, fenced, never to lead this term again, the fittest is asked to stand", () => {
+  test("on expiry stops heartbeats, fences mysqld, gives up the term and sends TimeoutNow to the best follower", () => {
     const state = leader(
       { leaseUntil: NOW - 1 },
       { state: { deadlines: { lease: NOW - 1, heartbeat: NOW - 1 } } },
@@ -188,14 +188,14 @@ describe("I7: the lease", () => {
   });
 });
 
-describe("the end of leadership", () => {
-  test("I3: an answer of a higher term: fence, persist, follow", () => {
+describe("losing leadership", () => {
+  test("I3: a reply with a higher term makes the leader fence mysqld and persist that term", () => {
     const [after, actions] = step(leader(), heartbeatReply(b, { term: 9 }), input);
     expect(after.durable.term).toBe(9);
     expect(words(actions)).toEqual(["closeGate", "verb fence", "tell Fenced", "persist"]);
   });
 
-  test("the death of mysqld: the fullest follower is asked to stand at once, before any disk", () => {
+  test("when mysqld dies, the follower with the most transactions gets TimeoutNow before any disk write", () => {
     const peers = { [b]: peer(b), [c]: peer(c, { received: `${K}:1-7,${A}:1-5` }) };
     const [after, actions] = step(leader({ peers }), { type: "mysqldExited" }, input);
     expect(words(actions)).toEqual(["watchdog off", "closeGate", "tell Fenced", `send timeoutNow ${c}`]);
@@ -203,14 +203,14 @@ describe("the end of leadership", () => {
     expect(after.deadlines.recover).toBe(NOW + tuning.electionMaxMs);
   });
 
-  test("a successor must follow, answer and not abstain", () => {
+  test("a transfer target must be following, responsive and not abstaining", () => {
     const peers = { [b]: peer(b, { abstain: true }), [c]: peer(c, { answeredAt: NOW - 5_000 }) };
     expect(words(step(leader({ peers }), { type: "mysqldExited" }, input)[1])).not.toContain(
       `send timeoutNow ${c}`,
     );
   });
 
-  test("a leader's heartbeat names itself as donor only when no follower is fit", () => {
+  test("the leader names itself as donor only if no follower is healthy", () => {
     const timer = (state: State) =>
       sent(step({ ...state, deadlines: { heartbeat: NOW } }, { type: "timer" }, input)[1])[0];
     expect(timer(leader())).toMatchObject({ type: "heartbeat", donor: b });
@@ -219,7 +219,7 @@ describe("the end of leadership", () => {
   });
 });
 
-describe("whether the leader is needed: without it too few could elect another", () => {
+describe("heartbeats report whether too few voters remain to replace the leader", () => {
   const tells = (peers: Leader["peers"]): unknown =>
     sent(step({ ...leader({ peers }), deadlines: { heartbeat: NOW } }, { type: "timer" }, input)[1])[0];
   test.each([
@@ -230,7 +230,7 @@ describe("whether the leader is needed: without it too few could elect another",
     expect(tells({ [b]: peer(b), [c]: peer(c, of) })).toMatchObject({ needed });
   });
 
-  test("a fresh leader counts whom it has not heard yet, but not who said that he could not vote", () => {
+  test("a new leader counts voters that have not replied yet, but not those that cannot vote", () => {
     const fresh = (peers: Leader["peers"]): unknown =>
       sent(
         step(
@@ -244,7 +244,7 @@ describe("whether the leader is needed: without it too few could elect another",
   });
 });
 
-describe("a follower says whether it could vote", () => {
+describe("a follower reports whether it can vote", () => {
   const answer = (change: Parameters<typeof member>[0]): unknown =>
     sent(step(member(change), { type: "message", message: heartbeat({ from: b }) }, input)[1]).at(-1);
   test.each([

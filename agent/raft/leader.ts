@@ -1,4 +1,4 @@
-/** The leader: victory, the answers to its heartbeats, the end of its lease. */
+/** The leader: winning an election, handling heartbeat replies, and lease expiry. */
 import { instanceOfMember } from "../../api/kinds/names";
 import { changeMembership } from "./membership";
 import { fullK } from "./eligibleMembers";
@@ -23,7 +23,7 @@ import type {
   Tuning,
 } from "./types";
 
-/** A candidate that is less behind has drained before the nodes' proxies know of it. */
+/** A winner with less lag finishes draining before the node proxies route clients to it. */
 const PROMPT_MS = 500;
 
 const REASONS: Readonly<Record<ElectionCause, string>> = {
@@ -33,7 +33,10 @@ const REASONS: Readonly<Record<ElectionCause, string>> = {
   transfer: "the leader handed over",
 };
 
-/** A majority voted: drain what was received, and heartbeat at once (protocol.md, Promotion). */
+/**
+ * A majority has voted for this member. It drains its relay log and immediately sends heartbeats
+ * (protocol.md, Promotion).
+ */
 export function becomeLeader(state: State, { standing, cause, since }: Candidate, input: Input): Step {
   const { term, config } = state.durable;
   const role: Leader = {
@@ -59,8 +62,9 @@ export function becomeLeader(state: State, { standing, cause, since }: Candidate
   };
   const stamped = config === undefined ? undefined : { ...config, term, k: fullK(config) };
   return chain(
-    [state, [verb(state, { verb: "drain" })]], // It writes nothing of its own.
-    // The tail begins: until it follows another leader, what this member writes may be on no other member.
+    [state, [verb(state, { verb: "drain" })]], // The drain creates no new transactions.
+    // The tail starts here: until this member follows another leader, its writes may exist on no other
+    // member.
     (now) => persist(now, { ledTerm: term, tail: true, lossy: isLossy(now) || undefined, config: stamped }),
     (now) => [
       {
@@ -77,8 +81,8 @@ export function becomeLeader(state: State, { standing, cause, since }: Candidate
 }
 
 /**
- * The API server and the nodes' proxies take as long as the promotion, so they work in parallel with it. Not
- * where the drain will take long: clients would log in only to be refused, on the CPU that the applier needs.
+ * The API server and the node proxies take about as long as the promotion, so they work in parallel with it.
+ * This is skipped before a long drain, when rejected logins would use the CPU that the applier needs.
  */
 const publishSoon = ({ health, durable: { term } }: State): Action[] =>
   health.lagMs <= PROMPT_MS ? [{ do: "publish", term }] : [];
@@ -87,11 +91,11 @@ export function onHeartbeatReply(state: State, reply: HeartbeatReply, input: Inp
   const { role, durable } = state;
   if (reply.term > durable.term) return onHigherTerm(state, reply, input);
   if (role.role !== "leader" || reply.term < durable.term) return unchanged(state);
-  // Overtaken by a later one.
+  // A later reply has already arrived.
   if (reply.round < (role.peers[reply.from]?.round ?? 0)) return unchanged(state);
   const peers = { ...role.peers, [reply.from]: peerOf(role, reply, state.tuning) };
   const heard: State = { ...state, role: { ...role, peers } };
-  // The answer to a heartbeat that was meant for the volume its instance had before.
+  // A non-voter may be replying to a heartbeat that was addressed to its instance's previous volume.
   const next = votersOf(state).includes(reply.from) ? heard : observe(heard, reply.from, reply.dataless);
   return chain(
     learnUuids(next, reply.serverUuids),
@@ -103,7 +107,7 @@ export function onHeartbeatReply(state: State, reply: HeartbeatReply, input: Inp
   );
 }
 
-/** What the leader knows of a member after its answer of this term. */
+/** Updates the leader's view of a member from its reply in this term. */
 function peerOf({ rounds, peers }: Leader, reply: HeartbeatReply, tuning: Tuning): Peer {
   const { from: id, round, receiving, term } = reply;
   const sentAt = rounds.find((one) => one.round === round)?.sentAt ?? -Infinity;
@@ -127,8 +131,8 @@ function peerOf({ rounds, peers }: Leader, reply: HeartbeatReply, tuning: Tuning
 }
 
 /**
- * Only the term of a voter counts, or of a wanted member: it cannot follow a leader of a lower term. An
- * unknown member must not depose a leader.
+ * A higher term counts only if it comes from a voter or from a member in the intent, which could not follow a
+ * leader with a lower term. An unknown member must not depose a leader.
  */
 function onHigherTerm(state: State, reply: HeartbeatReply, input: Input): Step {
   const known = votersOf(state).includes(reply.from) || isWanted(state, reply.from);
@@ -139,7 +143,9 @@ const isWanted = ({ observers, intent }: State, id: MemberId): boolean =>
   observers.some((one) => one.id === id) &&
   (intent?.members.some(({ name }) => name === instanceOfMember(id)) ?? false);
 
-/** The lease has run out: step down, silently, and never lead this term again. */
+/**
+ * When the lease expires, the leader steps down, stops sending heartbeats and never leads in this term again.
+ */
 export function onLeaseEnd(state: State, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader") return unchanged(deadline(state, { lease: undefined }));

@@ -28,8 +28,8 @@ const intent = (clusterId: string, former: readonly string[]): Event => ({
   members: ["x-0", "x-1", "x-2"].map((name) => ({ name, role: "voter" as const })),
 });
 
-describe("one member goes on alone", () => {
-  test("as another cluster, in the next term, fenced off from its old leader; then it stands at once", () => {
+describe("quorum loss recovery", () => {
+  test("the survivor gets a new cluster ID and term, stops receiving from its old leader and elects itself", () => {
     const [after, actions] = step(member(), recover, input);
     expect(after.durable).toMatchObject({
       ...{ clusterId: NEW, former: [K], term: 8, vote: a },
@@ -45,7 +45,7 @@ describe("one member goes on alone", () => {
     expect(leads.role).toMatchObject({ role: "leader", phase: "draining" });
   });
 
-  test("who followed it before is shut out until seen to be silent: its receiver runs on, and acknowledges", () => {
+  test("a survivor that was once leader records the lost voters, whose receivers may still acknowledge", () => {
     const [once] = step(member({ durable: { ledTerm: 5 } }), recover, input);
     expect(once.durable.left.map((one) => one.member)).toEqual([b, c]);
     const [never] = step(member(), recover, input);
@@ -61,20 +61,20 @@ describe("one member goes on alone", () => {
     { name: "a witness", state: { ...member(), dataless: true }, says: /witness/ },
     { name: "no cluster yet", state: member({ durable: { config: undefined } }), says: /no cluster/ },
   ];
-  test.each(refused)("refused: $name", ({ state, says }) => {
+  test.each(refused)("is rejected when $name", ({ state, says }) => {
     expect(recoveryRefusal(state, NOW)).toMatch(says);
     expect(step(state, recover, input)).toEqual([state, []]);
   });
 
-  test("never under an id it had; an intent from before says nothing", () => {
+  test("never reuses a former cluster ID, and ignores an intent from before the recovery", () => {
     expect(step(member({ durable: { former: [NEW] } }), recover, input)[1]).toEqual([]);
     const [alone] = step(member(), recover, input);
     expect(step(alone, intent(K, []), input)[0].durable).toEqual(alone.durable);
   });
 });
 
-describe("the lost come back", () => {
-  test("the intent says that theirs is a former cluster: term kept, data given up, closed until cloned", () => {
+describe("a lost member that returns after quorum loss recovery", () => {
+  test("keeps its term, gives up its data and stays closed until it is cloned", () => {
     const [after, actions] = step(member({ durable: { term: 40 } }), intent(NEW, [K]), input);
     expect(after.durable).toMatchObject({
       ...{ clusterId: NEW, former: [K], term: 40, cloning: true, abstain: true, config: undefined },
@@ -83,7 +83,7 @@ describe("the lost come back", () => {
     expect(words(actions)).toContain("send hello x-1");
   });
 
-  test("a leader of the old cluster is fenced first, and keeps in mind who followed it", () => {
+  test("is fenced first if it was the old leader, and records its former followers", () => {
     const led = leader();
     const [after, actions] = step(
       { ...led, durable: { ...led.durable, ledTerm: 7 } },
@@ -96,7 +96,7 @@ describe("the lost come back", () => {
     expect(persisted(actions).at(-1)?.clusterId).toBe(NEW);
   });
 
-  test("it is cloned when the new leader is heard, and can tell by its set what it gives up", () => {
+  test("is cloned when the new leader makes contact, and compares its GTIDs with that leader's", () => {
     const [left] = step(member(), intent(NEW, [K]), input);
     const [closed] = step(left, { type: "fenced", term: 7, killed: false }, input);
     const message = heartbeat({
@@ -113,7 +113,7 @@ describe("the lost come back", () => {
     expect(actions).toContainEqual({ do: "verb", term: 9, verb });
   });
 
-  test("a leader of a lower term makes room for one that is wanted and cannot go back", () => {
+  test("makes a leader with a lower term step down, but only if the intent lists the member", () => {
     const observers = [{ id: "x-1.old", dataless: false }];
     const wanted = { clusterId: K, members: [{ name: "x-1", role: "voter" as const }], initialised: true };
     const message = {
@@ -133,7 +133,7 @@ describe("the lost come back", () => {
   });
 });
 
-test("a witness's process asks mysqld for nothing and never stands", () => {
+test("a witness starts no mysqld actions and never becomes a candidate", () => {
   const witness: State = {
     ...initialState({ ...member().durable, config: { ...config, witnesses: [a] } }, tuning, true),
   };

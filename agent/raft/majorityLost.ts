@@ -1,7 +1,8 @@
 /**
- * Recovery from the loss of the majority: one member continues alone, as another cluster (protocol.md, Quorum loss). Only a person may ask for it. The new cluster id makes everything void that the lost
- * members say if they come back. They learn from the intent that their cluster was replaced, give up their
- * data and are cloned.
+ * Quorum loss recovery: one member continues alone as a new cluster (protocol.md, Quorum loss). Only an
+ * administrator may request it. Because of the new cluster ID, all messages from the lost members are ignored
+ * if they return. They learn from the intent that their cluster was replaced, discard their data and are
+ * cloned.
  */
 import { instanceOfMember } from "../../api/kinds/names";
 import { removedVotersAfter } from "./stopAcknowledging";
@@ -11,7 +12,8 @@ import { fence, leaderIsAlive, resign, standSoon } from "./term";
 import type { Configuration, Durable, Event, Input, State, Step } from "./types";
 
 /**
- * Why this member cannot continue alone, as a sentence for people; undefined = it can. `now`: monotonic ms.
+ * Returns a message that explains why this member cannot be the survivor, or undefined if it can. `now` is
+ * monotonic time in milliseconds.
  */
 export function recoveryRefusal(state: State, now: number): string | undefined {
   const { durable, role } = state;
@@ -28,7 +30,7 @@ export function recoveryRefusal(state: State, now: number): string | undefined {
     : undefined;
 }
 
-/** The member as the only one of a new cluster, which replaces the one that it was of. */
+/** Returns the changes that make this the only member of a new cluster, which replaces its current one. */
 export function aloneAs(
   durable: Durable,
   clusterId: string,
@@ -37,12 +39,12 @@ export function aloneAs(
   const { memberId } = durable;
   const config: Configuration = { term, version: 1, voters: [memberId], witnesses: [], k: 0 };
   const former = [...durable.former, durable.clusterId];
-  // Receivers of the other members may still be connected to this one, and do not know of the new cluster.
+  // The other members' receivers may still be connected to this member, and know nothing of the new cluster.
   const left = removedVotersAfter(durable, config);
   return { clusterId, former, term, vote: memberId, config, abstain: false, left };
 }
 
-/** Step two: what only the lost members hold is given up. */
+/** Step two of the recovery, which gives up the transactions that only the lost members have. */
 export function onRecover(
   state: State,
   { clusterId }: Extract<Event, { type: "recover" }>,
@@ -78,7 +80,10 @@ const withoutPeers = (state: State): State => ({
   hellos: {},
 });
 
-/** Whether the intent belongs to the cluster that replaced this member's: then this member was lost. */
+/**
+ * Checks whether the intent belongs to a cluster that replaced this member's, which makes this one of the
+ * lost members.
+ */
 export const isSuperseded = (
   { durable }: State,
   { clusterId, former }: Extract<Event, { type: "intent" }>,
@@ -86,8 +91,8 @@ export const isSuperseded = (
   durable.clusterId !== "" && clusterId !== durable.clusterId && former.includes(durable.clusterId);
 
 /**
- * This member is not part of the new cluster: what it acknowledged since is given up. It keeps its term (I3);
- * its data is rebuilt from the new leader.
+ * This member is not part of the new cluster, so whatever it has acknowledged since the split is given up. It
+ * keeps its term (I3), and its data is rebuilt from the new leader.
  */
 export function joinSuccessor(state: State, clusterId: string, input: Input): Step {
   const { durable, dataless } = state;
@@ -103,7 +108,7 @@ export function joinSuccessor(state: State, clusterId: string, input: Input): St
         ...lost,
       }),
     (now) => unchanged(withoutPeers(now)),
-    // It serves no client until it is cloned, so it is fenced as if it were writable.
+    // The member must serve no clients until it is cloned, so it is fenced as if it were writable.
     (now) => (now.mysqld === "running" ? closed(now) : unchanged(now)),
   );
 }

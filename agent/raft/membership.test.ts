@@ -39,7 +39,7 @@ const intent = (...members: IntendedMember[]) => ({ clusterId: K, members, initi
 const M1 = markerOf(K, 7, 1);
 const M2 = markerOf(K, 7, 2);
 
-/** Steps through the events; the last state and all actions. */
+/** Applies the events in order, and returns the final state and all actions. */
 function told(state: State, ...events: Event[]): readonly [State, readonly Action[]] {
   return events.reduce<readonly [State, readonly Action[]]>(
     ([now, all], event) => {
@@ -55,7 +55,7 @@ const verbs = (actions: readonly Action[]): unknown[] =>
 const roleOf = (state: State): Leader => state.role as Leader;
 const peersOf = (...list: Peer[]) => Object.fromEntries(list.map((one) => [one.id, one]));
 
-/** The open leader of a, b, c, with an observer that follows. */
+/** Returns the open leader of a, b and c, with a non-voter that is following it. */
 const withObserver = (change: { peers?: Peer[]; left?: RemovedVoter[]; k?: number } = {}): State =>
   leader(
     { peers: peersOf(peer(b), peer(c), ...(change.peers ?? [peer(d, { acknowledging: false })])) },
@@ -68,14 +68,14 @@ const withObserver = (change: { peers?: Peer[]; left?: RemovedVoter[]; k?: numbe
     },
   );
 
-describe("a voter is added", () => {
-  test("it catches up, k is raised, a marker is held by k(new) others and by itself, then it is in", () => {
+describe("adding a voter", () => {
+  test("the member catches up, k is raised, a marker reaches k others including the member, and then it joins", () => {
     const [begun, first] = told(withObserver(), heartbeatReply(b), heartbeatReply(b));
     expect(roleOf(begun).change).toMatchObject({ kind: "add", member: d, stage: "catchingUp", marker: M1 });
     expect(verbs(first)).toEqual([{ verb: "mark", to: a, marker: M1 }]);
     const caughtUp = heartbeatReply(d, { received: `${K}:1-7,${M1}`, acknowledging: false });
-    // Its marker's commit still waits: with k raised it would wait for the one that is not in yet, and the
-    // next one for it.
+    // The marker's commit is still waiting. With a higher k it would wait for the member that has not joined
+    // yet, and the next marker would wait behind it.
     expect(verbs(told(begun, caughtUp)[1])).toEqual([]);
     const marked = { type: "marked", term: 7, marker: M1, to: a } as const;
     const [raising, second] = told(begun, caughtUp, marked);
@@ -88,7 +88,7 @@ describe("a voter is added", () => {
     const [added, fourth] = told(holding, has(b), has(d));
     expect(added.durable.config).toMatchObject({ version: 2, voters: [a, b, c, d], k: 2 });
     expect(words(fourth)).toContain("tell MemberJoined");
-    expect(sent(fourth)).toContainEqual(expect.objectContaining({ type: "heartbeat" })); // At once.
+    expect(sent(fourth)).toContainEqual(expect.objectContaining({ type: "heartbeat" })); // Immediately.
     const on = (from: string) => heartbeatReply(from, { configVersion: 2 });
     expect(roleOf(told(added, on(b))[0]).change?.stage).toBe("spreading");
     expect(roleOf(told(added, on(b), on(c))[0]).change).toBeUndefined();
@@ -127,13 +127,13 @@ describe("a voter is added", () => {
     },
   ];
   test.each(none)(
-    "not while $name",
+    "does not start while $name",
     ({ state, events = [heartbeatReply(b, { configVersion: state.durable.config?.version })] }) => {
       expect(roleOf(told(state, ...events)[0]).change).toBeUndefined();
     },
   );
 
-  test("one that does not come to hold the marker gives the raised k back", () => {
+  test("k is lowered again if the member does not receive the marker in time", () => {
     const [holding] = told(
       withObserver(),
       heartbeatReply(b),
@@ -154,7 +154,7 @@ describe("a voter is added", () => {
     expect(verbs(actions)).toEqual([{ verb: "setAcks", k: 1 }]);
   });
 
-  test("learning that it is a voter it follows anew and acknowledges; one that left, at once silent", () => {
+  test("a new voter follows again with acknowledgements, and a removed voter immediately stops acknowledging", () => {
     const observer = member({
       durable: { config: { ...config, voters: [b, c] } },
       state: { role: following(b, { acknowledge: false }) },
@@ -174,7 +174,7 @@ describe("a voter is added", () => {
   });
 });
 
-test("who led keeps where those who leave are heard: to shut them out later needs no DNS", () => {
+test("a former leader stores the addresses of removed voters, so that excluding them later needs no DNS", () => {
   const led = member({
     durable: { config: { ...config, voters: [a, b, c, d] }, ledTerm: 6 },
     state: { role: following(b) },
@@ -184,7 +184,7 @@ test("who led keeps where those who leave are heard: to shut them out later need
   expect(left.durable.left).toEqual([{ member: d, address: "10.0.0.4" }]);
 });
 
-describe("a voter is removed", () => {
+describe("removing a voter", () => {
   const four = { ...config, voters: [a, b, c, d], k: 2 };
   const wanted = intent(...voters("x-0", "x-1", "x-2"));
   const state = leader(
@@ -197,7 +197,7 @@ describe("a voter is removed", () => {
   const on = (from: string, more: Partial<HeartbeatReply> = {}) =>
     heartbeatReply(from, { configVersion: 2, ...more });
 
-  test("out of the configuration first; silence, a marker with the rest, and only then fewer acknowledgements", () => {
+  test("the voter leaves and stops acknowledging, a marker reaches the others, and only then is k lowered", () => {
     const [removed, first] = told(state, heartbeatReply(b));
     expect(removed.durable).toMatchObject({
       config: { version: 2, voters: [a, b, c], k: 2 },
@@ -217,7 +217,7 @@ describe("a voter is removed", () => {
     expect(verbs(last)).toEqual([{ verb: "setAcks", k: 1 }]);
   });
 
-  test("one that does not answer is shut out; the lock is taken back when it is seen to be silent", () => {
+  test("an unresponsive voter is excluded, and unlocked once it reports that it no longer acknowledges", () => {
     const gone = {
       ...state,
       role: {
@@ -236,7 +236,7 @@ describe("a voter is removed", () => {
     expect(verbs(back)).toEqual([{ verb: "admit", member: d, address: "10.0.0.4" }]);
   });
 
-  test("not while one that comes is about to answer: the rest may be fewer than they seem", () => {
+  test("waits for a pending addition, because the remaining voters may be fewer than they appear", () => {
     const coming = {
       ...intent(...voters("x-0", "x-1", "x-2"), { name: "w-0", role: "witness" }),
       since: NOW - 50,
@@ -251,7 +251,7 @@ describe("a voter is removed", () => {
     expect(adds.durable.config?.voters.includes(w) || roleOf(adds).change?.member === w).toBe(true);
   });
 
-  test("not where the rest could not elect or commit", () => {
+  test("does not start if the remaining voters could not elect or commit", () => {
     const dead = peer(c, { answeredAt: NOW - 9_000 });
     const three = leader(
       { peers: peersOf(peer(b), dead) },
@@ -262,7 +262,7 @@ describe("a voter is removed", () => {
     expect(membershipWaitsFor(after, NOW)).toBe("the rest without x-1 could not elect or commit now");
   });
 
-  test("an emptied volume: the old member goes when the new one follows", () => {
+  test("the old member ID of a wiped volume is removed once the new member follows", () => {
     const fresh = "x-1.new";
     const peers = peersOf(
       peer(b, { answeredAt: NOW - 9_000 }),
@@ -281,7 +281,7 @@ describe("a voter is removed", () => {
     expect(told(wiped, heartbeatReply(c))[0].durable.config?.voters).toEqual([a, c]);
   });
 
-  test("itself: it hands over to one that is wanted", () => {
+  test("a leader that is being removed transfers leadership to a voter in the intent", () => {
     const own = leader({}, { state: { intent: intent(...voters("x-1", "x-2")) } });
     const [after, actions] = told(own, heartbeatReply(b));
     expect(words(actions)).toContain("verb quiesce");
@@ -289,7 +289,7 @@ describe("a voter is removed", () => {
   });
 });
 
-describe("with a witness the loss of a data voter stops no writes for long", () => {
+describe("losing a data voter in a cluster with a witness", () => {
   const pair = { ...config, voters: [a, b, w], witnesses: [w], k: 1 };
   const wanted = intent(...voters("x-0", "x-1"), { name: "w-0", role: "witness" });
   const silent = peer(b, { answeredAt: NOW - 9_000, followedAt: NOW - 9_000 });
@@ -301,7 +301,7 @@ describe("with a witness the loss of a data voter stops no writes for long", () 
     );
 
   test.each(["open", "gathering"] as const)(
-    "%s: it is removed, k is 0 on two disks, then semi-sync goes off",
+    "in phase %s, the voter is removed, and semi-sync is disabled once two members have persisted k = 0",
     (phase) => {
       const [removed, first] = told(cluster({ phase }), heartbeatReply(w));
       expect(removed.durable.config).toMatchObject({ version: 2, voters: [a, w], k: 0 });
@@ -318,7 +318,7 @@ describe("with a witness the loss of a data voter stops no writes for long", () 
     },
   );
 
-  test("not before it has been silent for two election timeouts, and never without a witness", () => {
+  test("the voter is removed only after two election timeouts, and never without a witness", () => {
     const lately = peer(b, { followedAt: NOW - 2 * tuning.electionMaxMs + 1 });
     expect(
       told(cluster({ peers: peersOf(lately, witness) }), heartbeatReply(w))[0].durable.config?.version,

@@ -1,11 +1,11 @@
 /**
- * Changes of the configuration (protocol.md, Membership): the leader compares it with the intent and changes
- * one voter at a time. `changeMembership` alone decides what comes next. It looks at the present state, not
- * at earlier plans, and does nothing when nothing is due.
+ * Configuration changes (protocol.md, Membership). The leader compares the configuration with the intent and
+ * changes one voter at a time. Only `reconcileMembership` decides the next step. It uses the current state
+ * rather than an earlier plan, and does nothing if no step is due.
  *
- * A change needs the present configuration, stamped with the leader's own term, on disk at a majority of its
- * voters. No member that left may continue to acknowledge. And what was acknowledged under the old rule must
- * be held by as many members as the new one counts on.
+ * A change has three preconditions. A majority of voters has persisted the current configuration, stamped
+ * with the leader's term. No removed member can still acknowledge. And everything acknowledged under the old
+ * configuration is stored on as many members as the new one requires.
  */
 import { instanceOfMember } from "../../api/kinds/names";
 import { electionQuorum } from "../../api/plan/quorum";
@@ -30,15 +30,17 @@ import type {
   VerbName,
 } from "./types";
 
-/** Time for an added voter to hold the marker: where k was raised for it, commits wait for it. */
+/**
+ * The time that a new voter has to receive the marker. If k was raised for it, commits are blocked meanwhile.
+ */
 const ADD_LIMIT_MS = 1_500;
 
-/** Decides the leader's next step towards the configuration that the intent wants. */
+/** Decides the leader's next step towards the configuration in the intent. */
 export function changeMembership(state: State, input: Input): Step {
   const { role, durable } = state;
   if (role.role !== "leader" || durable.config === undefined || !STEERED.has(role.phase))
     return unchanged(state);
-  if (role.turn !== undefined) return unchanged(state); // The successor's business.
+  if (role.turn !== undefined) return unchanged(state); // Leave changes to the switchover target.
   return chain(stopAcknowledging(state, input), (now) => proceed(now, input));
 }
 
@@ -50,7 +52,8 @@ function proceed(state: State, input: Input): Step {
   if (role.acks === undefined || (role.pausedUntil ?? -Infinity) > input.now || !settled(state))
     return unchanged(state);
   const { config } = durable;
-  // I7: until then no other change of the voters may begin; its promises end by themselves.
+  // I7: no further voter change may start while the lease depends on a removed voter. Its promise will
+  // expire.
   const isFree = restsOnPresentVoters(state, role, input.now);
   const lost = isFree ? lostVoter(state, role, config, input) : undefined;
   if (lost !== undefined) return remove(withoutChange(state), lost, input);
@@ -60,7 +63,7 @@ function proceed(state: State, input: Input): Step {
   return begins ? nextChange(state, input) : unchanged(state);
 }
 
-/** The configuration, stamped with the own term, is on disk at a majority of its voters. */
+/** Checks that a majority of the voters has persisted the configuration, stamped with this leader's term. */
 export function settled({ role, durable }: State): boolean {
   const { config, memberId, term } = durable;
   if (role.role !== "leader" || config === undefined || config.term !== term) return false;
@@ -71,12 +74,12 @@ export function settled({ role, durable }: State): boolean {
   return config.voters.filter(has).length >= electionQuorum(config.voters.length);
 }
 
-// -------------------------------------------------------------- a witness replaces a lost voter
+// -------------------------------------------------------------- losing a voter with a witness
 
 /**
- * With a witness the loss of a data voter must not stop writes for long: fewer than k others follow, and the
- * voters that would remain have a majority. Without a witness a voter is removed only by intent or
- * replacement.
+ * With a witness, losing a data voter must not block writes for long. The voter is removed if fewer than k
+ * others are following and the remaining voters have a majority. Without a witness, a voter is removed only
+ * by the intent or by replacement.
  */
 function lostVoter(state: State, role: Leader, config: Configuration, { now }: Input): MemberId | undefined {
   if (config.witnesses.length === 0) return undefined;
@@ -88,7 +91,7 @@ function lostVoter(state: State, role: Leader, config: Configuration, { now }: I
   return silent.find((id) => canElectWithout(state, id, now) && !isLastElsewhere(state, id));
 }
 
-// -------------------------------------------------------------- what the intent wants
+// -------------------------------------------------------------- applying the intent
 
 function nextChange(state: State, input: Input): Step {
   const { durable, intent, role } = state;
@@ -114,8 +117,8 @@ function changeVoters(state: State, input: Input): Step {
 }
 
 /**
- * Additions go before removals: a voter may have been lost a moment ago, and the rest could then be too few
- * forever.
+ * Additions come before removals, because a voter may have just failed, and a removal could then leave too
+ * few voters permanently.
  */
 function arrival(state: State, able: readonly Observer[], now: number): Step | undefined {
   const added = able.find((one) => isBack(state, one) && canAdd(state, one, now));
@@ -125,13 +128,13 @@ function arrival(state: State, able: readonly Observer[], now: number): Step | u
 }
 
 /**
- * It has answered since the intent wants it. A member that was not wanted before may have been deleted since,
- * with its volume: a voter that never comes back would cost a cluster of two its majority forever.
+ * A member counts only if it has responded since the intent listed it. Before that, it may have been deleted
+ * with its volume, and a voter that never returns would permanently cost a two-voter cluster its majority.
  */
 const isBack = ({ role, intent }: State, { id }: Observer): boolean =>
   role.role === "leader" && (role.peers[id]?.answeredAt ?? -Infinity) >= (intent?.since ?? -Infinity);
 
-/** The volume of the voter was emptied: its instance is back as another member. */
+/** Checks whether the voter's volume was wiped and its instance has returned as this new member. */
 const isSuccessor = (one: Observer, voter: MemberId): boolean =>
   one.id !== voter && instanceOfMember(one.id) === instanceOfMember(voter);
 
@@ -140,7 +143,7 @@ const isSuccessor = (one: Observer, voter: MemberId): boolean =>
 function continueChange(state: State, change: Change, input: Input): Step {
   if (change.kind === "remove") return continueRemoval(state, change, input);
   if (change.kind === "guard") return continueGuarding(state, change, input);
-  if (change.stage === "spreading") return done(state); // It is settled.
+  if (change.stage === "spreading") return done(state); // A quorum has persisted the configuration.
   return wantsStill(state, change, input) ? continueAddition(state, change, input) : giveUp(state, input);
 }
 
@@ -152,7 +155,7 @@ function continueAddition(state: State, change: Change, input: Input): Step {
   if (change.stage === "catchingUp" && !observer.dataless && holdersOf(state, change, [change.member]) === 0)
     return change.marker === undefined ? mark(state, change, input) : unchanged(state);
   if (role.acks < next.k) return raise(state, role, { change, k: next.k }, input);
-  // The marker must come after k was raised, or commits before it could be acknowledged by too few.
+  // The marker must be written after k is raised. Otherwise some commits could have too few acknowledgements.
   if (change.stage === "raising")
     return enter(state, { ...change, stage: "holding", marker: undefined, since: input.now });
   if (change.stage === "catchingUp") return enter(state, { ...change, stage: "holding", since: input.now });
@@ -161,12 +164,13 @@ function continueAddition(state: State, change: Change, input: Input): Step {
   return held(state, change, next, observer) ? join(state, observer, next, input) : unchanged(state);
 }
 
-/** A witness that does not raise k changes nothing about which members hold what. */
+/** Adding a witness without raising k does not change which members must have which commits. */
 const needsMarker = ({ durable }: State, { dataless }: Observer, { k }: Configuration): boolean =>
   !dataless || k > (durable.config?.k ?? 0);
 
 /**
- * k(new) other data voters of the new configuration, an added one that has data among them, hold the marker.
+ * Checks that the marker has reached the new k of the other data voters, including the new member if it has
+ * data.
  */
 function held(state: State, change: Change, next: Configuration, observer: Observer): boolean {
   const others = dataVoters(next).filter((id) => id !== state.durable.memberId);
@@ -194,7 +198,8 @@ function remove(state: State, id: MemberId, input: Input): Step {
   };
   const dataless = config.witnesses.includes(id);
   const address = state.role.peers[id]?.health?.address ?? "";
-  // With k = 0 nothing is left to lower: semi-sync goes off once a majority has this on disk.
+  // If k becomes 0, no separate lowering step is needed: semi-sync is disabled once a majority has persisted
+  // this.
   const k = fullK(rest) === 0 ? 0 : config.k;
   const known = state.observers.some((one) => instanceOfMember(one.id) === instanceOfMember(id));
   const observers = known ? state.observers : [...state.observers, { id, dataless }];
@@ -210,9 +215,9 @@ function remove(state: State, id: MemberId, input: Input): Step {
 }
 
 /**
- * The member has left the configuration, and a majority knows. What it alone acknowledged must be held by as
- * many of the rest as their elections count on, before k is lowered and before the next change, even where k
- * does not change.
+ * A majority knows that the member has left the configuration. Commits that only it acknowledged must reach
+ * as many remaining voters as their elections require. That must happen before k is lowered and before the
+ * next change, even if k stays the same.
  */
 function continueRemoval(state: State, change: Change, input: Input): Step {
   const { config, memberId } = state.durable;
@@ -230,7 +235,8 @@ function continueRemoval(state: State, change: Change, input: Input): Step {
       if (change.marker === undefined) return mark(state, change, input);
       const others = dataVoters(config).filter((id) => id !== memberId);
       if (holdersOf(state, change, others) < full) return unchanged(state);
-      // I13: those that have been silent since may be the only ones that acknowledged what came before.
+      // I13: the voters that have since stopped acknowledging may be the only ones that acknowledged earlier
+      // commits.
       const away = elsewhere(state);
       if (away.length > 0 && holdersOf(state, change, away) === 0) return unchanged(state);
       if (config.k === full) return finish(state, config);
@@ -243,13 +249,13 @@ function continueRemoval(state: State, change: Change, input: Input): Step {
   }
 }
 
-/** The configuration is on disk at a majority: only now may fewer acknowledgements do. */
+/** A majority has persisted the configuration. Only now may k be lowered. */
 function finish(state: State, { k }: Configuration): Step {
   const lower = state.role.role === "leader" && state.role.acks !== k;
   return chain(done(state), (now) => (lower ? setAcks(now, k) : unchanged(now)));
 }
 
-/** Whether the member that is being added still keeps up. Giving an addition up takes its raised k back. */
+/** Checks whether the new member is keeping up. If not, the addition is abandoned and k is lowered again. */
 function wantsStill(state: State, change: Change, { now }: Input): boolean {
   const patient = change.stage === "catchingUp" || now - change.since < ADD_LIMIT_MS;
   return patient && admissible(state, now).some(({ id }) => id === change.member);
@@ -269,7 +275,7 @@ function withVoter({ durable }: State, { id, dataless }: Observer): Configuratio
   };
 }
 
-// -------------------------------------------------------------- ends of verbs
+// -------------------------------------------------------------- results of mysqld actions
 
 export function onAcksSet(state: State, k: number, input: Input): Step {
   const { role } = state;
@@ -278,7 +284,8 @@ export function onAcksSet(state: State, k: number, input: Input): Step {
 }
 
 /**
- * A marker's commit has ended. Heartbeats show which members hold it; what waited for the commit continues.
+ * A marker has been committed, so steps that waited for the commit can continue. Heartbeat replies show which
+ * members have it.
  */
 export function onMarked(state: State, input: Input): Step {
   const { role } = state;
@@ -302,13 +309,13 @@ export function onAdmitted(state: State, member: MemberId): Step {
   return unchanged({ ...state, role: { ...role, admitting, failures: 0 } });
 }
 
-/** A verb of a change has failed: after a pause `changeMembership` finds what is still missing. */
+/** After a delay, `reconcileMembership` finds and retries whatever is still missing. */
 export function onMembershipFailed(state: State, failed: VerbName, { now }: Input): Step {
   const { role } = state;
   if (role.role !== "leader") return unchanged(state);
   const failures = role.failures + 1;
   const paused: Leader = { ...role, failures, pausedUntil: now + retryDelayMs(failures) };
-  // What was set is not known: the configuration's k is set again, whatever it was.
+  // The value in mysqld is now unknown, so the configuration's k must be set again.
   if (failed === "setAcks") return unchanged({ ...state, role: { ...paused, acks: -1 } });
   if (failed === "admit") {
     const admitting = role.admitting.map((one) => ({ ...one, running: false }));

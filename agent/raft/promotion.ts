@@ -1,12 +1,18 @@
 /**
- * Promotion, in this order (protocol.md, Promotion): drain → arm (semi-sync on, only now: mysql.md,
- * Semi-sync) → k followers receive, or the one that is needed is about to → barrier, acknowledged by k →
- * lease → open. Each phase starts when the one before has ended. Followers re-point from the first heartbeat
- * on, during the drain (protocol.md, Re-pointing).
+ * Promotion runs these phases strictly in sequence (protocol.md, Promotion):
  *
- * The slice is written before the leader opens, at the latest when the drain is over, so that the API server
- * and the nodes' proxies work in parallel. Until then mysqld itself refuses clients (offline_mode), and no
- * other member serves (I7).
+ * 1. Drain the relay log.
+ * 2. Arm: enable semi-sync, which must not happen earlier (mysql.md, Semi-sync).
+ * 3. Wait until k followers are receiving, or the only one that is needed is about to.
+ * 4. Write the barrier and wait for k acknowledgements.
+ * 5. Acquire the lease.
+ * 6. Open mysqld.
+ *
+ * Followers re-point on the first heartbeat, during the drain (protocol.md, Re-pointing).
+ *
+ * The EndpointSlice is written before the leader opens, at the latest after the drain, so that the API server
+ * and the node proxies work in parallel. Until it opens, mysqld rejects clients (offline_mode) and no other
+ * member serves them (I7).
  */
 import { sendHeartbeats } from "./sendHeartbeats";
 import { changeMembership } from "./membership";
@@ -17,7 +23,6 @@ import { chain, deadline, isWitness, otherVoters, unchanged, verb } from "./stat
 import { isToBeSilent } from "./zones";
 import type { Action, Input, Leader, LeaderPhase, MemberId, Peer, State, Step } from "./types";
 
-/** A verb of the promotion has ended well. */
 export function onPromoted(
   state: State,
   ended: "drained" | "armed" | "barrierAcked" | "opened",
@@ -36,7 +41,7 @@ export function onPromoted(
       enter({ ...state, role: { ...state.role, acks: state.durable.config?.k ?? 0 } }, "gathering"),
       (now) => changeMembership(now, input),
       (now) => advance(now, input),
-      // Those that wait for semi-sync to be on hear it at once only where they are needed.
+      // Followers that wait for semi-sync are notified immediately only if the barrier needs them.
       (now) =>
         now.role.role === "leader" && now.role.phase === "barrier"
           ? unchanged(now)
@@ -46,7 +51,7 @@ export function onPromoted(
   return opened(state, input);
 }
 
-/** From here on mysqld may be writable: it is fenced before this member does anything else. */
+/** From this point mysqld may be writable, so it must be fenced before this member takes any other role. */
 function arm(state: State): Step {
   const k = state.durable.config?.k ?? 0;
   return chain(enter(state, "arming"), (now) => [
@@ -55,18 +60,20 @@ function arm(state: State): Step {
   ]);
 }
 
-/** What waits for followers or for the lease, looked at after every answer. */
+/**
+ * Continues a promotion that is waiting for followers or for the lease. Called after every heartbeat reply.
+ */
 export function advance(state: State, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader") return unchanged(state);
   const k = state.durable.config?.k ?? 0;
-  if (role.acks !== k) return unchanged(state); // A change is under way (membership.ts).
+  if (role.acks !== k) return unchanged(state); // A change is in progress (membership.ts).
   const areThere = receivers(state, role) >= k || (k === 1 && oneComes(state, role));
   if (role.phase === "gathering" && areThere && stillAcknowledging(state).length === 0) {
     const { clusterId } = state.durable;
     return chain(enter(state, "barrier"), (now) => [now, [verb(now, { verb: "barrier", clusterId })]]);
   }
-  // I5, I7: open only with the barrier acknowledged and the lease held; the watchdog is in force before.
+  // I5, I7: open only with the barrier acknowledged and the lease held, and arm the watchdog first.
   if (role.phase === "leasing" && role.leaseUntil > input.now) {
     const actions = (now: State): Action[] => [
       { do: "watchdog", armed: true },
@@ -78,26 +85,26 @@ export function advance(state: State, input: Input): Step {
   return unchanged(state);
 }
 
-/** Data voters whose receiver is connected to this leader: only they can acknowledge (I6). */
+/** Counts the data voters whose receiver is connected to this leader. Only they can acknowledge (I6). */
 function receivers(state: State, role: Leader): number {
   const { term } = state.durable;
   return replicas(state, role).filter(({ receiving }) => receiving === term).length;
 }
 
-/** Other data voters that may acknowledge and have answered in this term. */
+/** Lists the other data voters that may acknowledge and have responded in this term. */
 function replicas(state: State, role: Leader): Peer[] {
   const witnesses = state.durable.config?.witnesses ?? [];
   const able = (id: MemberId): boolean => !witnesses.includes(id) && !isToBeSilent(role, id);
   return otherVoters(state).flatMap((id) => (able(id) ? (role.peers[id] ?? []) : []));
 }
 
-/** The most transactions that a follower may lack and still be replayed, not cloned. */
+/** A follower that is missing at most this many transactions replays them instead of being cloned. */
 const LACKS_MAX = 1_000;
 
 /**
- * A replica is about to follow this leader and will acknowledge the barrier, which can be written meanwhile.
- * Not one that might have to be cloned: a waiting commit blocks its donor (mysql.md, Clone), and neither
- * would end.
+ * Checks whether a replica is about to follow and will acknowledge the barrier, which can be written in the
+ * meantime. A replica that may need a clone does not count: a waiting commit blocks the donor (mysql.md,
+ * Clone), so neither would finish.
  */
 function oneComes(state: State, role: Leader): boolean {
   return replicas(state, role).some(
@@ -118,14 +125,14 @@ function opened(state: State, input: Input): Step {
     (now) => [
       now,
       [
-        { do: "publish", term }, // Again, in case the API server was away the first time.
+        { do: "publish", term }, // Repeated in case the API server was unavailable.
         {
           do: "announce",
           event: { what, term, reason: term === 1 ? "the first of this cluster" : role.reason },
         },
       ],
     ],
-    // The cluster was told to stop before this leader was open.
+    // The request to stop the cluster may have arrived before this leader opened.
     (now) => (now.intent?.stopped === true ? onStop(now, input) : sendHeartbeats(now, input)),
   );
 }
@@ -136,7 +143,7 @@ function enter(state: State, phase: LeaderPhase): Step {
     : unchanged(state);
 }
 
-/** A verb of the promotion failed: a half-finished promotion lets no client in, and another member tries. */
+/** A half-finished promotion must accept no clients, so the leader steps down and another member tries. */
 export function onPromotionFailed(state: State, reason: string, input: Input): Step {
   return state.role.role === "leader" && !isWitness(state)
     ? retire(state, { cause: "stalled", reason }, input)

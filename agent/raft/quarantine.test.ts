@@ -6,7 +6,7 @@ import { step, type State } from "./index";
 const STRANGER = "dddddddd-0000-4000-8000-000000000004:1";
 
 test.each(["preCandidate", "candidate"] as const)(
-  "a %s that turns out to have diverged stands no more",
+  "a %s that turns out to have diverged withdraws",
   (role) => {
     const standing = { role, term: 7, votes: [], transfer: 0, cause: "leader-silent", since: NOW } as const;
     const state: State = member({ state: { role: standing } });

@@ -1,8 +1,8 @@
 /**
- * The life of mysqld under a member that does not lead: start, the return of a previous primary, clone,
- * follow, and the end of abstention (protocol.md, The previous primary). `tendMysqld` alone decides what
- * mysqld should do next. It is called whenever something it looks at has changed, and does nothing when
- * nothing is due.
+ * Manages mysqld on a member that is not the leader: starting, recovering a previous primary, cloning,
+ * following, and ending abstention (protocol.md, The previous primary). Only `reconcileFollowerMysqld`
+ * decides what mysqld does next. It is called whenever one of its inputs changes, and does nothing if no step
+ * is due.
  */
 import { clone, elected, resumeClone } from "./cloning";
 import { containsOfServer, containsText, explained, lastTermOf, unionText } from "./logComparison";
@@ -30,20 +30,20 @@ import { acknowledges } from "./zones";
 import type { Event, Follower, Heartbeat, Input, MarkerReply, State, Step, Term, Verb } from "./types";
 
 /**
- * The new primary opens first, since crash recovery may take CPU and disk from its promotion. Not longer,
- * since it may need this member's acknowledgement to open.
+ * The new primary gets this long to open first, because crash recovery competes for CPU and disk. The wait is
+ * short because the primary may need this member's acknowledgement to open.
  */
 const OPENING_MS = 500;
-/** Asks again for a marker that did not come. */
+/** A marker request without a reply is repeated after this time. */
 const MARKER_RETRY_MS = 1_000;
-/** After so long a marker that was named has not been written. */
+/** A marker that was announced but has not arrived after this time is assumed not to have been written. */
 const MARKER_LOST_MS = 10_000;
 /**
- * How often, in some 6 s, a member that was just cloned waits for a newer leader that holds more than the one
- * it knows: its donor had followed the newer one, and nobody else has written here.
+ * How many times (about 6 s in total) a newly cloned member with extra transactions waits for a newer leader.
+ * Its donor may have been following that leader, and nothing else has written to this member.
  */
 const LEADER_LATE = 5;
-/** Between two rebuilds by policy. */
+/** The minimum time between two automatic rebuilds. */
 const REBUILD_PAUSE_MS = 3_600_000;
 
 export function tendMysqld(state: State, input: Input): Step {
@@ -63,20 +63,20 @@ function tendDown(state: State, input: Input): Step {
   const { heard, heardAt = -Infinity } = state.role.role === "follower" ? state.role : follower();
   if (state.durable.cloning) return heard === undefined ? awaitDonor(state) : resumeClone(state);
   if (!state.durable.tail) return giveMysqldTo(state, "starting", verb(state, { verb: "startMysqld" }));
-  // In the engine already: there is nothing to cut off.
+  // The storage engine has already committed the tail, so there is nothing to truncate.
   if (state.durable.lossy === true) return startWithTail(state);
-  // Only an elected leader proves what must go; a higher term or a candidate proves nothing.
+  // Only an elected leader proves which transactions must be removed. A higher term or a candidate does not.
   if (heard !== undefined)
     return heard.open || input.now - heardAt >= OPENING_MS
       ? giveMysqldTo(state, "rewinding", verb(state, { verb: "rewind", electedSet: heard.electedSet }))
-      : unchanged(state); // Heartbeats come, or the election timeout.
+      : unchanged(state); // Retried on the next heartbeat or election timeout.
   if (isVoter(state) && votersOf(state).length === 1) return startWithTail(state);
   return unchanged(deadline(state, { recover: state.deadlines.recover ?? recoverAt(state, input) }));
 }
 
 /**
- * After a failed clone it is not known what runs; once mysqld is started or attached to, its receiver can be
- * stopped for a vote.
+ * After a failed clone, it is unknown whether mysqld is running. Once it has been started or adopted, its
+ * receiver can be stopped for a vote.
  */
 const awaitDonor = (state: State): Step =>
   state.failures > 0
@@ -97,7 +97,8 @@ function tendRunning(state: State, role: Follower, input: Input): Step {
   const asWanted = role.follow === "done" && role.acknowledge === acknowledge && role.via === via;
   if (asWanted) return state.durable.abstain ? askForMarker(state, role, input) : unchanged(state);
   if (role.follow === "asked" || state.ballot !== undefined) return unchanged(state);
-  // An abstainer's vote depends on the leaders it received from, so not from one that may never open.
+  // An abstaining member's vote depends on the leaders it received from, so it must not follow one that may
+  // never open.
   if (!heard.receivable && state.durable.abstain) return unchanged(state);
   return follow(state, { ...role, acknowledge, via }, heard);
 }
@@ -105,11 +106,12 @@ function tendRunning(state: State, role: Follower, input: Input): Step {
 function follow(state: State, role: Follower, heard: Heartbeat): Step {
   const { acknowledge = false, via } = role;
   const { receivedTerm } = state.durable;
-  // A member that left reports that it no longer acknowledges, without waiting to be let in again.
+  // Stopping first lets a removed member report that it no longer acknowledges, without waiting to be
+  // readmitted.
   const silence = state.acknowledging && !acknowledge ? [verb(state, { verb: "stopReceiver" })] : [];
   return chain(
-    // Before a byte of this term is received: an abstainer will vote by it. From a successor the next term
-    // may come before its first heartbeat does.
+    // Persist this before receiving anything in the term, because an abstaining member votes by it.
+    // Transactions of the next term may arrive from a switchover target before its first heartbeat does.
     persist(state, { receivedTerm: Math.max(receivedTerm, via === undefined ? heard.term : heard.term + 1) }),
     (now) => [
       {
@@ -135,9 +137,9 @@ const toFollow = (
 });
 
 /**
- * The policy for diverged data (I9). It may hold commits that few others have: they must not need its vote,
- * and another replica must follow, as the donor. While someone keeps writing there, the data is not copied
- * again and again.
+ * The policy for rebuilding a diverged member (I9). The member may have commits that few others have, so its
+ * vote must not be needed, and another replica must be following to act as donor. The rate limit prevents
+ * endless clones while someone keeps writing to the member.
  */
 const rebuildsItself = (
   { intent, rebuiltAt = -Infinity }: State,
@@ -156,13 +158,13 @@ export function onMysqldReady(state: State, received: string, serverUuid: string
   const uuids = [
     ...new Set([...state.durable.serverUuids.filter((uuid) => uuid !== serverUuid), serverUuid]),
   ];
-  // During a rewind or clone its own end says when mysqld may be used.
+  // During a rewind or clone, mysqld may be used only once that action has finished.
   const mysqld = state.mysqld === "starting" ? "running" : state.mysqld;
   const ready: State = { ...state, mysqld, received, serverUuid, dataLost: false, startError: undefined };
   return persist(ready, { serverUuids: uuids });
 }
 
-/** The phase tells an expected end (verbs that stop mysqld) from a crash. */
+/** Callers use the mysqld phase to distinguish a crash from an exit that an action caused. */
 export function onMysqldDown(state: State, input: Input): Step {
   const role = state.role.role === "follower" ? { ...state.role, follow: "no" as const } : state.role;
   const next: State = {
@@ -171,7 +173,8 @@ export function onMysqldDown(state: State, input: Input): Step {
     mysqld: "down",
     writable: false,
     joined: false,
-    // Until mysqld is looked at again: the leader publishes every member that reports itself ready for reads.
+    // Clear this until the next poll, because the leader publishes every member that reports that it serves
+    // reads.
     health: { ...state.health, serving: false },
     role,
     ballot: undefined,
@@ -193,15 +196,16 @@ export function onFenced(state: State, killed: boolean, input: Input): Step {
   );
 }
 
-// -------------------------------------------------------------- ends of verbs
+// -------------------------------------------------------------- results of mysqld actions
 
 export function onFollowed(state: State): Step {
-  // Overtaken: a clone that began meanwhile ends with another server, whose receiver is not running.
+  // The result is obsolete if a clone has started, because that produces a new server with no running
+  // receiver.
   if (state.role.role !== "follower" || state.role.follow !== "asked" || state.mysqld !== "running")
     return unchanged(state);
   const { term } = state.durable;
   const role: Follower = { ...state.role, follow: "done" };
-  // It was compared with an elected leader's set: no tail is left.
+  // The member's GTIDs were compared with an elected leader's set, so no tail remains.
   const news = state.joined ? [] : announce({ what: "MemberJoined", member: state.durable.memberId, term });
   return chain(
     persist(
@@ -221,8 +225,8 @@ export function onFollowed(state: State): Step {
 }
 
 /**
- * What the leader has purged can only be cloned; a receiver that ended by itself is started again, after a
- * pause.
+ * Transactions that the leader has purged can only be obtained by a clone. A receiver that stopped for
+ * another reason is restarted after a delay.
  */
 export function onReceiverLost(state: State, purged: boolean, input: Input): Step {
   if (state.role.role !== "follower" || state.role.follow === "no" || state.mysqld !== "running")
@@ -232,31 +236,32 @@ export function onReceiverLost(state: State, purged: boolean, input: Input): Ste
 }
 
 export function onDiverged(state: State, errant: string, input: Input): Step {
-  if (state.mysqld !== "running") return unchanged(state); // Overtaken, as above.
+  if (state.mysqld !== "running") return unchanged(state); // Superseded, as in `onFollowSucceeded`.
   if (state.copied === true && state.failures < LEADER_LATE) return onRecoveryFailed(state, "follow", input);
   const { role, durable } = state;
-  // It has turned to the successor, which leads by now: it is the heartbeat that is out of date.
+  // The member re-pointed to a switchover target that is now the leader, so the heartbeat is out of date.
   if (lastTermOf(errant, durable.clusterId) > durable.term) return onRecoveryFailed(state, "follow", input);
   const next: State = {
     ...state,
     role: role.role === "follower" ? { ...role, follow: "no" } : role,
-    // On disk with the next write; until then the stored value is too high, which only restricts its vote.
+    // This is persisted with the next write. Until then the stored value is too high, which only restricts
+    // the vote.
     durable: { ...durable, receivedTerm: beforeFollow(state) },
     acknowledging: false,
   };
   return explained(durable, errant) ? clone(next) : quarantine(next, errant, input);
 }
 
-/** `receivedTerm` as it was before the `follow` that has ended without a byte received. */
+/** Returns `receivedTerm` as it was before a `follow` that received nothing. */
 const beforeFollow = ({ role, durable }: State): Term =>
   role.role === "follower" && role.follow === "asked"
     ? (role.receivedBefore ?? durable.receivedTerm)
     : durable.receivedTerm;
 
 /**
- * Someone wrote on this replica: it has transactions of its own server that its leader was not elected with,
- * and that the leader has not written since. Re-pointing compares in full, and closes the member (I9).
- * Otherwise only the next failover would notice, and clients would read the difference until then.
+ * Detects that someone wrote to this replica: it has GTIDs from its own server that the leader was not
+ * elected with and cannot have written since. Following again runs the full comparison and closes the member
+ * (I9). Otherwise only the next failover would notice, and clients would read the wrong data until then.
  */
 export function compareAgain(state: State): State {
   const { role, received, serverUuid } = state;
@@ -267,8 +272,8 @@ export function compareAgain(state: State): State {
 }
 
 /**
- * I9: it serves no client until a policy or a person decides, and cannot become leader either, even if it is
- * a candidate.
+ * I9: the member serves no clients until a policy or an administrator rebuilds it. It cannot become leader
+ * either, even if it is already a candidate.
  */
 function quarantine(state: State, errant: string, input: Input): Step {
   const all = unionText(state.durable.quarantined, errant);
@@ -286,8 +291,9 @@ export function onRewound(
   if (state.mysqld !== "rewinding") return unchanged(state);
   if (result === "impossible") return clone({ ...state, mysqld: "down" });
   const running: State = { ...state, mysqld: "running", acknowledging: false };
-  // The engine had committed own GTIDs that no replica acknowledged: only an uncut start explains that
-  // (mysql.md, Rewinding). What it had received from others and applied is explained as on any follower.
+  // The storage engine has committed unacknowledged transactions. The member's own are explained only by an
+  // earlier start with the tail (mysql.md, Rewinding). Those it applied from others are judged as on any
+  // follower.
   if (result === "committed") {
     const known = explained({ ...running.durable, tail: running.durable.uncut }, errant);
     return known ? clone(running) : quarantine(running, errant, input);
@@ -298,7 +304,7 @@ export function onRewound(
   ]);
 }
 
-/** The verb is tried again later: `tendMysqld` finds that its goal is still not reached. */
+/** The action is retried later, when `reconcileFollowerMysqld` finds that it is still needed. */
 export function onRecoveryFailed(
   state: State,
   failed: "startMysqld" | "follow" | "rewind" | "clone",
@@ -310,7 +316,7 @@ export function onRecoveryFailed(
     clone: "cloning",
     follow: "running",
   } as const;
-  if (state.mysqld !== phases[failed]) return unchanged(state); // Overtaken by another verb on mysqld.
+  if (state.mysqld !== phases[failed]) return unchanged(state); // Superseded by another action.
   const failures = state.failures + 1;
   const next = deadline({ ...state, failures }, { retry: input.now + retryDelayMs(failures) });
   if (failed !== "follow") return unchanged({ ...next, mysqld: "down" });
@@ -318,12 +324,12 @@ export function onRecoveryFailed(
 }
 
 /**
- * What this member acknowledged is gone, though its record is not. With an empty set it would grant every
- * candidate its vote. So it abstains, and is cloned, as after a power cut (protocol.md, Power loss). The only
- * member with data would wait for a clone forever, so it waits for its data instead.
+ * The transactions that this member acknowledged are gone, although state.json remains. With an empty set it
+ * would vote for every candidate, so it abstains and is cloned, as after a power loss (protocol.md, Power
+ * loss). A sole data voter would wait forever for a donor, so it waits for its data to be put back instead.
  */
 export function onDataLost(state: State, input: Input): Step {
-  if (state.mysqld !== "starting" && state.mysqld !== "rewinding") return unchanged(state); // Overtaken.
+  if (state.mysqld !== "starting" && state.mysqld !== "rewinding") return unchanged(state); // Superseded.
   const { config, memberId } = state.durable;
   const down: State = { ...state, mysqld: "down", ballot: undefined };
   if (config === undefined || !same(dataVoters(config), [memberId]))
@@ -347,7 +353,8 @@ function askForMarker(state: State, role: Follower, { now }: Input): Step {
 }
 
 /**
- * Only the answer to the last request counts: an earlier one may have been asked for data that is gone since.
+ * Only the reply to the latest request counts. An earlier request may have been made for data that has since
+ * been replaced.
  */
 export function onMarkerReply(state: State, { term, marker, asked }: MarkerReply, input: Input): Step {
   if (state.role.role !== "follower" || term !== state.durable.term || state.role.markerAskedAt === undefined)
