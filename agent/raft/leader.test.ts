@@ -71,10 +71,10 @@ describe("promotion", () => {
   });
 
   test.each([
-    { name: "that lacks little", reply: { received: `${K}:1-5` }, writes: true },
-    { name: "that abstains", reply: { received: `${K}:1-5`, abstain: true }, writes: false },
-    { name: "that holds what the leader lacks", reply: { received: `${K}:1-6,${C}:1` }, writes: false },
-    { name: "without data", reply: { received: "" }, writes: false },
+    { name: "is nearly caught up", reply: { received: `${K}:1-5` }, writes: true },
+    { name: "is abstaining", reply: { received: `${K}:1-5`, abstain: true }, writes: false },
+    { name: "has errant transactions", reply: { received: `${K}:1-6,${C}:1` }, writes: false },
+    { name: "has no data", reply: { received: "" }, writes: false },
   ])("writes the barrier before connecting a follower that $name: $writes", ({ reply, writes }) => {
     const [, actions] = step(
       at("gathering", { peers: {} }),
@@ -223,9 +223,9 @@ describe("heartbeats report whether too few voters remain to replace the leader"
   const tells = (peers: Leader["peers"]): unknown =>
     sent(step({ ...leader({ peers }), deadlines: { heartbeat: NOW } }, { type: "timer" }, input)[1])[0];
   test.each([
-    { what: "all are there", of: {}, needed: false },
-    { what: "one is silent", of: { answeredAt: NOW - 5_000 }, needed: true },
-    { what: "one answers, but could not vote", of: { canVote: false }, needed: true },
+    { what: "all voters are available", of: {}, needed: false },
+    { what: "one voter is unresponsive", of: { answeredAt: NOW - 5_000 }, needed: true },
+    { what: "one voter responds but cannot vote", of: { canVote: false }, needed: true },
   ])("$what: $needed", ({ of, needed }) => {
     expect(tells({ [b]: peer(b), [c]: peer(c, of) })).toMatchObject({ needed });
   });
@@ -248,11 +248,11 @@ describe("a follower reports whether it can vote", () => {
   const answer = (change: Parameters<typeof member>[0]): unknown =>
     sent(step(member(change), { type: "message", message: heartbeat({ from: b }) }, input)[1]).at(-1);
   test.each([
-    { what: "it follows", change: {}, canVote: true },
-    { what: "its pod ends", change: { state: { shuttingDown: true } }, canVote: false },
-    { what: "its mysqld boots", change: { state: { mysqld: "starting" } }, canVote: false },
-    { what: "it is cloned", change: { state: { mysqld: "cloning" } }, canVote: false },
-    { what: "it lost what it acknowledged", change: { durable: { abstain: true } }, canVote: false },
+    { what: "while following", change: {}, canVote: true },
+    { what: "while its pod is terminating", change: { state: { shuttingDown: true } }, canVote: false },
+    { what: "while mysqld is starting", change: { state: { mysqld: "starting" } }, canVote: false },
+    { what: "while being cloned", change: { state: { mysqld: "cloning" } }, canVote: false },
+    { what: "while abstaining", change: { durable: { abstain: true } }, canVote: false },
   ] as const)("$what: $canVote", ({ change, canVote }) => {
     expect(answer(change)).toMatchObject({ type: "heartbeatReply", canVote });
   });

@@ -27,10 +27,10 @@ import type {
 const PROMPT_MS = 500;
 
 const REASONS: Readonly<Record<ElectionCause, string>> = {
-  "leader-silent": "the leader was silent",
-  "mysqld-died": "the leader's mysqld died",
-  stalled: "the leader could not go on",
-  transfer: "the leader handed over",
+  "leader-silent": "the previous primary stopped responding",
+  "mysqld-died": "mysqld exited on the previous primary",
+  stalled: "the previous primary could not make progress",
+  transfer: "planned switchover",
 };
 
 /**
@@ -151,5 +151,9 @@ export function onLeaseEnd(state: State, input: Input): Step {
   if (role.role !== "leader") return unchanged(deadline(state, { lease: undefined }));
   const end = leaseEnd(role, role.leaseUntil, state);
   if (input.now < end) return unchanged(deadline(state, { lease: end }));
-  return retire(state, { cause: "stalled", reason: "no majority answered its heartbeats in time" }, input);
+  return retire(
+    state,
+    { cause: "stalled", reason: "a majority of voters did not respond to heartbeats in time" },
+    input,
+  );
 }

@@ -53,13 +53,29 @@ describe("quorum loss recovery", () => {
   });
 
   const refused: { name: string; state: State; says: RegExp }[] = [
-    { name: "it leads", state: leader(), says: /leads/ },
-    { name: "it hears a leader", state: member({ state: { role: following(b) } }), says: /hears a leader/ },
-    { name: "half a clone", state: member({ durable: { cloning: true } }), says: /clone is not whole/ },
-    { name: "diverged", state: member({ durable: { quarantined: `${A}:5` } }), says: /diverged/ },
-    { name: "mysqld is down", state: member({ state: { mysqld: "down" } }), says: /does not run/ },
-    { name: "a witness", state: { ...member(), dataless: true }, says: /witness/ },
-    { name: "no cluster yet", state: member({ durable: { config: undefined } }), says: /no cluster/ },
+    { name: "the member is the leader", state: leader(), says: /is the primary/ },
+    {
+      name: "the member has a live leader",
+      state: member({ state: { role: following(b) } }),
+      says: /in contact with a primary/,
+    },
+    {
+      name: "a clone is incomplete",
+      state: member({ durable: { cloning: true } }),
+      says: /clone is incomplete/,
+    },
+    {
+      name: "the member has diverged",
+      state: member({ durable: { quarantined: `${A}:5` } }),
+      says: /diverged/,
+    },
+    { name: "mysqld is down", state: member({ state: { mysqld: "down" } }), says: /is not running/ },
+    { name: "the member is a witness", state: { ...member(), dataless: true }, says: /witness/ },
+    {
+      name: "the member has no cluster",
+      state: member({ durable: { config: undefined } }),
+      says: /has not joined a cluster/,
+    },
   ];
   test.each(refused)("is rejected when $name", ({ state, says }) => {
     expect(recoveryRefusal(state, NOW)).toMatch(says);

@@ -18,15 +18,15 @@ import type { Configuration, Durable, Event, Input, State, Step } from "./types"
 export function recoveryRefusal(state: State, now: number): string | undefined {
   const { durable, role } = state;
   const name = instanceOfMember(durable.memberId);
-  if (state.dataless) return `${name} is a witness: it holds no data`;
-  if (durable.clusterId === "" || durable.config === undefined) return `${name} belongs to no cluster yet`;
-  if (durable.cloning) return `${name} has no data of its own: its clone is not whole`;
-  if (durable.quarantined !== "") return `${name} has diverged: choose another, or rebuild it`;
-  if (state.mysqld !== "running") return `mysqld of ${name} does not run (${state.mysqld})`;
-  if (role.role === "leader") return `${name} leads: nothing is lost`;
+  if (state.dataless) return `${name} is a witness and has no data`;
+  if (durable.clusterId === "" || durable.config === undefined) return `${name} has not joined a cluster yet`;
+  if (durable.cloning) return `${name} has no usable data because its clone is incomplete`;
+  if (durable.quarantined !== "") return `${name} has diverged; choose another instance, or rebuild this one`;
+  if (state.mysqld !== "running") return `mysqld is not running on ${name} (it is ${state.mysqld})`;
+  if (role.role === "leader") return `${name} is the primary, so the cluster has not lost its quorum`;
   const heard = role.role === "follower" && role.leader !== undefined;
   return heard && leaderIsAlive(state, 0, { now, chance: 0 })
-    ? `${name} hears a leader: nothing is lost`
+    ? `${name} is in contact with a primary, so the cluster has not lost its quorum`
     : undefined;
 }
 
@@ -98,7 +98,7 @@ export function joinSuccessor(state: State, clusterId: string, input: Input): St
   const { durable, dataless } = state;
   const lost = dataless ? {} : { ...NO_TAIL, cloning: true, abstain: true };
   return chain(
-    resign(state, `the cluster goes on as ${clusterId}, without this member`, input),
+    resign(state, `the cluster was recovered without this member and now has the ID ${clusterId}`, input),
     (now) =>
       persist(now, {
         clusterId,

@@ -95,23 +95,26 @@ describe("adding a voter", () => {
   });
 
   const none: { name: string; state: State; events?: Event[] }[] = [
-    { name: "it does not follow", state: withObserver({ peers: [peer(d, { receiving: 0 })] }) },
-    { name: "it abstains", state: withObserver({ peers: [peer(d, { abstain: true })] }) },
-    { name: "it does not answer", state: withObserver({ peers: [peer(d, { answeredAt: NOW - 5_000 })] }) },
+    { name: "the member is not following", state: withObserver({ peers: [peer(d, { receiving: 0 })] }) },
+    { name: "the member is abstaining", state: withObserver({ peers: [peer(d, { abstain: true })] }) },
     {
-      name: "it has not answered since it is wanted",
+      name: "the member is unresponsive",
+      state: withObserver({ peers: [peer(d, { answeredAt: NOW - 5_000 })] }),
+    },
+    {
+      name: "the member has not responded since it was added to the intent",
       state: {
         ...withObserver(),
         intent: { ...intent(...voters("x-0", "x-1", "x-2", "x-3")), since: NOW - 50 },
       },
     },
-    { name: "k is not yet what the configuration says", state: withObserver({ k: 2 }) },
+    { name: "k does not match the configuration", state: withObserver({ k: 2 }) },
     {
-      name: "someone who left may still acknowledge",
+      name: "a removed voter may still acknowledge",
       state: withObserver({ left: [{ member: "x-9.z", address: "" }] }),
     },
     {
-      name: "the configuration is on too few disks",
+      name: "too few voters have persisted the configuration",
       state: {
         ...withObserver({ peers: [peer(d)] }),
         role: {
@@ -122,7 +125,7 @@ describe("adding a voter", () => {
       events: [heartbeatReply(d)],
     },
     {
-      name: "the intent is of another cluster",
+      name: "the intent belongs to another cluster",
       state: { ...withObserver(), intent: { ...intent(...voters("x-3")), clusterId: B } },
     },
   ];
@@ -259,7 +262,7 @@ describe("removing a voter", () => {
     );
     const [after] = told(three, heartbeatReply(b));
     expect(roleOf(after).change).toBeUndefined();
-    expect(membershipWaitsFor(after, NOW)).toBe("the rest without x-1 could not elect or commit now");
+    expect(membershipWaitsFor(after, NOW)).toBe("enough healthy voters to keep a quorum after removing x-1");
   });
 
   test("the old member ID of a wiped volume is removed once the new member follows", () => {

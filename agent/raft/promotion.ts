@@ -128,7 +128,7 @@ function opened(state: State, input: Input): Step {
         { do: "publish", term }, // Repeated in case the API server was unavailable.
         {
           do: "announce",
-          event: { what, term, reason: term === 1 ? "the first of this cluster" : role.reason },
+          event: { what, term, reason: term === 1 ? "first election in this cluster" : role.reason },
         },
       ],
     ],
