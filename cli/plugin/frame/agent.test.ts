@@ -1,4 +1,4 @@
-/** What runs in the pod, against an agent's port as it is: mutual TLS, by the name of the pod. */
+/** Runs the in-pod request script against a server that, like an agent, requires mutual TLS. */
 import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, type Server } from "node:https";
@@ -48,7 +48,7 @@ function ask(host: string): Promise<{ readonly out: string; readonly err: string
   });
 }
 
-test("the request arrives as the agent's own, and its answer comes back", async () => {
+test("the in-pod script authenticates with the agent's certificate and prints the response", async () => {
   expect(JSON.parse((await ask(HOST)).out)).toEqual({
     ...{
       caller: HOST,
@@ -60,7 +60,7 @@ test("the request arrives as the agent's own, and its answer comes back", async 
   });
 });
 
-test("an agent of another name is not asked", async () => {
+test("the in-pod script rejects a server certificate for another instance", async () => {
   const { out, err } = await ask(instanceHost("shop", "shop-2", "retail"));
   expect(out).toBe("");
   expect(err).toContain("does not match certificate's altnames");

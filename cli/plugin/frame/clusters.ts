@@ -1,4 +1,4 @@
-/** Which cluster a person means. */
+/** Resolves the cluster that a command applies to. */
 import { API_VERSION } from "../../../api/kinds/names";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { EXIT, Failure, misused } from "./failure";
@@ -7,15 +7,15 @@ import type { Call } from "./verb";
 
 const KIND = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND } as const;
 
-/** Those of the namespace, with -A those of all. */
+/** Lists the clusters in the current namespace, or in all namespaces with -A. */
 export async function clustersOf<S extends Switches>(call: Call<S>): Promise<MySQLCluster[]> {
   const { api, namespace } = await call.connect();
   return api.list<MySQLCluster>({ ...KIND, ...(!call.common["all-namespaces"] && { namespace }) });
 }
 
 /**
- * The cluster of that name; without a name the only one there is. With -A it is sought in all namespaces.
- * @throws Failure when there is none, or several
+ * Returns the named cluster or, without a name, the only cluster. With -A, it searches all namespaces.
+ * @throws Failure unless exactly one cluster matches
  */
 export async function clusterNamed<S extends Switches>(
   call: Call<S>,

@@ -1,4 +1,4 @@
-/** From the command line to the words and switches of a verb. Pure. */
+/** Parses a command's arguments and flags. */
 import { parseArgs, type ParseArgsConfig } from "node:util";
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { errorText } from "../../../api/kinds/errorText";
@@ -13,7 +13,10 @@ export interface CommandLine {
   readonly own: ValuesOf<Switches>;
 }
 
-/** What follows the verb. @throws Failure that says which word is wrong */
+/**
+ * Parses everything after the command name.
+ * @throws Failure that names the invalid argument or flag
+ */
 export function readLine(verb: Verb, line: readonly string[]): CommandLine {
   const { values, words, rest } = parsed({ ...COMMON, ...verb.switches }, line);
   const read = <S extends Switches>(switches: S): ValuesOf<S> =>
@@ -88,7 +91,10 @@ function checkWords({ name, words: known = [] }: Verb, words: readonly string[])
   if (extra !== undefined) throw misused(`${name} does not know what to do with ${JSON.stringify(extra)}`);
 }
 
-/** As kubectl reads it: a number alone is seconds. @throws Failure */
+/**
+ * As in kubectl, a number without a unit means seconds.
+ * @throws Failure if the duration is invalid
+ */
 export function readTime(name: string, text: string): number {
   try {
     return /^\d+$/.test(text) ? Number(text) * 1_000 : parseDurationMs(text);

@@ -1,28 +1,28 @@
-/** What goes wrong becomes one line and an exit code. Pure. */
+/** Converts errors to a one-line message and an exit code. */
 import { errorText } from "../../../api/kinds/errorText";
 import { KubeError } from "../../../kube/port";
 
-/** Scripts go by them: docs/kubectl.md has the table. */
+/** Scripts depend on these codes, which are listed in docs/kubectl.md. */
 export const EXIT = {
   done: 0,
-  /** It was tried, and failed; or what was asked about is not well. */
+  /** The action failed, or the object that was checked is unhealthy. */
   failed: 1,
   /** The command line is wrong. */
   usage: 2,
-  /** Kubernetes refuses it to this person. */
+  /** Kubernetes denied the request. */
   forbidden: 3,
   absent: 4,
-  /** No answer from the API server, or none that it can give now. */
+  /** The API server is unreachable or temporarily unavailable. */
   away: 5,
-  /** The time is up; what was begun goes on. */
+  /** The wait timed out. Any action already started continues. */
   timedOut: 6,
-  /** Ctrl-C, as shells count it. */
+  /** Interrupted with Ctrl-C: 128 + SIGINT, as in shells. */
   interrupted: 130,
 } as const;
 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
-/** One sentence for the person: what is wrong, and what to do. */
+/** An error whose message tells the user what is wrong and what to do. */
 export class Failure extends Error {
   constructor(
     message: string,
@@ -33,10 +33,8 @@ export class Failure extends Error {
   }
 }
 
-/** A command line that nobody can carry out. */
 export const misused = (message: string): Failure => new Failure(message, EXIT.usage);
 
-/** Of anything thrown. */
 export function failureOf(error: unknown): Failure {
   if (error instanceof Failure) return error;
   if (error instanceof KubeError) return new Failure(sentenceOf(error), exitOf(error));
@@ -52,7 +50,7 @@ function exitOf({ status }: KubeError): ExitCode {
 function sentenceOf({ status, what, reason }: KubeError): string {
   if (status === 401)
     return `cannot ${what}: the API server does not know who you are (401). Log in again, as for kubectl.`;
-  // The path of a kind that nobody has installed.
+  // The API server responds like this if the CRD is not installed.
   if (status === 404 && /^(the server could not find|404 page)/.test(reason))
     return `cannot ${what}: this Kubernetes has no such kind. Is Porpoise installed, and new enough?`;
   return `cannot ${what}: ${reason}`;

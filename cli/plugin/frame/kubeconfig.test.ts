@@ -60,7 +60,7 @@ const connect = (...line: readonly string[]) =>
     },
   );
 
-test("the current context says where, and switches say otherwise", async () => {
+test("the connection uses the current context unless flags override it", async () => {
   expect(connect()).toMatchObject({ context: "day", namespace: "retail" });
   expect(connect("--context=night")).toMatchObject({ context: "night", namespace: "default" });
   expect(connect("-n", "other")).toMatchObject({ namespace: "other" });
@@ -69,12 +69,12 @@ test("the current context says where, and switches say otherwise", async () => {
   expect(asked.map(({ url }) => url)).toEqual(["/east/version", "/west/version"]);
 });
 
-test("what admission warns of is heard", async () => {
+test("the connection passes on admission warnings", async () => {
   await connect().api.read("/version");
   expect(said).toEqual(['plan: restarts "shop-0"', "advice: think …"]);
 });
 
-test("without TLS nobody is shown who asks, as with kubectl", async () => {
+test("the connection sends no credentials without TLS, like kubectl", async () => {
   await connect("--as=ben").api.read("/version");
   expect(asked.flatMap(({ headers }) => Object.keys(headers))).not.toContain("authorization");
 });
@@ -85,7 +85,7 @@ test.each([
   [["--user=noon"], "--user: the kubeconfig has ann; got noon"],
   [["--as-group=staff"], "--as-group needs --as"],
   [["--request-timeout=soon"], "--request-timeout: not a duration"],
-])("%j is refused", (line, message) => {
+])("rejects the connection flags %j", (line, message) => {
   expect(() => connect(...line)).toThrow(Failure);
   expect(() => connect(...line)).toThrow(message);
 });

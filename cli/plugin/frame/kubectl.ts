@@ -1,9 +1,9 @@
-/** kubectl itself, where it does what is not worth doing again: terminals in pods. */
+/** Runs kubectl for features that are not worth reimplementing, such as terminals in pods. */
 import { EXIT, Failure } from "./failure";
 import type { CommonSwitches } from "./switches";
 import type { Answered, Call, World } from "./verb";
 
-/** The switches that lead kubectl to the same API server, as the same person. Pure. */
+/** Returns the flags that connect kubectl to the same API server as the same user. */
 function switchesFor(common: CommonSwitches): string[] {
   const { kubeconfig, context, cluster, user, as, v, "as-group": groups } = common;
   const named = Object.entries({ kubeconfig, context, cluster, user, as, v }).flatMap(([name, value]) =>
@@ -24,11 +24,14 @@ export async function connectionFlags({
   return switchesFor(contexts.includes(context) ? { ...common, context } : common);
 }
 
-/** @returns its exit code. @throws Failure when there is no kubectl */
+/**
+ * @returns kubectl's exit code
+ * @throws Failure if kubectl is not installed
+ */
 export const runKubectl = (world: World, words: readonly string[]): Promise<number> =>
   there(world.run("kubectl", words));
 
-/** What it writes, beside the terminal. @throws Failure when there is no kubectl */
+/** @throws Failure if kubectl is not installed */
 export const readKubectl = (world: World, words: readonly string[], input: string): Promise<Answered> =>
   there(world.read("kubectl", words, input));
 

@@ -1,12 +1,12 @@
-/** Other programs. */
+/** Runs child processes. */
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import type { Answered } from "./verb";
 
-/** On this terminal. @returns its exit code */
+/** Runs a program on the user's terminal and returns its exit code. */
 export function runHere(program: string, words: readonly string[]): Promise<number> {
   return new Promise((resolve, reject) => {
-    // Ctrl-C is the program's: mysql ends a statement with it.
+    // The child handles Ctrl-C. For example, mysql uses it to cancel a statement.
     const ignored = (): void => undefined;
     process.on("SIGINT", ignored);
     const child = spawn(program, words, { stdio: "inherit" });
@@ -18,7 +18,7 @@ export function runHere(program: string, words: readonly string[]): Promise<numb
   });
 }
 
-/** Beside the terminal. @param input what it reads */
+/** @param input the text for the program's standard input */
 export function runBeside(program: string, words: readonly string[], input: string): Promise<Answered> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, words, { stdio: "pipe" });
@@ -27,7 +27,7 @@ export function runBeside(program: string, words: readonly string[], input: stri
     child.stderr.setEncoding("utf8").on("data", (text: string) => void (texts.err += text));
     child.on("error", reject);
     child.on("close", (code) => resolve({ code: code ?? 128, ...texts }));
-    // It may end without reading.
+    // The child may exit without reading its input.
     child.stdin.on("error", () => undefined).end(input);
   });
 }

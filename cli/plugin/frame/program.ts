@@ -1,14 +1,14 @@
 import { COMMON, type Switches } from "./switches";
 
-/** The command that verbs belong to: the plugin, or `porpoise` (cli/porpoise). */
+/** Describes an executable with subcommands: the kubectl plugin, or `porpoise` (cli/porpoise). */
 export interface Program {
-  /** As one types it. */
+  /** The name as the user types it. */
   readonly name: string;
-  /** First line of its help. */
+  /** The first line of the help. */
   readonly about: string;
-  /** As the API server knows it: field manager and user agent. */
+  /** The field manager and user agent for API requests. */
   readonly fieldManager: string;
-  /** Those of kubectl's switches that mean something to it. */
+  /** The kubectl flags that apply to this program. */
   readonly common: Switches;
 }
 

@@ -1,12 +1,11 @@
-/** Asks the person at the terminal. */
 import { createInterface } from "node:readline/promises";
 
-/** @returns undefined when there is nobody, or he ends it */
+/** Reads one line from the terminal. Returns undefined if there is no terminal or the user aborts. */
 export async function ask(question: string, signal: AbortSignal): Promise<string | undefined> {
   if (!process.stdin.isTTY) return undefined;
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   const closed = new AbortController();
-  // The terminal is raw meanwhile: Ctrl-C and Ctrl-D come here, and nobody else would end the question.
+  // The terminal is in raw mode, so readline receives Ctrl-C and Ctrl-D and must abort the prompt itself.
   lines.on("SIGINT", () => process.emit("SIGINT"));
   lines.on("close", () => closed.abort());
   try {

@@ -7,7 +7,7 @@ import { readLine } from "./commandLine";
 import { harmless, table } from "./output";
 import { COMMON } from "./switches";
 
-/** Each with a value that is taken. */
+/** Each of kubectl's flags, with a valid value. */
 const KUBECTLS: readonly (readonly [name: keyof typeof COMMON, ...words: readonly string[]])[] = [
   ["namespace", "-n", "retail"],
   ["namespace", "--namespace=retail"],
@@ -23,16 +23,16 @@ const KUBECTLS: readonly (readonly [name: keyof typeof COMMON, ...words: readonl
   ["request-timeout", "--request-timeout=5s"],
 ];
 
-describe.each(VERBS)("kubectl's switches work on $name", (verb) => {
+describe.each(VERBS)("the $name command", (verb) => {
   const words = (verb.words ?? []).filter(({ optional }) => !optional).map(({ name }) => name);
 
-  test.each(KUBECTLS)("%s %s", (name, ...switches) => {
+  test.each(KUBECTLS)("accepts the kubectl flag %s as %s", (name, ...switches) => {
     const { common } = readLine(verb, [...words, ...switches]);
     expect(common[name]).toBeTruthy();
     expect(readLine(verb, [...switches, ...words]).common).toEqual(common);
   });
 
-  test("and no switch of its own has another's name", () => {
+  test("has no flag that conflicts with a kubectl flag", () => {
     const own = Object.entries<{ readonly short?: string }>(verb.switches);
     const names = own.flatMap(([name, { short }]) => [name, ...(short === undefined ? [] : [short])]);
     const taken = Object.entries<{ readonly short?: string }>(COMMON).flatMap(([name, { short }]) => [
@@ -42,14 +42,14 @@ describe.each(VERBS)("kubectl's switches work on $name", (verb) => {
     expect(names.filter((name) => taken.includes(name))).toEqual([]);
   });
 
-  test("--help explains it", async () => {
+  test("prints its description, examples, flags and usage with --help", async () => {
     const { out, code } = await new Person().types(verb.name, "--help");
     expect(out).toContain(verb.help);
     expect(code).toBe(0);
   });
 });
 
-describe("what is wrong is one line, and an exit code", () => {
+describe("prints a one-line error and sets the exit code", () => {
   test.each([
     [["statis"], 'there is no verb "statis"'],
     [["stat"], "did you mean status?"],
@@ -58,7 +58,7 @@ describe("what is wrong is one line, and an exit code", () => {
     [["status", "-o", "xml"], '--output is one of wide, yaml, json, name; got "xml"'],
     [["status", "a", "b"], 'does not know what to do with "b"'],
     [["status", "--", "x"], "takes nothing after --"],
-  ])("%j", async (line, said) => {
+  ])("for the invalid command line %j", async (line, said) => {
     const { out, err, code } = await new Person().types(...line);
     expect(err).toContain(said);
     expect(err.trim().split("\n")).toHaveLength(1);
@@ -71,7 +71,7 @@ describe("what is wrong is one line, and an exit code", () => {
     [0, 5],
     [503, 5],
     [422, 1],
-  ])("the API server answers %i", async (status, exit) => {
+  ])("if the API server responds with %i", async (status, exit) => {
     const person = new Person();
     person.api.list = () => Promise.reject(new KubeError(status, "list MySQLCluster", "first\n  second"));
     const { err, code } = await person.types("status");
@@ -79,7 +79,7 @@ describe("what is wrong is one line, and an exit code", () => {
   });
 });
 
-test("colours are for terminals, and for those who want them", async () => {
+test("output is coloured in a terminal unless NO_COLOR is set", async () => {
   const person = new Person();
   person.isAtTerminal = true;
   expect((await person.types("nonsense")).err).toContain("\u001b[31m");
@@ -87,13 +87,13 @@ test("colours are for terminals, and for those who want them", async () => {
   expect((await person.types("nonsense")).err).not.toContain("\u001b");
 });
 
-test("a name or message cannot order a terminal about", () => {
+test("terminal control sequences other than colours are replaced", () => {
   expect(harmless("\u001b]0;title\u0007 \u001b[2J \u001b[31mred\u001b[0m")).toBe(
     "�]0;title� �[2J \u001b[31mred\u001b[0m",
   );
 });
 
-test("columns are as wide as what one sees", () => {
+test("table column widths ignore colour codes", () => {
   expect(
     table([
       ["a", "b"],
@@ -102,7 +102,7 @@ test("columns are as wide as what one sees", () => {
   ).toEqual(["a     b", "\u001b[31mccc\u001b[0m   d"]);
 });
 
-test("-o prints what programs read", async () => {
+test("-o json and -o name print machine-readable output", async () => {
   const person = new Person();
   person.api.put(sample());
   expect(JSON.parse((await person.types("status", "-o", "json")).out)).toMatchObject({ kind: "List" });

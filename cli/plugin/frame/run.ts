@@ -1,4 +1,4 @@
-/** One call of the plugin: from its words to its exit code. */
+/** Runs one command line: parses it, dispatches it and reports errors. */
 import { readLine } from "./commandLine";
 import { EXIT, failureOf, misused } from "./failure";
 import { overview, pageOf } from "./help";
@@ -38,7 +38,7 @@ function failed(error: unknown, world: World): number {
   return exit;
 }
 
-/** @throws Failure with the nearest name */
+/** @throws Failure that suggests a similar name */
 export function verbNamed(name: string, { program, verbs }: Pick<World, "program" | "verbs">): Verb {
   const found = verbs.find((one) => one.name === name);
   if (found) return found;

@@ -1,14 +1,14 @@
-/** Switches: what a verb may declare, and those of kubectl, which each of them has. */
+/** Flag definitions, including the kubectl flags that every command accepts. */
 
 export interface Switch {
   readonly type: "boolean" | "string";
   /** One letter. */
   readonly short?: string;
-  /** One line, in the words of `kubectl … --help`. */
+  /** The description in the help, as complete sentences. */
   readonly help: string;
-  /** What stands for its value in the help, as INSTANCE. */
+  /** The placeholder for the value in the help, such as INSTANCE. */
   readonly value?: string;
-  /** Others are refused, and completion offers these. */
+  /** The allowed values, which shell completion also offers. */
   readonly choices?: readonly string[];
   /** The value is optional and follows `=`. The bare flag means "true"; "false" and "none" mean absent. */
   readonly optionalValue?: true;
@@ -29,7 +29,7 @@ export type ValuesOf<S extends Switches> = { readonly [name in keyof S]: ValueOf
 export const FORMATS = ["wide", "yaml", "json", "name"] as const;
 export type Format = (typeof FORMATS)[number];
 
-/** kubectl's own; each works on every verb. */
+/** The standard kubectl flags. */
 export const COMMON = {
   namespace: { type: "string", short: "n", value: "NAMESPACE", help: "namespace of the cluster" },
   "all-namespaces": { type: "boolean", short: "A", help: "look in all namespaces" },

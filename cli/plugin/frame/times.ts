@@ -1,8 +1,8 @@
-/** Times as people read them beside what programs wrote. Pure. */
+/** Formats timestamps and durations for display. */
 
 const [SECOND, MINUTE, HOUR, DAY] = [1_000, 60_000, 3_600_000, 86_400_000] as const;
 
-/** Two units where one alone says too little: "9s", "3m20s", "5h", "2d4h", "80d". */
+/** Uses a second unit where one would be too imprecise: "9s", "3m20s", "5h", "2d4h", "80d". */
 export function span(milliseconds: number): string {
   const ms = Math.max(0, milliseconds);
   if (ms < 2 * MINUTE) return `${Math.floor(ms / SECOND)}s`;
@@ -20,7 +20,7 @@ function both(ms: number, [large, first]: Unit, [small, second]: Unit): string {
   return `${Math.floor(ms / large)}${first}${rest === 0 ? "" : `${rest}${second}`}`;
 }
 
-/** "2026-11-21 02:31:10Z (9h28m ago)"; what is no time stays as it is. */
+/** Returns, for example, "2026-11-21 02:31:10Z (9h28m ago)". An invalid timestamp is returned unchanged. */
 export function moment(text: string | undefined, nowMs: number): string | undefined {
   const ms = Date.parse(text ?? "");
   if (text === undefined || Number.isNaN(ms)) return text;
@@ -28,11 +28,11 @@ export function moment(text: string | undefined, nowMs: number): string | undefi
   return `${clock(ms)} (${distance})`;
 }
 
-/** "2026-11-21 02:31:10Z" */
+/** Returns, for example, "2026-11-21 02:31:10Z". */
 export const clock = (ms: number): string =>
   new Date(ms).toISOString().replace("T", " ").replace(/\.\d+/, "");
 
-/** "9h28m", of something that was then; undefined when nobody knows. */
+/** Returns the time since a timestamp, such as "9h28m", or undefined if it is missing or invalid. */
 export function age(text: string | null | undefined, nowMs: number): string | undefined {
   const ms = Date.parse(text ?? "");
   return Number.isNaN(ms) ? undefined : span(nowMs - ms);

@@ -1,4 +1,4 @@
-/** What a verb of the plugin is, and what it is called with. */
+/** Types for defining and invoking commands. */
 import type { Kube, Watchable } from "../../../kube/port";
 import type { KubeObject, Ref } from "../../../kube/objects";
 import type { TextListener } from "../../../kube/stream";
@@ -6,7 +6,7 @@ import type { Output, Sink } from "./output";
 import type { Program } from "./program";
 import type { CommonSwitches, Switches, ValuesOf } from "./switches";
 
-/** A word after the verb, as CLUSTER; completion offers what there is of that name. */
+/** A positional argument. Its name is shown in the usage line and selects the completion candidates. */
 export interface Word {
   readonly name:
     | "CLUSTER"
@@ -20,97 +20,99 @@ export interface Word {
     | "USER"
     | "ACTION";
   readonly optional?: true;
-  /** The last word alone: it may come several times. */
+  /** The argument can be repeated. Only the last argument can have this. */
   readonly many?: true;
   readonly choices?: readonly string[];
 }
 
 export interface Verb<S extends Switches = Switches> {
   readonly name: string;
-  /** One line. */
+  /** A one-line summary, without a final full stop. */
   readonly help: string;
   readonly words?: readonly Word[];
   readonly switches: S;
-  /** What may follow after `--`; absent = nothing may. */
+  /** The placeholder for the arguments after `--`. If absent, none are accepted. */
   readonly rest?: string;
   /** Further lines of its help, an example among them. */
   readonly more?: string;
-  /** Left out of the list of verbs: for other programs. */
+  /** Omits a command that is meant for other programs from the help and from completion. */
   readonly hidden?: true;
-  /** @returns the exit code; nothing = 0. @throws Failure, or any error, which becomes one line */
+  /** Returns the exit code, or nothing for success. Any error that it throws is printed as one line. */
   run(call: Call<S>): Promise<number | void>;
 }
 
-/** Keeps the types of the switches: `call.switches.watch` is a boolean. */
+/** Preserves the types of the flags, so that `call.switches.watch` is a boolean, for example. */
 export const verb = <const S extends Switches>(definition: Verb<S>): Verb<S> => definition;
 
-/** The API server as the person who calls sees it. */
+/** A Kubernetes client that uses the user's credentials. */
 export interface Api extends Kube, Pick<Watchable, "page" | "watch"> {
-  /** What `create` would store, after all webhooks; nothing is stored. */
+  /** A server-side dry run of `create`. Returns the object as it would be stored. */
   tryOut<T extends KubeObject>(object: T): Promise<T>;
-  /** The same of `patch`. */
+  /** A server-side dry run of `patch`. */
   tryPatch<T extends KubeObject>(ref: Ref, change: object): Promise<T>;
   /** A server-side dry run of `delete`. */
   tryDelete(ref: Ref): Promise<void>;
   log(pod: Ref, query: Readonly<Record<string, string>>, heard: TextListener): Promise<void>;
-  /** What is no object of a kind, as /version. */
+  /** Reads JSON from a path that is not a resource, such as /version. */
   read(path: string, timeoutMs?: number): Promise<unknown>;
-  /** What is no JSON, as the metrics of a pod. */
+  /** Reads plain text, such as a pod's metrics. */
   text(path: string, timeoutMs?: number): Promise<string>;
 }
 
-/** An API server, and where on it the person stands. */
+/** A Kubernetes client with the selected namespace and context. */
 export interface Connection {
   readonly api: Api;
-  /** Of -n, else of the context of the kubeconfig, else "default". */
+  /** The value of -n, otherwise the context's namespace, otherwise "default". */
   readonly namespace: string;
   readonly context: string;
-  /** All that the kubeconfig has. */
+  /** All contexts in the kubeconfig. */
   readonly contexts: readonly string[];
 }
 
 export interface Call<S extends Switches = Switches> {
-  /** After the verb. */
+  /** The positional arguments. */
   readonly words: readonly string[];
-  /** After `--`. */
+  /** The arguments after `--`. */
   readonly rest: readonly string[];
   readonly switches: ValuesOf<S>;
   readonly common: CommonSwitches;
   readonly output: Output;
   readonly world: World;
-  /** Asked once; a verb that needs no cluster never asks. @throws Failure */
+  /**
+   * Connects on first use, so that commands that work offline need no kubeconfig.
+   * @throws Failure
+   */
   connect(): Promise<Connection>;
 }
 
-/** What a program wrote, and its exit code. */
 export interface Answered {
   readonly code: number;
   readonly out: string;
   readonly err: string;
 }
 
-/** All that the plugin touches besides the API server; tests have another one. */
+/** The terminal, clock, processes and files that commands use. Tests substitute a fake. */
 export interface World {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly out: Sink;
   readonly err: Sink;
   readonly inputIsTerminal: boolean;
   nowMs(): number;
-  /** Ctrl-C. */
+  /** Aborted on Ctrl-C. */
   readonly signal: AbortSignal;
-  /** Waits, or ends at once when `signal` does. */
+  /** Sleeps, but returns early if `signal` is aborted. */
   pause(ms: number): Promise<void>;
-  /** One line from the person; undefined = there is none to ask. */
+  /** Reads one line from the user. Returns undefined if there is no terminal. */
   ask(question: string): Promise<string | undefined>;
-  /** Runs a program on this terminal. @returns its exit code */
+  /** Runs a program on the user's terminal and returns its exit code. */
   run(program: string, words: readonly string[]): Promise<number>;
-  /** Runs a program beside the terminal. @param input what it reads */
+  /** Runs a program with `input` as its standard input, and captures its output. */
   read(program: string, words: readonly string[], input: string): Promise<Answered>;
-  /** Writes a new file that only its owner reads. @returns false when there is one */
+  /** Writes a new file that only its owner can read. Returns false if the file already exists. */
   save(path: string, content: Buffer): Promise<boolean>;
-  /** @param warned hears what admission says to a change that it lets pass */
+  /** @param warned receives admission warnings */
   connect(common: CommonSwitches, warned: (text: string) => void): Promise<Connection>;
   readonly program: Program;
-  /** The verbs there are, for help and completion. */
+  /** The available commands, for help and completion. */
   readonly verbs: readonly Verb[];
 }

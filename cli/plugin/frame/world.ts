@@ -1,6 +1,6 @@
 /**
- * The terminal and the processes of this machine. What few verbs need is loaded when they do: the plugin
- * starts in half the time.
+ * The real terminal and processes. Modules that few commands need are loaded on demand, which halves the
+ * plugin's startup time.
  */
 import { writeFileSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
@@ -20,9 +20,9 @@ const sinkOf = (stream: NodeJS.WriteStream): Sink => ({
 
 export function worldOf(program: Program, verbs: readonly Verb[]): World {
   const interrupt = new AbortController();
-  // The second Ctrl-C ends it as if nobody listened.
+  // A second Ctrl-C gets the default handler, which terminates the process.
   process.once("SIGINT", () => interrupt.abort());
-  // `… | head` has read enough.
+  // EPIPE means that the reader, such as `head`, has closed the pipe.
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code === "EPIPE") process.exit(0);
     throw error;

@@ -1,4 +1,4 @@
-/** Parses one kubeconfig file. Pure. */
+/** Parses one kubeconfig file. */
 import { dirname, resolve, sep } from "node:path";
 import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
 import { isMap } from "../../../api/kinds/isMap";

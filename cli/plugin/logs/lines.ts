@@ -1,21 +1,21 @@
-/** Lines of the members' logs: who said what, and when. Pure. */
+/** Parses, filters and merges the members' log lines. */
 
 export const COMPONENTS = ["agent", "mysql", "slow", "general", "audit", "all"] as const;
 export type Component = (typeof COMPONENTS)[number];
 
 export interface LogLine {
   readonly instance: string;
-  /** RFC 3339 with nanoseconds, as Kubernetes got it. */
+  /** The timestamp that Kubernetes recorded, in RFC 3339 format with nanoseconds. */
   readonly time: string;
-  /** mysqld, agent or supervisor; absent where another program said it. */
+  /** mysqld, agent or supervisor. Absent if the line has no such prefix. */
   readonly program?: string;
   readonly text: string;
 }
 
-/** What the first process of the pod writes before each line (docs/logs.md). */
+/** The prefix that the supervisor adds to each line (docs/logs.md). */
 const SAID = /^(mysqld|agent|supervisor) \| (.*)$/s;
 
-/** One line as the API server gives it with `timestamps`: "2026-11-21T09:41:07.5Z mysqld | …". */
+/** Parses a line that was requested with `timestamps`: "2026-11-21T09:41:07.5Z mysqld | …". */
 export function lineOf(instance: string, given: string): LogLine {
   const space = given.indexOf(" ");
   const [time, rest] = space < 0 ? [given, ""] : [given.slice(0, space), given.slice(space + 1)];
@@ -42,11 +42,11 @@ export function isWanted({ program, text }: LogLine, component: Component): bool
   return component === "all" || LOGS[component].includes(key ?? prefix ?? program ?? "");
 }
 
-/** By time; what one member said at once stays in its order. */
+/** The sort is stable, so a member's lines with equal timestamps keep their order. */
 export const merged = (each: readonly (readonly LogLine[])[]): LogLine[] =>
   each.flat().sort((a, b) => compare(a.time, b.time));
 
-/** Kubernetes leaves out the zeros at the end of a fraction. */
+/** Kubernetes omits trailing zeros from fractional seconds. */
 function compare(a: string, b: string): number {
   const [one, other] = [a, b].map((time) => time.replace(/Z$/, "").replace(".", " "));
   if (one === other) return 0;
@@ -56,6 +56,6 @@ function compare(a: string, b: string): number {
 export const isAfter = (time: string, last: string | undefined): boolean =>
   last === undefined || compare(time, last) > 0;
 
-/** "shop-1  mysqld | …", the names as wide as the longest. */
+/** Returns "shop-1 mysqld | …", with the instance name padded to `width`. */
 export const written = ({ instance, program, text }: LogLine, width: number): string =>
   `${instance.padEnd(width)}  ${program === undefined ? "" : `${program} | `}${text}`;

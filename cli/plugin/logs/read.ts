@@ -1,4 +1,4 @@
-/** The logs of all members, once or for as long as one looks. */
+/** Reads or follows the logs of all members. */
 import { membersOf } from "../../../api/kinds/members";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { names } from "../../../api/kinds/names";
@@ -10,23 +10,26 @@ import { isAfter, lineOf, merged, type LogLine } from "./lines";
 export interface LogSource {
   readonly api: Pick<Api, "log">;
   readonly namespace: string;
-  /** Kubernetes' own words: previous, sinceSeconds, tailLines. */
+  /** Kubernetes log parameters: previous, sinceSeconds and tailLines. */
   readonly query: Readonly<Record<string, string>>;
 }
 
 export interface ReadLogs {
   readonly lines: readonly LogLine[];
-  /** Why a member's are missing, a line each. */
+  /** An error message for each member whose log could not be read. */
   readonly missing: readonly string[];
 }
 
-/** Those that the spec asks for, and those that are there besides. */
+/** Returns the members in the spec, plus any others that the status still lists. */
 export function instancesOf(cluster: MySQLCluster): string[] {
   const wanted = membersOf(cluster).map(({ name }) => name);
   return [...new Set([...wanted, ...(cluster.status?.members ?? []).map(({ name }) => name)])];
 }
 
-/** What they have said so far, by time. @throws when nobody's log can be read */
+/**
+ * Returns the existing log lines in chronological order.
+ * @throws if no member's log can be read
+ */
 export async function readLogs(source: LogSource, instances: readonly string[]): Promise<ReadLogs> {
   const each = await Promise.allSettled(instances.map((instance) => linesOf(source, instance)));
   const lines = each.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
@@ -51,12 +54,12 @@ const asked = (query: LogSource["query"]): Record<string, string> => ({
   ...query,
 });
 
-/** A container that starts anew has another log: it is looked for so often. */
+/** A log stream ends when its container restarts, and is reopened after this delay. */
 const AGAIN_MS = 2_000;
 
 /**
- * What each says from `last` on, as it comes, over restarts of its pod, until Ctrl-C.
- * @param last time of the last line that is known, by instance
+ * Streams new log lines until Ctrl-C, across pod restarts.
+ * @param last the timestamp of the last line already printed, by instance
  */
 export async function followLogs(
   { api, namespace }: LogSource,
@@ -69,12 +72,12 @@ export async function followLogs(
       const query = asked({ follow: "true", ...(since && { sinceTime: since }) });
       const line = (text: string): void => {
         const one = lineOf(instance, text);
-        // The API server counts whole seconds.
+        // sinceTime has a resolution of one second, so some lines arrive again.
         if (!isAfter(one.time, last.get(instance))) return;
         last.set(instance, one.time);
         heard(one);
       };
-      // A pod that is away, or starts: 400 or 404. No right to it does not pass.
+      // A missing or starting pod returns 404 or 400, which is retried. Permission errors are permanent.
       await api.log(podOf(instance, namespace), query, { line, signal }).catch((error: unknown) => {
         if (error instanceof KubeError && [401, 403].includes(error.status)) throw error;
       });

@@ -1,4 +1,4 @@
-/** What is known of an option of `[mysqld]`, here and on a cluster. Pure. */
+/** Describes a `[mysqld]` option and its value on a cluster. */
 import { memoryBytes, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { enforcedValue } from "../../../api/mysql/enforcedOptions";
 import {
@@ -22,22 +22,22 @@ export interface Explained {
   readonly mysql: string;
   readonly values: string;
   readonly change: "online" | "restart";
-  /** Why spec.config may not have it. */
+  /** The reason why the option is not allowed in spec.config. */
   readonly refused?: string;
   readonly cluster?: OnCluster;
 }
 
 export interface OnCluster {
   readonly name: string;
-  /** undefined = MySQL's own default. */
+  /** The effective value. Undefined means the MySQL default. */
   readonly value?: string;
-  /** As spec.config has it. */
+  /** The value in spec.config. */
   readonly written?: string;
-  /** Why it is not what was written. */
+  /** The reason why the effective value differs from spec.config. */
   readonly why?: string;
 }
 
-/** @throws Failure that names the option that was meant */
+/** @throws Failure with a suggestion if the option does not exist */
 export function explained(word: string, cluster: MySQLCluster | undefined): Explained {
   const option = bareOption(word);
   const version = cluster?.status?.version ?? cluster?.spec.version ?? OPTIONS_VERSION;

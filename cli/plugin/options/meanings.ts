@@ -1,4 +1,4 @@
-/** What the options do that people ask about, a line each. MySQL knows more: its manual has the rest. */
+/** One-line descriptions of commonly used options. For others, `explain` refers to the MySQL manual. */
 export const MEANINGS: Readonly<Record<string, string>> = {
   activate_all_roles_on_login: "turns on all roles of an account when it logs in",
   auto_increment_increment: "distance between the numbers of an AUTO_INCREMENT column",

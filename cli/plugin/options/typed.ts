@@ -1,6 +1,6 @@
 import type { OptionValue } from "../../../api/kinds/mysqlcluster";
 
-/** A value that somebody typed, as YAML would read it. */
+/** Converts user input to a boolean, number or string, as YAML would. */
 export function typed(value: string): OptionValue {
   if (value === "true" || value === "false") return value === "true";
   return /^-?\d+(\.\d+)?$/.test(value) ? Number(value) : value;

@@ -1,4 +1,4 @@
-/** What an agent says to a recovery after the loss of a majority. */
+/** Calls the agents' quorum recovery endpoint. */
 import type { Recovered, RecoverPlan, RecoverRequest } from "../../../api/wire/recovery";
 import { askAgent, type Member } from "../frame/agent";
 import type { Call } from "../frame/verb";
@@ -6,7 +6,7 @@ import type { Answer } from "./plans";
 
 type Told = Partial<RecoverPlan & Recovered & { readonly reason: string }>;
 
-/** @throws when nobody answers */
+/** @throws if the agent cannot be reached */
 const tell = (
   call: Pick<Call, "world" | "common" | "connect">,
   member: Member,
@@ -28,7 +28,7 @@ export async function planOf(
   }
 }
 
-/** @returns the id of the new cluster, or why it was not done */
+/** @returns the new cluster ID, or the reason why the agent rejected the request */
 export async function execute(
   call: Pick<Call, "world" | "common" | "connect">,
   member: Member,
