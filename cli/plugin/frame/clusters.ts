@@ -27,7 +27,7 @@ export async function clusterNamed<S extends Switches>(
     const found = await api.get<MySQLCluster>({ ...KIND, namespace, name });
     if (found) return found;
     throw new Failure(
-      `there is no MySQLCluster ${name} in namespace ${namespace}; -n names another, -A looks in all`,
+      `MySQLCluster ${name} not found in namespace ${namespace}; use -n to choose another namespace, or -A to search all`,
       EXIT.absent,
     );
   }
@@ -36,7 +36,7 @@ export async function clusterNamed<S extends Switches>(
   const where = everywhere ? "any namespace" : `namespace ${namespace}`;
   if (!only)
     throw new Failure(
-      `there is no MySQLCluster${name === undefined ? "" : ` ${name}`} in ${where}`,
+      `no MySQLCluster${name === undefined ? "" : ` named ${name}`} found in ${where}`,
       EXIT.absent,
     );
   if (others.length === 0) return only;
@@ -44,6 +44,6 @@ export async function clusterNamed<S extends Switches>(
     everywhere ? `${metadata.namespace}/${metadata.name}` : metadata.name,
   );
   throw misused(
-    `there are several: ${names.join(", ")}; name one${everywhere ? ", with -n for its namespace" : ""}`,
+    `found more than one MySQLCluster: ${names.join(", ")}; specify one by name${everywhere ? " and its namespace with -n" : ""}`,
   );
 }

@@ -26,7 +26,8 @@ export function readLine(verb: Verb, line: readonly string[]): CommandLine {
   const common = read(COMMON);
   if (!common.help) {
     checkWords(verb, words);
-    if (rest.length > 0 && verb.rest === undefined) throw misused(`${verb.name} takes nothing after --`);
+    if (rest.length > 0 && verb.rest === undefined)
+      throw misused(`${verb.name} does not accept arguments after --`);
   }
   return { words, rest, common, own: read(verb.switches) };
 }
@@ -54,7 +55,7 @@ function parsed(
     return { values, words: positionals, rest };
   } catch (error) {
     const [sentence = ""] = errorText(error).split(/\. |\n/);
-    throw misused(sentence.replace(/^Unknown option/, "there is no switch").replace(/^Option/, "switch"));
+    throw misused(sentence.replace(/^Unknown option/, "unknown flag").replace(/^Option/, "flag"));
   }
 }
 
@@ -80,15 +81,15 @@ function valueOf(name: string, one: Switch, value: Values[string]): unknown {
   const each = value === undefined ? [] : [value].flat();
   const wrong = each.find((text) => one.choices && !one.choices.includes(String(text)));
   if (wrong !== undefined)
-    throw misused(`--${name} is one of ${one.choices?.join(", ")}; got ${JSON.stringify(wrong)}`);
+    throw misused(`--${name} must be one of ${one.choices?.join(", ")}; got ${JSON.stringify(wrong)}`);
   return one.multiple ? each : value;
 }
 
 function checkWords({ name, words: known = [] }: Verb, words: readonly string[]): void {
   const missing = known.find((word, at) => !word.optional && words[at] === undefined);
-  if (missing) throw misused(`${name} needs ${missing.name}`);
+  if (missing) throw misused(`${name} requires the argument ${missing.name}`);
   const extra = known.at(-1)?.many ? undefined : words[known.length];
-  if (extra !== undefined) throw misused(`${name} does not know what to do with ${JSON.stringify(extra)}`);
+  if (extra !== undefined) throw misused(`unexpected argument ${JSON.stringify(extra)} for ${name}`);
 }
 
 /**

@@ -29,7 +29,7 @@ export class Failure extends Error {
     readonly exit: ExitCode = EXIT.failed,
   ) {
     super(message);
-    this.name = "Failure";
+    this.name = "CliError";
   }
 }
 
@@ -49,9 +49,9 @@ function exitOf({ status }: KubeError): ExitCode {
 
 function sentenceOf({ status, what, reason }: KubeError): string {
   if (status === 401)
-    return `cannot ${what}: the API server does not know who you are (401). Log in again, as for kubectl.`;
+    return `cannot ${what}: the API server rejected your credentials (401 Unauthorized). Log in again as you would for kubectl.`;
   // The API server responds like this if the CRD is not installed.
   if (status === 404 && /^(the server could not find|404 page)/.test(reason))
-    return `cannot ${what}: this Kubernetes has no such kind. Is Porpoise installed, and new enough?`;
+    return `cannot ${what}: the API server does not have this resource type. Check that Porpoise is installed and up to date.`;
   return `cannot ${what}: ${reason}`;
 }

@@ -80,9 +80,9 @@ test("the connection sends no credentials without TLS, like kubectl", async () =
 });
 
 test.each([
-  [["--context=noon"], "--context: the kubeconfig has day, night; got noon"],
-  [["--cluster=noon"], "--cluster: the kubeconfig has east, west; got noon"],
-  [["--user=noon"], "--user: the kubeconfig has ann; got noon"],
+  [["--context=noon"], "context noon not found in the kubeconfig; available contexts: day, night"],
+  [["--cluster=noon"], "cluster noon not found in the kubeconfig; available clusters: east, west"],
+  [["--user=noon"], "user noon not found in the kubeconfig; available users: ann"],
   [["--as-group=staff"], "--as-group needs --as"],
   [["--request-timeout=soon"], "--request-timeout: not a duration"],
 ])("rejects the connection flags %j", (line, message) => {

@@ -40,6 +40,9 @@ async function there<T>(answer: Promise<T>): Promise<T> {
     return await answer;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-    throw new Failure("there is no kubectl on the PATH, which leads into the pods", EXIT.failed);
+    throw new Failure(
+      "kubectl was not found on the PATH; install it, because this command uses kubectl exec",
+      EXIT.failed,
+    );
   }
 }

@@ -46,7 +46,7 @@ export function table(rows: readonly (readonly string[])[], indent = ""): string
 }
 
 /** Shown for missing values, such as those that an older controller does not report. */
-export const UNKNOWN = "not known";
+export const UNKNOWN = "unknown";
 
 export class Output {
   constructor(

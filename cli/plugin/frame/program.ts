@@ -14,7 +14,7 @@ export interface Program {
 
 export const PLUGIN: Program = {
   name: "kubectl porpoise",
-  about: "MySQL clusters of Porpoise, from the command line.",
+  about: "Manage the MySQL clusters that the Porpoise operator runs.",
   fieldManager: "kubectl-porpoise",
   common: COMMON,
 };

@@ -45,19 +45,20 @@ describe.each(VERBS)("the $name command", (verb) => {
   test("prints its description, examples, flags and usage with --help", async () => {
     const { out, code } = await new Person().types(verb.name, "--help");
     expect(out).toContain(verb.help);
+    if (!verb.hidden) expect(out).toMatch(/\nExamples:\n  # .*\nGlobal flags:\n.*\nUsage:\n/s);
     expect(code).toBe(0);
   });
 });
 
 describe("prints a one-line error and sets the exit code", () => {
   test.each([
-    [["statis"], 'there is no verb "statis"'],
+    [["statis"], 'unknown command "statis"'],
     [["stat"], "did you mean status?"],
-    [["-n", "retail", "status"], "switches come after the verb"],
-    [["status", "--foo"], "there is no switch '--foo'"],
-    [["status", "-o", "xml"], '--output is one of wide, yaml, json, name; got "xml"'],
-    [["status", "a", "b"], 'does not know what to do with "b"'],
-    [["status", "--", "x"], "takes nothing after --"],
+    [["-n", "retail", "status"], "flags must follow the command name"],
+    [["status", "--foo"], "unknown flag '--foo'"],
+    [["status", "-o", "xml"], '--output must be one of wide, yaml, json, name; got "xml"'],
+    [["status", "a", "b"], 'unexpected argument "b" for status'],
+    [["status", "--", "x"], "does not accept arguments after --"],
   ])("for the invalid command line %j", async (line, said) => {
     const { out, err, code } = await new Person().types(...line);
     expect(err).toContain(said);

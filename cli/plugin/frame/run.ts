@@ -43,10 +43,12 @@ export function verbNamed(name: string, { program, verbs }: Pick<World, "program
   const found = verbs.find((one) => one.name === name);
   if (found) return found;
   if (name.startsWith("-"))
-    throw misused(`switches come after the verb, as: ${program.name} ${verbs[0]?.name ?? ""} ${name}`);
+    throw misused(
+      `flags must follow the command name, for example: ${program.name} ${verbs[0]?.name ?? ""} ${name}`,
+    );
   const near = verbs.find((one) => !one.hidden && (one.name.startsWith(name) || name.startsWith(one.name)));
-  const hint = near ? `did you mean ${near.name}?` : `${program.name} help lists the verbs.`;
-  throw misused(`there is no verb ${JSON.stringify(name)}; ${hint}`);
+  const hint = near ? `did you mean ${near.name}?` : `run "${program.name} help" to list the commands`;
+  throw misused(`unknown command ${JSON.stringify(name)}; ${hint}`);
 }
 
 function show(lines: readonly string[], world: World): number {

@@ -6,6 +6,8 @@ export interface Switch {
   readonly short?: string;
   /** The description in the help, as complete sentences. */
   readonly help: string;
+  /** The default to show in the help. The command or the API server applies it, not the parser. */
+  readonly defaultText?: string;
   /** The placeholder for the value in the help, such as INSTANCE. */
   readonly value?: string;
   /** The allowed values, which shell completion also offers. */
@@ -31,27 +33,32 @@ export type Format = (typeof FORMATS)[number];
 
 /** The standard kubectl flags. */
 export const COMMON = {
-  namespace: { type: "string", short: "n", value: "NAMESPACE", help: "namespace of the cluster" },
-  "all-namespaces": { type: "boolean", short: "A", help: "look in all namespaces" },
-  output: { type: "string", short: "o", value: "FORMAT", choices: FORMATS, help: "format of the output" },
-  context: { type: "string", value: "NAME", help: "context of the kubeconfig" },
-  cluster: { type: "string", value: "NAME", help: "Kubernetes cluster of the kubeconfig" },
-  user: { type: "string", value: "NAME", help: "user of the kubeconfig" },
-  kubeconfig: { type: "string", value: "FILE", help: "kubeconfig to use" },
-  as: { type: "string", value: "USER", help: "act as this user" },
-  "as-group": { type: "string", value: "GROUP", multiple: true, help: "act as a member of this group" },
+  namespace: {
+    type: "string",
+    short: "n",
+    value: "NAMESPACE",
+    help: "Namespace to use. Defaults to the namespace of the context.",
+  },
+  "all-namespaces": { type: "boolean", short: "A", help: "Search all namespaces." },
+  output: { type: "string", short: "o", value: "FORMAT", choices: FORMATS, help: "Output format." },
+  context: { type: "string", value: "NAME", help: "Name of the kubeconfig context to use." },
+  cluster: { type: "string", value: "NAME", help: "Name of the kubeconfig cluster to use." },
+  user: { type: "string", value: "NAME", help: "Name of the kubeconfig user to use." },
+  kubeconfig: { type: "string", value: "FILE", help: "Path to the kubeconfig file." },
+  as: { type: "string", value: "USER", help: "Kubernetes user to impersonate." },
+  "as-group": { type: "string", value: "GROUP", multiple: true, help: "Kubernetes group to impersonate." },
   "request-timeout": {
     type: "string",
-    value: "TIME",
-    help: "longest wait for an answer, as 30s; 0 = no limit",
+    value: "DURATION",
+    help: "Timeout for each API request, for example 30s. 0 disables it.",
   },
   v: {
     type: "string",
     short: "v",
     value: "LEVEL",
-    help: "log level: 1 prints the context, 6 also each request",
+    help: "Log level: 1 logs the context, and 6 also logs each request.",
   },
-  help: { type: "boolean", short: "h", help: "explain the verb" },
+  help: { type: "boolean", short: "h", help: "Show help for the command." },
 } as const satisfies Switches;
 
 export type CommonSwitches = ValuesOf<typeof COMMON>;

@@ -12,7 +12,7 @@ export interface Word {
     | "CLUSTER"
     | "INSTANCE"
     | "OPTION"
-    | "VERB"
+    | "COMMAND"
     | "SHELL"
     | "VERSION"
     | "BACKUP"
@@ -29,12 +29,16 @@ export interface Verb<S extends Switches = Switches> {
   readonly name: string;
   /** A one-line summary, without a final full stop. */
   readonly help: string;
+  /** The positional arguments. */
   readonly words?: readonly Word[];
+  /** The command's own flags. */
   readonly switches: S;
   /** The placeholder for the arguments after `--`. If absent, none are accepted. */
   readonly rest?: string;
-  /** Further lines of its help, an example among them. */
-  readonly more?: string;
+  /** The paragraphs that follow the summary in the help. They are wrapped when printed. */
+  readonly description?: readonly string[];
+  /** Example command lines, each preceded by a `#` comment. */
+  readonly examples?: string;
   /** Omits a command that is meant for other programs from the help and from completion. */
   readonly hidden?: true;
   /** Returns the exit code, or nothing for success. Any error that it throws is printed as one line. */

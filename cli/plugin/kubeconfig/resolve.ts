@@ -58,12 +58,13 @@ export function resolveTarget(
       user,
     };
   }
-  if (context !== "") throw new Failure(`context ${context} names no cluster: choose one with --cluster`);
+  if (context !== "")
+    throw new Failure(`context ${context} does not specify a cluster: choose one with --cluster`);
   if (pod) return { ...pod, contexts, files, namespace, user: impersonate(pod.user, flags) };
   if (files.length === 0)
-    throw new Failure("there is no kubeconfig: name one with --kubeconfig or KUBECONFIG");
+    throw new Failure("no kubeconfig found: specify one with --kubeconfig or KUBECONFIG");
   throw new Failure(
-    "the kubeconfig names no current context: choose one with --context, or by kubectl config",
+    "the kubeconfig has no current context: choose one with --context or kubectl config use-context",
   );
 }
 
@@ -72,7 +73,9 @@ function selectContext(config: Kubeconfig, flags: CommonSwitches): ContextEntry 
   for (const flag of ["context", "cluster", "user"] as const) {
     const [value, names] = [flags[flag], [...config[`${flag}s`].keys()]];
     if (value && !names.includes(value))
-      throw misused(`--${flag}: the kubeconfig has ${names.join(", ") || "none"}; got ${value}`);
+      throw misused(
+        `${flag} ${value} not found in the kubeconfig; available ${flag}s: ${names.join(", ") || "none"}`,
+      );
   }
   const name = flags.context || config.currentContext || "";
   if (name !== "" && !config.contexts.has(name))
@@ -99,7 +102,7 @@ function findCluster(config: Kubeconfig, name: string): Target["cluster"] {
 }
 
 function listFiles({ kubeconfig }: CommonSwitches, environment: Environment): string[] {
-  if (kubeconfig && !existsSync(kubeconfig)) throw misused(`--kubeconfig: there is no file ${kubeconfig}`);
+  if (kubeconfig && !existsSync(kubeconfig)) throw misused(`--kubeconfig: file ${kubeconfig} does not exist`);
   if (kubeconfig) return [kubeconfig];
   const { KUBECONFIG, HOME = "", HOMEDRIVE, HOMEPATH, USERPROFILE } = environment;
   if (KUBECONFIG) return [...new Set(KUBECONFIG.split(delimiter))].filter((file) => file !== "");

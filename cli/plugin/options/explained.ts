@@ -60,8 +60,12 @@ export function explained(word: string, cluster: MySQLCluster | undefined): Expl
 }
 
 const NAMES: Readonly<Record<OptionInfo["type"], string>> = {
-  ...{ bool: "ON or OFF", int: "a whole number", number: "a number", enum: "one of", set: "some of" },
-  text: "a text",
+  bool: "ON or OFF",
+  int: "integer",
+  number: "number",
+  enum: "one of",
+  set: "any of",
+  text: "string",
 };
 
 function valuesOf({ type, range, words }: OptionInfo): string {
@@ -86,24 +90,24 @@ function onCluster(option: string, cluster: MySQLCluster): OnCluster {
 export function linesOf(about: Explained, answer: readonly string[]): string[] {
   const { option, meaning, mysql, values, change, refused, cluster } = about;
   const rows: readonly (readonly [string, string])[] = [
-    ["Option", `${option}, of MySQL ${mysql}`],
-    ["Does", meaning ?? "see MySQL's manual"],
-    ["Takes", values],
+    ["Option", `${option} (MySQL ${mysql})`],
+    ["Description", meaning ?? "see the MySQL reference manual"],
+    ["Values", values],
     [
-      "A change",
+      "Change",
       change === "online"
-        ? "is made online: nothing restarts"
-        : "restarts the instances one by one, the primary last",
+        ? "applied online, without a restart"
+        : "requires a rolling restart, with the primary last",
     ],
-    ["In spec.config", refused === undefined ? "accepted" : `refused: it ${refused}`],
+    ["In spec.config", refused === undefined ? "allowed" : `not allowed: the option ${refused}`],
     ...(cluster ? [[cluster.name, hasNow(cluster)] as const] : []),
   ];
   return [...table(rows), ...answer];
 }
 
 function hasNow({ value, written, why }: OnCluster): string {
-  if (value === undefined) return written === undefined ? "has MySQL's own default" : `is to have ${written}`;
-  if (why !== undefined) return `has ${value}, not ${written ?? ""}: ${why}`;
-  if (written === undefined) return `has ${value}, Porpoise's default`;
-  return `has ${value}, from spec.config${written === value ? "" : ` (${written})`}`;
+  if (value === undefined) return written === undefined ? "MySQL default" : `${written} (not applied yet)`;
+  if (why !== undefined) return `${value} instead of ${written ?? ""}: ${why}`;
+  if (written === undefined) return `${value} (Porpoise default)`;
+  return `${value} (from spec.config${written === value ? "" : `: ${written}`})`;
 }
