@@ -7,6 +7,7 @@ import type { ArchiveConfig } from "../../api/wire/archive";
 import type { ArchiveState } from "../../api/wire/archiveState";
 import { errorText } from "../../api/kinds/errorText";
 import { windowOf, type Base, type Window } from "../../api/plan/retention";
+import { computeBackoffMs } from "../../lib/backoff";
 import { readKey } from "../catalog/encryption";
 import { openArchive, type Archive } from "../replay/stored";
 import { openStore } from "../store/open";

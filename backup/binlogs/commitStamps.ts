@@ -2,6 +2,7 @@
 import { MAGIC } from "../../api/mysql/binlog";
 import { containsGtid, countGtid, hasGtid, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
 import type { CommitStamp } from "../../api/wire/timeline";
+import { formatCount } from "../../lib/formatCount";
 import { transactionsOf } from "../replay/transactions";
 import { connect, Dump, readLogs, readServer, type Where } from "./source";
 import { timeOf } from "./spool";

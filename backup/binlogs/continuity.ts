@@ -4,6 +4,7 @@ import type { Base } from "../../api/plan/retention";
 import type { ArchivedPiece } from "../../api/wire/archive";
 import type { ForkCause } from "../../api/wire/archiveState";
 import { timelineIdOf, type CommitStamp } from "../../api/wire/timeline";
+import { formatCount } from "../../lib/formatCount";
 import { beginningOf, knownAfter, type Beginning } from "./beginning";
 import { findCommit, readLastCommit, type CommitSearch, type ExpectedCommit } from "./commitStamps";
 import { MEMBER_WAIT_MS, resolveMembers, type Members } from "./otherMembersLogs";

@@ -5,6 +5,7 @@
 import { lookup } from "node:dns/promises";
 import type { ArchiveConfig } from "../../api/wire/archive";
 import { containsGtid, countGtid, subtractGtid, type GtidSet } from "../../api/mysql/gtid";
+import { formatCount } from "../../lib/formatCount";
 import type { Beginning } from "./beginning";
 import { Session, type SessionOptions } from "./session";
 import { readServer, type Committed, type Where } from "./source";

@@ -16,6 +16,7 @@ import {
   unionGtid,
   type GtidSet,
 } from "../../api/mysql/gtid";
+import { formatCount } from "../../lib/formatCount";
 import { keyIdOf } from "../catalog/encryption";
 import { knownAfter, type Beginning } from "./beginning";
 import { pieceHead } from "./encode";

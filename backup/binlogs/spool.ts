@@ -2,6 +2,7 @@
  * Buffers what the primary has sent since the last segment in an encrypted file: complete transactions,
  * possibly followed by the start of one that is still arriving.
  */
+import { createCipheriv, randomBytes, type Cipher } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { open, rename, rm, type FileHandle } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,7 +10,6 @@ import { EVENT, HEADER_BYTES, transactionHead } from "../../api/mysql/binlog";
 import { hasGtid, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { isSameFormat } from "./encode";
 import type { Sent } from "./events";
-import { passingKey } from "./passingKey";
 
 export interface Transaction {
   readonly gtid: string;
@@ -50,6 +50,23 @@ export function gtidsOf(transactions: readonly Transaction[]): GtidSet {
 export function timeOf(micros: number): string {
   const seconds = new Date(Math.floor(micros / 1e6) * 1_000).toISOString().slice(0, 19);
   return `${seconds}.${String(micros % 1e6).padStart(6, "0")}Z`;
+}
+
+const BLOCK = 16;
+
+/** Returns a cipher that encrypts or decrypts from a byte offset onwards. No offset may be written twice. */
+type CipherFrom = (offset: number) => Cipher;
+
+/** The key exists only in memory, so no other process can read the spool file. */
+function passingKey(): CipherFrom {
+  const [key, nonce] = [randomBytes(32), randomBytes(BLOCK / 2)];
+  return (offset) => {
+    const counter = Buffer.concat([nonce, Buffer.alloc(BLOCK / 2)]);
+    counter.writeBigUInt64BE(BigInt(Math.floor(offset / BLOCK)), BLOCK / 2);
+    const cipher = createCipheriv("aes-256-ctr", key, counter);
+    cipher.update(Buffer.alloc(offset % BLOCK));
+    return cipher;
+  };
 }
 
 export class Spool {

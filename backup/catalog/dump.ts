@@ -1,7 +1,7 @@
 /** Pure functions for the manifest and object names of a logical backup. */
 import { createHash } from "node:crypto";
 import type { BackupPart, DumpFile, DumpManifest } from "../../api/wire/backups";
-import { badManifest, isFields, isText, jsonIn, readFields } from "./manifest";
+import { BadManifest, isFields, isText, jsonIn, readFields } from "./manifest";
 
 type What = Pick<DumpFile, "holds" | "database">;
 

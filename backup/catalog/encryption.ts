@@ -7,6 +7,7 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { sortedJson } from "../../api/kinds/sortedJson";
 import type { Manifest } from "../../api/wire/backups";
+import { formatCount } from "../../lib/formatCount";
 import { foreignAt, type Placed } from "./place";
 
 /** An object that can be signed: a backup manifest, a segment manifest or an archive checkpoint. */

@@ -1,7 +1,7 @@
 /** Parses an archive's segment manifests (`<number>.json`) and checkpoints (`reached.json`). */
 import { pieceNumber, type ArchivedPiece, type ArchiveReached } from "../../api/wire/archive";
 import { isGtids } from "../../api/mysql/gtid";
-import { isCommitStamp, isEncryption, isFields, isPart, isPath, isTime, jsonIn, NO_JSON } from "./manifest";
+import { isCommitStamp, isEncryption, isFields, isPart, isPath, isTime, jsonIn } from "./manifest";
 
 type Check = readonly [name: string, is: (value: unknown) => boolean];
 

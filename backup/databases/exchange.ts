@@ -11,6 +11,7 @@ import type { Ask } from "./primary";
 import {
   isRefusal,
   isServerError,
+  listed,
   makePrograms,
   named,
   programsIn,
@@ -27,7 +28,6 @@ import {
   type ExchangeState,
 } from "./record";
 import { optionsText, schemaObjectsOf } from "./schemaObjects";
-import { whoHolds } from "./lockHolders";
 
 /** Kept short because client statements queue behind a waiting lock. */
 const LOCK_S = 3;
@@ -70,6 +70,23 @@ async function moveWhenFree(ask: Ask, wanted: Exchange, names: readonly string[]
       throw new Error(`cannot swap the tables of ${names.join(", ")}: ${await whoHolds(ask, names)}`);
     await sleep(PAUSE_MS);
   }
+}
+
+const holders = (databases: readonly string[]): string =>
+  `SELECT t.processlist_id id, t.processlist_user user, t.processlist_host host, MIN(CONCAT(m.object_schema, '.', m.object_name)) what
+   FROM performance_schema.metadata_locks m JOIN performance_schema.threads t ON t.thread_id = m.owner_thread_id
+   WHERE m.object_type = 'TABLE' AND m.lock_status = 'GRANTED' AND t.processlist_id <> CONNECTION_ID()
+     AND m.object_schema IN (${listed(databases)})
+   GROUP BY 1, 2, 3 ORDER BY 1 LIMIT 3`;
+
+/** Returns a clause that explains why the tables could not be locked. */
+async function whoHolds(ask: Ask, databases: readonly string[]): Promise<string> {
+  const found = await ask(holders(databases));
+  if (found.length === 0) return "another session keeps changing the tables, views or stored programs";
+  const all = found.map(
+    ({ id, user, host, what }) => `connection ${id} (${user}@${host}) has an open transaction on ${what}`,
+  );
+  return `${all.join("; ")}. Kill the ${all.length === 1 ? "connection" : "connections"} or wait: the swap is retried automatically`;
 }
 
 /** @returns false if another session holds a lock on the tables or changed the schema concurrently */

@@ -4,6 +4,7 @@ import { isReservedDatabase } from "../../api/kinds/reservedNames";
 import { describeAffected, hashFunctionsInTables } from "../../api/mysql/gone";
 import { compareSeries } from "../../api/mysql/versions";
 import type { Destination, MoveInConfig } from "../../api/wire/outside";
+import { formatCount } from "../../lib/formatCount";
 import { comesAlong } from "./otherDatabases";
 import { PROVIDER_VARIABLES, providerOf } from "./providers";
 import { isMariadb, type OutsideServer } from "./server";

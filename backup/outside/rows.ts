@@ -6,6 +6,7 @@ import { hash } from "node:crypto";
 import type { Connection as Streaming } from "mysql2";
 import { escapeId } from "mysql2";
 import type { Connection } from "mysql2/promise";
+import { formatCount } from "../../lib/formatCount";
 import { literal, type Column } from "../dump/literals";
 import { quoted } from "../dump/quoted";
 import { sqlName, type Table } from "./structure";

@@ -8,6 +8,7 @@ import {
   unionGtid,
   type GtidSet,
 } from "../../api/mysql/gtid";
+import { formatCount } from "../../lib/formatCount";
 import type { FoundBackup } from "../copy/storedBackups";
 import { knownBefore } from "../binlogs/archiveProgress";
 import type { History } from "./history";

@@ -60,7 +60,7 @@ function historyOf({ all, pieces, reachedAt, deleted = [] }: World): History & {
   };
   const there = pieces.flatMap((_, at) => (deleted.includes(at + 1) ? [] : [at]));
   const end = pieces.at(-1)?.[1] ?? 0;
-  const history = {
+  const history: History & { reads: number } = {
     reads: 0,
     numbers: there.map((at) => at + 1),
     ...(reachedAt !== undefined && {

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { computeBackoffMs } from "../../lib/backoff";
 import type { Problem } from "./problems";
 
 export interface Limits {
