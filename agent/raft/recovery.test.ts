@@ -33,21 +33,21 @@ const started = (more: Partial<Extract<Event, { type: "started" }>> = {}): Event
 const exLeader = (more: Partial<State["durable"]> = {}) =>
   member({ durable: { ledTerm: 6, tail: true, ...more }, state: { mysqld: "down" } });
 
-describe("at the start of an agent", () => {
-  test("a member without a tail starts mysqld at once", () => {
+describe("when an agent starts", () => {
+  test("a member without a tail starts mysqld immediately", () => {
     expect(words(step(member({ state: { mysqld: "down" } }), started(), input)[1])).toEqual([
       "verb startMysqld",
     ]);
   });
 
-  test("a writable mysqld is fenced, never led on; a read-only one is attached to", () => {
+  test("a writable mysqld is fenced and a read-only mysqld is adopted", () => {
     expect(words(step(member(), started({ mysqld: "running", writable: true }), input)[1])).toEqual([
       "verb fence",
     ]);
     expect(words(step(member(), started({ mysqld: "running" }), input)[1])).toEqual(["verb startMysqld"]);
   });
 
-  test("data that a power cut may have taken: abstain and be cloned", () => {
+  test("a member that may have lost data in a power loss abstains and is cloned", () => {
     const [after, actions] = step(
       member({ state: { mysqld: "down" } }),
       started({ unsafeData: true }),
@@ -59,7 +59,7 @@ describe("at the start of an agent", () => {
   });
 });
 
-test("whose mysqld has died or is fenced says so with its next answer: no reads are sent there", () => {
+test("a member whose mysqld died or is fenced reports in its next reply that it serves no reads", () => {
   const health = { serving: true, lagMs: 0, address: "10.0.0.1" };
   const served = member({ state: { health, writable: true } });
   const [died] = step(served, { type: "mysqldExited" }, input);
@@ -68,14 +68,14 @@ test("whose mysqld has died or is fenced says so with its next answer: no reads 
     expect(sent(hear(state, { term: 9 })[1])[0]).toMatchObject({ health: { ...health, serving: false } });
 });
 
-describe("the ex-primary", () => {
-  test("cuts what the elected leader's set lacks, before mysqld is started", () => {
+describe("a previous primary", () => {
+  test("rewinds to the elected leader's set before it starts mysqld", () => {
     const [after, actions] = hear(exLeader());
     expect(words(actions)).toEqual(["verb rewind", `send heartbeatReply ${b}`]);
     expect(after.mysqld).toBe("rewinding");
   });
 
-  test("a higher term or a candidate proves nothing", () => {
+  test("does not rewind because of a higher term or a candidate", () => {
     const [after, actions] = step(
       exLeader(),
       {
@@ -99,7 +99,7 @@ describe("the ex-primary", () => {
     expect(after.mysqld).toBe("down");
   });
 
-  test("rewound: it tells which GTIDs it discarded, then follows", () => {
+  test("reports the discarded GTIDs after a rewind, then follows", () => {
     const [rewinding] = hear(exLeader());
     const [ready] = step(rewinding, { type: "mysqldReady", received: `${K}:1-6`, serverUuid: B }, input);
     expect(ready.mysqld).toBe("rewinding");
@@ -108,7 +108,7 @@ describe("the ex-primary", () => {
     expect(after.durable).toMatchObject({ tail: false, receivedTerm: 7, serverUuids: [A, B] });
   });
 
-  test("a cut is told with what became of the tail", () => {
+  test("reports where the truncated tail was saved", () => {
     const [rewinding] = hear(exLeader());
     const fate = { errant: `${A}:5`, kept: "kept in discarded/x.binlog" };
     const [, actions] = step(rewinding, { type: "rewound", term: 7, result: "ok", ...fate }, input);
@@ -118,7 +118,7 @@ describe("the ex-primary", () => {
     });
   });
 
-  test("where the cut is impossible it is cloned: it abstains on disk before its data goes", () => {
+  test("is cloned if it cannot rewind, and persists the abstain flag first", () => {
     const [rewinding] = hear(exLeader());
     const [after, actions] = step(
       rewinding,
@@ -129,7 +129,7 @@ describe("the ex-primary", () => {
     expect(after.durable).toMatchObject({ abstain: true, cloning: true });
   });
 
-  test("a clone that no donor answers changes nothing: the vote of the member counts as before, and it tries again", () => {
+  test("keeps its vote and retries if no donor responds", () => {
     const [cloning] = step(exLeader(), started(), input);
     const [rewinding] = hear(cloning);
     const impossible: Event = { type: "rewound", term: 7, result: "impossible", errant: `${A}:5` };
@@ -137,7 +137,7 @@ describe("the ex-primary", () => {
     expect(asked.durable).toMatchObject({ abstain: true, cloning: true });
     const [after, actions] = step(asked, { type: "cloneAborted", term: 7, reason: "no donor" }, input);
     expect(words(actions)).toEqual(["persist", "tell VerbFailed", "tell CloneFailed"]);
-    // The clone had to start mysqld on the tail.
+    // The clone had to start mysqld with the tail.
     expect(after).toMatchObject({
       mysqld: "running",
       durable: { abstain: false, cloning: false, tail: true, uncut: true },
@@ -147,13 +147,13 @@ describe("the ex-primary", () => {
     expect(words(step(after, heard, later)[1])).toContain("verb follow");
   });
 
-  test("one that had begun before goes on to abstain", () => {
+  test("keeps abstaining if a resumed clone is aborted", () => {
     const [cloning] = hear(member({ durable: { cloning: true, abstain: true }, state: { mysqld: "down" } }));
     const [after] = step(cloning, { type: "cloneAborted", term: 7, reason: "no donor" }, input);
     expect(after.durable).toMatchObject({ abstain: true, cloning: true });
   });
 
-  test("whatever leads to a clone, the verb can tell what the leader lacks, and whom it takes from", () => {
+  test("passes the leader's set and the donor to the clone action", () => {
     const [rewinding] = hear(exLeader(), { donor: c });
     const impossible: Event = { type: "rewound", term: 7, result: "impossible", errant: "" };
     expect(step(rewinding, impossible, input)[1]).toContainEqual({
@@ -166,7 +166,7 @@ describe("the ex-primary", () => {
     });
   });
 
-  test("no limit spares a leader's clients while it cannot open: it may wait for this copy", () => {
+  test("marks the clone as urgent while the leader cannot open", () => {
     const [asked] = hear(member({ state: { role: following(c) } }), { open: false });
     const [, actions] = step(asked, { type: "receiverLost", term: 7, purged: true }, input);
     expect(actions).toContainEqual(
@@ -174,7 +174,7 @@ describe("the ex-primary", () => {
     );
   });
 
-  test("what goes with a clone is told before it is gone: once, however often the clone is tried", () => {
+  test("reports the transactions that a clone discards only once, even if the clone is retried", () => {
     const cloning = member({ durable: { cloning: true, abstain: true }, state: { mysqld: "cloning" } });
     const kept = "kept in discarded/x.binlog";
     const [told, actions] = step(cloning, { type: "discarded", term: 7, gtids: `${A}:5`, kept }, input);
@@ -184,7 +184,7 @@ describe("the ex-primary", () => {
     expect(step(told, { type: "discarded", term: 8, gtids: `${A}:5`, kept }, input)).toEqual([told, []]);
   });
 
-  test("I9: what the engine had committed before the crash is quarantined, never cloned over", () => {
+  test("I9: is quarantined instead of cloned if the storage engine committed its tail before the crash", () => {
     const [rewinding] = hear(exLeader());
     const [after, actions] = step(
       rewinding,
@@ -197,17 +197,17 @@ describe("the ex-primary", () => {
   });
 });
 
-describe("an ex-primary that was started uncut and died again before it followed", () => {
+describe("a previous primary that started with its tail and crashed again before following", () => {
   const rewound: Event = { type: "rewound", term: 7, result: "committed", errant: `${A}:5` };
 
-  test("the committed tail is no alarm: it is cloned", () => {
+  test("is cloned instead of quarantined for its committed tail", () => {
     const [rewinding] = hear(exLeader({ uncut: true }));
     const [after, actions] = step(rewinding, rewound, input);
     expect(words(actions)).toEqual(["persist", "verb clone"]);
     expect(after.durable.quarantined).toBe("");
   });
 
-  test("what it had received from another leader and applied is no alarm either", () => {
+  test("is cloned instead of quarantined for transactions that it applied from another leader", () => {
     const [rewinding] = hear(exLeader({ knownUuids: [A, B] }));
     const [after] = step(rewinding, { ...rewound, errant: `${B}:9` }, input);
     expect(after.durable).toMatchObject({ quarantined: "", cloning: true });
@@ -217,31 +217,31 @@ describe("an ex-primary that was started uncut and died again before it followed
 describe("a follower", () => {
   const fresh = () => member();
 
-  test("re-points while the leader still drains; the term is on disk before a byte of it", () => {
+  test("re-points while the leader is draining, and persists the term before receiving", () => {
     const draining = { receivable: false };
     expect(words(hear(fresh(), draining)[1])).toEqual(["persist", "verb follow", `send heartbeatReply ${b}`]);
   });
 
-  test("an abstainer waits for semi-sync: a leader that never opens must not bind its vote", () => {
+  test("waits for the leader to enable semi-sync if it is abstaining", () => {
     const abstainer = member({ durable: { abstain: true } });
     expect(words(hear(abstainer, { receivable: false })[1])).toEqual([`send heartbeatReply ${b}`]);
     expect(words(hear(abstainer)[1])).toContain("verb follow");
   });
 
-  test("tells the leader at once that it receives: the barrier waits for it", () => {
+  test("immediately reports that it is receiving, because the barrier waits for that", () => {
     const [asked] = hear(fresh());
     const [after, actions] = step(asked, { type: "followed", term: 7 }, input);
     expect(sent(actions)).toMatchObject([{ type: "heartbeatReply", receiving: 7 }]);
     expect(words(hear(after)[1])).toEqual([`send heartbeatReply ${b}`]);
   });
 
-  test("I8: a heartbeat of an older term is answered with the own one, nothing else", () => {
+  test("I8: only replies with its own term to a heartbeat from an older term", () => {
     const [after, actions] = hear(member({ durable: { term: 9 } }));
     expect(sent(actions)).toMatchObject([{ type: "heartbeatReply", term: 9 }]);
     expect(after.role.role === "follower" && after.role.leader).toBe(undefined);
   });
 
-  test("I8: of a newer term: the receiver stops before it follows anew", () => {
+  test("I8: stops its receiver before following the leader of a newer term", () => {
     const state = member({ state: { role: following(c) } });
     expect(words(hear(state, { term: 8, config: { ...config, term: 8 } })[1])).toEqual([
       "verb stopReceiver",
@@ -251,7 +251,7 @@ describe("a follower", () => {
     ]);
   });
 
-  test("diverged by what a crash explains is cloned; by a foreign write it is quarantined", () => {
+  test("is cloned if a crash explains its errant GTIDs, and otherwise quarantined", () => {
     const [asked] = hear(fresh());
     expect(words(step(asked, { type: "diverged", term: 7, errant: `${C}:9` }, input)[1])).toEqual([
       "persist",
@@ -268,7 +268,7 @@ describe("a follower", () => {
     ]);
   });
 
-  test("that diverged has received nothing from this leader: its vote goes by whom it received from before", () => {
+  test("restores its previous receivedTerm if following stops at the divergence check", () => {
     const [asked] = hear(member({ durable: { receivedTerm: 5 } }));
     expect(asked.durable.receivedTerm).toBe(7);
     const [after, actions] = step(asked, { type: "diverged", term: 7, errant: `${C}:9` }, input);
@@ -276,13 +276,13 @@ describe("a follower", () => {
     expect(persisted(actions)).toMatchObject([{ receivedTerm: 5, abstain: true }]);
   });
 
-  describe("that has diverged, by policy", () => {
+  describe("that has diverged, with automatic rebuilds enabled", () => {
     const policy = { clusterId: K, members: [], initialised: true, rebuildDiverged: true };
     const diverged = (state: Partial<State> = {}): State =>
       member({ durable: { quarantined: `${A}:9` }, state: { intent: policy, ...state } });
     const calm = { open: true, needed: false, donor: c };
 
-    test("is rebuilt if a copy can be kept", () => {
+    test("is rebuilt if its errant transactions can be saved", () => {
       const [after, actions] = hear(diverged(), calm);
       expect(words(actions)).toEqual(["persist", "verb clone", `send heartbeatReply ${b}`]);
       expect(actions[1]).toMatchObject({ verb: { verb: "clone", donor: c, onlyIfKept: true } });
@@ -295,16 +295,16 @@ describe("a follower", () => {
       { name: "while its vote is needed", state: {}, from: { ...calm, needed: true } },
       { name: "while no other replica follows", state: {}, from: { ...calm, donor: b } },
       { name: "within an hour of the last try", state: { rebuiltAt: NOW - 3_599_999 }, from: calm },
-    ])("is not, $name", ({ state, from }) => {
+    ])("is not rebuilt $name", ({ state, from }) => {
       expect(words(hear(diverged(state), from)[1])).not.toContain("verb clone");
     });
 
-    test("an hour later it is tried again", () => {
+    test("is rebuilt again an hour after the last attempt", () => {
       expect(words(hear(diverged({ rebuiltAt: NOW - 3_600_000 }), calm)[1])).toContain("verb clone");
     });
   });
 
-  test("a dead mysqld is started again at once, a failing one with growing pauses", () => {
+  test("restarts a dead mysqld immediately, and a failing one with backoff", () => {
     const [down, actions] = step(member({ state: { role: following(b) } }), { type: "mysqldExited" }, input);
     expect(words(actions)).toEqual(["verb startMysqld"]);
     const [waiting] = step(down, { type: "failed", term: 7, verb: "startMysqld", reason: "x" }, input);
@@ -316,8 +316,8 @@ describe("a follower", () => {
   });
 });
 
-describe("after a clone", () => {
-  test("a follow that ends while a clone runs says nothing about the server that comes out of it", () => {
+describe("cloning", () => {
+  test("the result of a follow action is ignored while a clone is running", () => {
     const [asked] = hear(member());
     const [cloning] = step(asked, { type: "rebuild" }, input);
     expect(cloning.mysqld).toBe("cloning");
@@ -328,19 +328,19 @@ describe("after a clone", () => {
     );
   });
 
-  test("a rebuild waits for no rewind to overlap it", () => {
+  test("a rebuild request is ignored during a rewind", () => {
     const [rewinding] = hear(exLeader());
     expect(step(rewinding, { type: "rebuild" }, input)).toEqual([rewinding, []]);
   });
 
-  test("an interrupted clone is begun again when a leader is heard", () => {
+  test("an interrupted clone resumes when a leader makes contact", () => {
     const state = member({ durable: { cloning: true, abstain: true }, state: { mysqld: "down" } });
     expect(words(step(state, started(), input)[1])).toEqual([]);
     expect(words(hear(state)[1])).toContain("verb clone");
   });
 });
 
-test("a re-point is no news; the first since mysqld started is", () => {
+test("MemberJoined is emitted for the first follow after mysqld starts, but not for later re-pointing", () => {
   const asked = member({ state: { role: following(b, { follow: "asked" }) } });
   const followed: Event = { type: "followed", term: 7 };
   expect(words(step(asked, followed, input)[1])).toContain("tell MemberJoined");

@@ -1,6 +1,4 @@
-/**
- * What a member without data does when its clone was aborted: it replays the history, or waits for its donor.
- */
+/** After an aborted clone, an empty member either replays the binary logs or waits for its donor. */
 import { expect, test } from "vitest";
 import { heartbeat, input, member } from "../../test/samples/raft";
 import { step, type Event, type Verb } from "./index";
@@ -14,11 +12,11 @@ function afterAborted(aborted: Partial<Extract<Event, { type: "cloneAborted" }>>
   return step(state, heard, later)[1].flatMap((each) => (each.do === "verb" ? each.verb : []))[0];
 }
 
-test("where no donor can give a copy it replays, however long that takes", () => {
+test("an empty member replays all binary logs if no donor is available", () => {
   expect(afterAborted({})).toMatchObject({ verb: "follow", replay: true });
 });
 
-test("a donor gives to one member at a time: that one is waited for", () => {
+test("an empty member waits for a busy donor instead of replaying the binary logs", () => {
   const verb = afterAborted({ busy: true });
   expect(verb).toMatchObject({ verb: "follow" });
   expect(verb).not.toHaveProperty("replay");

@@ -1,4 +1,4 @@
-/** Heartbeats to all members, and the lease that their answers give. */
+/** Sends heartbeats to all members, and renews the lease from their replies. */
 import { instanceOfMember } from "../../api/kinds/names";
 import { electionQuorum } from "../../api/plan/quorum";
 import { isAlive } from "./eligibleMembers";
@@ -8,18 +8,18 @@ import type { Action, Heartbeat, Input, Leader, MemberId, State, Step } from "./
 import { longestWaitMs, promisedLease } from "./votePromise";
 import { silenceAt } from "./zones";
 
-/** Rounds whose sending time is kept: an answer to an older one proves nothing useful. */
+/** The number of rounds whose send time is kept. A reply to an older round proves nothing useful. */
 const ROUNDS_KEPT = 64;
 
-/** What mysqld held longer ago is out of date. */
+/** An older observation of mysqld's GTID set is out of date. */
 const FRESH_MS = 1_000;
 
 /**
- * Writers wait while a hand-over waits for its successor to hold everything, so the next round comes soon.
+ * Writers are blocked while a switchover waits for its target to catch up, so heartbeats are sent more often.
  */
 const ASK_MS = 50;
 
-/** One round of heartbeats; sets the time of the next. */
+/** Sends one round of heartbeats and schedules the next. */
 export function sendHeartbeats(state: State, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader") return unchanged(state);
@@ -48,7 +48,8 @@ const heartbeatIntervalMs = ({ executed }: Leader, { tuning }: State): number =>
   executed === undefined ? tuning.heartbeatMs : Math.min(tuning.heartbeatMs, ASK_MS);
 
 /**
- * Wanted members whose ids are not known: new ones, or ones that were away when they left the configuration.
+ * Lists the instances in the intent whose member IDs are unknown, because they are new or were unavailable
+ * when they left the configuration.
  */
 function membersWithoutId({ intent, durable }: State, known: readonly MemberId[]): readonly string[] {
   if (intent?.clusterId !== durable.clusterId) return [];
@@ -81,8 +82,9 @@ function heartbeat(state: State, round: number, now: number): Omit<Heartbeat, "c
 }
 
 /**
- * Counts the members that answer and could vote; a new leader has an election timeout to hear them. A pod
- * that ends says so seconds before it falls silent: only then do the others promise more time early enough.
+ * Checks whether too few other voters could elect a replacement. A new leader assumes for one election
+ * timeout that voters which have not replied are available. A terminating pod reports that it cannot vote
+ * seconds before it stops responding, which lets the others extend their promises in time.
  */
 function isNeeded(state: State, { electedAt, peers }: Leader, now: number): boolean {
   const isFresh = now - electedAt < state.tuning.electionMinMs;
@@ -94,8 +96,8 @@ function isNeeded(state: State, { electedAt, peers }: Leader, now: number): bool
 }
 
 /**
- * Addresses of this member and of those that answered lately: another pod may have the address of one that is
- * gone.
+ * Returns the addresses of this member and of those that responded recently. The address of an unresponsive
+ * member may now belong to another pod.
  */
 function addressesOf(state: State, { peers }: Leader, now: number): Record<MemberId, string> {
   const { durable, health } = state;
@@ -106,7 +108,7 @@ function addressesOf(state: State, { peers }: Leader, now: number): Record<Membe
   );
 }
 
-/** A healthy follower carries a clone's load better than the leader. */
+/** A healthy follower can bear the load of a clone better than the leader. */
 function donorOf(state: State, { peers }: Leader, now: number): MemberId {
   const { durable } = state;
   const fit = Object.values(peers).filter(
@@ -121,8 +123,8 @@ function donorOf(state: State, { peers }: Leader, now: number): MemberId {
 }
 
 /**
- * The lease ends when a majority of the voters may be free to vote for another, less the time a fence takes
- * (I7).
+ * The lease expires when a majority of voters may be free to vote for another member, minus the time for
+ * fencing (I7).
  */
 export function renewLease(state: State, input: Input): Step {
   const { role } = state;
@@ -138,9 +140,9 @@ export function renewLease(state: State, input: Input): Step {
 }
 
 /**
- * Until it opens, a leader may wait for a majority as long as any member waits: it is closed, and hinders no
- * candidate. While pods end and start, its first heartbeat may take half a second to reach the others' disks;
- * giving up then would cost writers seconds.
+ * Until it opens, a leader may wait for a majority for as long as the maximum promise, because it is closed
+ * and blocks no candidate. While pods are restarting, the others may need half a second to persist its first
+ * heartbeat, and giving up then would block writes for seconds.
  */
 export const leaseEnd = (role: Leader, leaseUntil: number, { tuning }: State): number =>
   isClosedToClients(role) ? Math.max(leaseUntil, role.electedAt + longestWaitMs(tuning)) : leaseUntil;

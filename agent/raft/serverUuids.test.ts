@@ -18,7 +18,7 @@ import { step, type State } from "./index";
 
 const D = "dddddddd-dddd-dddd-dddd-dddddddddddd";
 
-test("the server UUIDs of all time are named until they are on a follower's disk, not with each heartbeat", () => {
+test("heartbeats carry the server UUIDs only until the follower has persisted them", () => {
   let now = NOW;
   let state: State = { ...leader(), deadlines: { heartbeat: now } };
   const beat = (): string[][] => {
@@ -43,7 +43,7 @@ test("the server UUIDs of all time are named until they are on a follower's disk
   ]);
 });
 
-test("a heartbeat that names none takes none away", () => {
+test("a heartbeat without server UUIDs does not remove the known ones", () => {
   const event = { type: "message", message: heartbeat({ knownUuids: [] }) } as const;
   const [after, actions] = step(member(), event, { now: NOW, chance: 0.5 });
   for (const durable of [after.durable, ...persisted(actions)]) expect(durable.knownUuids).toEqual([A, B, C]);

@@ -1,20 +1,19 @@
 /**
- * The server UUIDs of all members, past and present. They tell what a crash explains from what someone wrote
- * on a replica (`explained`). Each cut and each clone adds one, and none is ever forgotten: a member may come
- * back after months with a transaction of a UUID that only its mysqld still knows. So the list grows for as
- * long as the cluster lives, and must not travel with each heartbeat: a leader sends it until it has been
- * answered.
+ * Tracks the server UUIDs of all past and present members, which distinguish a crash from a write to a
+ * replica (`isExplainedByCrash`). Each rewind and clone adds one. None is ever removed, because a member may
+ * return after months with a transaction from a UUID that only its mysqld still knows. The list therefore
+ * grows for the life of the cluster, so the leader sends it only until a follower has replied.
  */
 import { sortedUnion, persist } from "./state";
 import type { Leader, MemberId, State, Step } from "./types";
 
-/** All that this member knows, its own among them. */
+/** Includes this member's own UUIDs. */
 export const knownUuids = ({ durable }: State): readonly string[] =>
   sortedUnion(durable.knownUuids, durable.serverUuids);
 
 /**
- * What a leader remembers of the list when it sends `round`. The list only grows: one as long as before is
- * the same.
+ * Records the first round that carries the current list. The list only grows, so an unchanged length means an
+ * unchanged list.
  */
 export function uuidsAt(state: State, { uuids }: Leader, round: number): Leader["uuids"] {
   const count = knownUuids(state).length;
@@ -22,13 +21,14 @@ export function uuidsAt(state: State, { uuids }: Leader, round: number): Leader[
 }
 
 /**
- * Whether a follower has the whole list on its disk: it answered a round that named it, or one after it had.
+ * A follower has persisted the whole list once it has replied to the first round that carried it, or to a
+ * later one.
  */
 export function hasUuids({ role }: State, to: MemberId): boolean {
   if (role.role !== "leader" || role.uuids === undefined) return false;
   return (role.peers[to]?.round ?? -1) >= role.uuids.since;
 }
 
-/** Takes in those of a follower. */
+/** Adds the UUIDs that a follower reported. */
 export const learnUuids = (state: State, uuids: readonly string[]): Step =>
   persist(state, { knownUuids: sortedUnion(state.durable.knownUuids, uuids) });

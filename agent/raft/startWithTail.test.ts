@@ -6,8 +6,8 @@ import type { Event, PreVoteReply, Step } from "./index";
 const started: Event = { type: "started", mysqld: "down", writable: false, unsafeData: false };
 const exLeader = () => member({ durable: { ledTerm: 6, tail: true }, state: { mysqld: "down" } });
 
-describe("an ex-leader whose mysqld is down", () => {
-  test("it first listens for an elected leader, an election timeout long", () => {
+describe("a previous leader whose mysqld is down", () => {
+  test("first waits one election timeout for an elected leader", () => {
     const [after, actions] = step(exLeader(), started, input);
     expect(words(actions)).toEqual([]);
     // The others may be starting too.
@@ -30,7 +30,7 @@ describe("an ex-leader whose mysqld is down", () => {
     },
   });
 
-  test("nobody was heard: it asks who hears no leader either, again and again", () => {
+  test("repeatedly probes the other voters if no leader makes contact", () => {
     const [after, actions] = asking();
     expect(sent(actions)).toMatchObject([
       { type: "preVote", term: 8, standing: { lastTerm: 0, received: "" } },
@@ -40,17 +40,17 @@ describe("an ex-leader whose mysqld is down", () => {
     expect(words(step(after, { type: "timer" }, next)[1])).toEqual(words(actions));
   });
 
-  test("a majority hears no leader: it starts uncut, its vote may be the missing one", () => {
+  test("starts mysqld with its tail once a majority has no leader, because its vote may be needed", () => {
     const [told] = step(asking()[0], answer(), later);
-    // A member that answered may be elected without it meanwhile.
+    // The member that replied may still be elected without this one.
     expect(step(told, { type: "timer" }, later)[1]).toEqual([]);
     const [after, actions] = step(told, { type: "timer" }, next);
-    // Recovery commits the tail: that is on disk first.
+    // Crash recovery commits the tail, so that is persisted first.
     expect(words(actions)).toEqual(["persist", "verb startMysqld"]);
     expect(after.durable).toMatchObject({ tail: true, uncut: true });
   });
 
-  test("an answer of who may have a leader is none", () => {
+  test("does not count a reply from a member that may have a leader", () => {
     const newer = { ...config, version: config.version + 1 };
     for (const other of [answer({ config: newer }), answer({ term: 9 }), answer({ from: "x-9.z" })]) {
       const [told] = step(asking()[0], other, later);
@@ -58,7 +58,7 @@ describe("an ex-leader whose mysqld is down", () => {
     }
   });
 
-  test("who has left the voters waits for a leader: nobody misses its vote", () => {
+  test("keeps waiting for a leader if it is no longer a voter", () => {
     const left = { ...config, version: config.version + 1, voters: [b, "x-2.c"] };
     const away = member({ durable: { tail: true, config: left }, state: { mysqld: "down" } });
     const waiting = { ...away, deadlines: { recover: NOW } };
@@ -66,19 +66,19 @@ describe("an ex-leader whose mysqld is down", () => {
     expect(step(waiting, { type: "timer" }, input)[0].deadlines.recover).toBe(NOW + tuning.electionMinMs);
   });
 
-  test("one that starts its mysqld says that it hears no leader", () => {
+  test("gets a reply to its probe from a member that is starting mysqld", () => {
     const starting = member({ state: { mysqld: "starting" } });
     const request: Event = { type: "message", message: { ...voteRequest(), type: "preVote" } };
     expect(sent(step(starting, request, input)[1])).toMatchObject([{ type: "preVoteReply", granted: false }]);
   });
 
-  test("a person plans to go on without the others: what it holds is told by its mysqld alone", () => {
+  test("starts mysqld when quorum loss recovery is planned, so that it can report its GTIDs", () => {
     const planned: Event = { type: "recoveryPlanned" };
     expect(words(step(asking()[0], planned, later)[1])).toEqual(["persist", "verb startMysqld"]);
     expect(words(step(member(), planned, later)[1])).toEqual([]);
   });
 
-  test("whoever stands meanwhile cuts the wait short: a leader comes soon, or never without this vote", () => {
+  test("shortens its wait when a candidate requests its vote", () => {
     const waiting = { ...exLeader(), startedAt: NOW - 2_000, deadlines: { recover: NOW + 4_000 } };
     for (const message of [voteRequest(), { ...voteRequest(), type: "preVote" } as const])
       expect(step(waiting, { type: "message", message }, input)[0].deadlines.recover).toBe(

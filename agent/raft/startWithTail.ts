@@ -1,9 +1,8 @@
 /**
- * A previous leader whose mysqld is down may hold a tail: commits that no replica acknowledged. Once there is
- * an elected leader, the tail can be cut off in place; after mysqld has started with it, only a copy of all
- * data helps. So mysqld starts with its tail only where no leader can be elected without this member: when a
- * majority, itself included, hears no leader. A member that is cut off from the others waits for as long as
- * that takes.
+ * A previous leader whose mysqld is down may have a tail of unacknowledged commits. Once a leader is elected,
+ * the tail can be truncated in place, but after mysqld has started with it, only a full clone can remove it.
+ * mysqld therefore starts with its tail only if no leader can be elected without this member, which is when a
+ * majority, including itself, has no leader. A member that is isolated from the others waits indefinitely.
  */
 import { electionQuorum } from "../../api/plan/quorum";
 import { lastCandidacyBy } from "./votePromise";
@@ -22,16 +21,16 @@ import {
 } from "./state";
 import type { Input, MemberId, PreVoteReply, State, Step } from "./types";
 
-/** All that it holds is another leader's, too. */
+/** The flags of a member whose transactions are all known to another leader. */
 export const NO_TAIL = { tail: false, uncut: false, lossy: undefined } as const;
 
-/** What members that were started together may need until one of them can be elected. */
+/** The time that members which restart together may need before one of them can be elected. */
 const RESTART_GRACE_MS = 5_000;
 
 /**
- * How long a previous leader waits for an elected one. After its own start the others may be starting too,
- * and a tail that is committed meanwhile costs a clone. A candidate that lacks this member's vote ends the
- * wait early.
+ * Returns the time until which a previous leader waits for an elected one. It waits longer just after
+ * starting, because the others may also be starting and committing the tail would cost a clone. A candidate
+ * that needs this member's vote ends the wait early.
  */
 export function recoverAt(state: State, { now }: Input): number {
   const { tuning, startedAt, role } = state;
@@ -41,8 +40,8 @@ export function recoverAt(state: State, { now }: Input): number {
 }
 
 /**
- * This member could vote for the candidate if its mysqld were running: a leader comes soon, or never without
- * its vote.
+ * This member could vote for the candidate if its mysqld were running. Either a leader is elected soon, or
+ * none can be without this member's vote.
  */
 export function onMissedCandidate(state: State, from: MemberId, { now }: Input): State {
   const { recover } = state.deadlines;
@@ -51,39 +50,46 @@ export function onMissedCandidate(state: State, from: MemberId, { now }: Input):
     : deadline(withLeaderless(state, from), { recover: Math.min(recover, now + state.tuning.electionMinMs) });
 }
 
-/** No elected leader was heard for an election timeout, or for another one since this member asked around. */
+/**
+ * No elected leader has made contact for an election timeout, either initially or since this member last
+ * queried the voters.
+ */
 export function onRecoverTimeout(state: State, input: Input): Step {
   const next = deadline(state, { recover: undefined });
   if (!waitsForLeader(next)) return unchanged(next);
   return isCutOff(next) ? askWhetherLeaderless(next, input) : startWithTail(next);
 }
 
-/** Its mysqld is down and stays so until a leader is heard, or a majority without one. */
+/**
+ * Checks whether mysqld must stay down until a leader makes contact or a majority reports that there is none.
+ */
 export function waitsForLeader({ mysqld, durable, role, shuttingDown }: State): boolean {
   const silent = role.role !== "leader" && (role.role !== "follower" || role.heard === undefined);
   return silent && mysqld === "down" && durable.tail && !durable.cloning && !shuttingDown;
 }
 
 /**
- * Crash recovery will commit the tail in the engine. That is on disk first, or the tail would be taken for
- * divergence later.
+ * Crash recovery will commit the tail in the storage engine. That fact is persisted first, because the tail
+ * would otherwise be mistaken for divergence later.
  */
 export const startWithTail = (state: State): Step =>
   chain(persist(deadline(state, { recover: undefined }), { uncut: true }), (now) =>
     giveMysqldTo(now, "starting", verb(now, { verb: "startMysqld" })),
   );
 
-/** Too few are known to hear no leader: the others may well have one, or be out of reach. */
+/**
+ * Checks whether too few voters are known to have no leader. The others may have one, or may be unreachable.
+ */
 function isCutOff(state: State): boolean {
   const voters = votersOf(state);
   const known = (state.leaderless ?? []).filter((id) => voters.includes(id));
-  // The vote of a member that is no voter does not count, so no candidate waits for it.
+  // A non-voter's vote does not count, so no candidate is waiting for it.
   return !isVoter(state) || known.length + 1 < electionQuorum(voters.length);
 }
 
 /**
- * A pre-vote with a set that no member can grant: one that hears a leader does not answer, one that could
- * stand does.
+ * Sends a pre-vote with a set that cannot win. A member with a live leader does not reply, whereas one that
+ * could be a candidate does.
  */
 function askWhetherLeaderless(state: State, { now }: Input): Step {
   const { term } = state.durable;
@@ -101,8 +107,9 @@ function askWhetherLeaderless(state: State, { now }: Input): Step {
 }
 
 /**
- * An answer to that. One that brings a newer configuration comes from a member that may hear a leader. A
- * member that answers may stand now and be elected without this one; the wait leaves time for that.
+ * Handles a reply to that probe. A reply with a newer configuration does not count, because its sender may
+ * have a leader. The sender may now be elected without this member, and the remaining wait leaves time for
+ * that.
  */
 export const onLeaderless = (state: State, { from, config }: PreVoteReply): State =>
   state.deadlines.recover === undefined || config !== undefined ? state : withLeaderless(state, from);
@@ -112,6 +119,9 @@ const withLeaderless = (state: State, from: MemberId): State => ({
   leaderless: [...new Set([...(state.leaderless ?? []), from])],
 });
 
-/** A person is about to give up the majority: only mysqld can say what this member holds. */
+/**
+ * An administrator is planning quorum loss recovery, and only a running mysqld can report this member's
+ * GTIDs.
+ */
 export const onRecoveryPlanned = (state: State): Step =>
   waitsForLeader(state) ? startWithTail(state) : unchanged(state);

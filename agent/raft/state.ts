@@ -1,4 +1,4 @@
-/** Helpers of which the transitions are made. */
+/** Building blocks for state transitions. */
 import { instanceOfMember } from "../../api/kinds/names";
 import type {
   Action,
@@ -18,7 +18,7 @@ import type {
   Verb,
 } from "./types";
 
-/** A new volume. `memberId` is its identity forever. */
+/** Returns the state of a new volume. `memberId` identifies the volume permanently. */
 export function freshDurable(memberId: MemberId): Durable {
   return {
     memberId,
@@ -47,8 +47,8 @@ export const follower = (leader?: MemberId): Follower => ({
 });
 
 /**
- * The state of a process that has just read its `state.json`; its first event must be `started`.
- * @param dataless a witness's process: it has no mysqld
+ * Returns the state of a process that has just read `state.json`. Its first event must be `started`.
+ * @param dataless true for a witness, which has no mysqld
  */
 export function initialState(durable: Durable, tuning: Tuning, dataless = false): State {
   return {
@@ -75,10 +75,10 @@ export function initialState(durable: Durable, tuning: Tuning, dataless = false)
   };
 }
 
-/** Nothing happens. */
+/** Returns a step that ends in `state` and has no actions. */
 export const unchanged = (state: State): Step => [state, []];
 
-/** One transition after the other, actions in order. */
+/** Runs transitions in sequence and concatenates their actions. */
 export function chain(first: Step, ...rest: readonly ((state: State) => Step)[]): Step {
   let [state, actions] = first;
   for (const next of rest) {
@@ -90,15 +90,15 @@ export function chain(first: Step, ...rest: readonly ((state: State) => Step)[])
 }
 
 /**
- * As `chain`, but the second's actions go first: verbs that may begin before the first is on disk. Their ends
- * are heard after it (types.ts, 1).
+ * Like `chainSteps`, but the second step's actions come first. Use it for mysqld actions that may start
+ * before the first step is on disk. Their results are still handled after the write (types.ts, rule 1).
  */
 export function verbsFirst([state, stored]: Step, next: (state: State) => Step): Step {
   const [after, begun] = next(state);
   return [after, [...begun, ...stored]];
 }
 
-/** Changes what is durable and persists it; nothing when nothing changes. */
+/** Applies and persists a change to the durable state. Writes nothing if the values are unchanged. */
 export function persist(state: State, change: Partial<Durable>): Step {
   const keys = Object.keys(change) as (keyof Durable)[];
   if (keys.every((key) => same(change[key], state.durable[key]))) return unchanged(state);
@@ -106,11 +106,10 @@ export function persist(state: State, change: Partial<Durable>): Step {
   return [{ ...state, durable }, [{ do: "persist", durable }]];
 }
 
-/** Equal as JSON. */
 export const same = (a: unknown, b: unknown): boolean =>
   a === b || (typeof a === "object" && typeof b === "object" && JSON.stringify(a) === JSON.stringify(b));
 
-/** The sorted union; `a` itself when it has all of `b`: most heartbeats bring no news. */
+/** Returns `a` itself if it already contains all of `b`, which is the case for most heartbeats. */
 export function sortedUnion(a: readonly string[], b: readonly string[]): readonly string[] {
   const all = new Set(a);
   return b.every((one) => all.has(one)) ? a : [...new Set([...a, ...b])].sort();
@@ -122,7 +121,7 @@ export const verb = (state: State, what: Verb): Action => ({
   verb: what,
 });
 
-/** A message's envelope and kind; a mapped type keeps the union's members apart. */
+/** A message without its envelope. The mapped type keeps the members of the union distinct. */
 type Body = {
   [T in Message["type"]]: Omit<Extract<Message, { type: T }>, "clusterId" | "from">;
 }[Message["type"]];
@@ -143,24 +142,25 @@ export const dataVoters = ({ voters, witnesses }: Pick<Configuration, "voters" |
   voters.filter((id) => !witnesses.includes(id));
 
 const SHUT: ReadonlySet<LeaderPhase> = new Set(["draining", "arming", "gathering", "barrier", "leasing"]);
-/** Whether this leader has let no client in yet. */
+/** Checks whether this leader has not yet started to accept clients. */
 export const isClosedToClients = ({ phase }: Leader): boolean => SHUT.has(phase);
 
-/** Whether this member's receiver should acknowledge (I6). */
+/** Only a data voter's receiver may acknowledge (I6). */
 export const isDataVoter = (state: State): boolean => isVoter(state) && !isWitness(state);
 export const otherVoters = (state: State): MemberId[] =>
   votersOf(state).filter((id) => id !== state.durable.memberId);
-/** Learners a leader talks to at most. */
+/** The maximum number of learners that a leader sends heartbeats to. */
 const OBSERVERS_MAX = 32;
 
-/** Makes the member one of those the leader talks to, in place of an earlier volume of the same instance. */
+/**
+ * Adds the member to the leader's heartbeat recipients, replacing any earlier volume of the same instance.
+ */
 export function observe(state: State, id: MemberId, dataless: boolean): State {
   if (state.observers.some((one) => one.id === id)) return state;
   const others = state.observers.filter((one) => instanceOfMember(one.id) !== instanceOfMember(id));
   return { ...state, observers: [...others, { id, dataless }].slice(-OBSERVERS_MAX) };
 }
 
-/** Everyone the leader talks to. */
 export const recipients = (state: State): MemberId[] => [
   ...new Set([...otherVoters(state), ...state.observers.map(({ id }) => id)]),
 ];
@@ -175,7 +175,7 @@ export const due = (at: number | undefined, { now }: Input): boolean => at !== u
 
 export const announce = (event: Announcement): Action[] => [{ do: "announce", event }];
 
-/** The verb alone uses mysqld until it has ended. */
+/** The action has exclusive use of mysqld until it finishes. */
 export const giveMysqldTo = (state: State, mysqld: MysqldPhase, action: Action): Step => [
   { ...state, mysqld },
   [action],

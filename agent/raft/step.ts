@@ -1,4 +1,7 @@
-/** The one entry: an event comes in, the new state and the actions go out. Every event has its handler. */
+/**
+ * The core's only entry point. It dispatches each event to its handler and returns the new state and the
+ * actions.
+ */
 import { onBootstrap, onHello, onHelloTimer, onIntent } from "./bootstrap";
 import { onCloned, onDiscarded, onRebuild, onCloneAborted } from "./cloning";
 import { onPromotionFailure } from "./electionBackOff";
@@ -67,7 +70,7 @@ type Receivers = {
   ) => Step;
 };
 
-/** Decides. Pure; see types.ts for what the caller owes. */
+/** A pure function. See types.ts for the caller's contract. */
 export function step(state: State, event: Event, input: Input): Step {
   if (state.ended) return stepWhileStopping(state, event, input);
   const handle = handlers[event.type] as (state: State, event: Event, input: Input) => Step;
@@ -75,12 +78,12 @@ export function step(state: State, event: Event, input: Input): Step {
   return [after, actions.length > 1 ? withoutOverwritten(actions) : actions];
 }
 
-/** Verbs that may run before the state is on disk: they only stop and read. */
+/** These actions only stop or read, so they may run before the state is on disk. */
 const STOPS: ReadonlySet<VerbName> = new Set(["stopReceiver", "readReceived", "drain", "fence"]);
 
 /**
- * A state that is overwritten before anything relies on it need not reach the disk: that saves one of two
- * writes when a follower enters a new term.
+ * A state that is superseded before anything depends on it need not be written. This saves one of two writes
+ * when a follower enters a new term.
  */
 function withoutOverwritten(actions: readonly Action[]): readonly Action[] {
   const builds = (action: Action): boolean => action.do !== "verb" || !STOPS.has(action.verb.verb);
@@ -90,16 +93,16 @@ function withoutOverwritten(actions: readonly Action[]): readonly Action[] {
 }
 
 /**
- * While mysqld stops, the member answers its leader and does nothing else: no vote, no verb. A node's drain
- * takes one of three members away for ten seconds. If it fell silent at once, the lease would depend on a
- * single other member being punctual, and a new leader could be lost again at once.
+ * While mysqld is stopping, the member replies to heartbeats but neither votes nor starts actions. A node
+ * drain makes one of three members unavailable for ten seconds. If it stopped replying immediately, the lease
+ * would depend on a single other member replying in time, and a new leader could be lost straight away.
  */
 function stepWhileStopping(state: State, event: Event, input: Input): Step {
   if (event.type !== "message" || event.message.type !== "heartbeat") return unchanged(state);
   return chain(onMessage(state, event.message, input), (now) => unchanged({ ...now, deadlines: {} }));
 }
 
-/** When `timer` must come at the latest (monotonic ms); undefined = never. */
+/** Returns the monotonic time by which the next `timer` event must arrive, or undefined if none is needed. */
 export function nextDeadline({ deadlines }: State): number | undefined {
   let next: number | undefined;
   for (const at of Object.values(deadlines))
@@ -107,13 +110,13 @@ export function nextDeadline({ deadlines }: State): number | undefined {
   return next;
 }
 
-/** A verb's end of an older term says nothing about this one. */
+/** Ignores the result of an action from another term. */
 const current =
   <E extends { readonly term: number }>(handle: (state: State, event: E, input: Input) => Step) =>
   (state: State, event: E, input: Input): Step =>
     event.term === state.durable.term ? handle(state, event, input) : unchanged(state);
 
-/** Whatever happened, see what mysqld should do now. */
+/** Runs the handler, then decides what mysqld should do next. */
 const thenTendMysqld =
   <E>(handle: (state: State, event: E, input: Input) => Step) =>
   (state: State, event: E, input: Input): Step =>
@@ -129,7 +132,7 @@ const handlers: Handlers = {
   rebuild: (state) => onRebuild(state),
   observed: thenTendMysqld((state, { received, health }, { now }) => {
     const seen: State = { ...state, health, observedAt: now };
-    // A ballot or candidacy compares by the set that was read for it.
+    // A pending vote or candidacy must keep the set that was read for it.
     return unchanged(
       state.ballot === undefined && state.role.role !== "candidate"
         ? compareAgain({ ...seen, received })
@@ -204,14 +207,14 @@ const receivers: Receivers = {
   markerReply: onMarkerReply,
 };
 
-/** A `follow` that was asked for since runs after the stop. */
+/** A `follow` that was requested in the meantime runs after the stop, so the member may acknowledge again. */
 function receiverStopped(state: State, received: string): State {
   const { role } = state;
   const follows = role.role === "follower" && role.follow === "asked" && role.acknowledge === true;
   return { ...state, received, acknowledging: follows };
 }
 
-/** Names the next marker and has it written. */
+/** Chooses the next marker's GTID and starts writing it. */
 function writeMarker(state: State, { from: to, asked }: MarkerRequest): Step {
   const { role, durable } = state;
   if (role.role !== "leader") return unchanged(state);
@@ -219,7 +222,8 @@ function writeMarker(state: State, { from: to, asked }: MarkerRequest): Step {
   const marker = markerOf(durable.clusterId, durable.term, markers);
   return [
     { ...state, role: { ...role, markers, marking: role.marking + 1 } },
-    // Sent before it is written: its commit may wait for others, and holding it proves that it was written.
+    // The GTID is announced before the write, because the commit may be waiting for other members. Receiving
+    // the marker proves that it was written.
     [
       verb(state, { verb: "mark", to, marker }),
       send(state, to, { type: "markerReply", term: durable.term, marker, asked }),
@@ -227,7 +231,7 @@ function writeMarker(state: State, { from: to, asked }: MarkerRequest): Step {
   ];
 }
 
-/** Messages of another cluster are void. */
+/** Messages from another cluster are ignored. */
 function onMessage(state: State, message: Message, input: Input): Step {
   const own = state.durable.clusterId === "" ? state.intent?.clusterId : state.durable.clusterId;
   if (message.clusterId !== own || message.from === state.durable.memberId) return unchanged(state);
@@ -247,14 +251,14 @@ function onStarted(state: State, event: Extract<Event, { type: "started" }>, inp
     writable,
     acknowledging: running,
   };
-  // After a power cut a relaxed replica's data cannot be trusted (protocol.md, Power loss).
+  // After a power loss, a relaxed replica's data cannot be trusted (protocol.md, Power loss).
   const unsafe = event.unsafeData ? { abstain: true, cloning: true } : {};
   return chain(persist(rearmElection(next, input), unsafe), fence, (now) =>
     running && !writable ? attach(now) : tendMysqld(now, input),
   );
 }
 
-/** Sends heartbeats, and does what otherwise follows an answer: a leader without other members gets none. */
+/** Also runs the steps that normally follow a reply, because a leader without other members receives none. */
 const onHeartbeatTimer = (state: State, input: Input): Step =>
   chain(
     sendHeartbeats(state, input),
@@ -268,7 +272,7 @@ const onTurnTimer = (state: State, input: Input): Step =>
     ? onTurnLimit(state, state.role, input)
     : reportReceiving(afterPublishing(state));
 
-/** `startMysqld` attaches to one that runs. */
+/** `startMysqld` adopts a mysqld that is already running. */
 const attach = (state: State): Step => [
   { ...state, mysqld: "starting" },
   [verb(state, { verb: "startMysqld" })],
@@ -307,7 +311,7 @@ function onFailed(state: State, { name, term, reason }: Failure, input: Input): 
     case "rewind":
     case "clone":
       return onRecoveryFailed({ ...state, startError: reason }, name, input);
-    case "fence": // Never given up; if it cannot succeed, the supervisor's watchdog kills mysqld.
+    case "fence": // Always retried. If it cannot succeed, the supervisor's watchdog kills mysqld.
       return fence({ ...state, fencing: false });
     default:
       return term === state.durable.term
@@ -332,7 +336,7 @@ function onTermVerbFailed(
     case "barrier":
     case "open":
       return onPromotionFailed(onPromotionFailure(state, reason, input), `${name} failed: ${reason}`, input);
-    case "closeAhead": // The leader goes on without.
+    case "closeAhead": // The switchover proceeds without preparation.
       return unchanged(state);
     case "quiesce":
       return onPromotionFailed(state, `${name} failed`, input);

@@ -1,8 +1,8 @@
 /**
- * A member that left the configuration must stop acknowledging before anything relies on the change (I6):
- * either it says so, or its account is locked here and its dump threads are gone. A member that led before
- * cares for voters removed since then, too: the receiver of one whose agent is dead runs forever, and
- * reconnects whenever this mysqld is back.
+ * A removed voter must stop acknowledging before anything relies on its removal (I6). Either it reports that
+ * it has stopped, or the leader locks its account and kills its dump threads. A former leader also tracks the
+ * voters removed since its term: if such a voter's agent is dead, its receiver runs indefinitely and
+ * reconnects whenever this mysqld returns.
  */
 import { instanceOfMember } from "../../api/kinds/names";
 import { isAlive } from "./eligibleMembers";
@@ -19,20 +19,21 @@ import type {
   Step,
 } from "./types";
 
-/** How long a living member may take to learn that it left, and to follow again without acknowledging. */
+/** The time that a responsive member gets to learn of its removal and follow again without acknowledging. */
 const GRACE_MS = 1_000;
-/** Those of long ago are gone for good. */
+/** Voters that were removed longer ago are assumed to be permanently gone. */
 const LEFT_MAX = 16;
 
-/** Members that left and have neither shown that they stopped acknowledging nor are excluded here. */
+/** Lists the removed voters that have neither reported that they stopped acknowledging nor been excluded. */
 export function stillAcknowledging({ role, durable }: State): readonly RemovedVoter[] {
   const excluded = role.role === "leader" ? role.excluded : [];
   return durable.left.filter(({ member }) => !excluded.includes(member));
 }
 
 /**
- * Which removed voters a member remembers when it takes `config`; undefined: its cluster continues without
- * it. `addresses`: where the leader hears them, so that excluding them in a later term needs no DNS.
+ * Returns the removed voters to remember when adopting `config`, which is undefined if the cluster continues
+ * without this member. `addresses` comes from the leader, so that excluding them in a later term needs no
+ * DNS.
  */
 export function removedVotersAfter(
   durable: Durable,
@@ -43,20 +44,20 @@ export function removedVotersAfter(
   const dataVoter = (id: MemberId, { voters, witnesses }: Configuration): boolean =>
     voters.includes(id) && !witnesses.includes(id);
   const before = durable.config?.voters.filter((id) => durable.config && dataVoter(id, durable.config)) ?? [];
-  // A receiver can only be connected to a member that led.
+  // A receiver can point only to a member that has been leader.
   const gone = durable.ledTerm > 0 ? before.filter((id) => id !== durable.memberId && !stays(id)) : [];
   const known = durable.left.filter(({ member }) => !stays(member) && !gone.includes(member));
   return [...known, ...gone.map((member) => ({ member, address: addresses[member] ?? "" }))].slice(-LEFT_MAX);
 }
 
-/** Looks after each of them. */
+/** Takes the next step for each removed voter. */
 export function stopAcknowledging(state: State, input: Input): Step {
   const { left } = state.durable;
   const steps = left.map((one) => (now: State) => stopOne(now, one, input));
   return chain(unchanged(state), ...steps, (now) => admit(now, input));
 }
 
-/** Takes back the locks that are no longer needed. */
+/** Removes the account locks that are no longer needed. */
 function admit(state: State, { now }: Input): Step {
   const { role } = state;
   if (role.role !== "leader" || (role.pausedUntil ?? -Infinity) > now) return unchanged(state);
@@ -72,7 +73,7 @@ function admit(state: State, { now }: Input): Step {
 function stopOne(state: State, left: RemovedVoter, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader") return unchanged(state);
-  // An exclusion is taken back only when it has ended.
+  // An exclusion in progress must finish before it can be undone.
   if (role.excluding.includes(left.member)) return unchanged(state);
   if (isSilent(state, role, left)) return forget(state, role, left);
   if (role.admitting.some(({ member }) => member === left.member)) return unchanged(state);
@@ -86,8 +87,8 @@ function stopOne(state: State, left: RemovedVoter, input: Input): Step {
 }
 
 /**
- * It has the configuration without it and reports that it does not acknowledge, or another member has its
- * address now.
+ * The voter has stopped if it has persisted its removal and reports that it does not acknowledge, or if
+ * another member now has its address.
  */
 function isSilent({ durable }: State, { peers }: Leader, { member, address }: RemovedVoter): boolean {
   const { config, memberId } = durable;
@@ -107,7 +108,7 @@ function isSilent({ durable }: State, { peers }: Leader, { member, address }: Re
     : others.some(({ health }) => health?.address === address);
 }
 
-/** One that answers will stop by itself. */
+/** A responsive voter stops acknowledging without being excluded. */
 function isComing(state: State, role: Leader, { member }: RemovedVoter, { now }: Input): boolean {
   const since = Math.max(role.electedAt, role.change?.since ?? -Infinity);
   return now - since < GRACE_MS && isAlive(state, member, now);

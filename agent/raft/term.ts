@@ -1,4 +1,4 @@
-/** Terms: entering a higher one, and how a leader steps down. */
+/** Entering a higher term, and stepping down as leader. */
 import { askNextLeader } from "./cloning";
 import { earlierPromiseUntil, waitFactor, promisedUntil } from "./votePromise";
 import { electionDelay } from "./timing";
@@ -6,9 +6,9 @@ import { verbsFirst, chain, deadline, follower, persist, unchanged, verb } from 
 import type { Input, MemberId, Message, State, Step, Term } from "./types";
 
 /**
- * Any message of a higher term: fence, stop the receiver, persist, then act (protocol.md, Election). A
- * receiver may only be connected to the leader of the term on disk (I8), so it stops whichever member sent
- * the message.
+ * On any message with a higher term, the member fences mysqld, stops its receiver and persists the term
+ * before doing anything else (protocol.md, Election). A receiver may be connected only to the leader of the
+ * persisted term (I8), so it stops regardless of which member sent the message.
  */
 export function enterTerm(state: State, term: Term, input: Input): Step {
   if (term <= state.durable.term) return unchanged(state); // I3
@@ -22,9 +22,9 @@ export function enterTerm(state: State, term: Term, input: Input): Step {
 }
 
 /**
- * A leader steps down: gate closed, mysqld fenced. It is silent from here on (one-way heartbeats would hold
- * off every election) and never leads this term again. A follower is left as it is, but a writable mysqld is
- * fenced.
+ * A leader closes its gate and fences mysqld. It stops sending heartbeats, which across a one-way partition
+ * would prevent every election, and never leads in this term again. Any other member keeps its role, but a
+ * writable mysqld is still fenced.
  */
 export function resign(state: State, reason: string, input: Input): Step {
   if (state.role.role !== "leader") return fence(state);
@@ -39,19 +39,19 @@ function withoutLeadership({ deadlines }: State): State["deadlines"] {
   return { ...deadlines, heartbeat: undefined, lease: undefined, transfer: undefined, turn: undefined };
 }
 
-/** Fences a mysqld that may be writable, once; `fenced` will come. */
+/** Fences a mysqld that may be writable, unless that is already in progress. The result is `fenced`. */
 export function fence(state: State): Step {
   if (!state.writable || state.fencing || state.mysqld === "down") return unchanged(state);
   const health = { ...state.health, serving: false };
   return [{ ...state, fencing: true, health }, [verb(state, { verb: "fence" })]];
 }
 
-/** The next candidacy is a random election timeout away. */
+/** Schedules the next candidacy after a random election timeout. */
 export function rearmElection(state: State, input: Input): State {
   return deadline(state, { election: electionAt(state, input) });
 }
 
-/** Ends a candidacy; members that are no candidates are left as they are. */
+/** Has no effect on a member that is not a candidate. */
 export function standDown(state: State, input: Input): State {
   const { role } = state.role;
   return role === "preCandidate" || role === "candidate"
@@ -59,7 +59,9 @@ export function standDown(state: State, input: Input): State {
     : state;
 }
 
-/** Not before its promises have ended, to the leader or, before it was started, to another. */
+/**
+ * The deadline is never before the member's promises expire, including one made before this process started.
+ */
 export const electionAt = (state: State, { now, chance }: Input): number =>
   Math.max(
     now + electionDelay(state.tuning, chance) * waitFactor(state, now),
@@ -67,15 +69,19 @@ export const electionAt = (state: State, { now, chance }: Input): number =>
     earlierPromiseUntil(state),
   );
 
-/** The next candidacy is near: this member holds more than the last candidate. */
+/**
+ * Used when this member should be the next candidate, for example because it has more transactions than the
+ * last one.
+ */
 export function standSoon(state: State, { now, chance }: Input): State {
   return deadline(state, { election: now + 2 + Math.floor(chance * 15) });
 }
 
 /**
- * Whether pre-votes and votes must be ignored, with their term: the leader is alive as far as this member
- * knows, or the member started too recently to know (a vote could overtake a lease, I7). A hand-over by the
- * leader itself (`transfer` = its term) lifts it.
+ * Checks whether pre-votes and votes must be ignored, including their term. They must be if the leader is
+ * alive as far as this member knows, or if the member started too recently to know, because a vote could
+ * elect a new leader before the lease expires (I7). The exception is a transfer that the leader itself
+ * started, where `transfer` is its term.
  */
 export function leaderIsAlive(state: State, transfer: Term, { now }: Input): boolean {
   if (transfer > 0 && transfer === state.durable.term) return false;
@@ -84,12 +90,12 @@ export function leaderIsAlive(state: State, transfer: Term, { now }: Input): boo
   return now < promisedUntil(state);
 }
 
-/** Whether the sender is a voter in the present configuration: other votes do not count (I6). */
+/** Checks whether the sender is a voter in the current configuration. Other votes do not count (I6). */
 export function fromVoter(state: State, { from }: Pick<Message, "from">): boolean {
   return state.durable.config?.voters.includes(from) ?? false;
 }
 
-/** Leader this member follows in its term. */
+/** Returns the leader of the current term, if this member knows it. */
 export function leaderOf(state: State): MemberId | undefined {
   if (state.role.role === "leader") return state.durable.memberId;
   return state.role.role === "follower" ? state.role.leader : undefined;

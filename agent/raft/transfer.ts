@@ -1,6 +1,6 @@
 /**
- * Handing over: planned (transfer, shutdown), forced (mysqld died, lease lost), and the choice of the
- * successor.
+ * Leadership transfer and the choice of its target. A transfer is either planned (a request or a shutdown) or
+ * forced (mysqld died or the lease expired).
  */
 import { instanceOfMember } from "../../api/kinds/names";
 import { electionQuorum } from "../../api/plan/quorum";
@@ -27,19 +27,20 @@ import { beginTurn, callSuccessor, haveTurned, TURN_MS, turnTo, withoutTurn } fr
 import { waitsForZone } from "./zones";
 import type { HandOverCause, Input, Leader, MemberId, Peer, State, Step } from "./types";
 
-/** How long a planned hand-over may take before leadership is given up without waiting further. */
+/** After this time, a leader that is switching over steps down without waiting further. */
 export const TRANSFER_LIMIT_MS = 5_000;
 
 /**
- * Writers wait for the successor's applier: one that is further behind takes over only when there is no
- * other.
+ * Writers must wait for the target's applier, so a replica with more lag is chosen only if there is no other.
  */
 export const LAG_MAX_MS = 2_000;
 
-/** How long a closed leader waits for the successor to hold the last commit: writers wait as long. */
+/**
+ * How long a closed leader waits for the target to receive the last commit. Writers are blocked meanwhile.
+ */
 export const CATCH_UP_MS = 1_000;
 
-/** Why leadership cannot be handed over now, as a sentence for the user; undefined = it can. */
+/** Returns a message that explains why a switchover is not possible now, or undefined if it is. */
 export function transferRefusal(state: State, to: string | undefined, now: number): string | undefined {
   const { role, durable } = state;
   if (role.role !== "leader") return `${instanceOfMember(durable.memberId)} is not the leader`;
@@ -58,8 +59,8 @@ export function transferRefusal(state: State, to: string | undefined, now: numbe
 }
 
 /**
- * Whether enough voters may vote for another member: an abstainer accepts only the winner of the last term it
- * knows, and refuses any other than this leader. A hand-over would only cost a term.
+ * Checks whether enough voters could vote for another member. An abstaining member accepts only the winner of
+ * the last term that it knows, which is this leader, so a transfer would only waste a term.
  */
 function mayElect(state: State, { peers }: Leader, now: number): boolean {
   const free = otherVoters(state).filter((id) => peers[id]?.abstain === false && isAlive(state, id, now));
@@ -67,13 +68,13 @@ function mayElect(state: State, { peers }: Leader, now: number): boolean {
 }
 
 /**
- * Voters that follow and answered lately. The one that holds most comes first, among equals the one that is
- * least behind.
+ * Lists the voters that are following and responded recently, ordered by most transactions and then by least
+ * lag.
  */
 function successors(state: State, role: Leader, now: number): Peer[] {
   const witnesses = state.durable.config?.witnesses ?? [];
-  // A member may receive from a draining leader and still lack what that leader was elected with: the leader
-  // would refuse it its vote (I11).
+  // A member may be receiving from a draining leader and still be missing part of the set that the leader was
+  // elected with. The leader would then refuse to vote for it (I11).
   const follows = ({ receiving, received }: Peer): boolean =>
     role.phase === "draining" ? containsText(received, role.electedSet) : receiving === state.durable.term;
   return otherVoters(state)
@@ -89,7 +90,10 @@ const sizeOf = ({ received }: Peer): number => countGtid(parseGtidSet(received))
 const lagOf = ({ health }: Peer): number => health?.lagMs ?? 0;
 const isNearlyCaughtUp = (peer: Peer): boolean => lagOf(peer) <= LAG_MAX_MS;
 
-/** Planned: others turn to the successor, the gate closes, waiters go, then TimeoutNow. */
+/**
+ * A switchover re-points replicas to the target, closes the gate, lets waiting commits finish and sends
+ * TimeoutNow.
+ */
 export function onTransfer(state: State, to: string | undefined, reason: string, input: Input): Step {
   if (state.role.role !== "leader" || isHandingOver(state.role)) return unchanged(state);
   const refusal = transferRefusal(state, to, input.now);
@@ -106,7 +110,7 @@ function prepare(state: State, role: Leader, input: Input): Step {
     : quiesce(state, role.transferTo, role.reason, input);
 }
 
-/** Called after every answer. */
+/** Called after every heartbeat reply. */
 export function quiesceWhenTurned(state: State, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader" || role.phase !== "open") return unchanged(state);
@@ -114,14 +118,19 @@ export function quiesceWhenTurned(state: State, input: Input): Step {
   return quiesce(deadline(state, { turn: input.now + TURN_MS }), role.transferTo, role.reason, input);
 }
 
-/** They have not turned, or the last commits wait for the successor in vain: it goes on without. */
+/**
+ * The replicas did not re-point in time, or the target is not acknowledging the last commits. The switchover
+ * proceeds without preparation.
+ */
 export function onTurnLimit(state: State, role: Leader, input: Input): Step {
   return chain(sendHeartbeats(withoutTurn(state), input), (now) =>
     role.phase === "open" ? quiesce(now, role.transferTo, role.reason, input) : unchanged(now),
   );
 }
 
-/** This leader is no longer wanted: it hands over to the best voter that is. */
+/**
+ * The intent no longer lists this leader as a voter, so it switches over to the best voter that is listed.
+ */
 export function onTransferToWanted(state: State, input: Input): Step {
   const { role, intent } = state;
   if (role.role !== "leader" || !mayElect(state, role, input.now)) return unchanged(state);
@@ -142,18 +151,18 @@ function quiesce(state: State, to: string | undefined, reason: string, input: In
 }
 
 /**
- * No client is connected and no commit waits, so the set can no longer grow. Successors that do not show all
- * of it are asked at once.
+ * No client is connected and no commit is waiting, so the executed set is final. If the target has not
+ * reported all of it, the leader immediately polls with a heartbeat.
  */
 export function onQuiesced(state: State, executed: string, input: Input): Step {
   if (state.role.role !== "leader" || state.role.phase !== "quiescing") return unchanged(state);
   const { transfer = Infinity } = state.deadlines;
-  // A lossy leader that goes away would take with it what no replica has.
+  // An asynchronous leader that is shutting down would take the commits that no replica has with it.
   const limitMs = isLossy(state) && isLeaving(state) ? Infinity : CATCH_UP_MS;
   const soon = deadline(state, { transfer: Math.min(transfer, input.now + limitMs) });
   const role: Leader = { ...state.role, executed };
   return chain(
-    // The watchdog has nothing left to kill, and the lease may run out before the fence has ended.
+    // The watchdog has no clients left to cut off, and the lease may expire before fencing finishes.
     [{ ...soon, role }, [{ do: "watchdog", armed: false }]],
     (now) => (role.turn ? voteFor(now, role.turn.to, role, input) : handOver(now, input)),
     (now) => (now.role.role === "leader" ? sendHeartbeats(now, input) : unchanged(now)),
@@ -161,8 +170,8 @@ export function onQuiesced(state: State, executed: string, input: Input): Step {
 }
 
 /**
- * The last commits were acknowledged by the successor, so it is asked at once, and gets this member's vote
- * with that: mysqld is closed, and its set final. The successor compares (I11).
+ * The target acknowledged the last commits, so it gets TimeoutNow immediately, together with this member's
+ * vote. That is safe because mysqld is closed, its set is final, and the target compares the sets (I11).
  */
 function voteFor(state: State, id: MemberId, { executed, reason }: Leader, input: Input): Step {
   const { term } = state.durable;
@@ -175,8 +184,8 @@ function voteFor(state: State, id: MemberId, { executed, reason }: Leader, input
 }
 
 /**
- * Called after every answer: the successor is asked once it is known to hold everything. A voter that holds
- * the last commit would refuse a successor that lacks it (I11), and a second election would follow.
+ * Called after every heartbeat reply. Sends TimeoutNow once the target is known to have everything. A voter
+ * with the last commit would reject a target that is missing it (I11), which would force a second election.
  */
 export function handOver(state: State, input: Input): Step {
   const { role } = state;
@@ -190,8 +199,9 @@ export function handOver(state: State, input: Input): Step {
 }
 
 /**
- * A voter that was called back from a turn acknowledges the last commits before its agent says that it
- * follows. If nobody were asked to stand, writers would wait out its promise.
+ * After early re-pointing is cancelled, a voter acknowledges the last commits before its agent reports that
+ * it follows. If no member received TimeoutNow, writers would have to wait for that voter's promise to
+ * expire.
  */
 function mayYetFollow(state: State, { peers }: Leader, now: number): boolean {
   const { config } = state.durable;
@@ -201,12 +211,12 @@ function mayYetFollow(state: State, { peers }: Leader, now: number): boolean {
   );
 }
 
-/** The pod or the cluster is about to stop. */
+/** Checks whether the pod or the cluster is about to stop. */
 const isLeaving = ({ shuttingDown, intent }: State): boolean => shuttingDown || intent?.stopped === true;
 
 /**
- * A lossy cluster stops: whichever majority is back first must have every commit, as the acknowledgements see
- * to elsewhere.
+ * When an asynchronous cluster stops, whichever majority restarts first must have every commit. In other
+ * clusters, acknowledgements guarantee this.
  */
 function isToBeCopied(state: State, role: Leader, now: number): boolean {
   const { config } = state.durable;
@@ -218,8 +228,8 @@ function isToBeCopied(state: State, role: Leader, now: number): boolean {
 const holdsAll = ({ executed = "" }: Leader, { received }: Peer): boolean => containsText(received, executed);
 
 /**
- * The members that the leader waits for: the named one while it is fit, otherwise all fit ones, or of those
- * the ones that are not far behind.
+ * Lists the members that the leader waits for: the requested target if it is eligible, otherwise the eligible
+ * members with little lag, otherwise all eligible members.
  */
 function awaitedSuccessors(state: State, role: Leader, now: number): Peer[] {
   const fit = fitToLead(state, role, now);
@@ -228,31 +238,31 @@ function awaitedSuccessors(state: State, role: Leader, now: number): Peer[] {
 }
 
 /**
- * The member that is asked to stand: the named one, unless another voter holds what it lacks. That voter
- * would refuse it (I11), and a second election would follow while writers wait. Then the one that holds most
- * goes first.
+ * Chooses the recipient of TimeoutNow. This is the requested target unless another voter has transactions
+ * that it is missing. That voter would reject it (I11) and force a second election while writers wait, so the
+ * voter with the most transactions is chosen instead.
  */
 function chooseSuccessor(state: State, role: Leader, now: number): Peer | undefined {
   const fit = fitToLead(state, role, now);
   const named = fit.find(({ id }) => instanceOfMember(id) === role.transferTo);
   if (named !== undefined && fit.every(({ received }) => containsText(named.received, received)))
     return named;
-  return fit[0]; // The fullest.
+  return fit[0]; // It has the most transactions.
 }
 
 /**
- * A leader whose lease ran out may itself have been paused for longer than a living follower is silent; by
- * now every follower would count as gone. So it asks one that was there at the last answer. Otherwise the
- * others would wait out the silence, and the planned hand-over would become a failover.
+ * A leader whose lease expired may itself have been paused for so long that every follower now appears
+ * unresponsive. It therefore picks a follower that was alive at the time of the last reply. Otherwise the
+ * followers would have to time out, and a switchover would become a failover.
  */
 const lastAnswerAt = ({ peers }: Leader): number =>
   Math.max(-Infinity, ...Object.values(peers).map(({ answeredAt }) => answeredAt));
 
-/** None when the cluster will be stopped. */
+/** There are no targets while the cluster is being stopped. */
 const fitToLead = (state: State, role: Leader, now: number): Peer[] =>
   state.intent?.stopped === true ? [] : successors(state, role, now);
 
-/** The hand-over did not end in time: give up leadership all the same, fenced. */
+/** The switchover did not finish in time. The leader fences mysqld and steps down regardless. */
 export function onTransferLimit(state: State, input: Input): Step {
   const next = deadline(state, { transfer: undefined });
   return next.role.role === "leader"
@@ -262,13 +272,14 @@ export function onTransferLimit(state: State, input: Input): Step {
 
 interface Retirement {
   readonly cause: HandOverCause;
-  /** For people. */
+  /** A message for users. */
   readonly reason: string;
 }
 
 /**
- * Its commits wait for acknowledgements that do not come: the fence ends them, and another member tries. Not
- * where they are to wait for another zone, which is away: nobody could do better.
+ * Commits are waiting for acknowledgements that do not arrive. Fencing aborts them, and another member takes
+ * over. This does not apply if they must wait for an unavailable zone, because no other leader could make
+ * progress either.
  */
 export function onStalled(state: State, input: Input): Step {
   if (waitsForZone(state, input.now)) return unchanged(state);
@@ -276,16 +287,16 @@ export function onStalled(state: State, input: Input): Step {
 }
 
 /**
- * Gives up the lease and this term forever, then asks the best follower to stand (protocol.md, Leadership transfer).
- * That lifts what the others have promised this leader: at once where mysqld is dead or closed, otherwise
- * when the fence holds (I7). The successor does not need this member's vote.
+ * Gives up the lease and this term permanently, then sends TimeoutNow to the best follower (protocol.md,
+ * Leadership transfer). That message releases the followers from their promises, so it is sent immediately
+ * only if mysqld is dead or closed, and otherwise once fencing is confirmed (I7). The target does not need
+ * this member's vote.
  */
 export function retire(state: State, { cause, reason }: Retirement, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader") return unchanged(state);
   const chosen = nextToStand(state, role, cause);
-  // A planned hand-over stays one even if its end was forced, by a lease that ran out or a mysqld that died
-  // meanwhile.
+  // A switchover is still reported as one if the lease expired or mysqld died before it finished.
   const why = isHandingOver(role) ? "transfer" : cause;
   const isClosed = role.executed !== undefined || !state.writable || isClosedToClients(role);
   return chain(
@@ -301,8 +312,8 @@ export function retire(state: State, { cause, reason }: Retirement, input: Input
 }
 
 /**
- * Of a lossy cluster: this member itself, if nobody else has all that was committed and it can continue; or
- * nobody, if its data are to be waited for.
+ * An asynchronous cluster has two special cases. The result is this member if no other has every commit and
+ * it can continue, and undefined if the others must wait for its data.
  */
 function nextToStand(state: State, role: Leader, cause: HandOverCause): MemberId | undefined {
   const chosen = chooseSuccessor(state, role, lastAnswerAt(role));
@@ -313,19 +324,19 @@ function nextToStand(state: State, role: Leader, cause: HandOverCause): MemberId
   return cause === "mysqld-died" && awaitsOwnData(state) ? undefined : chosen?.id;
 }
 
-/** Nothing when another term has begun meanwhile. */
+/** Sends nothing if another term has started in the meantime. */
 export function askSuccessor(state: State): Step {
   const { successor: asked, durable } = state;
-  if (asked === undefined || asked.id === durable.memberId) return unchanged(state); // election.ts, standAgain
+  if (asked === undefined || asked.id === durable.memberId) return unchanged(state); // election.ts handles re-election.
   const { id, term, cause } = asked;
   const next: State = { ...state, successor: undefined };
   return [next, term === durable.term ? [send(next, id, { type: "timeoutNow", term, cause })] : []];
 }
 
 /**
- * The cluster will be stopped: the gate closes while all acknowledging members are there, waiting commits
- * end, and no member is asked to stand. So every member stops with the same data, and no commit waits when
- * the last one ends.
+ * When the cluster is being stopped, the gate closes while all acknowledging members are still present,
+ * waiting commits finish, and no member receives TimeoutNow. Every member therefore stops with the same data,
+ * and no commit is left waiting.
  */
 export function onStop(state: State, input: Input): Step {
   const { role } = state;
@@ -333,11 +344,11 @@ export function onStop(state: State, input: Input): Step {
   return quiesce(withoutTurn(state), undefined, "the cluster is stopped", input);
 }
 
-/** The pod will end: a leader hands over first. */
+/** The pod is terminating. A leader switches over first. */
 export function onShutdown(state: State, input: Input): Step {
   const ending: State = { ...state, shuttingDown: true };
   const { role } = state;
-  // It is handing over already, and the time limit stays.
+  // A switchover is already in progress and keeps its deadline.
   if (role.role === "leader" && isHandingOver(role)) return unchanged(ending);
   if (role.role === "leader" && role.phase === "open")
     return prepare(ending, { ...role, transferTo: undefined, reason: "the pod is shut down" }, input);
@@ -348,7 +359,7 @@ export function onShutdown(state: State, input: Input): Step {
 }
 
 /**
- * Ends the process once this member neither leads nor fences. After a fence that had to kill there is nothing
+ * Exits once this member is neither the leader nor fencing. If fencing had to kill mysqld, there is nothing
  * to stop cleanly.
  */
 export function exitWhenDone(state: State): Step {
@@ -368,7 +379,7 @@ export function exitWhenDone(state: State): Step {
   return [ended, [{ do: "exit", clean: !state.writable }]];
 }
 
-/** mysqld died under a leader: it cannot continue to lead, and hands over at once. */
+/** A leader cannot continue without mysqld, so it transfers leadership immediately. */
 export function onLeadersMysqldDied(state: State, input: Input): Step {
   return retire(state, { cause: "mysqld-died", reason: "mysqld died" }, input);
 }
