@@ -291,10 +291,10 @@ describe("a follower", () => {
 
     test.each([
       { name: "without the policy", state: { intent: undefined }, from: calm },
-      { name: "while nobody is open", state: {}, from: { ...calm, open: false } },
+      { name: "while the leader is not open", state: {}, from: { ...calm, open: false } },
       { name: "while its vote is needed", state: {}, from: { ...calm, needed: true } },
       { name: "while no other replica follows", state: {}, from: { ...calm, donor: b } },
-      { name: "within an hour of the last try", state: { rebuiltAt: NOW - 3_599_999 }, from: calm },
+      { name: "within an hour of the last attempt", state: { rebuiltAt: NOW - 3_599_999 }, from: calm },
     ])("is not rebuilt $name", ({ state, from }) => {
       expect(words(hear(diverged(state), from)[1])).not.toContain("verb clone");
     });

@@ -335,11 +335,15 @@ function onTermVerbFailed(
     case "arm":
     case "barrier":
     case "open":
-      return onPromotionFailed(onPromotionFailure(state, reason, input), `${name} failed: ${reason}`, input);
+      return onPromotionFailed(
+        onPromotionFailure(state, reason, input),
+        `promotion failed in the ${name} step: ${reason}`,
+        input,
+      );
     case "closeAhead": // The switchover proceeds without preparation.
       return unchanged(state);
     case "quiesce":
-      return onPromotionFailed(state, `${name} failed`, input);
+      return onPromotionFailed(state, "failed to close mysqld to clients gracefully", input);
     case "mark":
     case "setAcks":
     case "exclude":

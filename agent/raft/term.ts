@@ -12,7 +12,7 @@ import type { Input, MemberId, Message, State, Step, Term } from "./types";
  */
 export function enterTerm(state: State, term: Term, input: Input): Step {
   if (term <= state.durable.term) return unchanged(state); // I3
-  return chain(resign(state, `term ${term} was seen`, input), (resigned) =>
+  return chain(resign(state, `another member has started the newer term ${term}`, input), (resigned) =>
     verbsFirst(persist(resigned, { term, vote: undefined }), (now) => {
       const next: State = { ...now, role: follower(), ballot: undefined, preVotes: [] };
       const stop = next.mysqld === "running" && !next.fencing;

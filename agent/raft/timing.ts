@@ -28,5 +28,5 @@ export function electionDelay({ electionMinMs, electionMaxMs }: Tuning, chance: 
 
 /** Returns the delay before a failed mysqld action is retried. */
 export function retryDelayMs(failures: number): number {
-  return Math.min(10_000, 200 * 2 ** Math.min(failures, 6));
+  return computeBackoffMs({ initialMs: 200, maxMs: 10_000 }, failures);
 }

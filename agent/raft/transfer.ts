@@ -43,19 +43,21 @@ export const CATCH_UP_MS = 1_000;
 /** Returns a message that explains why a switchover is not possible now, or undefined if it is. */
 export function transferRefusal(state: State, to: string | undefined, now: number): string | undefined {
   const { role, durable } = state;
-  if (role.role !== "leader") return `${instanceOfMember(durable.memberId)} is not the leader`;
+  if (role.role !== "leader") return `${instanceOfMember(durable.memberId)} is not the primary`;
   if (role.phase !== "open")
-    return `${instanceOfMember(durable.memberId)} is ${role.phase}; try again when it is open`;
-  if (role.turn !== undefined) return `${instanceOfMember(durable.memberId)} is handing over already`;
-  if (to === instanceOfMember(durable.memberId)) return `${to} is the primary already`;
+    return `${instanceOfMember(durable.memberId)} is not open for writes (phase: ${role.phase}); try again when it is`;
+  if (role.turn !== undefined) return `${instanceOfMember(durable.memberId)} is already switching over`;
+  if (to === instanceOfMember(durable.memberId)) return `${to} is already the primary`;
   const fit = successors(state, role, now);
   if (fit.length > 0 && !mayElect(state, role, now))
-    return "too few voters could elect another: some are away, or have just been cloned; try again in a moment";
-  if (to === undefined) return fit.length > 0 ? undefined : "no replica follows; wait until one does";
+    return "too few voters can elect a new primary, because some are unavailable or were just cloned; try again shortly";
+  if (to === undefined)
+    return fit.length > 0 ? undefined : "no replica is replicating from the primary; try again when one is";
   const names = fit.map(({ id }) => instanceOfMember(id));
-  return names.includes(to)
-    ? undefined
-    : `${to} is not a healthy voter; choose ${names.join(" or ") || "none: no replica follows"}`;
+  if (names.includes(to)) return undefined;
+  return names.length > 0
+    ? `${to} is not a healthy voter; choose ${names.join(" or ")}`
+    : `${to} is not a healthy voter, and no other replica is replicating from the primary`;
 }
 
 /**
@@ -140,7 +142,7 @@ export function onTransferToWanted(state: State, input: Input): Step {
   const wanted = fit.find(isNearlyCaughtUp) ?? fit[0];
   return wanted === undefined
     ? unchanged(state)
-    : quiesce(state, instanceOfMember(wanted.id), "it leaves the cluster", input);
+    : quiesce(state, instanceOfMember(wanted.id), "the instance is being removed from the cluster", input);
 }
 
 function quiesce(state: State, to: string | undefined, reason: string, input: Input): Step {
@@ -266,7 +268,7 @@ const fitToLead = (state: State, role: Leader, now: number): Peer[] =>
 export function onTransferLimit(state: State, input: Input): Step {
   const next = deadline(state, { transfer: undefined });
   return next.role.role === "leader"
-    ? retire(next, { cause: "transfer", reason: "the hand-over took too long" }, input)
+    ? retire(next, { cause: "transfer", reason: "the switchover took too long" }, input)
     : exitWhenDone(next);
 }
 
@@ -283,7 +285,11 @@ interface Retirement {
  */
 export function onStalled(state: State, input: Input): Step {
   if (waitsForZone(state, input.now)) return unchanged(state);
-  return retire(state, { cause: "stalled", reason: "its commits were not acknowledged in time" }, input);
+  return retire(
+    state,
+    { cause: "stalled", reason: "replicas did not acknowledge its commits in time" },
+    input,
+  );
 }
 
 /**
@@ -341,7 +347,7 @@ export function askSuccessor(state: State): Step {
 export function onStop(state: State, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader" || role.phase !== "open") return unchanged(state);
-  return quiesce(withoutTurn(state), undefined, "the cluster is stopped", input);
+  return quiesce(withoutTurn(state), undefined, "the cluster is being stopped", input);
 }
 
 /** The pod is terminating. A leader switches over first. */
@@ -351,10 +357,10 @@ export function onShutdown(state: State, input: Input): Step {
   // A switchover is already in progress and keeps its deadline.
   if (role.role === "leader" && isHandingOver(role)) return unchanged(ending);
   if (role.role === "leader" && role.phase === "open")
-    return prepare(ending, { ...role, transferTo: undefined, reason: "the pod is shut down" }, input);
+    return prepare(ending, { ...role, transferTo: undefined, reason: "the pod is shutting down" }, input);
   const next = deadline(ending, { transfer: input.now + TRANSFER_LIMIT_MS });
   return role.role === "leader"
-    ? retire(next, { cause: "transfer", reason: "the pod is shut down" }, input)
+    ? retire(next, { cause: "transfer", reason: "the pod is shutting down" }, input)
     : exitWhenDone(next);
 }
 
@@ -381,5 +387,5 @@ export function exitWhenDone(state: State): Step {
 
 /** A leader cannot continue without mysqld, so it transfers leadership immediately. */
 export function onLeadersMysqldDied(state: State, input: Input): Step {
-  return retire(state, { cause: "mysqld-died", reason: "mysqld died" }, input);
+  return retire(state, { cause: "mysqld-died", reason: "mysqld exited unexpectedly" }, input);
 }
