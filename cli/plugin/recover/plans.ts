@@ -1,10 +1,12 @@
-/** What the members say of a recovery, and which of them it begins with. Pure. */
+/** Evaluates the members' recovery plans and selects the member to recover from. */
 import { countGtid, parseGtidSet } from "../../../api/mysql/gtid";
 import type { RecoverPlan } from "../../../api/wire/recovery";
 import { instanceOfMember } from "../../../api/kinds/names";
 import { table } from "../frame/output";
 
-/** A plan, or why there is none: a refusal of the agent, or no way to it. */
+/**
+ * Holds a plan, the agent's reason for rejecting the request (`refused`), or a connection error (`silent`).
+ */
 export interface Answer {
   readonly instance: string;
   readonly plan?: RecoverPlan;
@@ -12,7 +14,7 @@ export interface Answer {
   readonly silent?: string;
 }
 
-/** The one that has seen the latest primary, and has most of its transactions. */
+/** Selects the member with the highest term and, among those, the most transactions. */
 export function bestOf(answers: readonly Answer[]): (Answer & { readonly plan: RecoverPlan }) | undefined {
   const planned = answers.flatMap((one) => (one.plan ? [{ ...one, plan: one.plan }] : []));
   const count = ({ received }: RecoverPlan): number => countGtid(parseGtidSet(received));
@@ -20,7 +22,7 @@ export function bestOf(answers: readonly Answer[]): (Answer & { readonly plan: R
   return best;
 }
 
-/** It was just told to start, it starts, or another member waits for it. */
+/** Matches an agent whose mysqld is starting, or that is waiting for another member's mysqld. */
 const STARTS = /plan again when it runs|does not run \((starting|rewinding)\)|plan there first/;
 
 export interface Wait {
@@ -29,10 +31,10 @@ export interface Wait {
 }
 
 /**
- * What the members wait for before they can say more; undefined: their answers are final. Pure.
+ * Decides whether to query the members again. Returns undefined if their responses are final.
  *
- * A survivor needs a moment to see that the others are gone, and says until then that nothing is lost. That
- * is also the last word of one that a witness keeps in office.
+ * A survivor reports that quorum is intact until it notices that the others are gone. The wait is limited
+ * because the same response is final for a primary that has quorum through a witness.
  */
 export function waitedFor(answers: readonly Answer[]): Wait | undefined {
   if (answers.some(({ refused = "" }) => STARTS.test(refused)))

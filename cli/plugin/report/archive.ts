@@ -1,9 +1,9 @@
-/** Files as one .tar.gz. */
+/** Packs the diagnostic report into a .tar.gz file. */
 import { gzipSync } from "node:zlib";
 import { pack } from "tar-stream";
 import type { ReportFile } from "./gather";
 
-/** @param folder all of them are in it */
+/** @param folder the archive's top-level directory */
 export async function archiveOf(folder: string, files: readonly ReportFile[], atMs: number): Promise<Buffer> {
   const tar = pack();
   const chunks: Buffer[] = [];

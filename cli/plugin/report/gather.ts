@@ -1,4 +1,4 @@
-/** All that helps whoever mends a cluster, file by file; what one may not see is named instead. */
+/** Collects the files of a diagnostic report, and lists whatever the user cannot read. */
 import { CONTROLLER, names, API_VERSION } from "../../../api/kinds/names";
 import { LABEL } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
@@ -32,13 +32,13 @@ export interface ReportWish {
   readonly api: Api;
   readonly cluster: MySQLCluster;
   readonly nowMs: number;
-  /** Kubernetes' words for how much of each log. */
+  /** Kubernetes log parameters that limit the size of each log. */
   readonly logs: Readonly<Record<string, string>>;
 }
 
-/** Of the cluster, by its label. */
+/** The kinds that are selected by the cluster's label. */
 const PARTS: readonly Pick<Query, "apiVersion" | "kind" | "metadataOnly">[] = [
-  // Which there are, not what they hold.
+  // The report lists the Secrets without their contents.
   { apiVersion: "v1", kind: "Secret", metadataOnly: true },
   ...["Pod", "PersistentVolumeClaim", "Service", "ConfigMap"].map((kind) => ({ apiVersion: "v1", kind })),
   ...["StatefulSet", "Deployment"].map((kind) => ({ apiVersion: "apps/v1", kind })),
@@ -48,7 +48,7 @@ const PARTS: readonly Pick<Query, "apiVersion" | "kind" | "metadataOnly">[] = [
   { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy" },
 ];
 
-/** Of the namespace: what is not of this cluster may be in its way. */
+/** The kinds that are collected for the whole namespace, because unrelated objects can block the cluster. */
 const AROUND: readonly Pick<Query, "apiVersion" | "kind">[] = [
   ...[
     ...["MySQLOperation", "MySQLBackup", "MySQLRestore", "MySQLBackupSchedule", "MySQLBackupStore"],
@@ -61,7 +61,7 @@ export async function gather(wish: ReportWish): Promise<Report> {
   const { api, cluster } = wish;
   const { namespace, name } = cluster.metadata;
   const missing: string[] = [];
-  /** Undefined where it cannot be had, which is told. */
+  /** On failure, records the error in `missing` and returns undefined. */
   const attempt = async <T>(what: string, act: () => Promise<T>): Promise<T | undefined> => {
     try {
       return await act();
@@ -96,7 +96,7 @@ const severalOf = (kind: string): string => `${kind.replace(/y$/, "ie")}s`;
 
 type Attempt = <T>(what: string, act: () => Promise<T>) => Promise<T | undefined>;
 
-/** Their values are looked for in all the rest; none of them is written. */
+/** Reads the Secrets only to redact their values from the other files. */
 async function secretsOf(api: Api, namespace: string, attempt: Attempt): Promise<Secrecy> {
   const secrecy = new Secrecy();
   const query = { apiVersion: "v1", kind: "Secret", namespace };
@@ -121,7 +121,7 @@ async function summary({ api, cluster, nowMs }: ReportWish): Promise<ReportFile[
   ];
 }
 
-/** Of the cluster and of everything whose name begins with its own. */
+/** Collects the events of the cluster and of the objects that are named after it. */
 async function eventsOf({ api, cluster }: ReportWish, attempt: Attempt): Promise<ReportFile[]> {
   const { namespace, name } = cluster.metadata;
   const query = { apiVersion: "v1", kind: "Event", namespace };
@@ -150,7 +150,7 @@ async function logsOf(
     return `${lines.map(discreetLog).join("\n")}\n`;
   };
   const now = await attempt(`logs of ${instance}`, () => read({}));
-  // Most containers never ended: that is no gap in the report.
+  // A container that has never restarted has no previous log, so this is not reported as missing.
   const before = await read({ previous: "true" }).catch(() => undefined);
   return [
     ...(now === undefined ? [] : [{ name: `logs/${instance}.log`, text: now }]),
@@ -158,7 +158,7 @@ async function logsOf(
   ];
 }
 
-/** What it says of this cluster, and of none: other people's clusters are their own affair. */
+/** Omits entries about other clusters, which may belong to other tenants. */
 async function controllerLogs({ api, cluster, logs }: ReportWish, attempt: Attempt): Promise<ReportFile[]> {
   const { namespace, app } = CONTROLLER;
   const own = `${cluster.metadata.namespace}/${cluster.metadata.name}`;

@@ -1,18 +1,18 @@
-/** Kubernetes objects without what people entrusted to them. Pure. */
+/** Redacts sensitive values from Kubernetes objects. */
 import { bareOption, optionInfo } from "../../../api/mysql/options";
 import { discreet, discreetLog } from "./text";
 
 const HIDDEN = "[hidden]";
 
-/** Others hold what their owners like, and a whole copy of the object is in kubectl's. */
+/** Other annotations can hold anything. For example, kubectl's holds a full copy of the object. */
 const ANNOTATIONS =
   /^(porpoise\.dev\/(?!(job|proxy|router)$)|app\.kubernetes\.io\/|deployment\.kubernetes\.io\/|pv\.kubernetes\.io\/)/;
-/** What they say is a secret, unless they only name where it is. */
+/** Matches fields that hold a secret, but not fields that only refer to one. */
 const SECRET = /(pass(word|wd|phrase)?|pwd|token|credentials?|privatekey|secretkey|accesskey)$/i;
-/** Words of an option that nobody minds: the rest of the texts may be statements. */
+/** String options whose values are safe to show. Others may contain SQL statements. */
 const HARMLESS =
   /^(character_set|collation|default_time_zone|tls_version|default_storage_engine|lc_|tmpdir$)/;
-/** Programs of Porpoise have their arguments from it. */
+/** The operator generates the arguments of its own executables, so they are safe to show. */
 const OURS = /^\/porpoise\//;
 
 export function discreetObject(object: object): object {
@@ -63,11 +63,11 @@ function cleanList(list: readonly unknown[], key: string): unknown {
   return list.map((one) => clean(one, key));
 }
 
-/** Ours begin so, and nobody else's may. */
+/** The prefix PORPOISE_ is reserved for the operator's own variables. */
 const variable = (one: Fields): unknown =>
   "value" in one && !String(one["name"]).startsWith("PORPOISE_") ? { ...one, value: HIDDEN } : clean(one, "");
 
-/** Numbers, switches and words that MySQL knows may be seen. */
+/** Numbers, booleans and enumerated values are safe to show. */
 function optionValue(value: unknown, name: string): unknown {
   if (typeof value !== "string") return typeof value === "object" ? clean(value, "") : value;
   const type = optionInfo(name)?.type ?? "text";

@@ -1,22 +1,22 @@
 /**
- * Texts without what is nobody's business: passwords, keys, hashes, statements, people's data. Pure. What is
- * doubtful goes: a report that lacks a word can be asked about, one that has a password cannot be taken back.
+ * Redacts passwords, keys, hashes, SQL statements and personal data from text. It errs on the side of
+ * redacting: a missing detail can be requested later, but a leaked password cannot be recalled.
  */
 import { isMap } from "../../../api/kinds/isMap";
 
 const HIDDEN = "[hidden]";
 
-/** MySQL quotes what people wrote, and does not mark quotes in it: from the first to the last of the line. */
+/** MySQL quotes user input without escaping it, so this matches from a line's first quote to its last. */
 const QUOTED = /(?<![\w)])(['`])(?:.*\1|.*)/g;
-/** Names of objects and options, as Kubernetes and Porpoise quote them. */
+/** Matches the object and option names that Kubernetes and Porpoise put in quotes. */
 const NAME = /^[a-z0-9][a-z0-9./:_-]{0,80}$/;
 const DOUBLE_QUOTED = /"((?:[^"\\]|\\.)*)("|$)/g;
 
 const OBJECTS =
   "TABLE|USER|DATABASE|SCHEMA|VIEW|INDEX|ROLE|EVENT|TRIGGER|FUNCTION|PROCEDURE|TEMPORARY|UNIQUE|DEFINER";
-/** In small letters it is a word, too. */
+/** In lower case, these keywords are also ordinary English words. */
 const KEYWORD = /\b(SELECT|UPDATE)\b.*|\bselect\b.*\bfrom\b.*/g;
-/** To the end of the line: nobody knows where one ends. */
+/** Matches to the end of the line, because the end of a statement cannot be detected. */
 const STATEMENT = new RegExp(
   [
     "\\b(INSERT|REPLACE)\\s+(IGNORE\\s+|LOW_PRIORITY\\s+|DELAYED\\s+)?INTO\\b.*",
@@ -37,21 +37,20 @@ const SECRETS: readonly RegExp[] = [
   /(?<=:\/\/)[^\s/@]+@/g,
   // password=…, MYSQL_PWD: …, --token …
   /(?<=(pass(word|wd|phrase)?|pwd|secret|token|api[_-]?key|credentials?|authorization|bearer)["']?\s*(=|:|\s(?=\S*\d))\s*)\S+(\s+\S{16,})?/gi,
-  // Hashes of passwords, by MySQL's plugins.
+  // Password hashes of MySQL's authentication plugins.
   /\$[A-Za-z0-9]{1,6}\$\S+/g,
   /\*[0-9A-F]{40}\b/gi,
-  // Longer than any digest that one needs; "sha256:" names an image.
+  // Hex strings longer than any digest needed for diagnosis. Image digests ("sha256:") are kept.
   /(?<!sha256:)(?<![0-9a-f-])[0-9a-f]{40,}\b/gi,
   /\b0x[0-9a-f]{16,}\b/gi,
-  // Tokens: of Kubernetes, of clouds, and all that looks like one.
+  // Kubernetes tokens, cloud access keys and anything that resembles a token.
   /\beyJ[\w-]+\.[\w-]+\.?[\w-]*/g,
   /\b(AKIA|ASIA)[A-Z0-9]{12,}\b/g,
   /(?<![\w/+.:-])(?=[\w+/-]*[A-Z])(?=[\w+/-]*[a-z])(?=[\w+/-]*\d)[\w+/-]{32,}={0,2}/g,
-  // People.
+  // Email addresses.
   /\b[\w.+-]+@[\w-]+\.[a-z]{2,}\b/gi,
 ];
 
-/** One text of an object or a log. */
 export function discreet(text: string): string {
   const lines = text.split("\n");
   // A statement may continue on any of the following lines.
@@ -73,11 +72,12 @@ function lineOf(line: string): string {
 }
 
 /**
- * Time, thread, priority, code, subsystem: MySQL's own lines. All others are parts of statements and rows.
+ * Matches the time, thread, priority, code and subsystem that start a MySQL error log entry. Lines without
+ * them are parts of statements or rows.
  */
 const MYSQLD = /^(\S+Z \d+ \[\w+\] \[MY-\d+\] \[\w+\]) (.*)$/;
 
-/** A line of a member's log, as its first process writes it. */
+/** Redacts a line of a member's log, keeping the supervisor's prefix. */
 export function discreetLog(line: string): string {
   const [, program = "", text = line] = /^(\w+) \| (.*)$/s.exec(line) ?? [];
   const said = program === "mysqld" ? mysqldLine(text) : jsonOr(text);

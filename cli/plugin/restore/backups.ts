@@ -1,14 +1,17 @@
-/** Which backup a restore begins with, where nobody names one. Pure. */
+/** Selects the base backup for a restore if the user does not name one. */
 import { isOfAll, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MySQLRestoreSpec } from "../../../api/kinds/mysqlrestore";
 import { hasGtid, parseGtidSet } from "../../../api/mysql/gtid";
 import { EXIT, Failure } from "../frame/failure";
 
-/** How far the changes after the backup are replayed; absent = not at all. */
+/** The point up to which binary logs are replayed. If undefined, none are replayed. */
 export type Target = MySQLRestoreSpec["to"];
 
-/** The newest good one that does not go beyond the target. @throws Failure when there is none */
+/**
+ * Returns the newest successful backup that precedes the target.
+ * @throws Failure if there is none
+ */
 export function newestFor(
   target: Target,
   cluster: MySQLCluster,
@@ -34,7 +37,7 @@ export function newestFor(
 const endedMs = ({ status }: MySQLBackup): number => Date.parse(status?.endTime ?? "") || 0;
 
 function reaches(backup: MySQLBackup, target: NonNullable<Target>, cluster: MySQLCluster): boolean {
-  // A replay needs a copy of the files, beside the archive.
+  // Point-in-time recovery needs a physical backup in the same store as the binary log archive.
   if (backup.spec.method === "dump" || !isBesideArchive(backup, cluster)) return false;
   if (target.time !== undefined) return endedMs(backup) <= Date.parse(target.time);
   const gtid = target.gtid ?? target.beforeGtid;

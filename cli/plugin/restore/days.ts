@@ -1,4 +1,4 @@
-/** A day as people say it. Pure. */
+/** Parses dates in everyday notation. */
 import type { Day } from "./zones";
 
 const WEEKDAYS = ["sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"];
@@ -9,8 +9,8 @@ const MONTHS = [
 const DAY_MS = 86_400_000;
 
 /**
- * Those that may be meant, the last one first: without a word today, else yesterday; "21 Nov" that of this
- * year, else that of the last. None: it is no day.
+ * Returns the dates that the input could mean, newest first: today and yesterday for empty input, or this
+ * year's and last year's for "21 Nov". Returns none if the input is not a date.
  */
 export function daysFor(said: string, today: Day): readonly Day[] {
   const text = said
@@ -30,7 +30,7 @@ export function daysFor(said: string, today: Day): readonly Day[] {
   return dated(text, today).filter(isDay);
 }
 
-/** "2026-11-21", "21.11.2026", "21 Nov 2026", "Nov 21". Not 11/12/2026, which means two days. */
+/** Parses "2026-11-21", "21.11.2026", "21 Nov 2026" and "Nov 21", but not the ambiguous 11/12/2026. */
 function dated(text: string, { year: thisYear }: Day): Day[] {
   const [, isoYear, isoMonth, isoDay] = /^(\d{4})-(\d{1,2})-(\d{1,2})$/.exec(text) ?? [];
   if (isoYear !== undefined) return [{ year: Number(isoYear), month: Number(isoMonth), day: Number(isoDay) }];
@@ -46,7 +46,7 @@ function dated(text: string, { year: thisYear }: Day): Day[] {
   return written === undefined ? [of(thisYear), of(thisYear - 1)] : [of(Number(written))];
 }
 
-/** "mon", "monday"; by three letters at least. */
+/** Finds a name by a prefix of at least three letters, such as "mon". */
 function numberOf(text: string, names: readonly string[]): number | undefined {
   const at = text.length < 3 ? -1 : names.findIndex((name) => name.startsWith(text));
   return at < 0 ? undefined : at;
@@ -59,5 +59,5 @@ function before(day: Day, days: number): Day {
   return { year: date.getUTCFullYear(), month: date.getUTCMonth() + 1, day: date.getUTCDate() };
 }
 
-/** JavaScript takes the 30th of February for the 2nd of March. */
+/** JavaScript silently rolls 30 February over into March. */
 const isDay = (day: Day): boolean => new Date(utcOf(day)).getUTCDate() === day.day && day.month <= 12;

@@ -1,4 +1,4 @@
-/** What a restore makes: a MySQLRestore, or a new cluster. Pure. */
+/** Builds the resource for a restore, either a MySQLRestore or a new cluster, and reports its progress. */
 import { isDeepStrictEqual } from "node:util";
 import { MySQLClusterDefaults } from "../../../api/generated/mysqlcluster";
 import { MYSQLCLUSTER_KIND, type MySQLCluster, type MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
@@ -15,7 +15,7 @@ export interface Origin {
 
 const originOf = ({ backup, to }: Origin) => ({ backup, ...(to && { to }) });
 
-/** Into the cluster that there is; `databases`: these alone. */
+/** Restores into the existing cluster. An empty `databases` list restores all databases. */
 export function restoreOf(
   { metadata: { name, namespace } }: Pick<MySQLCluster, "metadata">,
   { databases, ...origin }: Origin & { readonly databases: readonly string[] },
@@ -32,13 +32,16 @@ export function restoreOf(
   };
 }
 
-/** What the data need, and what they were served with. Services and their addresses are the old cluster's. */
+/**
+ * The fields needed to run the restored data like the original. Services and their addresses stay with the
+ * original cluster.
+ */
 const COPIED = [
   ...["version", "image", "imagePullPolicy", "imagePullSecrets", "instances", "witness", "resources"],
   ...["storage", "config", "pod", "tls", "encryption", "backup", "networkPolicy"],
 ] as readonly (keyof MySQLClusterSpec)[];
 
-/** A new cluster as the old one is, with its data. */
+/** Builds a new cluster with the source's settings, bootstrapped from its backup. */
 export function restoredCluster(source: MySQLCluster, name: string, origin: Origin): MySQLCluster {
   const spec = Object.fromEntries(
     COPIED.flatMap((field) => {
@@ -54,7 +57,7 @@ export function restoredCluster(source: MySQLCluster, name: string, origin: Orig
   };
 }
 
-/** Without what the API server has filled in. */
+/** Removes the default values that the API server filled in. */
 function written(value: unknown, standard: unknown): unknown {
   if (isDeepStrictEqual(value, standard)) return undefined;
   if (!isFields(value) || !isFields(standard)) return value;
@@ -67,7 +70,7 @@ function written(value: unknown, standard: unknown): unknown {
 const isFields = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** Until one can look at the data. */
+/** Reports success once the restored data is available for checking. */
 export function restoreProgress({ spec, status = {} }: MySQLRestore): Progress {
   const { phase = "Pending", restoredTo = "the backup" } = status;
   if (phase === "Failed") return bad(said(status, "Failed") ?? "the restore failed");
@@ -75,7 +78,7 @@ export function restoreProgress({ spec, status = {} }: MySQLRestore): Progress {
   return good(`${spec.databases?.join(", ") ?? "the data"} of ${spec.cluster}: as of ${restoredTo}`);
 }
 
-/** From then on. */
+/** Reports the progress of accepting or reverting a restore. */
 export function conclusionProgress({ status = {} }: MySQLRestore): Progress {
   const { phase = "" } = status;
   if (phase === "Failed") return bad(said(status, "Failed") ?? "it failed");

@@ -8,7 +8,7 @@ const nowMs = Date.parse("2026-11-21T12:00:00Z");
 const berlin = { nowMs, zone: "Europe/Berlin" };
 const read = (said: string, speaker = berlin): string => written(readMoment(said, speaker));
 
-describe("as people say it, in Berlin on Saturday at 13:00", () => {
+describe("in Berlin on Saturday at 13:00", () => {
   test.each([
     ["12:05", "2026-11-21T11:05:00Z"],
     ["14:05", "2026-11-20T13:05:00Z"],
@@ -33,7 +33,7 @@ describe("as people say it, in Berlin on Saturday at 13:00", () => {
     ["an hour and 5 minutes ago", "2026-11-21T10:55:00Z"],
     ["1.5 hours ago", "2026-11-21T10:30:00Z"],
     ["2 days ago", "2026-11-19T12:00:00Z"],
-  ])("%s", (said, moment) => expect(read(said)).toBe(moment));
+  ])("parses %s as %s", (said, moment) => expect(read(said)).toBe(moment));
 });
 
 describe("with a time zone", () => {
@@ -45,10 +45,10 @@ describe("with a time zone", () => {
     ["yesterday 23:10 America/New_York", "2026-11-21T04:10:00Z"],
     ["06:00 -0500", "2026-11-21T11:00:00Z"],
     ["23:30 Asia/Tokyo", "2026-11-20T14:30:00Z"],
-  ])("%s", (said, moment) => expect(read(said)).toBe(moment));
+  ])("parses %s as %s", (said, moment) => expect(read(said)).toBe(moment));
 });
 
-describe("what nobody can know is asked, not guessed", () => {
+describe("invalid and ambiguous times", () => {
   test.each([
     ["soon", "is no time"],
     ["25:00", "is no time"],
@@ -63,15 +63,15 @@ describe("what nobody can know is asked, not guessed", () => {
     ["2027-01-01 09:00", "has not been yet"],
     ["2026-10-25 02:30", "was twice in Europe/Berlin: add the offset"],
     ["2026-03-29 02:30", "never was in Europe/Berlin"],
-  ])("%s", (said, why) => expect(() => read(said)).toThrow(why));
+  ])("rejects %s", (said, why) => expect(() => read(said)).toThrow(why));
 
-  test("the offset tells the two apart", () => {
+  test("accepts a repeated local time if it has a UTC offset", () => {
     expect(read("2026-10-25 02:30 +02:00")).toBe("2026-10-25T00:30:00Z");
     expect(read("2026-10-25 02:30 +01:00")).toBe("2026-10-25T01:30:00Z");
   });
 });
 
-test("it is told back in full", () => {
+test("a parsed time is described in local time, in UTC and relative to now", () => {
   expect(told(readMoment("yesterday 23:10", berlin), nowMs)).toBe(
     "Friday, 20 November 2026, 23:10:00 in Europe/Berlin (+01:00); 2026-11-20T22:10:00Z, 13h ago",
   );
@@ -87,7 +87,7 @@ const moments = fc.record({
 });
 const two = (value: number): string => String(value).padStart(2, "0");
 
-test("whatever a clock showed is read as that moment, or as one of two", () => {
+test("every unambiguous local time parses back to its instant", () => {
   fc.assert(
     fc.property(moments, ({ ms, zone }) => {
       const wall = wallAt(ms, zone);
@@ -100,7 +100,7 @@ test("whatever a clock showed is read as that moment, or as one of two", () => {
   );
 });
 
-test("a time alone is within the last day, or two where clocks change", () => {
+test("a time without a date resolves to the last 25 hours", () => {
   const times = fc.record({ now: moments, hour: fc.nat(23), minute: fc.nat(59) });
   fc.assert(
     fc.property(times, ({ now: { ms: now, zone }, hour, minute }) => {
@@ -116,7 +116,7 @@ test("a time alone is within the last day, or two where clocks change", () => {
   );
 });
 
-test("nothing that is typed breaks it", () => {
+test("arbitrary input yields a past time or a CLI error", () => {
   fc.assert(
     fc.property(fc.string(), (said) => {
       try {
@@ -128,7 +128,7 @@ test("nothing that is typed breaks it", () => {
   );
 });
 
-test("a zone by its name or offset, not by letters that mean several", () => {
+test("time zones are accepted by name or offset, but not by ambiguous abbreviation", () => {
   expect(["z", "+0100", "europe/berlin", "CST", "+99:00"].map(zoneNamed)).toEqual([
     "UTC",
     "+01:00",

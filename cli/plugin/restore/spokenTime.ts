@@ -1,4 +1,7 @@
-/** A moment as people say it: "14:05", "yesterday 23:10", "10 min ago", with or without a time zone. Pure. */
+/**
+ * Parses times in everyday notation, such as "14:05", "yesterday 23:10" or "10 min ago", with an optional
+ * time zone.
+ */
 import { misused } from "../frame/failure";
 import { span } from "../frame/times";
 import { daysFor } from "./days";
@@ -6,21 +9,21 @@ import { momentsOf, offsetAt, wallAt, zoneNamed, type Wall, type Zone } from "./
 
 export interface Speaker {
   readonly nowMs: number;
-  /** Where a time without a zone is meant. */
+  /** The time zone for input that does not specify one. */
   readonly zone: Zone;
 }
 
 export interface Moment {
   readonly ms: number;
-  /** Digits below the millisecond, which no Date holds: "456" of .123456. */
+  /** The sub-millisecond digits, which a Date cannot hold: "456" for .123456. */
   readonly micros: string;
-  /** As it was meant, for telling it back. */
+  /** The time zone of the input, which is also used to display the result. */
   readonly zone: Zone;
 }
 
 const EXAMPLES = '"14:05", "yesterday 23:10", "10 min ago" or "2026-11-21 09:41 +01:00"';
 
-/** @throws Failure when it is no moment, or two, or none that has been */
+/** @throws Failure if the time is invalid, ambiguous or in the future */
 export function readMoment(said: string, speaker: Speaker): Moment {
   const text = said.trim().replace(/\s+/g, " ");
   const moment = ago(text, speaker) ?? onClock(text, speaker);
@@ -41,7 +44,7 @@ const UNITS: readonly (readonly [names: RegExp, ms: number])[] = [
 ];
 const LENGTH = /(\d+(?:\.\d+)?) ?([a-z]+)/g;
 
-/** "10 min ago", "1h30m ago", "an hour and 5 minutes ago" */
+/** Parses "10 min ago", "1h30m ago" or "an hour and 5 minutes ago". */
 function ago(text: string, { nowMs, zone }: Speaker): Moment | undefined {
   const [, said] = /^(.+) ago$/i.exec(text) ?? [];
   if (said === undefined) return undefined;
@@ -61,7 +64,7 @@ function ago(text: string, { nowMs, zone }: Speaker): Moment | undefined {
 
 const ZONE = /(?: ?(?<![a-z])(Z|UTC|GMT)| ?([+-]\d{2}:?\d{2})| ([a-z]+(?:\/[a-z0-9_+-]+)+))$/i;
 
-/** A time of day, and perhaps its day. */
+/** Parses a time of day with an optional date. */
 function onClock(text: string, { nowMs, zone: own }: Speaker): Moment {
   const written = ZONE.exec(text);
   const named = written?.slice(1).find((one) => one !== undefined);
@@ -74,7 +77,7 @@ function onClock(text: string, { nowMs, zone: own }: Speaker): Moment {
   const days = daysFor(others, wallAt(nowMs, zone));
   if (days.length === 0)
     throw misused(`${JSON.stringify(others)} is no day; say it as 2026-11-21, "21 Nov", yesterday or monday`);
-  // "23:10", said in the morning, is that of yesterday.
+  // "23:10", entered in the morning, means yesterday.
   const hasBeen = days.find((day) => (momentsOf({ ...day, ...time }, zone)[0] ?? 0) <= nowMs);
   const [day] = days;
   return { ms: only({ ...day!, ...hasBeen, ...time }, zone, text), micros, zone };
@@ -82,12 +85,12 @@ function onClock(text: string, { nowMs, zone: own }: Speaker): Moment {
 
 interface Clock extends Pick<Wall, "hour" | "minute" | "second" | "ms"> {
   readonly micros: string;
-  /** What was said around it. */
+  /** The rest of the input. */
   readonly others: string;
 }
 
 const CLOCK = /(?:^|[ T])(\d{1,2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,6}))?)?(?: ?([ap])\.?m\.?)?(?= |$)/i;
-// With the groups of CLOCK.
+// The empty groups give this the same group numbers as CLOCK.
 const FULL_HOUR = /(?:^| )(\d{1,2})()()() ?([ap])\.?m\.?(?= |$)/i;
 
 function clockIn(text: string): Clock | undefined {
@@ -103,14 +106,13 @@ function clockIn(text: string): Clock | undefined {
   return { hour, minute, second, ms: Number(digits.slice(0, 3)), micros, others };
 }
 
-/** From a clock with 12 hours, or one with 24. */
 function hourOf(hour: number, half: string | undefined): number | undefined {
   if (half === undefined) return hour > 23 ? undefined : hour;
   if (hour < 1 || hour > 12) return undefined;
   return (hour % 12) + (half === "p" ? 12 : 0);
 }
 
-/** @throws Failure when clocks were changed just then */
+/** @throws Failure if a daylight saving change skips or repeats the time */
 function only(wall: Wall, zone: Zone, text: string): number {
   const [first, second] = momentsOf(wall, zone);
   if (first === undefined)
@@ -120,7 +122,7 @@ function only(wall: Wall, zone: Zone, text: string): number {
   return first;
 }
 
-/** As MySQLRestore and MySQLCluster take it. */
+/** Returns the timestamp format that MySQLRestore and MySQLCluster accept. */
 export const written = ({ ms, micros }: Moment): string =>
   new Date(ms)
     .toISOString()

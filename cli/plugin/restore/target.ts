@@ -1,4 +1,4 @@
-/** What --to says: a moment, a transaction, or everything. Pure. */
+/** Parses the value of --to: a time, a GTID or "latest". */
 import type { Target } from "./backups";
 import { readMoment, told, written, type Speaker } from "./spokenTime";
 
@@ -6,7 +6,7 @@ const GTID = /^(before )?([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}(?::[a-z_][
 
 export interface Meant {
   readonly to: Target;
-  /** In full, for the person to check. */
+  /** A full description for the user to check. */
   readonly told: string;
 }
 
@@ -24,7 +24,7 @@ export function readTarget(said: string | undefined, speaker: Speaker): Meant {
   return { to: { time: written(moment) }, told: told(moment, speaker.nowMs) };
 }
 
-/** The person's own zone, by TZ as for all programs. */
+/** Returns the time zone in TZ, falling back to the system's. */
 export function zoneOf(environment: Readonly<Record<string, string | undefined>>): string {
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   try {

@@ -1,11 +1,11 @@
-/** What a clock on the wall showed, in a time zone, and when that was. Pure. */
+/** Converts between instants and wall-clock times in a time zone. */
 
-/** A name that Intl takes: "Europe/Berlin", "UTC", "+01:00". */
+/** An identifier that Intl accepts, such as "Europe/Berlin", "UTC" or "+01:00". */
 export type Zone = string;
 
 export interface Day {
   readonly year: number;
-  /** From 1. */
+  /** January is 1. */
   readonly month: number;
   readonly day: number;
 }
@@ -20,8 +20,8 @@ export interface Wall extends Day {
 const DAY_MS = 86_400_000;
 
 /**
- * "Z", "+0100", "europe/berlin". Of the letters that people write, such as IST or CST, most mean several
- * zones: none is taken. @returns undefined when there is no such zone
+ * Parses "Z", "+0100" or "europe/berlin". Returns undefined for unknown zones and for abbreviations such as
+ * IST or CST, most of which are ambiguous.
  */
 export function zoneNamed(said: string): Zone | undefined {
   if (/^(z|utc|gmt|etc\/utc)$/i.test(said)) return "UTC";
@@ -47,10 +47,10 @@ export function wallAt(ms: number, zone: Zone): Wall {
 const asUtc = ({ year, month, day, hour, minute, second, ms }: Wall): number =>
   Date.UTC(year, month - 1, day, hour, minute, second, ms);
 
-/** How far the clock is before UTC. */
+/** Returns how far the zone is ahead of UTC at the given instant. */
 export const offsetAt = (ms: number, zone: Zone): number => asUtc(wallAt(ms, zone)) - ms;
 
-/** When the clock showed it: twice where it was put back, never where it was put forward. */
+/** Returns two instants if a daylight saving change repeats the time, and none if it skips it. */
 export function momentsOf(wall: Wall, zone: Zone): number[] {
   const near = asUtc(wall);
   const offsets = new Set([offsetAt(near - DAY_MS, zone), offsetAt(near + DAY_MS, zone)]);

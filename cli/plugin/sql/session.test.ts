@@ -21,7 +21,7 @@ beforeEach(() => {
   person.api.put({ ...sample(), status: { phase: "Ready", primary: "shop-0", members } } as never);
 });
 
-/** What kubectl was called with: before --, and after the program that it runs. */
+/** Splits the recorded kubectl call into its own arguments and those of the client script. */
 function called(): { readonly exec: string; readonly client: readonly string[] } {
   const [words = []] = person.programs;
   const end = words.indexOf("--");
@@ -30,21 +30,21 @@ function called(): { readonly exec: string; readonly client: readonly string[] }
 
 const [APP, ROOT] = ["/etc/porpoise/secrets/app", "/etc/porpoise/secrets/root"];
 
-describe("where it goes, and as whom", () => {
+describe("the sql command", () => {
   test.each([
     [[], "shop-0-0", APP, "shop-0 (primary) [\\d]> "],
     [["--replica"], "shop-2-0", APP, "shop-2 (replica) [\\d]> "],
     [["--instance=shop-1"], "shop-1-0", APP, "shop-1 (replica) [\\d]> "],
     [["--as", "root"], "shop-0-0", ROOT, "shop-0 (primary) [\\d]> "],
     [["-u", "root"], "shop-0-0", ROOT, "shop-0 (primary) [\\d]> "],
-  ])("%j", async (switches, pod, secret, prompt) => {
+  ])("with %j connects to pod %s", async (switches, pod, secret, prompt) => {
     expect((await person.types("sql", "shop", ...switches)).err).toBe("");
     const { exec, client } = called();
     expect(exec).toBe(`kubectl exec --context=test --namespace=retail --stdin ${pod} --container=mysql`);
     expect(client).toEqual([secret, prompt]);
   });
 
-  test("kubectl's switches go with it, --as too where it is no account of MySQL", async () => {
+  test("passes the global flags to kubectl, including --as unless it names a MySQL account", async () => {
     await person.types(
       "sql",
       "--context=test",
@@ -63,13 +63,13 @@ describe("where it goes, and as whom", () => {
     expect(person.common?.as).toBeUndefined();
   });
 
-  test("a terminal, where there is one", async () => {
+  test("allocates a TTY when run in a terminal", async () => {
     person.isAtTerminal = true;
     await person.types("sql");
     expect(called().exec).toContain("--stdin --tty");
   });
 
-  test("-o names the pod and connects to nobody", async () => {
+  test("prints the pod without connecting if -o is given", async () => {
     expect((await person.types("sql", "-o", "name")).out).toBe("pod/shop-0-0\n");
     expect(person.programs).toEqual([]);
   });
@@ -77,20 +77,20 @@ describe("where it goes, and as whom", () => {
   test.each([
     [["--instance=shop-7"], "--instance is one of shop-0, shop-1, shop-2; got shop-7"],
     [["--account=admin"], "--account is one of app, root"],
-  ])("%j is refused", async (switches, said) => {
+  ])("rejects %j", async (switches, said) => {
     const { err, code } = await person.types("sql", ...switches);
     expect(err).toContain(said);
     expect(code).toBe(2);
   });
 
-  test("nobody leads", async () => {
+  test("fails if there is no primary or no ready replica", async () => {
     person.api.put({ ...sample(), status: { phase: "NoQuorum", members: [] } } as never);
     expect((await person.types("sql")).err).toContain("there is no primary, the cluster is NoQuorum");
     expect((await person.types("sql", "--replica")).err).toContain("no replica serves");
   });
 });
 
-test("the client gets the password by a pipe: not by an argument, nor by the environment", () => {
+test("the mysql client receives the password through a pipe, not in arguments or the environment", () => {
   const folder = mkdtempSync(join(tmpdir(), "sql-"));
   try {
     const secret = join(folder, "secret");

@@ -1,4 +1,4 @@
-/** Where a person's SQL goes, and how the client there logs in. Pure. */
+/** Selects the instance for a `sql` session and builds the client's command line. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { names } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
@@ -9,7 +9,7 @@ export type Account = (typeof ACCOUNTS)[number];
 
 export interface Session {
   readonly instance: string;
-  /** As the prompt shows it. */
+  /** The role to show in the prompt. */
   readonly role: string;
   readonly pod: string;
   readonly account: Account;
@@ -21,7 +21,7 @@ export interface Wish {
   readonly instance: string | undefined;
 }
 
-/** @throws Failure when nobody of that kind is there */
+/** @throws Failure if no instance matches */
 export function sessionOf(cluster: MySQLCluster, { account, replica, instance }: Wish): Session {
   const { members = [], primary, phase } = cluster.status ?? {};
   const to = (name: string): Session => {
@@ -47,9 +47,10 @@ export function sessionOf(cluster: MySQLCluster, { account, replica, instance }:
 }
 
 /**
- * Runs in the pod, with the directory of the account's Secret, the prompt and the client's own words. The
- * password goes through a pipe: arguments and environment are for everybody's eyes, and what was typed is
- * written down nowhere. The official image has no locale, so the client would default to latin1.
+ * Runs in the pod. Its arguments are the directory of the account's Secret, the prompt and the arguments for
+ * mysql. The password goes through a pipe, because other processes can read arguments and environment
+ * variables. No history file is written. The official image has no locale, so the client would default to
+ * latin1.
  */
 export const CLIENT = `
 cd "$1" && export MYSQL_PS1="$2" MYSQL_HISTFILE=/dev/null && shift 2 || exit
@@ -64,7 +65,7 @@ password=$(quoted password)
 $(test ! -e database || printf 'database=%s' "$(quoted database)")
 END`;
 
-/** What follows `kubectl exec POD --`. */
+/** Returns the arguments that follow `kubectl exec POD --`. */
 export const clientCommand = ({ instance, role, account }: Session, words: readonly string[]): string[] => [
   ...["sh", "-c", CLIENT, "sh", `${POD_PATHS.secrets}/${account}`, `${instance} (${role}) [\\d]> `],
   ...words,

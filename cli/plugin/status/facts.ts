@@ -1,6 +1,6 @@
 /**
- * What the API server knows of one cluster. The MySQLCluster alone must be readable; all else is an extra,
- * which a missing right takes away, and says so.
+ * Reads a cluster's related resources. Only the MySQLCluster must be readable. For any other kind that cannot
+ * be listed, the result records the reason.
  */
 import { clusterNamespaceOf, type ApiObject, type ClusterRef } from "../../../api/kinds/object";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
@@ -17,7 +17,7 @@ import type { Query } from "../../../kube/port";
 import { failureOf } from "../frame/failure";
 import type { Api } from "../frame/verb";
 
-/** A list, or why there is none: "you may not see it" is no empty list. */
+/** Distinguishes an empty list from one that could not be read. */
 export type Seen<T> = { readonly all: readonly T[] } | { readonly hidden: string };
 
 export interface Facts {
@@ -31,7 +31,7 @@ export interface Facts {
   readonly events: Seen<ToldEvent>;
 }
 
-/** A namespace may have thousands of backups: what is read of them is enough. */
+/** A namespace can have thousands of backups, and the status does not need them all. */
 const MOST = 1_000;
 
 export async function factsOf(api: Api, cluster: MySQLCluster, nowMs: number): Promise<Facts> {

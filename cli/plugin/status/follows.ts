@@ -1,4 +1,4 @@
-/** What a cluster follows, as rows of the plugin's page and of the console. Pure. */
+/** Describes a replica cluster's source, for both the `status` command and the console. */
 import type { MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
 
 type Row = readonly [name: string, text: string];

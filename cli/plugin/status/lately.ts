@@ -1,4 +1,4 @@
-/** What is being done to a cluster, and what was told of it lately. Pure. */
+/** Formats a cluster's running actions and recent events. */
 import type { ApiObject } from "../../../api/kinds/object";
 import { table } from "../frame/output";
 import { age } from "../frame/times";
@@ -23,7 +23,7 @@ interface ActStatus {
 
 type Act = ApiObject<string, object, ActStatus>;
 
-/** One of them is True at the end, and that one for ever. */
+/** When an action finishes, one of these conditions becomes True permanently. */
 const ENDS = ["Complete", "Failed"];
 
 const isOpen = ({ status }: Act): boolean =>
@@ -53,7 +53,6 @@ function progressOf({ progress }: ActStatus): string {
   return [step, percent, left === undefined ? undefined : `${left} left`].filter(Boolean).join(", ");
 }
 
-/** Older ones are of another story. */
 const EVENTS_MAX = 10;
 
 export function eventLines({ events, nowMs }: Facts): string[] {

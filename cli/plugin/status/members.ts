@@ -1,10 +1,10 @@
-/** The members of a cluster, a line each. Pure. */
+/** Formats the table of a cluster's members. */
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/kinds/mysqlcluster";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { table, UNKNOWN, type Paint } from "../frame/output";
 import { age } from "../frame/times";
 
-/** After which the end of a mysqld is history. */
+/** A mysqld exit is shown for this long. */
 const LATELY_MS = 3_600_000;
 
 const SHOWN: Readonly<Record<keyof MySQLClusterStatusMembersItem, true>> = {
@@ -38,7 +38,7 @@ function volumeOf({ disk, volumeDeleted }: MySQLClusterStatusMembersItem): strin
   return `${usedPercent(disk.free, disk.total)} of ${disk.total}${deleted}`;
 }
 
-/** Free and total come rounded. */
+/** The result is approximate, because the status rounds both quantities. */
 function usedPercent(free: string, total: string): string {
   try {
     const all = parseQuantity(total);

@@ -1,4 +1,4 @@
-/** All clusters, a line each. Pure. */
+/** Formats the table of clusters. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { table, UNKNOWN, type Paint } from "../frame/output";
 import { age } from "../frame/times";
@@ -7,9 +7,9 @@ import { waitsOf } from "./waits";
 
 export interface Shape {
   readonly nowMs: number;
-  /** Of -A. */
+  /** Set by -A. */
   readonly withNamespace: boolean;
-  /** Of -o wide. */
+  /** Set by -o wide. */
   readonly isWide: boolean;
   readonly paint: Paint;
 }

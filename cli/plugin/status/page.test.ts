@@ -12,13 +12,13 @@ const nowMs = Date.parse("2026-11-21T12:00:00Z");
 const names = readdirSync(FOLDER)
   .filter((file) => file.endsWith(".yaml"))
   .map((file) => file.replace(".yaml", ""));
-/** `at`: when one looks, where that is not `nowMs`. */
+/** A fixture's optional `at` field overrides the current time. */
 const factsIn = (name: string): Facts => {
   const file = load(readFileSync(join(FOLDER, `${name}.yaml`), "utf8")) as Facts & { readonly at?: string };
   return { ...file, nowMs: file.at === undefined ? nowMs : Date.parse(file.at) };
 };
 
-/** UPDATE_GOLDEN=1 writes the page. Read the diff: it is what people paste into bug reports. */
+/** Set UPDATE_GOLDEN=1 to update the golden file, and review the diff. */
 function expectPage(lines: readonly string[], name: string): void {
   const file = join(FOLDER, `${name}.txt`);
   const text = `${lines.join("\n")}\n`;
@@ -26,12 +26,14 @@ function expectPage(lines: readonly string[], name: string): void {
   expect(text).toBe(readFileSync(file, "utf8"));
 }
 
-test.each(names)("%s", (name) => expectPage(pageOf(factsIn(name), plain), name));
+test.each(names)("the status of fixture %s matches its golden file", (name) =>
+  expectPage(pageOf(factsIn(name), plain), name),
+);
 
 test.each([
   ["overview", { withNamespace: false, isWide: false }],
   ["overview-wide", { withNamespace: true, isWide: true }],
-])("%s", (name, shape) => {
+])("the cluster table matches the golden file %s", (name, shape) => {
   const clusters = names.map((one) => factsIn(one).cluster);
   expectPage(overviewOf(clusters, { nowMs, paint: plain, ...shape }), name);
 });

@@ -1,6 +1,6 @@
 /**
- * The page that one pastes into a bug report: facts → lines. Pure. What an older controller does not tell is
- * "not known"; what a newer one tells besides stands there as it is.
+ * Formats the status of one cluster. Fields that an older controller does not report appear as "unknown", and
+ * additional fields from a newer controller are printed unchanged.
  */
 import type { MySQLCluster, MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
 import { isOfAll } from "../../../api/kinds/mysqlbackup";
@@ -15,7 +15,7 @@ import { memberTable } from "./members";
 import { toneOfPhase } from "./phases";
 import { isUnknown, waitsOf } from "./waits";
 
-/** Shown, or about other fields of the same object; the compiler sees to it that all are here. */
+/** The status fields that this version knows. The type ensures that none is missing. */
 const SHOWN: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   ...{
     phase: true,
@@ -150,7 +150,10 @@ function certificateLine({ tls }: MySQLClusterStatus, nowMs: number): string | u
   return `ends ${moment(tls.notAfter, nowMs)}${tls.issuer === undefined ? "" : `, by ${tls.issuer}`}`;
 }
 
-/** Who is next; the cluster's own accounts have their dates in Secrets, which are nobody's business here. */
+/**
+ * Shows the MySQLUser that is due next. The built-in accounts' dates are in Secrets, which `status` does not
+ * read.
+ */
 function passwordLine({ cluster, users, nowMs }: Facts): string {
   const { passwords } = cluster.spec;
   const dues = listed(users)

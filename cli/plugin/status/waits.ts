@@ -1,4 +1,4 @@
-/** What is not as it should be, and who can end that. Pure. */
+/** Lists a cluster's unhealthy conditions, each with a recommended action. */
 import {
   CONDITIONS,
   GOOD,
@@ -13,11 +13,11 @@ const ITSELF = "ends by itself";
 const YOU = "you";
 const ADMINISTRATOR = "an administrator of Kubernetes";
 
-/** Ready has the reasons of the others. */
+/** Ready is excluded because it repeats the reasons of the other conditions. */
 type ClusterConditions = Exclude<(typeof CONDITIONS_OF)["MySQLCluster"][number], "Ready">;
 type ClusterReason = Exclude<(typeof CONDITIONS)[ClusterConditions][number], (typeof NOT_TOLD_YET)[number]>;
 
-/** By reason; what a later release adds has only its message (docs/troubleshooting.md says more of each). */
+/** docs/troubleshooting.md describes each reason in more detail. */
 const ENDED_BY: Readonly<Record<ClusterReason, string>> = {
   Creating: ITSELF,
   Scaling: ITSELF,
@@ -80,7 +80,7 @@ const ENDED_BY: Readonly<Record<ClusterReason, string>> = {
 };
 
 export interface Wait {
-  /** The condition. */
+  /** The condition type. */
   readonly about: string;
   readonly reason: string;
   readonly message: string;
@@ -88,15 +88,15 @@ export interface Wait {
   readonly endedBy: string;
 }
 
-/** A condition that this version does not know: nobody can say whether it is good or bad news. */
+/** For a condition that a later release added, this version cannot tell which status is healthy. */
 export const isUnknown = ({ type }: Pick<MySQLClusterStatusConditionsItem, "type">): boolean =>
   !(type in CONDITIONS);
 
 export function waitsOf({ status: { conditions = [] } = {} }: MySQLCluster): Wait[] {
-  // Of a stopped cluster much is unknown, as expected.
+  // Many conditions of a stopped cluster are Unknown, which is expected and not a problem.
   const told = conditions.filter((one) => !isUnknown(one) && one.reason !== GOOD);
   const bad = told.filter((one) => isBad({ ...one, type: one.type as ConditionType }));
-  // Ready has the words of the first that is bad.
+  // Ready repeats the reason and message of the first unhealthy condition.
   const isRepeated = (one: MySQLClusterStatusConditionsItem): boolean =>
     one.type === "Ready" && bad.some(({ type, reason }) => type !== "Ready" && reason === one.reason);
   return bad

@@ -1,4 +1,4 @@
-/** The pod of `toolbox`. Pure. */
+/** Builds the pod for the `toolbox` command. */
 import type { V1Container } from "@kubernetes/client-node";
 import { names } from "../../../api/kinds/names";
 import { ownerOf, type Pod } from "../../../kube/objects";
@@ -6,22 +6,22 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { stamp } from "../acts/names";
 import { HOME, LOGIN, SETUP, STAY } from "./setup";
 
-/** Official, and has the tools among its packages: they are installed when the pod starts. */
+/** An official image whose repositories have all the tools. They are installed when the pod starts. */
 export const DEBIAN = "debian:sid-slim";
 
 export interface Toolbox {
   readonly cluster: MySQLCluster;
-  /** With username and password. */
+  /** The name of the Secret with the username and password. */
   readonly secret: string;
-  /** Of one's own, with the tools in it; DEBIAN when absent. */
+  /** A custom image that already contains the tools. */
   readonly image: string | undefined;
 }
 
-/** Somebody may close his laptop instead of the shell. */
+/** Stops the pod even if the user disconnects without exiting the shell. */
 const HOURS_MAX = 12;
 const OWN_USER = 1_000;
 
-/** What apt does, it does as root; nothing else needs to be. */
+/** Only apt needs to run as root. */
 const installing = {
   allowPrivilegeEscalation: false,
   capabilities: { drop: ["ALL"], add: ["CHOWN", "DAC_OVERRIDE", "FOWNER", "SETGID", "SETUID"] },
@@ -50,7 +50,7 @@ export function toolboxPod({ cluster, secret, image }: Toolbox, nowMs: number): 
       { name: "home", mountPath: HOME },
       { name: "login", mountPath: LOGIN, readOnly: true },
     ],
-    // Why it ended is then in the pod's status.
+    // This puts the cause of a failure in the pod's status.
     terminationMessagePolicy: "FallbackToLogsOnError",
     readinessProbe: { exec: { command: ["test", "-e", `${HOME}/ready`] }, periodSeconds: 1 },
     resources: { requests: { cpu: "100m", memory: "128Mi" } },

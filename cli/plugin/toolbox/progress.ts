@@ -1,8 +1,8 @@
-/** How far a toolbox is. Pure. */
+/** Reports the startup progress of a toolbox pod. */
 import type { Pod } from "../../../kube/objects";
 import { bad, goesOn, good, said, type Progress } from "../acts/progress";
 
-/** Kubernetes tries again for ever, and nothing changes. */
+/** Kubernetes retries these errors indefinitely without success. */
 const HOPELESS = /^(InvalidImageName|ErrImageNeverPull|CreateContainerConfigError)$/;
 
 export function toolboxProgress({ status = {} }: Pod): Progress {

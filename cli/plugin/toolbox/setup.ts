@@ -1,20 +1,22 @@
 /**
- * What a toolbox does when it starts: brings the tools where its image lacks them, and logs each of them in.
- * The password goes from the mounted Secret into files, never into an argument or the environment.
+ * The toolbox's startup script installs any missing tools and configures their logins. It copies the password
+ * from the mounted Secret into files, never into arguments or environment variables.
  */
 
-/** Debian's own packages, with the client of our MySQL. */
+/** Debian packages, including the MySQL client. */
 const PACKAGES = "mysql-client mydumper sysbench percona-toolkit less";
 
 export const HOME = "/toolbox";
 export const LOGIN = "/login";
 
 /**
- * In the environment: PRIMARY, the host. Tools on libmariadb encrypt only when told so, in a group that
- * MySQL's own do not read. sysbench reads no my.cnf, and some of Percona's take localhost unless their own
- * file names a host. To ask replicas for their lag, pt-online-schema-change would log in to each. mysqldump
- * with GTIDs wants rights that no application has. The character set is not in [client], because
- * mysqlbinlog rejects the option; MySQL's other clients take it from the locale of the pod.
+ * Expects the primary's host name in $PRIMARY. The tool-specific settings have these reasons:
+ * - Tools built on libmariadb use TLS only on request, in a group that MySQL's clients ignore.
+ * - sysbench does not read my.cnf.
+ * - Some Percona tools connect to localhost unless their own file names a host.
+ * - pt-online-schema-change would otherwise log in to each replica to check its lag.
+ * - mysqldump needs privileges for GTIDs that application accounts do not have.
+ * - mysqlbinlog rejects a character set in [client]. Other MySQL clients take it from the pod's locale.
  */
 export const SETUP = `set -e
 if [ "$(id -u)" = 0 ] && ! command -v mydumper > /dev/null && command -v apt-get > /dev/null; then
@@ -65,5 +67,5 @@ echo recursion-method=none >> .pt-online-schema-change.conf
 touch ready
 `;
 
-/** A pod's first process ends with it, and not before. */
+/** Keeps the container running until the pod is deleted. */
 export const STAY = "trap 'exit 0' TERM INT; sleep infinity & wait";

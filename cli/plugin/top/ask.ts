@@ -1,4 +1,4 @@
-/** Asks a member's agent which statements cost most. */
+/** Fetches query statistics from a member's agent. */
 import { messageIn } from "../../../api/wire/schema";
 import { STATEMENTS, type Statements } from "../../../api/wire/statements";
 import { askAgent, type Member } from "../frame/agent";
@@ -6,7 +6,7 @@ import { Failure } from "../frame/failure";
 import type { Call } from "../frame/verb";
 import { refusalIn } from "./page";
 
-/** @throws Failure, which says why there are none */
+/** @throws Failure if no statistics are available */
 export async function statementsOf(
   call: Pick<Call, "world" | "common" | "connect">,
   member: Member,

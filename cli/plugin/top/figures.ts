@@ -1,4 +1,4 @@
-/** What statements cost, for people. Pure. */
+/** Sorts and formats query statistics. */
 import type { StatementCost } from "../../../api/wire/statements";
 
 export const ORDERS = ["time", "rows", "errors", "calls"] as const;
@@ -11,7 +11,7 @@ const FIGURE: Readonly<Record<Order, (cost: StatementCost) => number>> = {
   calls: ({ count }) => count,
 };
 
-/** The dearest first; who costs nothing in this order is left out. */
+/** Sorts in descending order, and omits queries whose value for the sort key is zero. */
 export const ordered = (statements: readonly StatementCost[], by: Order): StatementCost[] =>
   statements.filter((one) => FIGURE[by](one) > 0).sort((a, b) => FIGURE[by](b) - FIGURE[by](a));
 
@@ -24,7 +24,7 @@ export function duration(seconds: number): string {
   return ms >= 10 ? `${Math.round(ms)} ms` : `${ms.toFixed(ms >= 1 ? 1 : 2)} ms`;
 }
 
-/** "59 min". */
+/** Returns, for example, "59 min". The result follows the words "in the last". */
 export function span(since: string, nowMs: number): string {
   const minutes = Math.round((nowMs - Date.parse(since)) / 60_000);
   return minutes < 1 ? "less than a minute" : `${minutes} min`;
