@@ -13,10 +13,10 @@ const names = ({ elements }: Keyring): string[] => elements.map(({ data_id }) =>
 const dataOf = ({ elements }: Keyring, name: string): string | undefined =>
   elements.find(({ data_id }) => data_id === name)?.data;
 
-describe("the keys that mysqld finds", () => {
+describe("master keys", () => {
   const first = readyFor(NO_KEYS, A);
 
-  test("a new server has one for its tables and one for its logs, and is told which", () => {
+  test("a new server gets a tablespace key, a binary log key and a pointer to that key", () => {
     expect(names(first)).toEqual([
       `INNODBKey-${A}-1`,
       `MySQLReplicationKey_${A}`,
@@ -26,26 +26,26 @@ describe("the keys that mysqld finds", () => {
     expect(dataOf(first, `INNODBKey-${A}-1`)).toMatch(/^[0-9A-F]{64}$/);
   });
 
-  test("what is complete stays the same object; a new identity keeps the keys of the former one", () => {
+  test("a complete keyring is unchanged, and a new server UUID keeps the previous keys", () => {
     expect(readyFor(first, A)).toBe(first);
     expect(names(readyFor(first, B))).toEqual(expect.arrayContaining([...names(first), `INNODBKey-${B}-1`]));
   });
 
-  test("a rotation adds the next ones, and logs are written with theirs", () => {
+  test("a rotation adds the next keys and selects the new binary log key", () => {
     const next = withNextKeys(first, A);
     expect(names(next)).toEqual(expect.arrayContaining([`INNODBKey-${A}-2`, `MySQLReplicationKey_${A}_2`]));
     expect(dataOf(next, `MySQLReplicationKey_${A}`)).toBe("02000000000000000000000000000000");
     expect(dataOf(next, `INNODBKey-${A}-1`)).toBe(dataOf(first, `INNODBKey-${A}-1`));
   });
 
-  test("after a new identity InnoDB goes on counting: its next key has the new name and the next number", () => {
+  test("InnoDB key numbers continue under a new server UUID", () => {
     const moved = readyFor(withNextKeys(first, A), B);
     expect(names(withNextKeys(moved, B))).toEqual(
       expect.arrayContaining([`INNODBKey-${B}-2`, `INNODBKey-${B}-3`]),
     );
   });
 
-  test("rotations that failed under the former identity leave no number without a key", () => {
+  test("failed rotations under a previous server UUID leave no gaps in the key numbers", () => {
     const failed = withNextKeys(withNextKeys(withNextKeys(first, A), A), A);
     const all = [1, 2, 3, 4, 5].map((number) => `INNODBKey-${B}-${number}`);
     expect(names(withNextKeys(readyFor(failed, B), B))).toEqual(expect.arrayContaining(all));
@@ -58,13 +58,13 @@ describe("the keys that mysqld finds", () => {
     '{"version":"1.0","elements":[null]}',
     '{"version":"1.0","elements":[{"data_id":"INNODBKey-1"}]}',
     '{"version":"1.0","elements":[{"data_id":"INNODBKey-1","data":"0x"}]}',
-  ])("a damaged file is told as such, and not quoted: %s", (content) =>
+  ])("reports a corrupt keyring without quoting its content: %s", (content) =>
     expect(() => parseKeyring(content)).toThrow(
       /^the keyring is damaged: it is no file of \S+ component_keyring_file$/,
     ),
   );
 
-  test("notes of a rotation that mysqld began are taken away: it could not go on with it", () => {
+  test("removes the markers of an interrupted rotation, which mysqld could not resume", () => {
     const note = { user: "", data_type: "AES", data: "02000000000000000000000000000000", extension: [] };
     const begun = {
       ...first,
@@ -77,14 +77,14 @@ describe("the keys that mysqld finds", () => {
 describe("the user's key", () => {
   const key = userKey(Buffer.from("a key of some length"), "key of Secret s");
 
-  test("a line break at its end is no part of it; a short one is refused with its length", () => {
+  test("ignores a trailing line break and rejects a short key", () => {
     expect(userKey(Buffer.from("a key of some length\r\n"), "")).toEqual(key);
     expect(() => userKey(Buffer.from("short\n"), "key of Secret s")).toThrow(
       "key of Secret s has 5 bytes, and 16 are the least. Make a longer one",
     );
   });
 
-  test("opens what it has closed, and no other does", async () => {
+  test("unseals only with the same key, and detects tampering", async () => {
     const sealed = await seal("content", key);
     expect(JSON.stringify(sealed)).not.toContain("content");
     expect(await unseal(sealed, key)).toBe("content");
@@ -128,7 +128,7 @@ describe("a member's keyring", () => {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  test("mysqld is started from the folder in memory, and cannot write to its keys", async () => {
+  test("starts mysqld from the memory-backed folder with a read-only keyring", async () => {
     const program = await keeper.prepare();
     expect(program.command).toEqual([path("memory/bin/mysqld"), "--leading"]);
     expect(program.options).toEqual({ basedir: `${folder}/`, plugin_dir: path("memory/plugins") });
@@ -136,7 +136,7 @@ describe("a member's keyring", () => {
     expect((await stat(path("memory/keyring"))).mode & 0o777).toBe(0o600);
   });
 
-  test("a new pod has the same keys; nothing on the volume shows them", async () => {
+  test("a recreated pod has the same keys, which the volume does not reveal", async () => {
     await keeper.prepare();
     const before = await held();
     await newPod();
@@ -146,7 +146,7 @@ describe("a member's keyring", () => {
     for (const { data } of before.elements) expect(onVolume.toUpperCase()).not.toContain(data);
   });
 
-  test("another key in the Secret: a member that runs is closed by it; one that was away says what to do", async () => {
+  test("reseals a running member after a key change, and reports the remedy for an offline member", async () => {
     await keeper.prepare();
     const { closedBy } = keeper.state;
     const text = formatKeyring(await held());
@@ -165,7 +165,7 @@ describe("a member's keyring", () => {
   });
 
   test.each(["a member that runs", "one that was away"])(
-    "data beside are closed by the new key, too: %s",
+    "also reseals the other data directories of %s",
     async (who) => {
       await keeper.prepare();
       await mkdir(path("beside"));
@@ -182,7 +182,7 @@ describe("a member's keyring", () => {
     },
   );
 
-  test("logs that were kept of data that are given up stay readable", async () => {
+  test("logs saved from discarded data stay readable", async () => {
     await keeper.prepare();
     const name = names(await held()).find((one) => /^MySQLReplicationKey_.*_1$/.test(one)) ?? "";
     const key = (await keeper.logKeys())(name);
@@ -194,7 +194,7 @@ describe("a member's keyring", () => {
     expect((await keeper.logKeys())(name)).toEqual(key);
   });
 
-  test("a Secret that is gone: what runs is told so, starts again from memory, and not in a new pod", async () => {
+  test("reports a missing Secret, and can restart in the same pod but not in a new one", async () => {
     await keeper.prepare();
     await rm(path("secret/current"));
     await keeper.followSecret();
@@ -206,14 +206,14 @@ describe("a member's keyring", () => {
     );
   });
 
-  test("without its sealed keyring nothing starts on encrypted data", async () => {
+  test("does not start on encrypted data without its sealed keyring", async () => {
     const head = Buffer.alloc(64);
     head.writeUInt32BE(1 << 13, 54);
     await writeFile(path("data/mysql.ibd"), head);
     await expect(keeper.prepare()).rejects.toThrow(/keyring.sealed is gone/);
   });
 
-  test("new master keys are made at a start that follows the request, once", async () => {
+  test("generates new master keys once, at the first start after the request", async () => {
     await keeper.prepare();
     const before = names(await held()).length;
     rotation = "2026-01-01T00:00:00Z";
@@ -225,7 +225,7 @@ describe("a member's keyring", () => {
     expect(await keeper.isToRotate()).toBe(false);
     await keeper.prepare();
     expect(names(await held())).toHaveLength(before + 2);
-    // Data of a backup, in a cluster where nobody has asked for any.
+    // Simulate data restored into a cluster that has never requested a rotation.
     rotation = undefined;
     expect(await keeper.isToRotate()).toBe(false);
     await keeper.prepare();

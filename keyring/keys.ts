@@ -1,7 +1,7 @@
 /**
- * The file in which MySQL's component_keyring_file keeps a server's master keys. Every key is made here, and
- * is on the volume, sealed, before mysqld sees it: mysqld itself cannot add one (program.ts). So no data are
- * ever encrypted by a key that only the memory had. Pure.
+ * The file in which MySQL's component_keyring_file stores a server's master keys. Every key is generated here
+ * and sealed on the volume before mysqld sees it, and mysqld cannot add keys (program.ts). Data is therefore
+ * never encrypted with a key that exists only in memory. Pure.
  */
 import { randomBytes } from "node:crypto";
 
@@ -21,13 +21,13 @@ export interface Keyring {
 
 export const NO_KEYS: Keyring = { version: "1.0", elements: [] };
 
-/** @throws Error when it is none */
+/** @throws Error if the text is not a keyring. */
 export function parseKeyring(text: string): Keyring {
   let parsed: Partial<Keyring> | null = null;
   try {
     parsed = JSON.parse(text) as Partial<Keyring> | null;
   } catch {
-    // Told below: JavaScript's own error would quote the keys.
+    // The error is reported below, because the JSON parser's message would quote the keys.
   }
   if (
     typeof parsed?.version !== "string" ||
@@ -59,7 +59,7 @@ const element = (data_id: string, data: Buffer): Element => ({
 const KEY_BYTES = 32;
 const newKey = (data_id: string): Element => element(data_id, randomBytes(KEY_BYTES));
 
-/** A number as mysqld stores it among the keys. */
+/** Encodes a number in the way that mysqld stores it in the keyring. */
 function numbered(data_id: string, number: number): Element {
   const data = Buffer.alloc(16);
   data.writeUInt32LE(number);
@@ -77,13 +77,12 @@ export function keyNamed(keyring: Keyring, name: string): Buffer | undefined {
   return found && Buffer.from(found.data, "hex");
 }
 
-/** Adds them; an element of the same name is replaced. */
 function having({ version, elements }: Keyring, more: readonly Element[]): Keyring {
   const names = new Set(more.map(({ data_id }) => data_id));
   return { version, elements: [...elements.filter(({ data_id }) => !names.has(data_id)), ...more] };
 }
 
-/** Also those by which logs of other data were written; the same object where it has them all. */
+/** Adds the other keyring's binary log keys. Returns the same object if none are missing. */
 export function withLogKeysOf(keyring: Keyring, other: Keyring): Keyring {
   const isMissing = ({ data_id }: Element): boolean =>
     newestLogs(".*").test(data_id) && find(keyring, data_id) === undefined;
@@ -91,13 +90,13 @@ export function withLogKeysOf(keyring: Keyring, other: Keyring): Keyring {
   return missing.length === 0 ? keyring : having(keyring, missing);
 }
 
-/** Of the servers whose data this server may have, the highest number of a key of that kind. */
+/** Returns the highest number among the matching keys, which can include keys of earlier server UUIDs. */
 const highest = ({ elements }: Keyring, name: RegExp): number =>
   Math.max(0, ...elements.map(({ data_id }) => Number(name.exec(data_id)?.[1] ?? 0)));
 
 /**
- * What a server needs to start and to write: a server of a new identity has no keys yet. What is complete
- * stays as it is, to the same object.
+ * Adds the keys that a server with this UUID needs in order to start and write. Returns the same object if
+ * none are missing.
  */
 export function readyFor(keyring: Keyring, server: string): Keyring {
   const withTables =
@@ -106,9 +105,9 @@ export function readyFor(keyring: Keyring, server: string): Keyring {
 }
 
 /**
- * Binary logs are written with the newest of their keys. A rotation that was interrupted has left notes by
- * which mysqld would go on, and it cannot write to the keyring: here it ends. All logs can be read, whichever
- * key they have.
+ * Selects the newest binary log key. An interrupted rotation leaves markers from which mysqld would try to
+ * resume, but it cannot write to the keyring, so the markers are removed. Logs stay readable whichever key
+ * they use.
  */
 function readyForLogs(keyring: Keyring, server: string): Keyring {
   const newest = highest(keyring, newestLogs(server));
@@ -125,9 +124,9 @@ function readyForLogs(keyring: Keyring, server: string): Keyring {
 }
 
 /**
- * For a rotation: a new key for binary logs, which the next start takes, and the one that InnoDB asks for
- * next. That is the one after its present one, whose number only mysqld knows: each rotation that failed has
- * left a number that it does not use, and under a new identity all of them are missing.
+ * Adds a new binary log key, which the next start uses, and the key that InnoDB will request next. Only
+ * mysqld knows InnoDB's current key number, because each failed rotation leaves an unused one, and a new
+ * server UUID has none of them. Every missing number is therefore filled in.
  */
 export function withNextKeys(keyring: Keyring, server: string): Keyring {
   const next = 1 + highest(keyring, /^INNODBKey-.*-(\d+)$/);

@@ -1,11 +1,12 @@
-/** What mysqld is told to encrypt. Pure. */
+/** The mysqld options for encryption at rest. Pure. */
 
 /**
- * Of a server that has its keyring: all tables, MySQL's own logs, and the binary and relay logs if asked for.
+ * Encrypts all tables, the redo and undo logs, and optionally the binary and relay logs. The server needs a
+ * keyring.
  */
 export const encryptionOptions = (binlog: boolean): Readonly<Record<string, string>> => ({
   default_table_encryption: "ON",
-  // Otherwise everybody who may make a table may make one that is not encrypted.
+  // Otherwise any account that may create a table could create an unencrypted one.
   table_encryption_privilege_check: "ON",
   innodb_redo_log_encrypt: "ON",
   innodb_undo_log_encrypt: "ON",

@@ -1,11 +1,11 @@
 /**
- * The folder in memory from which mysqld runs with its keyring. MySQL looks for the list of its components
- * beside its program, and for the settings of a component beside that one's library: both are in the image,
- * which is read-only. So the folder has links to them, and its own files beside these.
+ * Builds the memory-backed folder from which mysqld runs with its keyring. MySQL looks for its component
+ * manifest next to its executable, and for a component's configuration next to that component's library. Both
+ * locations are in the read-only image, so the folder contains:
  *
- *   bin/mysqld      a link          bin/mysqld.my                        which component to load
- *   plugins/*.so    links           plugins/component_keyring_file.cnf   where the keys are
- *   keyring         the keys        keyring.backup                       keeps mysqld from writing there
+ * - `bin/mysqld`, a symlink, and `bin/mysqld.my`, which names the component to load
+ * - `plugins/`, with symlinks to the libraries and `component_keyring_file.cnf`, which locates the keys
+ * - `keyring`, the keys, and `keyring.backup`, which prevents mysqld from modifying them
  */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -17,17 +17,16 @@ const COMPONENT = "component_keyring_file";
 
 export interface KeyedProgram {
   readonly command: readonly string[];
-  /** For mysqld, which would look for its own files beside the link. */
+  /** Without these options, mysqld would look for its files next to the symlink. */
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** Where mysqld's own files are. */
 export interface Places {
   readonly basedir: string;
   readonly plugins: string;
 }
 
-/** As the program itself says. @throws Error with its reason */
+/** Reads the directories from mysqld's help output. @throws Error if that fails. */
 export async function placesOf([file = "", ...leading]: readonly string[]): Promise<Places> {
   const { stdout } = await promisify(execFile)(file, [...leading, "--no-defaults", "--verbose", "--help"], {
     maxBuffer: 16 * 2 ** 20,
@@ -41,9 +40,7 @@ function unknownPlace(file: string, name: string): never {
   throw new Error(`${file} does not say its ${name}`);
 }
 
-/**
- * Makes the folder, unless it is there already. @throws Error when the image has no component for a keyring
- */
+/** Creates the folder unless it exists. @throws Error if the image has no keyring component. */
 export async function keyedProgram(
   folder: string,
   [file = "", ...leading]: readonly string[],
@@ -64,18 +61,17 @@ export async function keyedProgram(
     for (const name of names) await symlink(join(plugins, name), join(own.plugins, name));
     const settings = { path: keysIn(folder), read_only: true };
     await writeFile(join(own.plugins, `${COMPONENT}.cnf`), JSON.stringify(settings), { mode: 0o440 });
-    // Last: it says that the folder is whole.
+    // The manifest is written last, because it marks the folder as complete.
     await writeFile(manifest, JSON.stringify({ components: `file://${COMPONENT}` }), { mode: 0o440 });
   }
   return { command: [program, ...leading], options: { basedir, plugin_dir: own.plugins } };
 }
 
-/** The file with the keys in clear. */
 export const keysIn = (folder: string): string => join(folder, "keyring");
 
 /**
- * For the next start of mysqld, and for one that is told to read them again. `read_only` keeps no mysqld from
- * writing (measured, 9.7.4): it first writes to a file `.backup`, and a link to nowhere makes that fail.
+ * Writes the keys for mysqld's next start or keyring reload. `read_only` does not stop mysqld from writing
+ * (measured on 9.7.4). However, mysqld writes a `.backup` file first, and a dangling symlink makes that fail.
  */
 export async function writeKeys(folder: string, text: string): Promise<void> {
   const file = keysIn(folder);

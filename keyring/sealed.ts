@@ -1,38 +1,40 @@
 /**
- * A keyring as it lies on the data volume: encrypted by the key in the user's Secret. Its head names the key
- * without telling anything of it, so that a wrong one is told from a damaged file.
+ * A sealed keyring is stored on the data volume, encrypted with the key in the user's Secret. It identifies
+ * that key without revealing it, so that a wrong key can be distinguished from a corrupt file.
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes, scrypt } from "node:crypto";
 import { promisify } from "node:util";
 
-/** `keyring.sealed`, format 1; all but numbers in hexadecimal. */
+/** The content of `keyring.sealed`, format 1. Binary values are hexadecimal. */
 export interface SealedKeyring {
   readonly format: 1;
-  /** Short name of the user's key: the same key has another one in every file. */
+  /** A salted identifier of the user's key, which differs in every file. */
   readonly keyId: string;
   readonly salt: string;
   readonly iv: string;
   readonly tag: string;
   readonly data: string;
-  /** SHA-256 of what is in `data`, which holds random keys. */
+  /** The SHA-256 of the plaintext. It reveals nothing, because the plaintext contains random keys. */
   readonly sha256: string;
-  /** The request for new keys that was last carried out; absent = there was none. */
+  /** The last rotation request that was completed, if any. */
   readonly rotation?: string;
 }
 
-/** The user's key is missing, another one or too short: nothing was changed, and mysqld must not start. */
+/** The user's key is missing, wrong or too short. Nothing was changed, and mysqld must not start. */
 export class KeyringClosed extends Error {}
 
 const LEAST_BYTES = 16;
 const CIPHER = "aes-256-gcm";
-/** A shorter one would be accepted otherwise, and soon be guessed. */
+/** Without a fixed length, a short tag that is easy to guess would be accepted. */
 const TAG_BYTES = 16;
-/** 16 MiB and some 50 ms: a password of 16 letters cannot be tried out. */
+/**
+ * Each attempt takes 16 MiB and about 50 ms, which makes brute force impractical for a 16-character password.
+ */
 const COST = { N: 16_384, r: 8, p: 1 } as const;
 
 /**
- * The user's key as a file has it. A line break at its end, which `echo` makes, is no part of it. @throws
- * KeyringClosed
+ * Returns the key in a file, without the trailing line break that `echo` adds.
+ * @throws KeyringUnavailableError if it is too short.
  */
 export function userKey(file: Buffer, whose: string): Buffer {
   let end = file.length;
@@ -53,8 +55,8 @@ async function derive(userKey: Buffer, salt: Buffer): Promise<Derived> {
 }
 
 /**
- * Tells the controller whether members have the same key. For it alone: it is the same everywhere, and
- * whoever has it can try out phrases.
+ * Lets the controller check that members use the same key. Only the controller may see the fingerprint,
+ * because its fixed salt allows offline guessing.
  */
 export const fingerprintOf = async (userKey: Buffer): Promise<string> =>
   (await derive(userKey, Buffer.from("porpoise: which key"))).keyId.slice(0, 8);
@@ -72,13 +74,12 @@ export async function seal(text: string, userKey: Buffer): Promise<SealedKeyring
   };
 }
 
-/** Whether this key has closed it. */
 export const isOf = async (
   { salt, keyId }: Pick<SealedKeyring, "salt" | "keyId">,
   userKey: Buffer,
 ): Promise<boolean> => (await derive(userKey, Buffer.from(salt, "hex"))).keyId === keyId;
 
-/** undefined = it is another key's. @throws Error when the file is damaged */
+/** Returns undefined if the keyring was sealed with a different key. @throws Error if the file is corrupt. */
 export async function unseal(sealed: SealedKeyring, userKey: Buffer): Promise<string | undefined> {
   const bytes = (field: "salt" | "iv" | "tag" | "data"): Buffer => Buffer.from(sealed[field], "hex");
   const { key, keyId } = await derive(userKey, bytes("salt"));
@@ -90,13 +91,13 @@ export async function unseal(sealed: SealedKeyring, userKey: Buffer): Promise<st
 
 const FIELDS = ["keyId", "salt", "iv", "tag", "data", "sha256"] as const;
 
-/** @throws KeyringClosed when it is damaged */
+/** @throws KeyringUnavailableError if the file is corrupt. */
 export function parseSealed(text: string, file: string): SealedKeyring {
   let parsed: Partial<SealedKeyring> | undefined;
   try {
     parsed = JSON.parse(text) as Partial<SealedKeyring>;
   } catch {
-    // Told below.
+    // The error is reported below.
   }
   if (parsed?.format !== 1 || FIELDS.some((name) => typeof parsed[name] !== "string"))
     throw new KeyringClosed(`${file} is damaged: the keys of these data are in it`);

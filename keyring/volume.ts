@@ -1,4 +1,6 @@
-/** The sealed keyring beside the data that it opens: it goes wherever they go, into a backup too. */
+/**
+ * The sealed keyring is stored in the data directory, so that it moves with the data, including into backups.
+ */
 import { randomUUID } from "node:crypto";
 import { open, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -7,22 +9,22 @@ import { parseSealed, type SealedKeyring } from "./sealed";
 
 export const SEALED = "keyring.sealed";
 
-/** undefined = there is none. @throws KeyringClosed when it is damaged */
+/** Returns undefined if there is no keyring. @throws KeyringUnavailableError if it is corrupt. */
 export async function readSealed(datadir: string): Promise<SealedKeyring | undefined> {
   const file = join(datadir, SEALED);
   const text = await unlessAbsent(readFile(file, "utf8"));
   return text === undefined ? undefined : parseSealed(text, file);
 }
 
-/** It survives a power cut when this resolves. */
+/** The file is durable when the promise resolves. */
 export async function writeSealed(datadir: string, sealed: SealedKeyring): Promise<void> {
   const file = join(datadir, SEALED);
   await replaceFile(file, `${JSON.stringify(sealed)}\n`, { synced: "contentAndName" });
 }
 
 /**
- * The identity of the server that is about to run on these data. A new one is made here and not by mysqld:
- * keys are named after it, and must be there before.
+ * Returns the data directory's server UUID. A missing UUID is generated here rather than by mysqld, because
+ * the keys are named after it and must exist before mysqld starts.
  */
 export async function identityOf(datadir: string): Promise<string> {
   const file = join(datadir, "auto.cnf");
@@ -34,11 +36,14 @@ export async function identityOf(datadir: string): Promise<string> {
   return made;
 }
 
-/** In the head of a tablespace: whether its pages are encrypted (fsp0types.h, FSP_FLAGS_POS_ENCRYPTION). */
+/** The tablespace header flag for encrypted pages (fsp0types.h, FSP_FLAGS_POS_ENCRYPTION). */
 const FLAGS_AT = 54;
 const ENCRYPTED = 1 << 13;
 
-/** Whether a keyring is needed to read the data: MySQL's own tables are encrypted with the first start. */
+/**
+ * Returns true if the data needs a keyring. It checks the `mysql` tablespace, which is encrypted at the first
+ * start.
+ */
 export async function isEncrypted(datadir: string): Promise<boolean> {
   const file = await unlessAbsent(open(join(datadir, "mysql.ibd"), "r"));
   if (file === undefined) return false;

@@ -1,6 +1,6 @@
 /**
- * Asks a member people's own queries, one after the other over one connection, in a transaction that only
- * reads. Each has a time limit, by which the server itself ends it.
+ * Runs the user's custom queries on a member, sequentially on one connection. Each runs in a read-only
+ * transaction with a time limit that the server enforces.
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { family, merged, type Families, type Labels } from "./exposition";
 import { readLogin } from "./login";
 import { familiesOf, queriesIn, ROWS_MAX, type Query } from "./queries";
 
-/** A replica has other work; who needs longer writes its result into a table now and then. */
+/** The limit protects the replica. A slower query should be precomputed into a table periodically. */
 const LIMIT_MS = 2_000;
 const CONNECT_MS = 3_000;
 
@@ -30,7 +30,7 @@ export async function askOwn(
   const { username: user, password } = await readLogin(config.account);
   const ssl = { ca: await readFile(config.authority, "utf8") };
   const connection = await createConnection({ host, port, user, password, ssl, connectTimeout: CONNECT_MS });
-  // Whoever waits is told by the query's own error.
+  // A connection error also rejects the pending query, which reports it.
   connection.on("error", () => undefined);
   const end = (): void => connection.destroy();
   heard.signal.addEventListener("abort", end);
@@ -45,7 +45,7 @@ export async function askOwn(
   }
 }
 
-/** Its metrics, and whether it succeeded: a query that fails must not look like one that finds nothing. */
+/** Returns the query's metrics and a success gauge, which distinguishes a failure from an empty result. */
 async function one(connection: Connection, query: Query, { labels, signal, log }: Heard): Promise<Families> {
   const told = (isGood: boolean): readonly [string, ReturnType<typeof family>] => [
     "porpoise_query_success",
@@ -68,7 +68,7 @@ async function one(connection: Connection, query: Query, { labels, signal, log }
   }
 }
 
-/** The kubelet changes the files; what is wrong in one is told, and the others count. */
+/** The files are read each time, because the kubelet updates them. An invalid file is logged and skipped. */
 async function readQueries(folders: readonly string[], { log }: Heard): Promise<readonly Query[]> {
   const found: Query[] = [];
   for (const folder of folders) {

@@ -1,23 +1,23 @@
 /**
- * MySQL 8.4 and later call master and slave source and replica, and mysqld_exporter makes names of metrics of
- * the server's own. Dashboards and alerts ask for the old ones, and newer ones for the new: each finds its
- * own. Pure.
+ * MySQL 8.4 renamed master and slave to source and replica, and mysqld_exporter derives metric names from the
+ * server's terms. Dashboards and alerts use either form, so these metrics are exported under both names.
+ * Pure.
  */
 import type { Families, Family } from "./exposition";
 
 const RENAMED = /^(mysql_slave_status_|mysql_global_(?:status|variables)_)(\w+)$/;
-/** Old and new word. `replicate_do_db` has neither. */
+/** Pairs of old and new terms. Only whole words match, so `replicate_do_db` is unaffected. */
 const WORDS = [
   ["master", "source"],
   ["slave", "replica"],
 ] as const;
 
-/** What else was renamed, by the exporter itself: new → old. */
+/** Metrics that the exporter itself renamed, mapped from the new name to the old one. */
 const OTHERS: Readonly<Record<string, string>> = {
   mysql_info_schema_processlist_threads: "mysql_info_schema_threads",
 };
 
-/** The name that the metric has with a server of another series; undefined = the same. */
+/** Returns the metric's name under the other terminology, or undefined if it has only one name. */
 export function otherName(name: string): string | undefined {
   const other = OTHERS[name];
   if (other !== undefined) return other;
@@ -30,7 +30,6 @@ export function otherName(name: string): string | undefined {
   return changed === rest ? undefined : prefix + changed;
 }
 
-/** All metrics, and those with two names under both. */
 export function withBothNames(families: Families): Families {
   const more = [...families].flatMap(([name, family]): (readonly [string, Family])[] => {
     const other = otherName(name);

@@ -10,7 +10,7 @@ took_seconds_bucket{le="+Inf"} 2
 took_seconds_sum 3
 `;
 
-test("several answers are one: each metric stands once, and each sample says whose it is", () => {
+test("merges responses into one family per metric and labels each sample with its instance", () => {
   const of = (instance: string) => familiesIn(one, { cluster: "shop", instance });
   expect(textOf(merged([of("shop-0"), of('a"\\')]))).toBe(`# HELP mysql_up Whether it is up.
 # TYPE mysql_up gauge
@@ -35,9 +35,9 @@ test.each([
   ["mysql_slave_status_replicate_ignore_server_ids", undefined],
   ["mysql_global_status_queries", undefined],
   ["mysql_perf_schema_source", undefined],
-])("%s is also %s", (name, other) => expect(otherName(name)).toBe(other));
+])("the alias of %s is %s", (name, other) => expect(otherName(name)).toBe(other));
 
-test("with a server that has both names itself, each stays as it says it", () => {
+test("adds an alias only if the server does not already report both names", () => {
   const both = `mysql_slave_status_last_io_errno 0
 mysql_slave_status_replica_io_running{channel_name=""} 1
 `;

@@ -1,12 +1,12 @@
 /**
- * Prometheus' text format: several answers become one, in which each metric stands once, as the format wants
- * it. Pure.
+ * Parses, merges and formats the Prometheus text format, which requires each metric family to appear only
+ * once. Pure.
  */
 
 export interface Family {
   readonly help: string;
   readonly type: string;
-  /** Whole lines. */
+  /** Complete sample lines. */
   readonly samples: readonly string[];
 }
 
@@ -18,7 +18,7 @@ type Growing = { help: string; type: string; samples: string[] };
 const HEAD = /^# (HELP|TYPE) (\S+) ?(.*)$/;
 const NAME = /^[a-zA-Z_:][\w:]*/;
 
-/** The metrics of one answer, each sample with these labels in front of its own. */
+/** Parses one response and prepends `labels` to each sample's labels. */
 export function familiesIn(text: string, labels: Labels = {}): Families {
   const found = new Map<string, Growing>();
   const familyOf = (name: string): Growing => {
@@ -35,7 +35,7 @@ export function familiesIn(text: string, labels: Labels = {}): Families {
       current = named;
       familyOf(named)[what === "HELP" ? "help" : "type"] = rest;
     } else if (name !== undefined) {
-      // Of a histogram the samples have longer names.
+      // A histogram's sample names extend the family name.
       if (current === "" || !name.startsWith(current)) current = name;
       familyOf(current).samples.push(withLabels(line, name, added));
     }
@@ -62,7 +62,7 @@ export function merged(all: readonly Families[]): Families {
   const result = new Map<string, Growing>();
   for (const [name, { help, type, samples }] of all.flatMap((families) => [...families])) {
     const known = result.get(name);
-    // One by one: a collector of tables may bring more than a call takes arguments.
+    // Spreading could exceed the argument limit, because a per-table collector can return very many samples.
     if (known) for (const sample of samples) known.samples.push(sample);
     else result.set(name, { help, type, samples: [...samples] });
   }

@@ -1,6 +1,6 @@
 /**
- * The exporter's login. Its password changes while it runs: the kubelet renews the files of the Secret, and
- * the exporter reads its own file again when it is told to.
+ * Keeps the exporter's login up to date while it runs. The kubelet updates the Secret's files when the
+ * password changes, and the exporter rereads its option file on request.
  */
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -11,7 +11,6 @@ export interface Login {
   readonly password: string;
 }
 
-/** As the kubelet mounts a Secret. */
 export async function readLogin(folder: string): Promise<Login> {
   const [username = "", password = ""] = await Promise.all(
     ["username", "password"].map((key) => readFile(join(folder, key), "utf8")),
@@ -20,8 +19,8 @@ export async function readLogin(folder: string): Promise<Login> {
 }
 
 /**
- * The file of options that mysqld_exporter reads. It puts the environment's values in the place of `$NAME`:
- * the container has a variable for the sign itself. Pure.
+ * mysqld_exporter expands `$NAME` in this file from the environment, so a dollar sign is written as a
+ * variable that the container defines. Pure.
  */
 export const loginFile = ({ username, password }: Login, authority: string): string =>
   [
@@ -32,7 +31,6 @@ export const loginFile = ({ username, password }: Login, authority: string): str
     "",
   ].join("\n");
 
-/** Keeps the exporter's login as the Secret has it. */
 export class LoginKeeper {
   private known = "";
 
@@ -41,7 +39,7 @@ export class LoginKeeper {
     private readonly fetched: typeof fetch = fetch,
   ) {}
 
-  /** Before each question to the exporter; costs two small reads where nothing has changed. */
+  /** Runs before each scrape. It costs two small reads if nothing has changed. */
   async keep(): Promise<void> {
     const { account, authority, login, url } = this.config;
     const text = loginFile(await readLogin(account), authority);

@@ -1,6 +1,6 @@
 /**
- * `metrics.js CONFIG`: one address with the metrics of a whole cluster, beside mysqld_exporter
- * (api/wire/metrics.ts). It runs until it is ended.
+ * `metrics.js CONFIG` runs alongside mysqld_exporter and serves the metrics of a whole cluster on one
+ * endpoint (api/wire/metrics.ts). It runs until it is terminated.
  */
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -9,11 +9,10 @@ import { askOwn } from "./ask";
 import { LoginKeeper } from "./login";
 import { scrape, type Sources } from "./scrape";
 
-/** Prometheus' own limit, where it does not say another. */
+/** Prometheus's default, which applies if the request does not specify a timeout. */
 const LIMIT_MS = 10_000;
-/** What has come by then is sent before Prometheus gives up. */
+/** Partial results are sent this long before Prometheus times out. */
 const LEFT_MS = 1_000;
-/** The same complaint is told again after so long. */
 const AGAIN_MS = 600_000;
 
 const TEXT = "text/plain; version=0.0.4; charset=utf-8";
@@ -25,7 +24,7 @@ async function get(url: string, signal: AbortSignal): Promise<string> {
   return text;
 }
 
-/** One line for each thing that is wrong, not one for each scrape. */
+/** Logs each distinct problem once per interval, instead of on every scrape. */
 function complaints(): (message: string) => void {
   const told = new Map<string, number>();
   return (message) => {
@@ -56,7 +55,7 @@ function main([file]: readonly string[]): void {
   if (file === undefined) throw new Error("usage: metrics.js CONFIG.json");
   const config = JSON.parse(readFileSync(file, "utf8")) as MetricsConfig;
   const sources = sourcesOf(config);
-  // Two Prometheus that ask at the same moment cost the members one answer.
+  // Concurrent requests share one scrape of the members.
   let underWay: Promise<string> | undefined;
   const answer = (limit: number): Promise<string> => {
     underWay ??= scrape(config, sources, AbortSignal.timeout(limit)).finally(() => (underWay = undefined));

@@ -12,7 +12,7 @@ shop_orders:
     - more: { usage: DISCARD }
 `;
 
-test("rows become metrics, with the labels of the cluster and their own", () => {
+test("converts rows to metrics with the cluster's labels and their own label columns", () => {
   const [query] = queriesIn("queries.yaml", ORDERS);
   if (!query) throw new Error("no query");
   expect(query.sql).not.toMatch(/;$/);
@@ -28,7 +28,7 @@ shop_orders_last{cluster="shop",status="new"} 5
 `);
 });
 
-test("an empty file has none", () => expect(queriesIn("empty.yaml", "# later\n")).toEqual([]));
+test("an empty file defines no queries", () => expect(queriesIn("empty.yaml", "# later\n")).toEqual([]));
 
 test.each([
   ["no YAML", "a: [", /^q: is no YAML; .*\. Correct it\.$/],
@@ -54,4 +54,6 @@ test.each([
     "a: { query: SELECT 1, metrics: [{ role: { usage: LABEL } }] }",
     'q.a.metrics.role: is a label of every metric; got "role". Name the column otherwise by AS.',
   ],
-])("%s is told with its place", (_, text, message) => expect(() => queriesIn("q", text)).toThrow(message));
+])("reports the location of the error in a query file with %s", (_, text, message) =>
+  expect(() => queriesIn("q", text)).toThrow(message),
+);

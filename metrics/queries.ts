@@ -28,10 +28,10 @@ export interface Query {
   readonly columns: readonly Column[];
 }
 
-/** Every sample has them from us. */
+/** Porpoise sets these labels itself. */
 const OURS: readonly string[] = ["namespace", "cluster", "instance", "role"];
 const NAME = /^[a-zA-Z_]\w*$/;
-/** Who asks for more has forgotten a GROUP BY: each row is a series that Prometheus keeps. */
+/** Each row becomes a Prometheus series. A larger result usually means a missing GROUP BY. */
 export const ROWS_MAX = 1_000;
 
 /** @throws Error in the form `file: what is wrong; got X. What to do.` */
@@ -77,7 +77,7 @@ function queryOf(place: string, name: string, value: unknown): Query {
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** What a query's rows are as metrics; what is no number is left out. */
+/** Non-numeric values are skipped. */
 export function familiesOf(query: Query, rows: readonly Row[], labels: Labels): Families {
   const own = query.columns.filter(({ usage }) => usage === "LABEL");
   const values = query.columns.filter(({ usage }) => usage === "GAUGE" || usage === "COUNTER");

@@ -39,7 +39,7 @@ function played(
 const lines = async (sources: Sources): Promise<string[]> =>
   (await scrape(config, sources, AbortSignal.timeout(5_000))).split("\n").filter((line) => /^\w/.test(line));
 
-test("every member by its agent and its server; what all have alike is asked of a replica, once", async () => {
+test("scrapes every agent and server, and collects cluster-wide metrics once from a replica", async () => {
   const sources = played();
   const found = await lines(sources);
   const of = (instance: string, role: string) =>
@@ -59,7 +59,7 @@ test("every member by its agent and its server; what all have alike is asked of 
   ]);
 });
 
-test("who does not answer is down, and the others are told all the same", async () => {
+test("reports an unresponsive member as down and still reports the others", async () => {
   const found = await lines(played(["shop-1"]));
   expect(found.filter((line) => /^(mysql_up|porpoise_agent_up)/.test(line)).sort()).toEqual([
     'mysql_up{namespace="retail",cluster="shop",instance="shop-0",role="primary"} 1',
@@ -75,12 +75,12 @@ test.each([
   ["nobody while the replicas are away", ["primary", "unknown"], -1],
   ["the primary where it is alone", ["primary"], 0],
   ["nobody without a primary there", ["unknown"], -1],
-])("asked once: %s", (_, roles, at) => {
+])("collects cluster-wide metrics from %s", (_, roles, at) => {
   const all = roles.map((role, n) => ({ role, member: member(`shop-${n}`, 3306) }));
   expect(onceFrom(all)).toBe(all[at]);
 });
 
-test("a password keeps its dollar: the exporter would put a variable there", () => {
+test("escapes a dollar sign in the password, which the exporter would expand", () => {
   const text = loginFile({ username: "u", password: "a$b" }, "/ca.crt");
   expect(text).toBe('[client]\nuser=u\npassword="a${PORPOISE_DOLLAR}b"\nssl-ca=/ca.crt\n');
 });

@@ -1,17 +1,17 @@
 /**
- * One answer for a whole cluster: each member's metrics by its agent and by mysqld_exporter, with labels that
- * say whose they are. Who does not answer costs its own metrics, and nobody else's.
+ * Collects each member's metrics from its agent and from mysqld_exporter, and labels them with the member. An
+ * unresponsive member loses only its own metrics.
  */
 import type { ExporterConfig, MetricsConfig, MonitoredMember } from "../api/wire/metrics";
 import { withBothNames } from "./bothNames";
 import { familiesIn, family, merged, textOf, type Families, type Labels } from "./exposition";
 
 export interface Sources {
-  /** The body of an answer. @throws Error when none comes in time, or another than 200 */
+  /** Returns the response body. @throws Error on a timeout or an unsuccessful status. */
   get(url: string, signal: AbortSignal): Promise<string>;
-  /** Before the exporter is asked. */
+  /** Refreshes the exporter's login before it is queried. */
   keepLogin?(): Promise<void>;
-  /** People's queries, by the member that they are to ask. */
+  /** Runs the custom queries on a member. */
   ask?(member: MonitoredMember, labels: Labels, signal: AbortSignal): Promise<Families>;
   log(message: string): void;
 }
@@ -23,7 +23,7 @@ interface Asked {
   readonly families: Families;
 }
 
-/** All metrics of the cluster, as text. Never rejects for a member's sake. */
+/** Returns all of the cluster's metrics as text. A member's failure never causes a rejection. */
 export async function scrape(config: MetricsConfig, sources: Sources, signal: AbortSignal): Promise<string> {
   const { exporter, members } = config;
   if (exporter) await sources.keepLogin?.().catch((error: unknown) => sources.log(`login: ${String(error)}`));
@@ -41,7 +41,7 @@ interface Around {
   readonly signal: AbortSignal;
 }
 
-/** Its own metrics, and what it is at this moment. */
+/** Returns the agent's metrics and the member's current role. */
 async function askAgent(
   { namespace, cluster }: MetricsConfig,
   { member, sources, signal }: Around & { readonly member: MonitoredMember },
@@ -49,8 +49,8 @@ async function askAgent(
   const { instance, host, healthPort } = member;
   const text = await sources.get(`http://${host}:${healthPort}/metrics`, signal).catch(() => "");
   const role = /^porpoise_role\{role="(\w+)"\} 1$/m.exec(text)?.[1] ?? "unknown";
-  // A series whose labels change begins anew: a failover would never be counted, and a volume's pace
-  // forgotten.
+  // Agent metrics have no role label, because changing a label starts a new series. That would hide failovers
+  // from counters and reset a volume's growth rate.
   const lasting = { namespace, cluster, instance };
   const labels = { ...lasting, role };
   const families = new Map(familiesIn(text, lasting));
@@ -64,7 +64,7 @@ async function askAgent(
 
 const DOWN = "Whether the MySQL server is up.";
 
-/** What mysqld_exporter says of one member. */
+/** Returns mysqld_exporter's metrics for one member. */
 async function ofServer(
   exporter: ExporterConfig | undefined,
   { member, labels }: Asked,
@@ -92,8 +92,9 @@ function probeUrl(
 }
 
 /**
- * Whom to ask for what all members have alike: a replica. The primary only where it is alone, and not while
- * its replicas are away: it has enough to do then. Pure.
+ * Selects a replica to query for the metrics that are the same on all members. The primary is used only if it
+ * is the sole member with data, and not while its replicas are down, when it is already under more load.
+ * Pure.
  */
 export function onceFrom<T extends Pick<Asked, "member" | "role">>(all: readonly T[]): T | undefined {
   const withData = all.filter(({ member }) => member.port !== undefined);
@@ -101,7 +102,10 @@ export function onceFrom<T extends Pick<Asked, "member" | "role">>(all: readonly
   return withData.find(({ role }) => wanted.includes(role));
 }
 
-/** Told once, under the cluster's own name: who was asked may be another one each time. */
+/**
+ * These metrics use the cluster's name as their instance label, because the queried member can change between
+ * scrapes.
+ */
 async function ofCluster(
   { namespace, cluster, exporter, queries }: MetricsConfig,
   { member }: Asked,
@@ -113,7 +117,7 @@ async function ofCluster(
   const tables = async (): Promise<Families> => {
     if (!exporter || once.length === 0) return new Map();
     const text = await sources.get(probeUrl(exporter.url, { host, port }, once), signal);
-    // Whether the server is up is each member's own.
+    // Server and exporter health is reported per member.
     return new Map([...familiesIn(text, labels)].filter(([name]) => !/^mysql_(up|exporter_)/.test(name)));
   };
   const own = queries && sources.ask ? sources.ask(member, labels, signal) : new Map();

@@ -1,6 +1,7 @@
 /**
- * Asks all agents of the cluster, each over a connection of its own, and hears of every change in its moment
- * (api/wire/route.ts). Names lead to the first; each of them knows where the others are.
+ * Long-polls every agent of the cluster on its own connection, so that each routing change arrives
+ * immediately (api/wire/route.ts). DNS provides the first addresses, and each agent reports those of the
+ * others.
  */
 import { lookup } from "node:dns/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,25 +9,25 @@ import type { GuideConfig } from "../api/wire/proxy";
 import type { Route } from "../api/wire/route";
 import { askRoute } from "./ask";
 
-/** Names are cached on the way for some seconds anyway. */
+/** Resolvers cache DNS answers for several seconds anyway. */
 const LOOK_MS = 2_000;
-/** An address that nobody names any more, and that is silent, is forgotten. */
+/** An address is dropped when neither DNS nor an agent has listed it for this long. */
 const FORGET_MS = 30_000;
 const AGAIN_MS = { first: 50, most: 1_000 };
 
 export interface AgentsPorts {
   readonly config: Pick<GuideConfig, "hosts" | "healthPort">;
-  /** Asked again is once it has done what it heard. */
+  /** The agent is polled again only after this callback has applied the route. */
   readonly heard: (route: Route) => void | Promise<void>;
-  /** The name of a proxy that lets its clients wait. */
+  /** The proxy's ID, if it can pause its clients. */
   readonly holder?: string;
   readonly log: (message: string, about?: object) => void;
 }
 
 export class Agents {
-  /** By address: when it was named last, monotonic ms. */
+  /** When each address was last listed, in monotonic milliseconds. */
   private readonly named = new Map<string, number>();
-  /** By address. */
+  /** The last route from each address. */
   private readonly last = new Map<string, Route>();
 
   constructor(private readonly ports: AgentsPorts) {
@@ -62,7 +63,7 @@ export class Agents {
         this.name(route.others);
         await heard(route);
       } catch {
-        // Silence says nothing: what is known stays.
+        // An unreachable agent does not change the routing state.
         this.last.delete(address);
         await sleep(waitMs);
         waitMs = Math.min(2 * waitMs, AGAIN_MS.most);

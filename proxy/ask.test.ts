@@ -13,7 +13,7 @@ const replica = (instance: string, serves: boolean): Route => ({
 });
 const asked = { address: "10.0.0.9", leads: true, serves: false };
 
-test("an agent that does not know the question: who may be read the others have said themselves", () => {
+test("derives the readers from the other agents when the primary's agent has no /route", () => {
   const last = [replica("s-1", true), replica("s-2", false)];
   expect(olderRoute(status, { ...asked, last })).toMatchObject({
     ...{ instance: "s-0", ip: "10.0.0.9", term: 3, leads: true },
@@ -21,11 +21,11 @@ test("an agent that does not know the question: who may be read the others have 
   });
 });
 
-test("and where nobody may, the primary is read", () => {
+test("a legacy route sends reads to the primary when no replica is serving", () => {
   expect(olderRoute(status, { ...asked, last: [] }).readers).toEqual([{ instance: "s-0", ip: "10.0.0.9" }]);
 });
 
-test("a replica names nobody", () => {
+test("a replica's legacy route lists no readers", () => {
   expect(olderRoute(status, { ...asked, leads: false, last: [] }).readers).toBeUndefined();
 });
 

@@ -1,4 +1,7 @@
-/** One question to one agent. One of an older release does not know it, and is asked what it does know. */
+/**
+ * Requests the route from one agent. For an older agent without /route, it derives the route from other
+ * endpoints.
+ */
 import { Agent, get, type IncomingMessage } from "node:http";
 import { isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -6,7 +9,7 @@ import type { MemberStatus } from "../api/wire/memberStatus";
 import { ROUTE, ROUTE_HOLD_MS, ROUTE_PATH, type Place, type Route } from "../api/wire/route";
 import { messageInText } from "../api/wire/schema";
 
-/** On a node that has too much to do. */
+/** Extra time for an agent on an overloaded node. */
 const LATE_MS = 1_500;
 const POLL_MS = 200;
 
@@ -35,13 +38,16 @@ function ask(address: string, port: number, path: string): Promise<Answer> {
 export interface Question {
   readonly address: string;
   readonly port: number;
-  /** What the agents have answered last, by their addresses. */
+  /** The last route from each agent, by address. */
   readonly last: ReadonlyMap<string, Route>;
-  /** Our name, where the proxy lets its clients wait: a planned change waits for that. */
+  /** The proxy's ID, if it can pause its clients. A switchover then waits until it has done so. */
   readonly holder?: string;
 }
 
-/** Its answer, as soon as it is another than the last. @throws when there is none */
+/**
+ * Resolves as soon as the agent's route differs from the last one. @throws Error if there is no valid
+ * response.
+ */
 export async function askRoute(question: Question): Promise<Route> {
   const route = await fetchRoute(question);
   if (!hasValidMembers(route)) throw new Error("the route has an invalid instance name or IP address");
@@ -92,7 +98,7 @@ interface Older {
   readonly last: readonly Route[];
 }
 
-/** The same from what older agents say: who may be read is put together from their own words. Pure. */
+/** Builds a route for an older agent. The readers are the members that report themselves as serving. Pure. */
 export function olderRoute(status: MemberStatus, { address: ip, leads, serves, last }: Older): Route {
   const { name: instance, clusterId = "", formerClusterIds = [], term } = status;
   const replicas = last.filter((one) => one.serves && !one.leads && one.instance !== instance);

@@ -1,14 +1,20 @@
-/** A proxy, as our program beside it sees it. */
+/** The interface through which the routing sidecar controls a proxy. */
 import type { Wanted } from "./known";
 
 export interface Front {
-  /** Tells it where clients are to go. By the leader of this term. Returns soon, and sees to it that it stays so. */
+  /**
+   * Sets the backends that the leader of `term` reported. It returns promptly, and the driver keeps them
+   * applied.
+   */
   set(wanted: Wanted, term: number): void | Promise<void>;
-  /** It lets clients wait without an error: `set` is settled once it does what it was told. */
+  /**
+   * Set if the proxy can pause clients without errors. `setBackends` then resolves once the change is in
+   * effect.
+   */
   readonly holds?: true;
-  /** It answers, and has what it needs to let clients in. */
+  /** Returns true if the proxy responds and has what it needs to accept clients. */
   isUp(): boolean;
-  /** Ends its clients' connections, one after the other. Never throws. */
+  /** Closes client connections gradually. Never throws. */
   letGo(): Promise<void>;
 }
 

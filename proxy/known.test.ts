@@ -16,7 +16,7 @@ const writers = (...routes: readonly Route[]): string[] =>
 const readers = (...routes: readonly Route[]): string[] =>
   wantedOf(after(...routes)).read.map(({ instance }) => instance);
 
-describe("who is written to", () => {
+describe("write routing", () => {
   test.each<[string, readonly Route[], readonly string[]]>([
     ["nobody, before anybody leads", [said("s-0", 0), said("s-1", 3)], []],
     ["who leads", [leads("s-0", 3), said("s-1", 3)], ["s-0"]],
@@ -28,14 +28,14 @@ describe("who is written to", () => {
     ["nobody of another cluster", [leads("s-0", 3), { ...leads("x-0", 99), clusterId: "x" }], ["s-0"]],
   ])("%s", (_, routes, expected) => expect(writers(...routes)).toEqual(expected));
 
-  test("after the recovery of a lost majority: the new cluster, whatever its term", () => {
+  test("follows the new cluster ID after a quorum recovery, regardless of its term", () => {
     const recovered = { clusterId: "b", formerClusterIds: ["a"] };
     const routes = [leads("s-0", 8), { ...leads("s-2", 2), ...recovered }, leads("s-0", 9)];
     expect(writers(...routes)).toEqual(["s-2"]);
   });
 });
 
-describe("who is read", () => {
+describe("read routing", () => {
   const both = [place("s-1"), place("s-2")];
 
   test.each<[string, readonly Route[], readonly string[]]>([
@@ -54,10 +54,10 @@ describe("who is read", () => {
   ])("%s", (_, routes, expected) => expect(readers(...routes)).toEqual(expected));
 });
 
-test("never a server of a lower term after one of a higher, in any order of answers", () => {
+test("never routes writes back to a lower term, in any order of reports", () => {
   const route = fc
     .record({ of: fc.nat(4), term: fc.nat(9), leads: fc.boolean() })
-    // In each term one at most is elected.
+    // At most one leader is elected in each term.
     .map((one) => said(`s-${one.of}`, one.term, { leads: one.leads && one.term % 5 === one.of }));
   fc.assert(
     fc.property(fc.array(route, { maxLength: 40 }), (routes) => {

@@ -1,28 +1,28 @@
 /**
- * Who leads and who may be read, by what the agents have said until now. The higher term wins and never goes
- * back; who cannot be asked has said nothing, and changes nothing. Pure.
+ * Tracks the primary and the readable members from the agents' reports. The highest term wins and the term
+ * never decreases. An unreachable agent changes nothing. Pure.
  */
 import type { Group } from "../api/wire/proxy";
 import type { Place, Route } from "../api/wire/route";
 
 export interface Known {
   readonly clusterId: string;
-  /** Of the last leader. */
+  /** The term of the most recent leader. */
   readonly term: number;
   readonly leader?: Place;
-  /** It takes writes. Clients wait while it does not. */
+  /** Whether the primary accepts writes. Clients wait while it does not. */
   readonly isOpen: boolean;
   readonly readers: readonly Place[];
-  /** Said so of themselves, and sooner than their leader: not to be read. */
+  /**
+   * Members that report that they are not serving. They get no reads, even if the leader still lists them.
+   */
   readonly closed: readonly string[];
 }
 
-/** Before anybody has spoken. */
 export const nothingOf = (clusterId: string): Known => ({
   ...{ clusterId, term: 0, isOpen: false, readers: [], closed: [] },
 });
 
-/** What is known after an agent's answer. */
 export function hear(before: Known, route: Route): Known {
   const known = ofCluster(before, route);
   if (known === undefined) return before;
@@ -34,8 +34,8 @@ export function hear(before: Known, route: Route): Known {
 }
 
 /**
- * Terms of one cluster say nothing about another's: after the recovery of a lost majority there are two, and
- * what was said under the former id is over. Undefined: nobody of ours has spoken.
+ * Terms are not comparable across cluster IDs. A quorum recovery assigns a new ID, which supersedes all
+ * reports under the former one. Returns undefined for a route from an unrelated or superseded cluster.
  */
 function ofCluster(known: Known, { clusterId, formerClusterIds }: Route): Known | undefined {
   if (clusterId === known.clusterId) return known;
@@ -47,14 +47,13 @@ function led(known: Known, { instance, ip, term, leads, readers = known.readers 
   const isSame = known.leader?.instance === instance;
   if (term < known.term) return known;
   if (!leads) return isSame ? { ...known, isOpen: false } : known;
-  // Two leaders of one term cannot be; whoever came first is believed.
+  // A term cannot have two leaders, so the first report wins.
   if (term === known.term && !isSame) return known;
   return { ...known, term, leader: { instance, ip }, isOpen: true, readers };
 }
 
 export type Wanted = Readonly<Record<Group, readonly Place[]>>;
 
-/** To whom clients are to be sent. */
 export const wantedOf = ({ leader, isOpen, readers, closed }: Known): Wanted => ({
   write: leader && isOpen ? [leader] : [],
   read: readers.filter(({ instance }) => !closed.includes(instance)),

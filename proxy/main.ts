@@ -1,7 +1,6 @@
 /**
- * `guide.js CONFIG`: tells the proxy in its pod where to send clients, as the agents say it
- * (api/wire/proxy.ts). It runs until it is ended, and then first lets the proxy's clients go, one after the
- * other.
+ * `guide.js CONFIG` is the routing sidecar. It configures the proxy in its pod from the agents' reports
+ * (api/wire/proxy.ts). On termination, it drains the proxy's clients before it exits.
  */
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -16,7 +15,10 @@ function log(message: string, about: object = {}): void {
   console.log(JSON.stringify({ time: new Date().toISOString(), level: "info", message, ...about }));
 }
 
-/** Agents answer within milliseconds, names within a second. Without a leader it is ready all the same. */
+/**
+ * Agents respond within milliseconds, and DNS within a second. After this time the proxy is ready even
+ * without a primary.
+ */
 const FIRST_WORD_MS = 3_000;
 
 function main([file]: readonly string[]): void {
@@ -32,18 +34,19 @@ function main([file]: readonly string[]): void {
       const { leader, term, isOpen } = known;
       if (before.term !== term || before.isOpen !== isOpen)
         log(isOpen ? "a primary is open" : "no primary is open: clients wait", { term, ...leader });
-      // Until a leader has spoken, the proxy goes on as it is: we may have been started after it.
+      // Leave the proxy unchanged until a leader reports, because the sidecar may have started after it.
       return leader === undefined ? undefined : front.set(wantedOf(known), term);
     },
   });
-  // Sooner, readers would be turned away, and writers sent where a former run of this program had said.
+  // Any earlier, reads would be rejected and writes would go where a previous run of the sidecar sent them.
   const isReady = (): boolean =>
     front.isUp() && (known.leader !== undefined || performance.now() > FIRST_WORD_MS);
   let end: () => void = () => undefined;
   const ended = new Promise<void>((resolve) => (end = resolve));
   const server = createServer((request, response) => {
     if (request.url === "/healthz") response.writeHead(isReady() ? 200 : 503).end();
-    // The proxy's container is ended when its clients are gone: Kubernetes asks here first.
+    // Kubernetes calls this before stopping the proxy's container, so that it runs until the clients are
+    // drained.
     else if (request.url === "/ended") void ended.then(() => response.end());
     else response.writeHead(404).end();
   });

@@ -1,11 +1,11 @@
-/** A server that speaks MySQL's protocol with whoever has no password, and answers in text. */
+/** A minimal MySQL protocol server that needs no password and returns text results. */
 import { createServer, type Connection } from "mysql2";
 
-/** A table; undefined = done, without one. */
+/** A result set, or undefined for success without one. */
 export type Reply = { readonly names: readonly string[]; readonly rows: readonly Values[] } | undefined;
 type Values = readonly string[];
 
-/** What mysql2's declarations leave out of a connection that a server has accepted. */
+/** The members of a server-side connection that mysql2's type declarations omit. */
 interface Accepted extends Connection {
   readonly stream: { setNoDelay(on: boolean): void; cork(): void; uncork(): void };
   writeColumns(columns: readonly object[]): void;
@@ -23,11 +23,11 @@ const COLUMN = {
 const CAPABILITIES = 0x1 | 0x8 | 0x200 | 0x2000 | 0x8000 | 0x80000;
 
 export interface MysqlServer {
-  /** Cuts all connections. */
+  /** Also closes all connections. */
   close(): Promise<void>;
 }
 
-/** `at`: a port on loopback, or the path of a socket. `reply`: what it throws its client is told. */
+/** `at` is a loopback port or a socket path. An error thrown by `reply` is sent to the client. */
 export function serveMysql(
   at: readonly [port: number, host: string] | readonly [path: string],
   { version, reply }: { readonly version: string; reply(statement: string): Reply },
@@ -60,10 +60,10 @@ function attend(connection: Accepted, reply: (statement: string) => Reply): void
       connection.writeError({ code: 1105, message: String(error) });
     }
     stream.uncork();
-    // Each question is counted from 0 again.
+    // Sequence numbers restart with each command.
     connection._resetSequenceId();
   };
-  // mysql2's words for SET and PREPARE, too.
+  // mysql2 emits SET and PREPARE statements as stmt_prepare.
   for (const question of ["query", "stmt_prepare"]) connection.on(question, answering(reply));
   for (const question of ["ping", "init_db"])
     connection.on(
@@ -80,8 +80,8 @@ function write(connection: Accepted, reply: Reply): void {
 }
 
 /**
- * mysql2 offers a way to log in that clients of MySQL 9 no longer know; the name of the present one is as
- * long.
+ * mysql2 advertises mysql_native_password, which MySQL 9 clients no longer support. The replacement has the
+ * same length, so the packet is patched in place.
  */
 function greet(connection: Accepted, serverVersion: string): void {
   const { writePacket } = connection;

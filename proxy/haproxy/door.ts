@@ -1,6 +1,6 @@
 /**
- * Keeps HAProxy's servers as they are to be. What it has is looked at after each change, and now and then:
- * one that was started anew knows nobody.
+ * Keeps HAProxy's servers in the desired state. Their state is read after each change and periodically,
+ * because a restarted HAProxy has no servers.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HaproxyGuide } from "../../api/wire/proxy";
@@ -9,7 +9,7 @@ import { commandsFor, serversIn, type Server } from "./servers";
 import { order } from "./socket";
 
 const LOOK_MS = 1_000;
-/** It is being started, or has refused something. */
+/** Applies while HAProxy is starting, and after it rejects a command. */
 const AGAIN_MS = 100;
 
 export interface DoorPorts {
@@ -18,7 +18,7 @@ export interface DoorPorts {
 }
 
 export class Door {
-  /** Absent: it has to be looked at. */
+  /** HAProxy's current servers, or undefined if they must be read again. */
   private found: readonly Server[] | undefined;
   private wanted: Wanted | undefined;
   private working = false;
@@ -29,18 +29,18 @@ export class Door {
     this.look();
   }
 
-  /** HAProxy may be another. */
+  /** Discards the cached state, because HAProxy may have restarted. */
   look(): void {
     this.found = undefined;
     this.work();
   }
 
-  /** HAProxy has answered, and has not been silent since. */
+  /** Returns true if the last request to HAProxy succeeded. */
   isUp(): boolean {
     return this.answered;
   }
 
-  /** Returns at once. */
+  /** Returns immediately and applies the change in the background. */
   set(wanted: Wanted): void {
     this.wanted = wanted;
     this.work();
@@ -65,7 +65,7 @@ export class Door {
     }
   }
 
-  /** @returns whether all is as it is to be */
+  /** @returns true if HAProxy is in the desired state */
   private async step(): Promise<boolean> {
     const { config, log } = this.ports;
     const found = this.found ?? serversIn(await order(config.run, ["show servers state"]));
@@ -76,7 +76,7 @@ export class Door {
     const answer = await order(config.run, commands);
     this.found = undefined;
     log("told HAProxy", { commands, answer: answer.split("\n").filter((line) => line !== "") });
-    // What it did not take would be asked of it again at once.
+    // Without a delay, a rejected command would be retried in a tight loop.
     if (/no such|can't|unable|must|require|invalid|unknown/i.test(answer)) await sleep(AGAIN_MS);
     return false;
   }
