@@ -38,21 +38,21 @@ export interface Wait {
  */
 export function waitedFor(answers: readonly Answer[]): Wait | undefined {
   if (answers.some(({ refused = "" }) => STARTS.test(refused)))
-    return { reason: "a previous primary starts its mysqld, to say what it has", limitMs: 3 * 60_000 };
+    return {
+      reason: "Waiting for the previous primary to start mysqld and report its transactions",
+      limitMs: 3 * 60_000,
+    };
   const content = answers.filter(({ refused = "" }) => /nothing (is|need be) lost/.test(refused)).length;
   return content > 0 && content <= answers.length / 2
-    ? { reason: "most members are silent; the others need a moment to see that", limitMs: 30_000 }
+    ? { reason: "Waiting for the remaining members to detect the loss of quorum", limitMs: 30_000 }
     : undefined;
 }
 
 export function page(answers: readonly Answer[]): string[] {
   const rows = answers.map(({ instance, plan, refused, silent }) => {
     if (plan)
-      return [
-        instance,
-        `can begin: has seen term ${plan.lastTerm}, has ${plan.received || "no transaction"}`,
-      ];
-    return [instance, refused === undefined ? `does not answer: ${silent}` : `refuses: ${refused}`];
+      return [instance, `candidate: last term ${plan.lastTerm}, GTID set ${plan.received || "empty"}`];
+    return [instance, refused === undefined ? `unreachable: ${silent}` : `not a candidate: ${refused}`];
   });
   return table(rows, "  ");
 }
@@ -60,7 +60,7 @@ export function page(answers: readonly Answer[]): string[] {
 export function proposal({ instance, plan }: Answer & { readonly plan: RecoverPlan }): string[] {
   const missing = plan.missing.map(instanceOfMember).join(", ");
   return [
-    `${instance} would lead alone, and all others copy its data. Missing: ${missing || "nobody"}.`,
-    `What may be lost: ${plan.mayBeLost}`,
+    `${instance} would become the primary, and all other members would be cloned from it. Missing members: ${missing || "none"}.`,
+    `Possible data loss: ${plan.mayBeLost}`,
   ];
 }

@@ -66,7 +66,7 @@ export async function gather(wish: ReportWish): Promise<Report> {
     try {
       return await act();
     } catch (error) {
-      missing.push(`${what}: ${isRefusal(error) ? "you have no right to them" : failureOf(error).message}`);
+      missing.push(`${what}: ${isRefusal(error) ? "permission denied" : failureOf(error).message}`);
       return undefined;
     }
   };
@@ -100,9 +100,7 @@ type Attempt = <T>(what: string, act: () => Promise<T>) => Promise<T | undefined
 async function secretsOf(api: Api, namespace: string, attempt: Attempt): Promise<Secrecy> {
   const secrecy = new Secrecy();
   const query = { apiVersion: "v1", kind: "Secret", namespace };
-  const secrets = await attempt("Secrets, to look for their values in the report", () =>
-    api.list<Secret>(query),
-  );
+  const secrets = await attempt("Secrets (read only to redact their values)", () => api.list<Secret>(query));
   for (const secret of secrets ?? []) secrecy.learn(secret);
   return secrecy;
 }

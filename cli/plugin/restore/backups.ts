@@ -22,14 +22,18 @@ export function newestFor(
     .filter((one) => one.spec.cluster === name && one.status?.phase === "Succeeded" && isOfAll(one))
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .sort((a, b) => endedMs(b) - endedMs(a));
-  if (good.length === 0) throw new Failure(`${name} has no good backup in its namespace`, EXIT.absent);
+  if (good.length === 0)
+    throw new Failure(
+      `cluster ${name} has no successful backup of all databases in its namespace`,
+      EXIT.absent,
+    );
   const fitting = target === undefined ? good : good.filter((one) => reaches(one, target, cluster));
   const [newest] = fitting;
   if (newest) return newest;
   const first = good.at(-1)?.status?.endTime;
   const from = cluster.status?.backup?.restorableFrom ?? first;
   throw new Failure(
-    `no backup of ${name} leads there; the first moment that can be restored is ${from}`,
+    `no backup of cluster ${name} can be restored to that target; the earliest restorable time is ${from}`,
     EXIT.absent,
   );
 }

@@ -75,14 +75,17 @@ export function restoreProgress({ spec, status = {} }: MySQLRestore): Progress {
   const { phase = "Pending", restoredTo = "the backup" } = status;
   if (phase === "Failed") return bad(said(status, "Failed") ?? "the restore failed");
   if (phase !== "AwaitingConclusion") return goesOn(phase, said(status, "Complete"));
-  return good(`${spec.databases?.join(", ") ?? "the data"} of ${spec.cluster}: as of ${restoredTo}`);
+  return good(
+    `Restored ${spec.databases?.join(", ") ?? "all databases"} of cluster ${spec.cluster} to ${restoredTo}`,
+  );
 }
 
 /** Reports the progress of accepting or reverting a restore. */
 export function conclusionProgress({ status = {} }: MySQLRestore): Progress {
   const { phase = "" } = status;
-  if (phase === "Failed") return bad(said(status, "Failed") ?? "it failed");
-  if (phase === "Accepted") return good("accepted: the data from before are deleted");
-  if (phase === "Reverted") return good("reverted: the data from before are back in use");
+  if (phase === "Failed")
+    return bad(said(status, "Failed") ?? "the restore could not be accepted or reverted");
+  if (phase === "Accepted") return good("Restore accepted: the previous data was deleted");
+  if (phase === "Reverted") return good("Restore reverted: the previous data is in use again");
   return goesOn("Concluding", said(status, "Complete"));
 }

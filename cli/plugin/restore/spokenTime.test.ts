@@ -50,19 +50,22 @@ describe("with a time zone", () => {
 
 describe("invalid and ambiguous times", () => {
   test.each([
-    ["soon", "is no time"],
-    ["25:00", "is no time"],
-    ["13 pm", "is no time"],
-    ["10 parsecs ago", "is no time"],
-    ["yesterday", "is no time"],
-    ["11/12/2026 09:00", "is no day"],
-    ["2026-02-30 09:00", "is no day"],
-    ["14:05 CST", "is no day"],
-    ["14:05 Europe/Berlinn", "there is no time zone Europe/Berlinn"],
-    ["today 14:05", "has not been yet: Saturday, 21 November 2026, 14:05:00 in Europe/Berlin"],
-    ["2027-01-01 09:00", "has not been yet"],
-    ["2026-10-25 02:30", "was twice in Europe/Berlin: add the offset"],
-    ["2026-03-29 02:30", "never was in Europe/Berlin"],
+    ["soon", "is not a valid time"],
+    ["25:00", "is not a valid time"],
+    ["13 pm", "is not a valid time"],
+    ["10 parsecs ago", "is not a valid time"],
+    ["yesterday", "is not a valid time"],
+    ["11/12/2026 09:00", "is not a valid date"],
+    ["2026-02-30 09:00", "is not a valid date"],
+    ["14:05 CST", "is not a valid date"],
+    ["14:05 Europe/Berlinn", "unknown time zone Europe/Berlinn"],
+    ["today 14:05", "is in the future: Saturday, 21 November 2026, 14:05:00 in Europe/Berlin"],
+    ["2027-01-01 09:00", "is in the future"],
+    [
+      "2026-10-25 02:30",
+      "is ambiguous in Europe/Berlin because of a daylight saving change; add the UTC offset",
+    ],
+    ["2026-03-29 02:30", "does not exist in Europe/Berlin"],
   ])("rejects %s", (said, why) => expect(() => read(said)).toThrow(why));
 
   test("accepts a repeated local time if it has a UTC offset", () => {
@@ -108,7 +111,7 @@ test("a time without a date resolves to the last 25 hours", () => {
       try {
         ({ ms } = readMoment(`${hour}:${two(minute)}`, { nowMs: now, zone }));
       } catch (error) {
-        expect(String(error)).toMatch(/was twice|never was/);
+        expect(String(error)).toMatch(/is ambiguous|does not exist/);
       }
       expect(now - ms).toBeGreaterThanOrEqual(0);
       expect(now - ms).toBeLessThanOrEqual(25 * 3_600_000);
@@ -122,7 +125,7 @@ test("arbitrary input yields a past time or a CLI error", () => {
       try {
         expect(readMoment(said, berlin).ms).toBeLessThanOrEqual(nowMs);
       } catch (error) {
-        expect((error as Error).name).toBe("Failure");
+        expect((error as Error).name).toBe("CliError");
       }
     }),
   );

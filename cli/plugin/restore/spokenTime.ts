@@ -28,12 +28,12 @@ export function readMoment(said: string, speaker: Speaker): Moment {
   const text = said.trim().replace(/\s+/g, " ");
   const moment = ago(text, speaker) ?? onClock(text, speaker);
   if (moment.ms > speaker.nowMs)
-    throw misused(`${JSON.stringify(said)} has not been yet: ${told(moment, speaker.nowMs)}`);
+    throw misused(`${JSON.stringify(said)} is in the future: ${told(moment, speaker.nowMs)}`);
   return moment;
 }
 
 const notUnderstood = (text: string): Error =>
-  misused(`${JSON.stringify(text)} is no time; say it as ${EXAMPLES}`);
+  misused(`${JSON.stringify(text)} is not a valid time; use a form such as ${EXAMPLES}`);
 
 const UNITS: readonly (readonly [names: RegExp, ms: number])[] = [
   [/^(s|secs?|seconds?)$/, 1_000],
@@ -70,13 +70,15 @@ function onClock(text: string, { nowMs, zone: own }: Speaker): Moment {
   const named = written?.slice(1).find((one) => one !== undefined);
   const zone = named === undefined ? own : zoneNamed(named);
   if (zone === undefined)
-    throw misused(`there is no time zone ${named}; write it as Europe/Berlin or +01:00`);
+    throw misused(`unknown time zone ${named}; use a name such as Europe/Berlin or an offset such as +01:00`);
   const clock = clockIn(written ? text.slice(0, written.index) : text);
   if (!clock) throw notUnderstood(text);
   const { others, micros, ...time } = clock;
   const days = daysFor(others, wallAt(nowMs, zone));
   if (days.length === 0)
-    throw misused(`${JSON.stringify(others)} is no day; say it as 2026-11-21, "21 Nov", yesterday or monday`);
+    throw misused(
+      `${JSON.stringify(others)} is not a valid date; use a form such as 2026-11-21, "21 Nov", yesterday or monday`,
+    );
   // "23:10", entered in the morning, means yesterday.
   const hasBeen = days.find((day) => (momentsOf({ ...day, ...time }, zone)[0] ?? 0) <= nowMs);
   const [day] = days;
@@ -116,9 +118,11 @@ function hourOf(hour: number, half: string | undefined): number | undefined {
 function only(wall: Wall, zone: Zone, text: string): number {
   const [first, second] = momentsOf(wall, zone);
   if (first === undefined)
-    throw misused(`${JSON.stringify(text)} never was in ${zone}: the clocks were put forward`);
+    throw misused(`${JSON.stringify(text)} does not exist in ${zone} because of a daylight saving change`);
   if (second !== undefined)
-    throw misused(`${JSON.stringify(text)} was twice in ${zone}: add the offset, as +01:00`);
+    throw misused(
+      `${JSON.stringify(text)} is ambiguous in ${zone} because of a daylight saving change; add the UTC offset, for example +01:00`,
+    );
   return first;
 }
 

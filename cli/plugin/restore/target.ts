@@ -7,21 +7,23 @@ const GTID = /^(before )?([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}(?::[a-z_][
 export interface Meant {
   readonly to: Target;
   /** A full description for the user to check. */
-  readonly told: string;
+  readonly description: string;
 }
 
 /** @throws Failure */
 export function readTarget(said: string | undefined, speaker: Speaker): Meant {
-  if (said === undefined) return { to: undefined, told: "the backup as it is" };
+  if (said === undefined)
+    return { to: undefined, description: "the end of the backup (no binary logs are replayed)" };
   const text = said.trim();
-  if (/^latest$/i.test(text)) return { to: { latest: true }, told: "everything that was archived" };
+  if (/^latest$/i.test(text))
+    return { to: { latest: true }, description: "the end of the binary log archive" };
   const [, before, gtid] = GTID.exec(text) ?? [];
   if (gtid !== undefined)
     return before === undefined
-      ? { to: { gtid }, told: `everything up to and including transaction ${gtid}` }
-      : { to: { beforeGtid: gtid }, told: `everything before transaction ${gtid}` };
+      ? { to: { gtid }, description: `everything up to and including transaction ${gtid}` }
+      : { to: { beforeGtid: gtid }, description: `everything before transaction ${gtid}` };
   const moment = readMoment(text, speaker);
-  return { to: { time: written(moment) }, told: told(moment, speaker.nowMs) };
+  return { to: { time: written(moment) }, description: told(moment, speaker.nowMs) };
 }
 
 /** Returns the time zone in TZ, falling back to the system's. */

@@ -75,8 +75,8 @@ describe("the sql command", () => {
   });
 
   test.each([
-    [["--instance=shop-7"], "--instance is one of shop-0, shop-1, shop-2; got shop-7"],
-    [["--account=admin"], "--account is one of app, root"],
+    [["--instance=shop-7"], "--instance must be one of shop-0, shop-1, shop-2; got shop-7"],
+    [["--account=admin"], "--account must be one of app, root"],
   ])("rejects %j", async (switches, said) => {
     const { err, code } = await person.types("sql", ...switches);
     expect(err).toContain(said);
@@ -85,8 +85,8 @@ describe("the sql command", () => {
 
   test("fails if there is no primary or no ready replica", async () => {
     person.api.put({ ...sample(), status: { phase: "NoQuorum", members: [] } } as never);
-    expect((await person.types("sql")).err).toContain("there is no primary, the cluster is NoQuorum");
-    expect((await person.types("sql", "--replica")).err).toContain("no replica serves");
+    expect((await person.types("sql")).err).toContain("cluster shop has no primary (phase NoQuorum)");
+    expect((await person.types("sql", "--replica")).err).toContain("cluster shop has no ready replica");
   });
 });
 

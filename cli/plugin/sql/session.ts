@@ -25,13 +25,13 @@ export interface Wish {
 export function sessionOf(cluster: MySQLCluster, { account, replica, instance }: Wish): Session {
   const { members = [], primary, phase } = cluster.status ?? {};
   const to = (name: string): Session => {
-    const role = members.find((one) => one.name === name)?.role ?? "role not known";
+    const role = members.find((one) => one.name === name)?.role ?? "role unknown";
     return { instance: name, role, pod: names.pod(name), account };
   };
   if (instance !== undefined) {
     const known = members.filter(({ role }) => role !== "witness").map(({ name }) => name);
     if (known.length > 0 && !known.includes(instance))
-      throw misused(`--instance is one of ${known.join(", ")}; got ${instance}`);
+      throw misused(`--instance must be one of ${known.join(", ")}; got ${instance}`);
     return to(instance);
   }
   if (replica) {
@@ -39,11 +39,15 @@ export function sessionOf(cluster: MySQLCluster, { account, replica, instance }:
     const found =
       serving.find(({ role }) => role === "replica") ?? serving.find(({ role }) => role === "learner");
     if (found) return to(found.name);
-    throw new Failure("no replica serves at the moment; without --replica it is the primary");
+    throw new Failure(
+      `cluster ${cluster.metadata.name} has no ready replica; omit --replica to use the primary`,
+    );
   }
   if (primary !== undefined) return to(primary);
-  const state = phase === undefined ? "" : `, the cluster is ${phase}`;
-  throw new Failure(`there is no primary${state}; --instance names a member to look at`);
+  const state = phase === undefined ? "" : ` (phase ${phase})`;
+  throw new Failure(
+    `cluster ${cluster.metadata.name} has no primary${state}; use --instance to connect to a specific instance`,
+  );
 }
 
 /**

@@ -59,8 +59,8 @@ async function look<T extends KubeObject>(api: Api, query: Query): Promise<Seen<
   try {
     return { all: await api.list<T>(query) };
   } catch (error) {
-    if (isRefusal(error)) return { hidden: `you have no right to list ${query.kind}s` };
-    if (isAbsentKind(error)) return { hidden: `this installation has no ${query.kind}s` };
+    if (isRefusal(error)) return { hidden: `you do not have permission to list ${query.kind}s` };
+    if (isAbsentKind(error)) return { hidden: `the ${query.kind} resource type is not installed` };
     return { hidden: failureOf(error).message };
   }
 }

@@ -5,9 +5,9 @@ type Row = readonly [name: string, text: string];
 
 export function followsRows({ replicaOf }: MySQLClusterStatus): readonly Row[] {
   if (replicaOf === undefined) return [];
-  const { source = "not known", state, lag, message, givenUp, secrets } = replicaOf;
+  const { source = "unknown", state, lag, message, givenUp, secrets } = replicaOf;
   const facts = [source, state, lag && `${lag} behind`].filter((word) => word !== undefined).join(", ");
-  const follows: Row = ["Follows", message === undefined ? facts : `${facts}: ${message}`];
-  const more = Object.entries({ "Given up": givenUp, Logins: secrets });
+  const follows: Row = ["Replica of", message === undefined ? facts : `${facts}: ${message}`];
+  const more = Object.entries({ "Discarded GTIDs": givenUp, Credentials: secrets });
   return [follows, ...more.flatMap(([name, text]): Row[] => (text === undefined ? [] : [[name, text]]))];
 }

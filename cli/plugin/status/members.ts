@@ -14,8 +14,8 @@ const SHOWN: Readonly<Record<keyof MySQLClusterStatusMembersItem, true>> = {
 
 export function memberTable({ status }: MySQLCluster, nowMs: number, paint: Paint): string[] {
   const { members = [], rollout } = status ?? {};
-  if (members.length === 0) return ["No instance has been seen yet."];
-  const head = ["INSTANCE", "ROLE", "SERVES", "LAG", "VOLUME", "NODE", "DOES"].map((one) =>
+  if (members.length === 0) return ["No instances have reported their status yet."];
+  const head = ["INSTANCE", "ROLE", "READY", "LAG", "VOLUME", "NODE", "STATE"].map((one) =>
     paint("dim", one),
   );
   return table([
@@ -49,8 +49,8 @@ function usedPercent(free: string, total: string): string {
 }
 
 function endedLately(lastEnd: MySQLClusterStatusMembersItem["lastEnd"], nowMs: number): string[] {
-  const { at, how = "ended" } = lastEnd ?? {};
-  return nowMs - Date.parse(at ?? "") < LATELY_MS ? [`its mysqld ${how}, ${age(at, nowMs)} ago`] : [];
+  const { at, how = "exited" } = lastEnd ?? {};
+  return nowMs - Date.parse(at ?? "") < LATELY_MS ? [`mysqld ${how} (${age(at, nowMs)} ago)`] : [];
 }
 
 function doing(
@@ -60,13 +60,11 @@ function doing(
   const { phase, silentSince, errant, revision, lastEnd } = member;
   const others = Object.entries(member).filter(([name]) => !(name in SHOWN));
   const parts = [
-    ...(silentSince === undefined ? [] : [`silent for ${age(silentSince, nowMs) ?? UNKNOWN}`]),
+    ...(silentSince === undefined ? [] : [`unresponsive for ${age(silentSince, nowMs) ?? UNKNOWN}`]),
     ...(phase === undefined ? [] : [phase]),
     ...endedLately(lastEnd, nowMs),
-    ...(errant ? [`has transactions that nobody else has: ${errant}`] : []),
-    ...(wanted !== undefined && revision !== undefined && revision !== wanted
-      ? ["restarts for a change"]
-      : []),
+    ...(errant ? [`errant transactions: ${errant}`] : []),
+    ...(wanted !== undefined && revision !== undefined && revision !== wanted ? ["restart pending"] : []),
     ...others.map(([name, value]) => `${name}: ${JSON.stringify(value)}`),
   ];
   return parts.join(", ") || UNKNOWN;

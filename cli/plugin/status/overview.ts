@@ -20,9 +20,9 @@ export function overviewOf(
 ): string[] {
   const head = [
     ...(withNamespace ? ["NAMESPACE"] : []),
-    ...["NAME", "STATUS", "SERVE", "PRIMARY", "LAG", "MYSQL", "BACKUP", "AGE"],
-    ...(isWide ? ["RESTORABLE FROM", "RESTORABLE TO", "CERTIFICATE ENDS"] : []),
-    "NOT AS IT SHOULD BE",
+    ...["NAME", "STATUS", "READY", "PRIMARY", "LAG", "MYSQL", "BACKUP", "AGE"],
+    ...(isWide ? ["RESTORABLE FROM", "RESTORABLE TO", "CERTIFICATE EXPIRES"] : []),
+    "PROBLEMS",
   ];
   const row = (cluster: MySQLCluster): string[] => [
     ...(withNamespace ? [cluster.metadata.namespace] : []),

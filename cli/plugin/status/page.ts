@@ -40,10 +40,10 @@ export function pageOf(facts: Facts, paint: Paint): string[] {
     ...table(glance(facts, paint), ""),
     "",
     ...memberTable(cluster, facts.nowMs, paint),
-    ...section("Not as it should be", waitLines(facts, paint), paint),
-    ...section("Not done yet", cluster.status?.pending ?? [], paint),
-    ...section("Under way", underWay(facts), paint),
-    ...section("Said by a newer Porpoise", newer(cluster), paint),
+    ...section("Problems", waitLines(facts, paint), paint),
+    ...section("Pending changes", cluster.status?.pending ?? [], paint),
+    ...section("In progress", underWay(facts), paint),
+    ...section("Additional status from a newer controller", newer(cluster), paint),
     ...section("Events", eventLines(facts), paint),
     ...section("Not shown", hidden(facts), paint),
   ];
@@ -68,7 +68,7 @@ function glance(facts: Facts, paint: Paint): Row[] {
     ...followsRows(status),
     ...proxyRow(status),
     ["Last failover", told(failoverLine(status, nowMs))],
-    ["Restorable", told(restorableLine(status))],
+    ["Recovery window", told(restorableLine(status))],
     ["Last backup", told(backupLine(facts))],
     ["Certificate", certificateLine(status, nowMs)],
     ["Passwords", passwordLine(facts)],
@@ -79,16 +79,16 @@ function glance(facts: Facts, paint: Paint): Row[] {
 
 function phaseLine({ metadata, status, spec }: MySQLCluster, paint: Paint): string {
   if (!status?.phase)
-    return `${UNKNOWN}: no controller has looked at it. Is it running, and does it look after this namespace?`;
+    return `${UNKNOWN}: not reconciled yet. Check that the controller is running and watches this namespace.`;
   const { phase, ready, quorum, observedGeneration: seen } = status;
-  const votes = quorum && `${quorum.alive ?? "?"} of ${quorum.voters ?? "?"} voters answer`;
+  const votes = quorum && `${quorum.alive ?? "?"} of ${quorum.voters ?? "?"} voters reachable`;
   const parts = [
     paint(toneOfPhase(phase), phase),
-    ...(ready === undefined ? [] : [`${ready} instances serve`]),
+    ...(ready === undefined ? [] : [`${ready} instances ready`]),
     ...(votes === undefined ? [] : [votes]),
-    ...(spec.paused ? ["paused: the controller changes nothing"] : []),
+    ...(spec.paused ? ["reconciliation paused"] : []),
     ...(seen !== undefined && seen < (metadata.generation ?? 0)
-      ? ["the controller has not seen the last change yet"]
+      ? ["latest spec change not reconciled yet"]
       : []),
   ];
   return parts.join(", ");
@@ -98,9 +98,7 @@ const mysqlLine = ({ version, image }: MySQLClusterStatus): string | undefined =
   version === undefined ? image : `${version}${image === undefined ? "" : ` (${image})`}`;
 
 const proxyRow = ({ proxy }: MySQLClusterStatus): readonly Row[] =>
-  proxy === undefined
-    ? []
-    : [["Proxies", `${proxy.ready ?? 0} of ${proxy.instances ?? "?"} take connections`]];
+  proxy === undefined ? [] : [["Proxies", `${proxy.ready ?? 0} of ${proxy.instances ?? "?"} ready`]];
 
 function primaryLine({ primary, term, endpoints }: MySQLClusterStatus): string {
   if (primary === undefined) return "none";
@@ -115,17 +113,17 @@ function failoverLine({ lastFailover }: MySQLClusterStatus, nowMs: number): stri
     moment(at, nowMs) ?? UNKNOWN,
     ...(from === undefined && to === undefined ? [] : [`${from ?? "?"} to ${to ?? "?"}`]),
     ...(reason === undefined ? [] : [reason]),
-    `no writes for ${outage ?? "a time that is not known"}`,
-    ...(discarded ? [`writes that the new primary lacked: ${discarded}`] : []),
+    `write downtime ${outage ?? UNKNOWN}`,
+    ...(discarded ? [`discarded transactions: ${discarded}`] : []),
   ].join(", ");
 }
 
 function restorableLine({ backup }: MySQLClusterStatus): string {
   const { restorableFrom: from, restorableTo: to, archiveLag } = backup ?? {};
-  if (from === undefined && to === undefined) return "to no moment";
+  if (from === undefined && to === undefined) return "none";
   const known = (text: string | undefined): string =>
     text === undefined ? UNKNOWN : clock(Date.parse(text));
-  return `from ${known(from)} to ${known(to)}${archiveLag === undefined ? "" : `, archive ${archiveLag} behind`}`;
+  return `from ${known(from)} to ${known(to)}${archiveLag === undefined ? "" : `, archive lag ${archiveLag}`}`;
 }
 
 function backupLine({ cluster, backups, schedules, nowMs }: Facts): string {
@@ -147,7 +145,7 @@ function backupLine({ cluster, backups, schedules, nowMs }: Facts): string {
 
 function certificateLine({ tls }: MySQLClusterStatus, nowMs: number): string | undefined {
   if (tls?.notAfter === undefined) return undefined;
-  return `ends ${moment(tls.notAfter, nowMs)}${tls.issuer === undefined ? "" : `, by ${tls.issuer}`}`;
+  return `${Date.parse(tls.notAfter) < nowMs ? "expired" : "expires"} ${moment(tls.notAfter, nowMs)}${tls.issuer === undefined ? "" : `, issued by ${tls.issuer}`}`;
 }
 
 /**
@@ -168,16 +166,16 @@ function passwordLine({ cluster, users, nowMs }: Facts): string {
     .sort((a, b) => a.ms - b.ms);
   const every = passwords?.rotate;
   const [first] = dues;
-  const own = every === undefined ? "not replaced by themselves" : `replaced every ${every}`;
+  const own = every === undefined ? "automatic rotation off" : `rotated every ${every}`;
   if (first === undefined) return own;
-  const due = first.ms > nowMs ? `in ${span(first.ms - nowMs)}` : `since ${span(nowMs - first.ms)}`;
+  const due = first.ms > nowMs ? `in ${span(first.ms - nowMs)}` : `(overdue by ${span(nowMs - first.ms)})`;
   return `${own}, next due: ${first.name} ${due}`;
 }
 
 function waitLines({ cluster, nowMs }: Facts, paint: Paint): string[] {
   return waitsOf(cluster).flatMap(({ about, reason, message, since, endedBy }) => [
     `${paint("bad", about)} ${reason}, for ${age(since, nowMs) ?? UNKNOWN}: ${message}`,
-    `  who can end it: ${endedBy}`,
+    `  Action: ${endedBy}`,
   ]);
 }
 

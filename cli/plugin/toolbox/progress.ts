@@ -9,9 +9,9 @@ export function toolboxProgress({ status = {} }: Pod): Progress {
   const { phase = "Pending", conditions = [], containerStatuses: [container] = [] } = status;
   if (conditions.some((one) => one.type === "Ready" && one.status === "True")) return good("ready");
   const { running, waiting, terminated } = container?.state ?? {};
-  if (running) return goesOn("the toolbox gets its tools");
+  if (running) return goesOn("Setting up the tools");
   if (phase === "Pending") return startOf(said(status, "PodScheduled"), waiting);
-  return bad(`the toolbox has ended: ${terminated?.message ?? status.message ?? phase}`);
+  return bad(`the toolbox pod exited: ${terminated?.message ?? status.message ?? phase}`);
 }
 
 type Waiting = { readonly reason?: string; readonly message?: string };
@@ -19,4 +19,4 @@ type Waiting = { readonly reason?: string; readonly message?: string };
 const startOf = (unscheduled: string | undefined, { reason = "", message }: Waiting = {}): Progress =>
   HOPELESS.test(reason)
     ? bad(`${reason}: ${message}`)
-    : goesOn("the toolbox starts", unscheduled, reason, message);
+    : goesOn("Starting the toolbox pod", unscheduled, reason, message);

@@ -13,13 +13,17 @@ export async function statementsOf(
 ): Promise<Statements> {
   const answer = await askAgent(call, member, { path: "/v1/statements" });
   const refusal = refusalIn(answer);
+  // Released agents that lack this endpoint report it only as text.
   if (refusal?.startsWith("no GET"))
-    throw new Failure(`the agent of ${member.instance} is older, and keeps no statements`);
-  if (refusal !== undefined) throw new Failure(`${member.instance}: ${refusal}`);
+    throw new Failure(
+      `the agent of ${member.instance} is too old to collect query statistics; update it with spec.update.agent: now`,
+    );
+  if (refusal !== undefined)
+    throw new Failure(`cannot read query statistics from ${member.instance}: ${refusal}`);
   const told = messageIn(STATEMENTS, answer);
   if (typeof told === "string")
-    throw new Failure(`${member.instance} answers what this plugin does not know: ${told}`);
+    throw new Failure(`unexpected response from the agent of ${member.instance}: ${told}`);
   if (told.isOff)
-    throw new Failure(`MySQL counts no statements on ${member.instance}: performance_schema is off`);
+    throw new Failure(`no query statistics are available on ${member.instance}: performance_schema is off`);
   return told;
 }

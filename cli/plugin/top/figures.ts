@@ -27,5 +27,5 @@ export function duration(seconds: number): string {
 /** Returns, for example, "59 min". The result follows the words "in the last". */
 export function span(since: string, nowMs: number): string {
   const minutes = Math.round((nowMs - Date.parse(since)) / 60_000);
-  return minutes < 1 ? "less than a minute" : `${minutes} min`;
+  return minutes < 1 ? "minute" : `${minutes} min`;
 }
