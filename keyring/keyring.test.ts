@@ -60,7 +60,7 @@ describe("master keys", () => {
     '{"version":"1.0","elements":[{"data_id":"INNODBKey-1","data":"0x"}]}',
   ])("reports a corrupt keyring without quoting its content: %s", (content) =>
     expect(() => parseKeyring(content)).toThrow(
-      /^the keyring is damaged: it is no file of \S+ component_keyring_file$/,
+      /^the keyring is corrupt: it is not in the format of \S+ component_keyring_file$/,
     ),
   );
 
@@ -80,7 +80,7 @@ describe("the user's key", () => {
   test("ignores a trailing line break and rejects a short key", () => {
     expect(userKey(Buffer.from("a key of some length\r\n"), "")).toEqual(key);
     expect(() => userKey(Buffer.from("short\n"), "key of Secret s")).toThrow(
-      "key of Secret s has 5 bytes, and 16 are the least. Make a longer one",
+      "key of Secret s has 5 bytes, but needs at least 16. Use a longer key",
     );
   });
 
@@ -156,7 +156,7 @@ describe("a member's keyring", () => {
     await newPod();
     await give("current", "the first key of all");
     await expect(keeper.prepare()).rejects.toThrow(
-      "key of Secret vault is not the key that these data were closed by. Put that key back, or beside the new one as key.former",
+      "key of Secret vault is not the key that this data was encrypted with. Restore the original key, or add it to the Secret as key.former",
     );
     await give("former", "the second key of all");
     await keeper.prepare();
@@ -164,14 +164,14 @@ describe("a member's keyring", () => {
     expect(keeper.state.closedBy).toBe(closedBy);
   });
 
-  test.each(["a member that runs", "one that was away"])(
+  test.each(["a running member", "a member that was offline"])(
     "also reseals the other data directories of %s",
     async (who) => {
       await keeper.prepare();
       await mkdir(path("beside"));
       await cp(path("data/keyring.sealed"), path("beside/keyring.sealed"));
       await give("current", "the second key of all");
-      if (who === "a member that runs") await keeper.followSecret();
+      if (who === "a running member") await keeper.followSecret();
       else {
         await give("former", "the first key of all");
         await newPod();
@@ -198,11 +198,11 @@ describe("a member's keyring", () => {
     await keeper.prepare();
     await rm(path("secret/current"));
     await keeper.followSecret();
-    expect(keeper.state.problem).toBe("Secret vault is missing, or has no key");
+    expect(keeper.state.problem).toBe("Secret vault is missing or has no entry named key");
     await keeper.prepare();
     await newPod();
     await expect(keeper.prepare()).rejects.toThrow(
-      "Secret vault is missing, or has no key. Put that key back",
+      "Secret vault is missing or has no entry named key. Restore the original key",
     );
   });
 
@@ -210,7 +210,7 @@ describe("a member's keyring", () => {
     const head = Buffer.alloc(64);
     head.writeUInt32BE(1 << 13, 54);
     await writeFile(path("data/mysql.ibd"), head);
-    await expect(keeper.prepare()).rejects.toThrow(/keyring.sealed is gone/);
+    await expect(keeper.prepare()).rejects.toThrow(/keyring.sealed is missing/);
   });
 
   test("generates new master keys once, at the first start after the request", async () => {

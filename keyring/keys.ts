@@ -34,7 +34,7 @@ export function parseKeyring(text: string): Keyring {
     !Array.isArray(parsed.elements) ||
     !parsed.elements.every(isElement)
   )
-    throw new Error("the keyring is damaged: it is no file of MySQL's component_keyring_file");
+    throw new Error("the keyring is corrupt: it is not in the format of MySQL's component_keyring_file");
   return parsed as Keyring;
 }
 

@@ -37,7 +37,7 @@ export async function placesOf([file = "", ...leading]: readonly string[]): Prom
 }
 
 function unknownPlace(file: string, name: string): never {
-  throw new Error(`${file} does not say its ${name}`);
+  throw new Error(`${file} --verbose --help did not report ${name}`);
 }
 
 /** Creates the folder unless it exists. @throws Error if the image has no keyring component. */
@@ -52,7 +52,7 @@ export async function keyedProgram(
   if (!existsSync(manifest)) {
     const names = await readdir(plugins);
     if (!names.includes(`${COMPONENT}.so`))
-      throw new Error(`${plugins} has no ${COMPONENT}.so: this image of MySQL cannot encrypt data`);
+      throw new Error(`${plugins} has no ${COMPONENT}.so: this MySQL image cannot encrypt data`);
     for (const path of Object.values(own)) {
       await rm(path, { recursive: true, force: true });
       await mkdir(path, { recursive: true, mode: 0o750 });
@@ -86,6 +86,6 @@ async function pathOf(file: string): Promise<string> {
   if (isAbsolute(file)) return file;
   const folders = (process.env["PATH"] ?? "").split(delimiter);
   const found = folders.map((folder) => join(folder, file)).find((path) => existsSync(path));
-  if (found === undefined) throw new Error(`there is no program ${file} in ${folders.join(", ")}`);
+  if (found === undefined) throw new Error(`executable ${file} was not found in ${folders.join(", ")}`);
   return found;
 }

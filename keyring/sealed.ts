@@ -40,7 +40,9 @@ export function userKey(file: Buffer, whose: string): Buffer {
   let end = file.length;
   while (end > 0 && (file[end - 1] === 0x0a || file[end - 1] === 0x0d)) end -= 1;
   if (end < LEAST_BYTES)
-    throw new KeyringClosed(`${whose} has ${end} bytes, and ${LEAST_BYTES} are the least. Make a longer one`);
+    throw new KeyringClosed(
+      `${whose} has ${formatCount(end, "byte")}, but needs at least ${LEAST_BYTES}. Use a longer key`,
+    );
   return file.subarray(0, end);
 }
 
@@ -100,6 +102,6 @@ export function parseSealed(text: string, file: string): SealedKeyring {
     // The error is reported below.
   }
   if (parsed?.format !== 1 || FIELDS.some((name) => typeof parsed[name] !== "string"))
-    throw new KeyringClosed(`${file} is damaged: the keys of these data are in it`);
+    throw new KeyringClosed(`keyring ${file} is corrupt, and the data cannot be decrypted without it`);
   return parsed as SealedKeyring;
 }

@@ -49,7 +49,7 @@ export async function askOwn(
 async function one(connection: Connection, query: Query, { labels, signal, log }: Heard): Promise<Families> {
   const told = (isGood: boolean): readonly [string, ReturnType<typeof family>] => [
     "porpoise_query_success",
-    family("1 while a query of spec.monitoring.queriesFrom succeeds", "gauge", [
+    family("Whether the custom query from spec.monitoring.queriesFrom succeeded (1) or failed (0)", "gauge", [
       ["porpoise_query_success", { ...labels, query: query.name }, Number(isGood)],
     ]),
   ];
@@ -58,12 +58,14 @@ async function one(connection: Connection, query: Query, { labels, signal, log }
     await connection.query("START TRANSACTION READ ONLY");
     const [rows] = await connection.query(query.sql);
     await connection.query("ROLLBACK");
-    if (!Array.isArray(rows)) throw new Error("it gives no rows. Write a SELECT");
+    if (!Array.isArray(rows)) throw new Error("the statement returned no result set. Use a SELECT statement");
     if (rows.length > ROWS_MAX)
-      throw new Error(`it gives ${rows.length} rows, at most ${ROWS_MAX} become metrics. Group them`);
+      throw new Error(
+        `it returned ${rows.length} rows, but the limit is ${ROWS_MAX}. Aggregate them with GROUP BY`,
+      );
     return new Map([...familiesOf(query, rows as Record<string, unknown>[], labels), told(true)]);
   } catch (error) {
-    log(`query ${query.name}: ${error instanceof Error ? error.message : String(error)}`);
+    log(`custom query ${query.name} failed: ${error instanceof Error ? error.message : String(error)}`);
     return new Map([told(false)]);
   }
 }

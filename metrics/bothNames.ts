@@ -35,7 +35,7 @@ export function withBothNames(families: Families): Families {
     const other = otherName(name);
     if (other === undefined || families.has(other)) return [];
     const samples = family.samples.map((sample) => other + sample.slice(name.length));
-    return [[other, { ...family, help: `The same as ${name}.`, samples }]];
+    return [[other, { ...family, help: `Alias of ${name}.`, samples }]];
   });
   return new Map([...families, ...more]);
 }

@@ -47,7 +47,8 @@ export class LoginKeeper {
     await writeFile(`${login}.new`, text, { mode: 0o600 });
     await rename(`${login}.new`, login);
     const answer = await this.fetched(`${url}/-/reload`, { method: "POST" });
-    if (!answer.ok) throw new Error(`mysqld_exporter does not take its login: HTTP ${answer.status}`);
+    if (!answer.ok)
+      throw new Error(`mysqld_exporter failed to reload its credentials: HTTP ${answer.status}`);
     this.known = text;
   }
 }

@@ -64,7 +64,8 @@ function main([file]: readonly string[]): void {
   const server = createServer((request, response) => {
     const { pathname } = new URL(request.url ?? "/", "http://localhost");
     if (pathname === "/healthz") return void response.end("ok\n");
-    if (pathname !== "/metrics") return void response.writeHead(404).end(`no ${pathname} here: /metrics\n`);
+    if (pathname !== "/metrics")
+      return void response.writeHead(404).end(`${pathname} not found: metrics are served at /metrics\n`);
     const asked = request.headers["x-prometheus-scrape-timeout-seconds"];
     answer(limitMs(typeof asked === "string" ? asked : undefined)).then(
       (text) => response.writeHead(200, { "content-type": TEXT }).end(text),

@@ -31,28 +31,28 @@ shop_orders_last{cluster="shop",status="new"} 5
 test("an empty file defines no queries", () => expect(queriesIn("empty.yaml", "# later\n")).toEqual([]));
 
 test.each([
-  ["no YAML", "a: [", /^q: is no YAML; .*\. Correct it\.$/],
+  ["invalid YAML", "a: [", /^q: is not valid YAML; .*\. Correct it\.$/],
   ["a list", "- a", "q: must be a map of queries by name; got a list. See monitoring.md."],
   [
     "a name with a dash",
     "a-b: {}",
-    'q.a-b: must be a name of a metric; got "a-b". Use letters, digits and _.',
+    'q.a-b: must be a valid metric name; got "a-b". Use letters, digits and _.',
   ],
-  ["no SQL", "a: { metrics: [] }", "q.a.query: is missing; got nothing. Write SQL."],
+  ["no SQL", "a: { metrics: [] }", "q.a.query: is missing; got nothing. Add a SELECT statement."],
   [
     "no columns",
     "a: { query: SELECT 1 }",
     "q.a.metrics: must be a list of columns; got nothing. Name each column.",
   ],
   [
-    "an unknown use",
+    "an unknown usage",
     "a: { query: SELECT 1, metrics: [{ b: { usage: gauge } }] }",
     'q.a.metrics.b.usage: must be one of LABEL, GAUGE, COUNTER, DISCARD; got "gauge". Choose one.',
   ],
   [
-    "a label of ours",
+    "a reserved label",
     "a: { query: SELECT 1, metrics: [{ role: { usage: LABEL } }] }",
-    'q.a.metrics.role: is a label of every metric; got "role". Name the column otherwise by AS.',
+    'q.a.metrics.role: is a reserved label; got "role". Rename the column with AS.',
   ],
 ])("reports the location of the error in a query file with %s", (_, text, message) =>
   expect(() => queriesIn("q", text)).toThrow(message),

@@ -1,5 +1,5 @@
 /**
- * People's own queries, in the form that Percona's mysqld_exporter and exporters of other databases know:
+ * Custom queries use the same format as Percona's mysqld_exporter and exporters for other databases:
  *
  *     shop_orders:
  *       query: SELECT status, COUNT(*) AS open FROM shop.orders GROUP BY status
@@ -7,7 +7,7 @@
  *         - status: { usage: LABEL }
  *         - open: { usage: GAUGE, description: Orders by status }
  *
- * is `shop_orders_open{status="new"} 12`. Pure.
+ * This example produces `shop_orders_open{status="new"} 12`. Pure.
  */
 import { load } from "js-yaml";
 import { isMap } from "../api/kinds/isMap";
@@ -40,7 +40,9 @@ export function queriesIn(file: string, text: string): readonly Query[] {
   try {
     document = load(text);
   } catch (error) {
-    throw new Error(`${file}: is no YAML; ${(error as Error).message.split("\n")[0] ?? ""}. Correct it.`);
+    throw new Error(
+      `${file}: is not valid YAML; ${(error as Error).message.split("\n")[0] ?? ""}. Correct it.`,
+    );
   }
   if (document === undefined || document === null) return [];
   if (!isMap(document))
@@ -55,21 +57,25 @@ function queryOf(place: string, name: string, value: unknown): Query {
   const fail = (what: string, got: unknown, remedy: string): never => {
     throw new Error(`${place}${what}; got ${shown(got)}. ${remedy}`);
   };
-  if (!NAME.test(name)) fail(": must be a name of a metric", name, "Use letters, digits and _.");
+  if (!NAME.test(name)) fail(": must be a valid metric name", name, "Use letters, digits and _.");
   const { query, metrics } = isMap(value) ? value : {};
   if (typeof query !== "string" || query.trim() === "")
-    return fail(".query: is missing", query, "Write SQL.");
+    return fail(".query: is missing", query, "Add a SELECT statement.");
   if (!Array.isArray(metrics))
     return fail(".metrics: must be a list of columns", metrics, "Name each column.");
   const columns = metrics.map((one: unknown): Column => {
     const [[column, about] = ["", undefined]] = isMap(one) ? Object.entries(one) : [];
     const { usage, description = "" } = isMap(about) ? about : {};
     if (!NAME.test(column))
-      fail(".metrics: must name a column", one, "Use letters, digits and _; name it by AS.");
+      fail(
+        ".metrics: must name a column",
+        one,
+        "Use letters, digits and _, and alias the column with AS if necessary.",
+      );
     if (typeof usage !== "string" || !USAGES.includes(usage))
       fail(`.metrics.${column}.usage: must be one of ${USAGES.join(", ")}`, usage, "Choose one.");
     if (usage === "LABEL" && OURS.includes(column))
-      fail(`.metrics.${column}: is a label of every metric`, column, "Name the column otherwise by AS.");
+      fail(`.metrics.${column}: is a reserved label`, column, "Rename the column with AS.");
     return { name: column, usage: usage as Usage, description: String(description) };
   });
   return { name, sql: query.trim().replace(/;$/, ""), columns };

@@ -72,9 +72,9 @@ test("reports an unresponsive member as down and still reports the others", asyn
 
 test.each([
   ["a replica", ["primary", "replica"], 1],
-  ["nobody while the replicas are away", ["primary", "unknown"], -1],
-  ["the primary where it is alone", ["primary"], 0],
-  ["nobody without a primary there", ["unknown"], -1],
+  ["no member while the replicas are down", ["primary", "unknown"], -1],
+  ["the primary of a single-instance cluster", ["primary"], 0],
+  ["no member while the only instance is down", ["unknown"], -1],
 ])("collects cluster-wide metrics from %s", (_, roles, at) => {
   const all = roles.map((role, n) => ({ role, member: member(`shop-${n}`, 3306) }));
   expect(onceFrom(all)).toBe(all[at]);

@@ -26,7 +26,12 @@ interface Asked {
 /** Returns all of the cluster's metrics as text. A member's failure never causes a rejection. */
 export async function scrape(config: MetricsConfig, sources: Sources, signal: AbortSignal): Promise<string> {
   const { exporter, members } = config;
-  if (exporter) await sources.keepLogin?.().catch((error: unknown) => sources.log(`login: ${String(error)}`));
+  if (exporter)
+    await sources
+      .keepLogin?.()
+      .catch((error: unknown) =>
+        sources.log(`failed to refresh the exporter's credentials: ${String(error)}`),
+      );
   const agents = await Promise.all(members.map((member) => askAgent(config, { member, sources, signal })));
   const once = exporter || config.queries ? onceFrom(agents) : undefined;
   const parts = await Promise.all([
@@ -54,9 +59,11 @@ async function askAgent(
   const lasting = { namespace, cluster, instance };
   const labels = { ...lasting, role };
   const families = new Map(familiesIn(text, lasting));
-  const found = family("1 for the role the member has", "gauge", [["porpoise_role", labels, 1]]);
+  const found = family("The member's current role, in the role label. The value is always 1", "gauge", [
+    ["porpoise_role", labels, 1],
+  ]);
   if (text !== "") families.set("porpoise_role", found);
-  const up = family("1 while the member's agent answers", "gauge", [
+  const up = family("Whether the member's agent responded (1) or not (0)", "gauge", [
     ["porpoise_agent_up", lasting, Number(text !== "")],
   ]);
   return { member, labels, role, families: families.set("porpoise_agent_up", up) };
@@ -76,7 +83,7 @@ async function ofServer(
     const url = probeUrl(exporter.url, { host, port }, exporter.collectors?.each);
     return withBothNames(familiesIn(await sources.get(url, signal), labels));
   } catch (error) {
-    sources.log(`${member.instance}: ${String(error)}`);
+    sources.log(`failed to scrape ${member.instance}: ${String(error)}`);
     return new Map([["mysql_up", family(DOWN, "gauge", [["mysql_up", labels, 0]])]]);
   }
 }
@@ -122,7 +129,7 @@ async function ofCluster(
   };
   const own = queries && sources.ask ? sources.ask(member, labels, signal) : new Map();
   const none = (error: unknown): Families => {
-    sources.log(`${member.instance}: ${String(error)}`);
+    sources.log(`failed to collect cluster-wide metrics from ${member.instance}: ${String(error)}`);
     return new Map();
   };
   return merged(await Promise.all([tables().catch(none), Promise.resolve(own).catch(none)]));

@@ -13,7 +13,7 @@ import { askRoute } from "./ask";
 const LOOK_MS = 2_000;
 /** An address is dropped when neither DNS nor an agent has listed it for this long. */
 const FORGET_MS = 30_000;
-const AGAIN_MS = { first: 50, most: 1_000 };
+const AGAIN_MS = { initialMs: 50, maxMs: 1_000 };
 
 export interface AgentsPorts {
   readonly config: Pick<GuideConfig, "hosts" | "healthPort">;
@@ -53,20 +53,20 @@ export class Agents {
   private async follow(address: string): Promise<void> {
     const { config, heard, log, holder } = this.ports;
     const isKnown = (): boolean => performance.now() - (this.named.get(address) ?? 0) < FORGET_MS;
-    log("asks an agent", { address });
-    for (let waitMs = AGAIN_MS.first; isKnown();) {
+    log("watching an agent for routing changes", { address });
+    for (let retries = 0; isKnown();) {
       try {
         const { last } = this;
         const route = await askRoute({ address, port: config.healthPort, last, ...(holder && { holder }) });
-        waitMs = AGAIN_MS.first;
+        retries = 0;
         this.last.set(address, route);
         this.name(route.others);
         await heard(route);
       } catch {
         // An unreachable agent does not change the routing state.
         this.last.delete(address);
-        await sleep(waitMs);
-        waitMs = Math.min(2 * waitMs, AGAIN_MS.most);
+        await sleep(computeBackoffMs(AGAIN_MS, retries));
+        retries += 1;
       }
     }
     this.named.delete(address);

@@ -83,7 +83,7 @@ async function fetchRoute({ address, port, last, holder }: Question): Promise<Ro
   const [status, primary, replica] = await Promise.all(
     ["/status", "/primary", "/replica"].map((path) => ask(address, port, path)),
   );
-  if (status?.status !== 200) throw new Error("no status");
+  if (status?.status !== 200) throw new Error("the agent did not return its status");
   const told = JSON.parse(status.text) as MemberStatus;
   const [leads, serves] = [primary?.status === 200, replica?.status === 200];
   return olderRoute(told, { address, leads, serves, last: [...last.values()] });

@@ -18,14 +18,22 @@ const readers = (...routes: readonly Route[]): string[] =>
 
 describe("write routing", () => {
   test.each<[string, readonly Route[], readonly string[]]>([
-    ["nobody, before anybody leads", [said("s-0", 0), said("s-1", 3)], []],
-    ["who leads", [leads("s-0", 3), said("s-1", 3)], ["s-0"]],
-    ["who leads in the higher term, whoever speaks last", [leads("s-1", 4), leads("s-0", 3)], ["s-1"]],
-    ["nobody, once the leader says that it closes", [leads("s-0", 3), said("s-0", 3)], []],
-    ["nobody new for a follower of a higher term", [leads("s-0", 3), said("s-1", 9)], ["s-0"]],
-    ["who was closed and leads again", [leads("s-0", 3), said("s-0", 3), leads("s-0", 4)], ["s-0"]],
-    ["not the former one, which says late that it closes", [leads("s-1", 4), said("s-0", 3)], ["s-1"]],
-    ["nobody of another cluster", [leads("s-0", 3), { ...leads("x-0", 99), clusterId: "x" }], ["s-0"]],
+    ["has no backend before a primary is elected", [said("s-0", 0), said("s-1", 3)], []],
+    ["selects the primary", [leads("s-0", 3), said("s-1", 3)], ["s-0"]],
+    [
+      "selects the primary of the higher term regardless of report order",
+      [leads("s-1", 4), leads("s-0", 3)],
+      ["s-1"],
+    ],
+    ["has no backend once the primary stops accepting writes", [leads("s-0", 3), said("s-0", 3)], []],
+    ["ignores a replica with a higher term", [leads("s-0", 3), said("s-1", 9)], ["s-0"]],
+    ["selects a primary that was re-elected", [leads("s-0", 3), said("s-0", 3), leads("s-0", 4)], ["s-0"]],
+    ["ignores a late report from the former primary", [leads("s-1", 4), said("s-0", 3)], ["s-1"]],
+    [
+      "ignores the primary of another cluster",
+      [leads("s-0", 3), { ...leads("x-0", 99), clusterId: "x" }],
+      ["s-0"],
+    ],
   ])("%s", (_, routes, expected) => expect(writers(...routes)).toEqual(expected));
 
   test("follows the new cluster ID after a quorum recovery, regardless of its term", () => {
@@ -39,18 +47,18 @@ describe("read routing", () => {
   const both = [place("s-1"), place("s-2")];
 
   test.each<[string, readonly Route[], readonly string[]]>([
-    ["whom the leader names", [leads("s-0", 3, both)], ["s-1", "s-2"]],
+    ["selects the members that the primary lists", [leads("s-0", 3, both)], ["s-1", "s-2"]],
     [
-      "not who says that it closes, before the leader knows",
+      "excludes a member that stops serving before the primary notices",
       [leads("s-0", 3, both), said("s-1", 3, { serves: false })],
       ["s-2"],
     ],
     [
-      "until the next leader has decided, whoever was read",
+      "keeps the previous readers until the new primary lists its own",
       [leads("s-0", 3, both), leads("s-1", 4)],
       ["s-1", "s-2"],
     ],
-    ["the leader, where it names itself", [leads("s-0", 3, [place("s-0")])], ["s-0"]],
+    ["selects the primary if it lists itself", [leads("s-0", 3, [place("s-0")])], ["s-0"]],
   ])("%s", (_, routes, expected) => expect(readers(...routes)).toEqual(expected));
 });
 

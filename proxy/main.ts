@@ -33,7 +33,10 @@ function main([file]: readonly string[]): void {
       known = hear(known, route);
       const { leader, term, isOpen } = known;
       if (before.term !== term || before.isOpen !== isOpen)
-        log(isOpen ? "a primary is open" : "no primary is open: clients wait", { term, ...leader });
+        log(isOpen ? "routing writes to the primary" : "no primary is accepting writes; queueing clients", {
+          term,
+          ...leader,
+        });
       // Leave the proxy unchanged until a leader reports, because the sidecar may have started after it.
       return leader === undefined ? undefined : front.set(wantedOf(known), term);
     },
@@ -52,7 +55,7 @@ function main([file]: readonly string[]): void {
   });
   server.listen(config.listen.port, config.listen.host);
   process.once("SIGTERM", () => {
-    log("asked to end: lets the clients go");
+    log("received SIGTERM; draining client connections");
     void front.letGo().finally(() => {
       end();
       server.close(() => process.exit(0));

@@ -75,7 +75,7 @@ export class Door {
     if (commands.length === 0) return true;
     const answer = await order(config.run, commands);
     this.found = undefined;
-    log("told HAProxy", { commands, answer: answer.split("\n").filter((line) => line !== "") });
+    log("updated HAProxy's servers", { commands, answer: answer.split("\n").filter((line) => line !== "") });
     // Without a delay, a rejected command would be retried in a tight loop.
     if (/no such|can't|unable|must|require|invalid|unknown/i.test(answer)) await sleep(AGAIN_MS);
     return false;
