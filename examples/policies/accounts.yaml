@@ -45,7 +45,7 @@ spec:
         .check("create").allowed())
       messageExpression: >-
         "serviceAccountName: " + variables.added.join(", ") +
-        " may be named by those who can create pods, or tokens of that account. Ask one of them, or leave it out."
+        " requires permission to create pods, or tokens for that ServiceAccount. Ask an administrator, or remove the field."
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
