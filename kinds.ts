@@ -28,6 +28,8 @@ export const KINDS = {
   MySQLOperation: MySQLOperationKind,
 } as const;
 
+export type PorpoiseKindName = keyof typeof KINDS;
+
 for (const [kind, model] of Object.entries(KINDS)) {
   RegisterKind(model, { group: "porpoise.dev", version: "v1", kind, plural: `${kind.toLowerCase()}s` });
 }

@@ -1,56 +1,35 @@
-/**
- * All that the controller declares of itself: its rights, as package.json grants them, and the kinds of which
- * it watches what belongs to a cluster.
- */
-import { API_VERSION } from "../api/kinds/names";
+/** Collects the capabilities' declarations without running a controller, to generate and check its RBAC rules. */
 import type { Right } from "../api/kinds/rights";
 import { EVENT_RIGHTS } from "../kube/events";
-import type { Query } from "../kube/port";
-import { ArchiveBook } from "./backup/archive/book";
-import { BackupBook } from "./backup/copies/book";
-import { openBackupsBy } from "./backup/copies/concern";
-import { openRestoresBy } from "./backup/restores/concern";
-import { concernsWith } from "./concerns";
+import type { CapabilityDependencies, CapabilityRuntime } from "./capability";
+import * as capabilities from "./index";
 import { RENEWAL_RIGHTS } from "./installation/renewal";
-import { openOperationsBy } from "./operations/concern";
-import { PoolBook } from "./pools/book";
-import type { Concern } from "./run/concern";
 import { PACKAGE_RIGHTS } from "./programs/packageMaps";
+import type { Reconciler } from "./run/reconciler";
+import { sortReconcilers } from "./run/reconcilerOrder";
 import { CLUSTER_RIGHTS } from "./run/rights";
-import { Places } from "./users/concern";
+import type { Watch } from "./watching";
 
-const rules = () => [];
+/** `setUp` only stores its dependencies and reads the clock, so the clients can be left out. */
+function setUpOffline(): readonly CapabilityRuntime[] {
+  const dependencies = { clusters: {}, now: () => new Date() } as CapabilityDependencies;
+  return Object.values(capabilities).map((capability) => capability.setUp(dependencies));
+}
 
-/** Every feature, for what it says of itself: nothing is known here, so none can be run. */
-export const CONCERNS: readonly Concern[] = concernsWith({
-  operations: { open: openOperationsBy(), rules, procedures: {} },
-  backups: { open: openBackupsBy(), book: new BackupBook(), rules },
-  archives: new ArchiveBook(),
-  restores: { open: openRestoresBy(), rules },
-  places: new Places(),
-  pools: new PoolBook(),
-});
+/** Returns every reconciler, in execution order. */
+export const describeReconcilers = (): readonly Reconciler[] =>
+  sortReconcilers(setUpOffline().flatMap(({ reconcilers }) => reconcilers));
 
-/** Several features may declare the same one. */
+/** Returns every watch. Handlers that need a client cannot be called. */
+export const describeWatches = (): readonly Watch[] => setUpOffline().flatMap(({ watches }) => watches);
+
+/** A permission that several reconcilers share is listed once. */
 export const CONTROLLER_RIGHTS: readonly Right[] = [
   ...new Set([
     ...CLUSTER_RIGHTS,
-    ...CONCERNS.flatMap(({ rights = [] }) => rights),
+    ...describeReconcilers().flatMap(({ rights = [] }) => rights),
     EVENT_RIGHTS,
     ...RENEWAL_RIGHTS,
     ...PACKAGE_RIGHTS,
   ]),
 ];
-
-/** Kinds of Kubernetes' own of which clusters have objects; what is done with our own says their feature. */
-export const WATCHED_KINDS: readonly Query[] = watchedBy(CONTROLLER_RIGHTS);
-
-function watchedBy(rights: readonly Right[]): readonly Query[] {
-  const watched = rights.filter(
-    ({ apiVersion, verbs }) => verbs.includes("watch") && apiVersion !== API_VERSION,
-  );
-  const byKind = watched.flatMap(({ apiVersion, kinds }) =>
-    kinds.map((kind) => [`${apiVersion} ${kind}`, { apiVersion, kind }] as const),
-  );
-  return [...new Map(byKind).values()];
-}

@@ -1,124 +1,121 @@
-/**
- * What the controller's watches wake: the cluster that something is about, and the records about it. A
- * namespace that refuses them (403) is no reason to know nothing of the others.
- */
+/** Delivers the events of the bounded informers (kube/cache.ts) to the capabilities' watch handlers. */
+import { errorText } from "../api/kinds/errorText";
 import { API_VERSION } from "../api/kinds/names";
-import type { DeclaredObjects } from "./users/loop";
 import { Cache } from "../kube/cache";
 import { isAbsentKind, isRefusal } from "../kube/errors";
-import { type Log } from "../kube/log";
+import type { InformerHooks } from "../kube/informer";
+import type { Log } from "../kube/log";
 import type { KubeObject } from "../kube/objects";
-import type { RefusalListener, Namespaces } from "../kube/scope";
-import { clusterOf, hasteOf, newsOf, newsOfPrograms, type Haste } from "../kube/watchEvents";
-import type { WatchBoard, WatchSigns } from "../kube/watches";
-import type { RecordObject } from "./records/kind";
-import type { ObjectLoop } from "./records/loop";
-import type { OpenRecords } from "./records/openRecords";
-import { WATCHED_KINDS } from "./rights";
 import type { Query, Watchable } from "../kube/port";
-import { errorText } from "../api/kinds/errorText";
+import type { Namespaces, RefusalListener } from "../kube/scope";
+import { clusterOf, hasteOf, type Haste } from "../kube/watchEvents";
+import type { WatchBoard, WatchSigns } from "../kube/watches";
 
-/** Who is told of every object of a kind. */
-interface Told {
-  readonly kind: Pick<ObjectLoop<never>["kind"], "kind" | "trim">;
-  note(object: KubeObject): void;
+/** `enqueue` takes a cluster's "namespace/name" and ignores undefined. Call it before the handler returns. */
+export type WatchHandler<T = KubeObject> = (
+  object: T,
+  enqueue: (clusterKey: string | undefined) => void,
+) => void;
+
+/** Handlers receive every event of their kind, including those that another watch's query selected. */
+export interface Watch {
+  readonly query: Query;
+  /** Selects the objects that have a cluster's label, and serves the reconcilers' reads from the cache. */
+  readonly isOwned?: true;
+  /** Called for each object in the informer's initial list. */
+  readonly onListed?: WatchHandler;
+  /** Called when an object is created, updated or deleted. */
+  readonly onChanged: WatchHandler;
+  /** Called after `onChanged` when an object is deleted. */
+  readonly onDeleted?: WatchHandler;
 }
 
-export interface Watching {
-  /** Empty = all. */
+const enqueueOwner: WatchHandler = (object, enqueue) => enqueue(clusterOf(object));
+
+/** Watches the Kubernetes objects that belong to clusters. By default, a change enqueues the owning cluster. */
+export function watchOwned(apiVersion: string, kind: string, onChanged = enqueueOwner): Watch {
+  return { query: { apiVersion, kind }, isOwned: true, onChanged };
+}
+
+/** Watches one of Porpoise's kinds, including existing objects. The handler sees only what `trim` keeps. */
+export function watchResource<T = KubeObject>(
+  { kind, trim }: { readonly kind: string; readonly trim: (object: KubeObject) => unknown },
+  handler: WatchHandler<T>,
+): Watch {
+  const handle: WatchHandler = (object, enqueue) => handler(object as T, enqueue);
+  const query = { apiVersion: API_VERSION, kind, trim: (object: KubeObject) => trim(object) as KubeObject };
+  return { query, onListed: handle, onChanged: handle };
+}
+
+/** Lists each owned kind once, so that the capabilities that watch it share an informer. */
+export function listCachedKinds(watches: readonly Watch[]): readonly Query[] {
+  const queries = watches.filter(({ isOwned }) => isOwned).map(({ query }) => query);
+  return [...new Map(queries.map((query) => [`${query.apiVersion} ${query.kind}`, query])).values()];
+}
+
+export interface WatchCacheOptions {
+  readonly watches: readonly Watch[];
+  /** An empty list means all namespaces. */
   readonly namespaces: Namespaces;
   readonly refusals: RefusalListener;
   readonly log: Log;
-  /** Who looks after watches. */
+  /** Tracks the health of the watches for the liveness probe. */
   readonly board: WatchBoard;
-  /** What is open of each kind of record. */
-  readonly records: readonly Pick<OpenRecords<never>, "kind" | "note">[];
-  /** Who looks after single objects, whatever their cluster does. */
-  readonly loops?: readonly Told[];
-  /** Declared accounts and databases, and the Secrets that they use. */
-  readonly declared?: Pick<DeclaredObjects, "kinds" | "secrets" | "note" | "gone">;
-  /** Something of this cluster has changed, and the cache knows it. */
-  wake(cluster: string, haste: Haste): void;
+  /** Called after the cache has been updated, at most once per event and cluster. */
+  enqueue(clusterKey: string, urgency: Haste): void;
 }
 
-/** A cache of the namespaces that are ours; begins with start(). */
-export function keepCache(source: Watchable, watching: Watching): Cache {
-  const { log, board, wake, namespaces, refusals, records, loops = [], declared } = watching;
-  const isDeclared = ({ kind }: KubeObject): boolean =>
-    declared?.kinds.some((query) => query.kind === kind) === true;
-  const signs = new Map<string, WatchSigns>();
-  /** Also one that never came up is to be heard of. */
-  const signsOf = (query: Query): WatchSigns => {
-    const name = nameOf(query);
-    const known = signs.get(name) ?? board.begin(name);
-    signs.set(name, known);
-    return known;
-  };
-  const toWake = wakers(records);
-  /** What there is to do at once. @returns whether it may wake a cluster */
-  const take = (object: KubeObject): boolean => {
-    if (isDeclared(object) || object.kind === "Secret") declared?.note(object);
-    if (isDeclared(object)) return false;
-    const own = loops.filter(({ kind }) => kind.kind === object.kind);
-    own.forEach((loop) => loop.note(object));
-    return own.length === 0 || records.some(({ kind }) => kind.kind === object.kind);
-  };
-  const hooks = {
-    alive: (query: Query) => {
-      signsOf(query).alive();
-      if (query.namespace !== undefined) refusals.granted(query.namespace, nameOf(query));
-    },
-    failed: (query: Query, error: unknown) => {
-      if (isRefusal(error) || isAbsentKind(error)) signsOf(query).refused();
-      else signsOf(query);
-      if (isRefusal(error) && query.namespace !== undefined)
-        refusals.refused(query.namespace, nameOf(query), error);
-      else log.warn({ watch: nameOf(query), error: errorText(error) }, "watch lost; begins again");
-    },
-    missed: (query: Query) => signsOf(query).missed(),
-    listed: (object: KubeObject) => {
-      const isRecord = take(object) && records.some(({ kind }) => kind.kind === object.kind);
-      const key = isRecord ? toWake(object) : undefined;
-      if (key !== undefined) wake(key, "now");
-    },
-    gone: (object: KubeObject) => {
-      if (isDeclared(object) || object.kind === "Secret") declared?.gone(object);
-    },
-    changed: (object: KubeObject) => {
-      const key = take(object) ? toWake(object) : undefined;
-      if (key !== undefined) wake(key, hasteOf(object));
-    },
+/** Creates the controller's cache. No watch opens until its `start` is called. */
+export function createWatchCache(source: Watchable, options: WatchCacheOptions): Cache {
+  const { watches, namespaces, enqueue } = options;
+  const dispatch = (event: "onListed" | "onChanged" | "onDeleted") => (object: KubeObject) => {
+    const keys = new Set<string | undefined>();
+    for (const watch of watches)
+      if (watch.query.kind === object.kind) watch[event]?.(object, (key) => keys.add(key));
+    for (const key of keys) if (key !== undefined) enqueue(key, hasteOf(object));
   };
   return new Cache(source, namespaces, {
-    hooks,
-    kinds: WATCHED_KINDS,
-    told: [...toldBy(records, loops), ...(declared ? [...declared.kinds, declared.secrets] : [])],
+    hooks: {
+      ...createHealthHooks(options),
+      listed: dispatch("onListed"),
+      changed: dispatch("onChanged"),
+      gone: dispatch("onDeleted"),
+    },
+    kinds: listCachedKinds(watches),
+    told: watches.filter(({ isOwned }) => !isOwned).map(({ query }) => query),
   });
 }
 
-/** These only tell. Whoever acts reads the object itself. */
-const toldBy = (records: Watching["records"], loops: NonNullable<Watching["loops"]>): readonly Query[] => [
-  ...[...records, ...loops.filter(({ kind }) => !records.some((one) => one.kind.kind === kind.kind))].map(
-    ({ kind: { kind, trim } }) => ({
-      apiVersion: API_VERSION,
-      kind,
-      trim: (object: KubeObject) => trim(object) as KubeObject,
-    }),
-  ),
-];
-
-/** Which cluster an object wakes; undefined = none, or it is no news. */
-function wakers(records: Watching["records"]): (object: KubeObject) => string | undefined {
-  const isNews = newsOf();
-  const isNewRecord = newsOf();
-  const isNewOfProgram = newsOfPrograms();
-  return (object) => {
-    if (object.kind === "Pod" && !isNewOfProgram(object)) return undefined;
-    const own = records.find(({ kind }) => kind.kind === object.kind);
-    if (own) return isNewRecord(object) ? own.note(object as RecordObject as never) : undefined;
-    return object.kind !== "MySQLCluster" || isNews(object) ? clusterOf(object) : undefined;
+/** A namespace that denies access (403) is reported, and does not affect the watches of other namespaces. */
+function createHealthHooks({
+  board,
+  refusals,
+  log,
+}: WatchCacheOptions): Pick<InformerHooks, "alive" | "failed" | "missed"> {
+  const healthByWatch = new Map<string, WatchSigns>();
+  const track = (query: Query): WatchSigns => {
+    const name = formatWatchName(query);
+    const health = healthByWatch.get(name) ?? board.begin(name);
+    healthByWatch.set(name, health);
+    return health;
+  };
+  return {
+    alive(query) {
+      track(query).alive();
+      if (query.namespace !== undefined) refusals.granted(query.namespace, formatWatchName(query));
+    },
+    failed(query, error) {
+      // Tracking also starts on a failure, so that the probe notices a watch that has never opened.
+      const health = track(query);
+      const watch = formatWatchName(query);
+      if (isRefusal(error) || isAbsentKind(error)) health.refused();
+      if (isRefusal(error) && query.namespace !== undefined) refusals.refused(query.namespace, watch, error);
+      else log.warn({ watch, error: errorText(error) }, "watch lost; reconnecting");
+    },
+    missed: (query) => track(query).missed(),
   };
 }
 
-const nameOf = ({ kind, namespace }: Query): string =>
+/** The name is also a metric label value. */
+const formatWatchName = ({ kind, namespace }: Query): string =>
   namespace === undefined ? `cache of ${kind}` : `cache of ${kind} in ${namespace}`;

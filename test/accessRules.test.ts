@@ -9,7 +9,7 @@ import { describe, expect, test } from "vitest";
 import { ACCESS_RULES, accessDenial, type Action } from "../api/kinds/access";
 import { API_VERSION } from "../api/kinds/names";
 import { formatDenial } from "../api/kinds/problem";
-import { ADMISSIONS } from "../webhooks/index";
+import { ADMISSIONS } from "../testkit/controller/admissions";
 import { limitedReader } from "../webhooks/common/reader";
 
 interface Schema {

@@ -11,9 +11,9 @@ import { expect, test } from "vitest";
 import { API_VERSION } from "../api/kinds/names";
 import type { Right, Verb } from "../api/kinds/rights";
 import { SERVICES, servicesOf } from "../api/plan/services";
-import { CONCERNS, CONTROLLER_RIGHTS } from "../capabilities/rights";
-import type { Concern } from "../capabilities/run/concern";
-import { keepCache } from "../capabilities/watching";
+import { CONTROLLER_RIGHTS, describeReconcilers, describeWatches } from "../capabilities/rights";
+import type { Reconciler } from "../capabilities/run/reconciler";
+import { createWatchCache } from "../capabilities/watching";
 import type { KubeObject } from "../kube/objects";
 import type { Watchable } from "../kube/port";
 import { WatchBoard } from "../kube/watches";
@@ -53,9 +53,9 @@ function watched(): ReadonlySet<string> {
     watch: () => new Promise(() => undefined),
   };
   const silent = () => undefined;
-  const cache = keepCache(source, {
+  const cache = createWatchCache(source, {
     ...{ namespaces: [], refusals: { refused: silent, granted: silent }, board: new WatchBoard(() => 0) },
-    ...{ log: { info: silent, warn: silent, error: silent }, records: [], wake: silent },
+    ...{ log: { info: silent, warn: silent, error: silent }, watches: describeWatches(), enqueue: silent },
   });
   cache.start();
   cache.stop();
@@ -87,24 +87,24 @@ test.each(golden)("the kinds of %s are declared, and its Roles give what the con
 });
 
 /** What each feature makes, as "tls: Secret". */
-function noteMade(world: PlayedRestores): { readonly concern: Concern; readonly object: KubeObject }[] {
+function noteMade(world: PlayedRestores): { readonly reconciler: Reconciler; readonly object: KubeObject }[] {
   const made: ReturnType<typeof noteMade> = [];
-  let running: Concern | undefined;
-  const concerns = world.ports.concerns.map((concern) => ({
-    ...concern,
-    reconcile: (context: Parameters<Concern["reconcile"]>[0]) => {
-      running = concern;
-      return concern.reconcile(context).finally(() => (running = undefined));
+  let running: Reconciler | undefined;
+  const reconcilers = world.ports.reconcilers.map((reconciler) => ({
+    ...reconciler,
+    reconcile: (context: Parameters<Reconciler["reconcile"]>[0]) => {
+      running = reconciler;
+      return reconciler.reconcile(context).finally(() => (running = undefined));
     },
   }));
   for (const verb of ["apply", "create"] as const) {
     const call = world.kube[verb].bind(world.kube) as (object: KubeObject) => Promise<never>;
     world.kube[verb] = (object: KubeObject) => {
-      if (running) made.push({ concern: running, object });
+      if (running) made.push({ reconciler: running, object });
       return call(object);
     };
   }
-  world.ports = { ...world.ports, concerns };
+  world.ports = { ...world.ports, reconcilers };
   return made;
 }
 
@@ -114,22 +114,24 @@ test("each feature makes what it declares itself, whatever others may", async ()
   await world.ready({ networkPolicy: {}, backup: STORES, readReplicas: [{ name: "eu" }] });
   world.restore("back");
   for (let i = 0; i < 3; i++) await world.run();
-  expect(new Set(made.map(({ concern }) => concern.name)).size).toBeGreaterThan(7);
+  expect(new Set(made.map(({ reconciler }) => reconciler.name)).size).toBeGreaterThan(7);
   const own = made.filter(({ object }) => object.kind !== "Event");
-  const undeclared = own.filter(({ concern, object }) => !declares(concern.rights ?? [], "create", object));
-  expect(undeclared.map(({ concern, object }) => `${concern.name}: ${object.kind}`)).toEqual([]);
+  const undeclared = own.filter(
+    ({ reconciler, object }) => !declares(reconciler.rights ?? [], "create", object),
+  );
+  expect(undeclared.map(({ reconciler, object }) => `${reconciler.name}: ${object.kind}`)).toEqual([]);
   const services = own.filter(({ object }) => object.kind === "Service");
   const { name, spec } = { name: "shop", spec: world.cluster().spec };
-  const named = ({ serves = [] }: Concern) =>
+  const named = ({ serves = [] }: Reconciler) =>
     serves.flatMap((line) => line.of(name, spec)).map((one) => one.name);
-  expect(services.filter(({ concern, object }) => !named(concern).includes(object.metadata.name))).toEqual(
-    [],
-  );
+  expect(
+    services.filter(({ reconciler, object }) => !named(reconciler).includes(object.metadata.name)),
+  ).toEqual([]);
   expect(services).toHaveLength(servicesOf(name, spec).length);
 });
 
 test("each line of the table of Services has one feature that makes it", () => {
-  const served = CONCERNS.flatMap(({ serves = [] }) => serves);
+  const served = describeReconcilers().flatMap(({ serves = [] }) => serves);
   expect(new Set(served)).toEqual(new Set(Object.values(SERVICES)));
   expect(served).toHaveLength(Object.keys(SERVICES).length);
 });

@@ -4,7 +4,8 @@ import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
 import type { ApiObject } from "../api/kinds/object";
 import type { MySQLClusterKind } from "../kinds";
-import { ADMISSIONS, admission, reviewDeletion, reviewRequest, setDefaults } from "./index";
+import { ADMISSIONS } from "../testkit/controller/admissions";
+import { reviewDeletion, reviewRequest, setDefaults } from "./index";
 import { shop } from "./mysqlcluster/sample";
 
 type Admission = ConstructorParameters<typeof PeprValidateRequest<MySQLClusterKind>>[0];
@@ -102,28 +103,4 @@ test("a rule that breaks denies and says so, not {}", async () => {
   const { allowed, statusCode, statusMessage } = await review(request("CREATE", broken));
   expect([allowed, statusCode]).toEqual([false, 500]);
   expect(statusMessage).toMatch(/^Porpoise could not check this: not a quantity: "much".*report it\.$/);
-});
-
-test("bindings: defaults, review of every change and of deletion, on our kinds only", () => {
-  const bound = admission.bindings.map(({ event, kind, isMutate }) => [
-    event,
-    kind.kind,
-    isMutate === true ? "defaults" : "review",
-  ]);
-  const of = (kind: string, defaultsAt: string) => [
-    [defaultsAt, kind, "defaults"],
-    ["CREATEORUPDATE", kind, "review"],
-    ["DELETE", kind, "review"],
-  ];
-  expect(bound).toEqual([
-    ...of("MySQLCluster", "CREATEORUPDATE"),
-    ...of("MySQLUser", "CREATE"),
-    ...of("MySQLDatabase", "CREATE"),
-    ...of("MySQLBackup", "CREATEORUPDATE"),
-    ...of("MySQLBackupSchedule", "CREATE"),
-    ...of("MySQLBackupStore", "CREATE"),
-    ...of("MySQLReadPool", "CREATE"),
-    ...of("MySQLRestore", "CREATEORUPDATE"),
-    ...of("MySQLOperation", "CREATEORUPDATE"),
-  ]);
 });

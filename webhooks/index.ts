@@ -1,58 +1,27 @@
 /**
- * Admission on our own kinds; the only file of webhooks/ that knows Pepr. It binds, it decides nothing.
- * Subresources never come here: what must hold for /scale is CEL in the CRD.
+ * Connects a kind's admission rules to Pepr. Requests for subresources never reach the webhooks, so the rules
+ * for /scale are CEL expressions in the CRD.
  */
-import { Capability, type PeprMutateRequest, type PeprValidateRequest, type a } from "pepr";
+import type { Capability, PeprMutateRequest, PeprValidateRequest, a } from "pepr";
 import type { ApiObject, ClusterRef } from "../api/kinds/object";
-import { KINDS } from "../kinds";
+import { KINDS, type PorpoiseKindName } from "../kinds";
 import { safely, type Answer } from "./answer";
 import type { Admission } from "./common/admission";
 import { limitedReader, type Source } from "./common/reader";
-import { admission as backup } from "./mysqlbackup/admission";
-import { admission as schedule } from "./mysqlbackupschedule/admission";
-import { admission as store } from "./mysqlbackupstore/admission";
-import { admission as cluster } from "./mysqlcluster/admission";
-import { admission as database } from "./mysqldatabase/admission";
-import { admission as operation } from "./mysqloperation/admission";
-import { admission as readPool } from "./mysqlreadpool/admission";
-import { admission as restore } from "./mysqlrestore/admission";
-import { admission as user } from "./mysqluser/admission";
-
-export { sourceOf } from "./common/source";
-export { asNeighbour, knownFirst, WATCHED } from "./common/watched";
-export { validateCluster } from "./mysqlcluster/validate";
-
-export const admission = new Capability({
-  name: "admission",
-  description: "Defaults, denials and plan warnings of Porpoise's kinds",
-});
 
 const nobody = () => Promise.reject(new Error("nobody to ask"));
 /** Whom the rules' facts are asked of; pepr.ts puts the API server here. */
 export const facts: { source: Source } = { source: { get: nobody, list: nobody } };
 
-type KindName = keyof typeof KINDS;
 type Request = PeprValidateRequest<a.GenericKind>;
 
-/** The admission of each kind. */
-export const ADMISSIONS: Readonly<Record<KindName, Admission>> = {
-  MySQLCluster: cluster,
-  MySQLUser: user,
-  MySQLDatabase: database,
-  MySQLBackup: backup,
-  MySQLBackupSchedule: schedule,
-  MySQLBackupStore: store,
-  MySQLReadPool: readPool,
-  MySQLRestore: restore,
-  MySQLOperation: operation,
-};
-
-for (const name of Object.keys(ADMISSIONS) as KindName[]) {
-  const [model, rules] = [KINDS[name], ADMISSIONS[name]];
-  const change = admission.When(model);
-  (rules.guardsMetadata ? change.IsCreatedOrUpdated() : change.IsCreated()).Mutate(setDefaults(rules));
-  admission.When(model).IsCreatedOrUpdated().Validate(reviewRequest(rules));
-  admission.When(model).IsDeleted().Validate(reviewDeletion(rules));
+/** Registers the mutating and validating webhooks of one kind with a Pepr capability. */
+export function bindAdmission({ When }: Capability, kind: PorpoiseKindName, rules: Admission): void {
+  const model = KINDS[kind];
+  const mutated = rules.guardsMetadata ? When(model).IsCreatedOrUpdated() : When(model).IsCreated();
+  mutated.Mutate(setDefaults(rules));
+  When(model).IsCreatedOrUpdated().Validate(reviewRequest(rules));
+  When(model).IsDeleted().Validate(reviewDeletion(rules));
 }
 
 /** Finalizer, label, and who asks for an act. */

@@ -52,15 +52,6 @@ export const repeated = ({ cluster, now }: Context): Pick<Filling, "version" | "
   isRepeated: true,
 });
 
-declare module "../run/observed" {
-  interface Observed {
-    /** What the first data of a new cluster wait for and a person must end, as a sentence. */
-    readonly firstDataWait: string;
-    /** How the Job that fills the first volume has ended; without `error` it has succeeded. */
-    readonly bootstrapResult: { readonly error?: string };
-  }
-}
-
 /** `purpose`: the Job's name and label. `find` is asked while there is something to do. */
 export async function fillFirstVolume(
   context: Context,

@@ -18,7 +18,7 @@ import { configOf, findPlace, type FoundPlace } from "../backup/jobs/places";
 import { FILLED_VOLUMES, JOBS } from "../backup/jobs/rights";
 import { storeFor } from "../backup/jobs/source";
 import type { KubeObject, Secret } from "../../kube/objects";
-import type { Concern } from "../run/concern";
+import type { Reconciler } from "../run/reconciler";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { findOutside } from "../run/outside";
@@ -28,7 +28,7 @@ import { ofSql } from "./sqlOptions";
 const FOLDER = "/etc/porpoise/sql";
 
 /** Comes before instances, as restore does. */
-export const init: Concern = {
+export const bootstrapInitReconciler: Reconciler = {
   name: "init",
   rights: [...JOBS, FILLED_VOLUMES],
   only: "running",

@@ -19,7 +19,7 @@ import type { GoodResult } from "../backup/jobs/progress";
 import { findSnapshot, READ_SNAPSHOTS } from "../backup/jobs/snapshots";
 import { findSource } from "../backup/jobs/source";
 import type { KubeObject } from "../../kube/objects";
-import type { Concern } from "../run/concern";
+import type { Reconciler } from "../run/reconciler";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { findClone, findCopied, forgetAccess } from "./clone";
@@ -36,7 +36,7 @@ import {
 import { ofSql } from "./sqlOptions";
 
 /** Comes before instances: while it goes on none is made. */
-export const restore: Concern = {
+export const bootstrapRestoreReconciler: Reconciler = {
   name: "restore",
   rights: [...JOBS, FILLED_VOLUMES, READ_SNAPSHOTS],
   only: "running",

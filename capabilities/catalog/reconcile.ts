@@ -9,7 +9,6 @@ import { closedWindow } from "../cluster/closedWindow";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { findCatalog } from "./findCatalog";
-import "./observed";
 import { turnOf, type Peer } from "./turn";
 import { fromCatalog, fromRelease, type Wanted } from "./wanted";
 

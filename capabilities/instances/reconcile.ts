@@ -35,7 +35,7 @@ import { readRefusals } from "./podRefusals";
 import { withSize } from "./sizes";
 import { statefulSet } from "./statefulset";
 import type { ObservedInstance } from "../cluster/instance";
-import { Unfinished } from "../run/runConcerns";
+import { Unfinished } from "../run/runReconcilers";
 import { type Observed, withForeign } from "../run/observed";
 
 /** Comes after config: the pods carry the options they start with. */
@@ -123,7 +123,7 @@ function comersAndGoers(
 }
 
 /**
- * What was refused is thrown when the instances have been looked at. `foreign objects`: of the concerns
+ * What was refused is thrown when the instances have been looked at. `foreign objects`: of the reconcilers
  * before, too.
  */
 async function applyAll(
@@ -140,8 +140,8 @@ async function applyAll(
 }
 
 /**
- * A StatefulSet whose pod would run on a foreign object, one met now or by a concern before; each, where a
- * concern before failed: it did not come to see whose everything is, nor to say which options there are.
+ * A StatefulSet whose pod would run on a foreign object, one met now or by a reconciler before; each, where a
+ * reconciler before failed: it did not come to see whose everything is, nor to say which options there are.
  */
 function options(context: Context): ApplyOptions {
   return {

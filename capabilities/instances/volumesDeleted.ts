@@ -2,7 +2,7 @@
 import type { ClusterEvent } from "../../api/kinds/events";
 import { names } from "../../api/kinds/names";
 import { toleratedLosses } from "../../api/plan/quorum";
-import type { Change } from "../run/concern";
+import type { Change } from "../run/reconciler";
 import { bad, type Facts, type Finding } from "../run/status/facts";
 
 /** StorageHealthy: which volumes they are, and whether the controller or a person has to act. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { Change } from "../run/concern";
-import { members } from "./concern";
+import type { Change } from "../run/reconciler";
+import { membersReconciler } from "./reconciler";
 
 const shop0 = { name: "shop-0", role: "replica", ready: true } as const;
 const lastEnd = {
@@ -9,7 +9,7 @@ const lastEnd = {
   errors: ["[ERROR] a", "[ERROR] b"],
 };
 const told = (before: object | undefined, after: object): unknown =>
-  members.events?.({
+  membersReconciler.events?.({
     before: before && { members: [before] },
     after: { phase: "Ready", members: [after] },
   } as Change);

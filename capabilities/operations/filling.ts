@@ -19,10 +19,9 @@ import { FILLED_VOLUMES, JOBS } from "../backup/jobs/rights";
 import { findSource } from "../backup/jobs/source";
 import { recordEvents } from "../../kube/events";
 import type { KubeObject, Ref, StatefulSet } from "../../kube/objects";
-import type { Concern } from "../run/concern";
+import type { Reconciler } from "../run/reconciler";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
-import "./observed";
 
 /** Its pod says at once that it has ended; how far it is, is told this often. */
 const PROGRESS_MS = 10_000;
@@ -31,7 +30,7 @@ const PROGRESS_MS = 10_000;
 const BEGIN_MS = 900_000;
 
 /** Comes after instances, and before the acts that wait for it. */
-export const filling: Concern = {
+export const volumeRefillReconciler: Reconciler = {
   name: "filling",
   rights: [...JOBS, FILLED_VOLUMES],
   only: "running",

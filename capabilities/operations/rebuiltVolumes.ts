@@ -9,7 +9,6 @@ import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { readChoice, type Choice } from "./chooseBackup";
 import type { Situation } from "./decision";
-import "./observed";
 
 interface Claim {
   readonly uid: string;

@@ -12,7 +12,7 @@ import { readOpen, recordEvent, writeRecord, type RecordStore } from "../records
 import type { Procedures } from "./decision";
 import { defaultedOperation, ended, isEnded, isExpired, queued, type End, type Operation } from "./record";
 
-/** What is wrong with this operation on this cluster: the webhooks' rules again (pepr.ts hands them in). */
+/** What is wrong with this operation on this cluster: the webhooks' rules again. */
 export type OperationRules = (operation: MySQLOperation, cluster: MySQLCluster) => readonly Problem[];
 
 /** What the controller knows of operations. */

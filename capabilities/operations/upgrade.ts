@@ -24,8 +24,9 @@ import {
   type Situation,
 } from "./decision";
 import type { End, StepNow } from "./record";
-import { checkUpgrade, describeProblems, type UpgradeCheck } from "./upgradeCheck";
+import { checkUpgrade, describeProblems } from "./upgradeCheck";
 import { failureOf } from "./upgradeTrial";
+import type { UpgradeCheck } from "../run/observed";
 
 const CHECK = "look for what is gone";
 const WRITE = "set spec.version";

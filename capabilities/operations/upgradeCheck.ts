@@ -7,23 +7,11 @@ import { seriesOf } from "../../api/mysql/versions";
 import { configOf } from "../../api/plan/effectiveOptions";
 import { refOf } from "../../kube/objects";
 import { isStopped, type Cluster } from "../cluster/cluster";
-import type { Concern } from "../run/concern";
+import type { Reconciler } from "../run/reconciler";
 import type { Context } from "../run/context";
-import type { Observed } from "../run/observed";
+import type { Observed, UpgradeCheck } from "../run/observed";
 import { HELD_MS } from "../run/pace";
 import { good, stuck } from "../run/status/facts";
-
-export type UpgradeCheck =
-  /** What would stop working, each with its remedy. Empty if the check has passed. */
-  | { readonly problems: readonly string[] }
-  | { readonly waitsFor: string; readonly needsCurrentAgents?: true };
-
-declare module "../run/observed" {
-  interface Observed {
-    /** Present while an edit of spec.version is held back. */
-    readonly upgradeCheck: UpgradeCheck;
-  }
-}
 
 /** Asks the primary, or a caught-up replica if the primary's agent is of a release that lacks some checks. */
 export async function checkUpgrade(context: Context, series: string): Promise<UpgradeCheck> {
@@ -76,7 +64,7 @@ async function reconcileUpgradeCheck(context: Context): Promise<Partial<Observed
 }
 
 /** Comes after members, and before rollout, which replaces the agents if the check needs that. */
-export const upgradeCheck: Concern = {
+export const upgradeCheckReconciler: Reconciler = {
   name: "upgradeCheck",
   reconcile: reconcileUpgradeCheck,
   conditions({ cluster, observed: { upgradeCheck: check = { problems: [] } } }) {

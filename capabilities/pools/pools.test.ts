@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { MYSQLREADPOOL_KIND } from "../../api/kinds/mysqlreadpool";
 import { API_VERSION } from "../../api/kinds/names";
 import { PlayedCluster, portsOf } from "../../testkit/controller/playedCluster";
-import { concernsWith } from "../concerns";
+import { createTestReconcilers } from "../../testkit/controller/reconcilers";
 import { PoolBook, type ReadPool } from "./book";
 
 const scaled = (instances: number, more: Partial<ReadPool["metadata"]> = {}, pool = "eu"): ReadPool => ({
@@ -18,7 +18,7 @@ async function pooled(): Promise<{ played: PlayedCluster; book: PoolBook; woken:
   const played = new PlayedCluster();
   played.ports = {
     ...portsOf(played.kube, played.agents, () => played.nowMs),
-    concerns: concernsWith({ pools: book }),
+    reconcilers: createTestReconcilers({ pools: book }),
   };
   await played.ready({ readReplicas: [{ name: "eu" }] });
   return { played, book, woken };

@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import { Cache } from "../../kube/cache";
 import { Applier, holds } from "../../kube/apply";
 import { reconcile } from "./reconcile";
-import { WATCHED_KINDS } from "../rights";
+import { describeWatches } from "../rights";
+import { listCachedKinds } from "../watching";
 import { CachedRuns } from "./cachedRun";
 import { FakeKube } from "../../testkit/controller/fakes";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -40,7 +41,7 @@ async function atRest(world = new PlayedCluster(), spec: MySQLClusterSpec = {}) 
   const watched = new Watched(world.kube);
   const cache = new Cache(watched, [], {
     hooks: { changed: () => undefined, failed: () => undefined },
-    kinds: WATCHED_KINDS,
+    kinds: listCachedKinds(describeWatches()),
     told: [],
   });
   cache.start();

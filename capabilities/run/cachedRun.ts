@@ -13,7 +13,7 @@ import type { KubeObject, Ref } from "../../kube/objects";
 import type { RunResult } from "./queue";
 import type { Ports } from "./ports";
 import { wrapKube } from "../../kube/wrap";
-import type { Meter } from "./runConcerns";
+import type { Meter } from "./runReconcilers";
 import { isRoutine } from "./status/damped";
 import type { Kube, Query } from "../../kube/port";
 
@@ -197,7 +197,7 @@ export class ReadOnlyRun {
 
   private meter(real: Meter): Meter {
     return {
-      concern: (...of) => void this.said.push(() => real.concern(...of)),
+      reconciler: (...of) => void this.said.push(() => real.reconciler(...of)),
       agents: (...of) => void this.said.push(() => real.agents(...of)),
     };
   }

@@ -12,7 +12,8 @@ import { CachedRuns } from "./cachedRun";
 import { limitedTo } from "../../kube/scope";
 import { FakeAgents, FakeKube, sample } from "../../testkit/controller/fakes";
 import { portsOf } from "../../testkit/controller/playedCluster";
-import { keepCache, type Watching } from "../watching";
+import { describeWatches } from "../rights";
+import { createWatchCache, watchResource, type Watch } from "../watching";
 import {
   KubeError,
   WatchRefused,
@@ -108,7 +109,7 @@ afterEach(() => {
 });
 
 /** A controller with its watches, whose runs are only noted. */
-function begin(namespaces: readonly string[], declared?: Watching["declared"]) {
+function begin(namespaces: readonly string[], extraWatches: readonly Watch[] = []) {
   const lines: { message: string; namespace?: string }[] = [];
   const line = (details: object, message: string) => void lines.push({ ...details, message });
   const log = { info: line, warn: line, error: line };
@@ -116,17 +117,18 @@ function begin(namespaces: readonly string[], declared?: Watching["declared"]) {
   const refusals = new RefusedNamespaces(namespaces, log, () => Date.now());
   const ran: string[] = [];
   const operations: string[] = [];
-  const cache = keepCache(api, {
-    ...{ namespaces, refusals, log, board, ...(declared && { declared }) },
-    wake: (key, haste) => controller.enqueue(key, haste),
-    records: [
-      {
-        kind: OPERATIONS,
-        note: ({ metadata: { namespace, name } }: MySQLOperation) => {
-          operations.push(`${namespace}/${name}`);
-          return undefined;
-        },
-      },
+  const cache = createWatchCache(api, {
+    namespaces,
+    refusals,
+    log,
+    board,
+    enqueue: (key, haste) => controller.enqueue(key, haste),
+    watches: [
+      ...describeWatches().filter(({ isOwned, query }) => isOwned || query.kind === "MySQLCluster"),
+      watchResource<MySQLOperation>(OPERATIONS, ({ metadata }) => {
+        operations.push(`${metadata.namespace}/${metadata.name}`);
+      }),
+      ...extraWatches,
     ],
   });
   const ports = portsOf(limitedTo(api, namespaces, refusals), new FakeAgents(), () => Date.now());
@@ -210,7 +212,7 @@ test("a Secret of a MySQLUser is told, though no cluster has it", async () => {
   const noted: string[] = [];
   const note = ({ metadata: { name } }: KubeObject): void => void noted.push(name);
   const secrets = { apiVersion: "v1", kind: "Secret", labelled: [LABEL.user], metadataOnly: true };
-  begin([], { kinds: [], secrets, note, gone: () => undefined });
+  begin([], [{ query: secrets, onChanged: note }]);
   await pass(MINUTE);
   const metadata = { name: "orders-api", namespace: "retail", labels: { [LABEL.user]: "orders-api" } };
   api.make({ apiVersion: "v1", kind: "Secret", metadata });

@@ -10,7 +10,7 @@ import type { CachedRuns } from "./cachedRun";
 import { Sweeps, sweepEnd, type SweepFacts } from "./sweeps";
 import { phaseOnly } from "../../kube/trim";
 import type { Haste } from "../../kube/watchEvents";
-import { failedConcerns } from "./runConcerns";
+import { failedReconcilers } from "./runReconcilers";
 import { keyOf, type Ports } from "./ports";
 import { errorText } from "../../api/kinds/errorText";
 
@@ -56,10 +56,10 @@ export class Controller {
         run: (key) => this.run(key),
         failed: (key, failures, error, retryMs) => {
           this.metrics?.retries.inc();
-          const concerns = failedConcerns(error);
+          const reconcilers = failedReconcilers(error);
           const details = {
             cluster: key,
-            concerns,
+            concerns: reconcilers,
             failures,
             retryMs: Math.round(retryMs),
             error: errorText(error),

@@ -1,4 +1,4 @@
-/** Whatever a concern does, its run takes one thing away. */
+/** Whatever a reconciler does, its run takes one thing away. */
 import { expect, test } from "vitest";
 import { FakeAgents, FakeKube } from "../../testkit/controller/fakes";
 import { guardedPorts, DisruptionGuard, SecondDisruption } from "./disruption";

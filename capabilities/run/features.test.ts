@@ -4,15 +4,15 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { FakeAgents, FakeKube, sample } from "../../testkit/controller/fakes";
 import { PlayedCluster } from "../../testkit/controller/playedCluster";
-import { concernsWith } from "../concerns";
-import { CONCERNS } from "../rights";
+import { createTestReconcilers } from "../../testkit/controller/reconcilers";
+import { describeReconcilers } from "../rights";
 import { meteredKube } from "../../kube/metered";
 import { KubeError, type Kube } from "../../kube/port";
 import { redactedKube } from "../../kube/redacted";
 import { limitedTo } from "../../kube/scope";
 import { Secrecy } from "../../kube/log";
 import { clusterOf } from "../../kube/watchEvents";
-import type { Concern } from "./concern";
+import type { Reconciler } from "./reconciler";
 import { withForeign } from "./observed";
 import { DisruptionGuard, guardedPorts } from "./disruption";
 
@@ -22,9 +22,9 @@ beforeEach(() => {
 });
 
 /** The feature runs first, where whatever it does could be in the way of MySQL's pods. */
-function withFeature(feature: Partial<Concern>): void {
-  const one: Concern = { name: "proxy", reconcile: () => Promise.resolve({}), ...feature };
-  w.ports = { ...w.ports, concerns: [one, ...concernsWith()] };
+function withFeature(feature: Partial<Reconciler>): void {
+  const one: Reconciler = { name: "proxy", reconcile: () => Promise.resolve({}), ...feature };
+  w.ports = { ...w.ports, reconcilers: [one, ...createTestReconcilers()] };
 }
 
 const foreignDeployment = {
@@ -57,7 +57,7 @@ describe("a feature that fails", () => {
 });
 
 describe("a foreign object under a name that a feature wants", () => {
-  const apply: Concern["reconcile"] = async (context) =>
+  const apply: Reconciler["reconcile"] = async (context) =>
     withForeign(context, await context.applier.all([proxy("Deployment")]));
 
   test("is reported, and is in nobody's way: of whatever kind it is", async () => {
@@ -94,12 +94,12 @@ describe("what a feature takes away", () => {
 
   test("leaves the run free to restart an instance", async () => {
     const [removed = { apiVersion: "v1", kind: "Pod", name: "", ...at }] = scratch;
-    const last: Concern = {
+    const last: Reconciler = {
       name: "backups",
       reconcile: ({ kube }) => kube.delete(removed).then(() => ({})),
     };
-    const all = concernsWith();
-    w.ports = { ...w.ports, concerns: [...all.slice(0, -2), last, ...all.slice(-2)] };
+    const all = createTestReconcilers();
+    w.ports = { ...w.ports, reconcilers: [...all.slice(0, -2), last, ...all.slice(-2)] };
     await w.ready();
     w.change({ pod: { annotations: { a: "b" } } });
     await w.run();
@@ -141,7 +141,7 @@ test("what is added to the API server's port passes through everything that is p
 });
 
 test("metrics and logs keep the names of the features", () => {
-  expect(CONCERNS.map(({ name }) => name)).toEqual([
+  expect(describeReconcilers().map(({ name }) => name)).toEqual([
     ...[
       "catalog",
       "tls",

@@ -12,13 +12,13 @@ import { tearDown } from "../cluster/teardown";
 import { errorText } from "../../api/kinds/errorText";
 import { refusalOf } from "../../kube/errors";
 import { refOf } from "../../kube/objects";
-import type { HeldCluster } from "./concern";
+import type { HeldCluster } from "./reconciler";
 import { DisruptionGuard, guardedPorts } from "./disruption";
 import type { Observed } from "./observed";
 import { BUSY_MS } from "./pace";
 import { keyOf, type Ports } from "./ports";
 import type { RunResult } from "./queue";
-import { runConcern } from "./runConcerns";
+import { runReconciler } from "./runReconcilers";
 import type { Blocker, Condition, Status } from "./status/facts";
 import { statusOf } from "./status/status";
 import { writeStatus } from "./writeStatus";
@@ -100,8 +100,8 @@ export async function blind(ports: Ports, cluster: Cluster, failed: readonly unk
  */
 async function hold(ports: Ports, held: Omit<HeldCluster, "now">): Promise<RunResult | undefined> {
   const waits: number[] = [];
-  for (const concern of ports.concerns) {
-    const ms = await concern.hold?.({ ...held, now: ports.now() }, ports);
+  for (const reconciler of ports.reconcilers) {
+    const ms = await reconciler.hold?.({ ...held, now: ports.now() }, ports);
     if (ms !== undefined) waits.push(ms);
   }
   return waits.length === 0 ? undefined : { requeueAfterMs: Math.min(...waits) };
@@ -109,14 +109,14 @@ async function hold(ports: Ports, held: Omit<HeldCluster, "now">): Promise<RunRe
 
 /** The conditions as they are, but for these, which are made anew without a look at the instances. */
 function restated(
-  { settings, now, concerns }: Ports,
+  { settings, now, reconcilers }: Ports,
   cluster: Cluster,
   about: readonly ConditionType[],
   blocker?: Blocker,
 ): Condition[] {
   const { clusterId = "", formerClusterIds = [], term = 0, conditions = [] } = cluster.status ?? {};
   const known = { clusterId, formerClusterIds, initialised: term >= 1, ...(blocker && { blocker }) };
-  const status = statusOf(concerns, cluster, { ...known, observed: {}, settings, now: now() });
+  const status = statusOf(reconcilers, cluster, { ...known, observed: {}, settings, now: now() });
   const isAbout = ({ type }: Condition): boolean => about.some((one) => one === type);
   return [...(status.conditions ?? []).filter(isAbout), ...conditions.filter((one) => !isAbout(one))];
 }
@@ -146,12 +146,14 @@ async function keepAlive(ports: Ports, cluster: Cluster): Promise<number | undef
   };
   let observed: Partial<Observed> = {};
   const failed: unknown[] = [];
-  const running = ports.concerns.filter(({ alsoWhileHeld }) => alsoWhileHeld);
-  for (const concern of running) {
-    const found = runConcern(concern, { ...context, observed }, ports.meter);
+  const running = ports.reconcilers.filter(({ alsoWhileHeld }) => alsoWhileHeld);
+  for (const reconciler of running) {
+    const found = runReconciler(reconciler, { ...context, observed }, ports.meter);
     observed = { ...observed, ...(await found.catch((error: unknown) => void failed.push(error))) };
   }
   if (failed.length > 0) throw new AggregateError(failed, failed.map(errorText).join("; "));
-  const waits = running.flatMap((concern) => concern.comeAgainMs?.(cluster.status ?? {}, observed) ?? []);
+  const waits = running.flatMap(
+    (reconciler) => reconciler.comeAgainMs?.(cluster.status ?? {}, observed) ?? [],
+  );
   return waits.length === 0 ? undefined : Math.min(...waits);
 }

@@ -5,7 +5,7 @@ import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { ApiCall } from "../../kube/metered";
 import type { WatchAge } from "../../kube/watches";
 import type { NamespaceState } from "../../kube/refusedNamespaces";
-import type { Meter } from "./runConcerns";
+import type { Meter } from "./runReconcilers";
 
 /** What is asked at each scrape. */
 export interface Sources {
@@ -58,7 +58,7 @@ export function makeMetrics(sources: Sources): Metrics {
   return {
     registry,
     ...ofReconciles(registers),
-    ...ofConcerns(registers),
+    ...ofReconcilers(registers),
     api: ofApi(registers),
     lastSweep: time(registers, {
       name: "porpoise_last_sweep_timestamp_seconds",
@@ -255,17 +255,17 @@ function ofReconciles(registers: Registry[]) {
   };
 }
 
-function ofConcerns(registers: Registry[]): Meter {
+function ofReconcilers(registers: Registry[]): Meter {
   const seconds = new Histogram({
     name: "porpoise_concern_seconds",
-    help: "Duration of one concern within a reconcile",
+    help: "Duration of one reconciler within a reconcile",
     labelNames: ["concern"],
     buckets: SECONDS,
     registers,
   });
   const errors = new Counter({
     name: "porpoise_concern_errors_total",
-    help: "Failures of one concern; the others of the same reconcile go on",
+    help: "Failures of one reconciler; the others of the same reconcile go on",
     labelNames: ["concern"],
     registers,
   });
@@ -279,7 +279,7 @@ function ofConcerns(registers: Registry[]): Meter {
     },
   });
   return {
-    concern: (name, duration, failed) => {
+    reconciler: (name, duration, failed) => {
       seconds.observe({ concern: name }, duration);
       if (failed) errors.inc({ concern: name });
     },

@@ -1,14 +1,14 @@
 /**
- * What the features found in one run, for those after them and for the status. What several of them read is
- * here; what one feature alone reads it adds in its own folder (tls/observed.ts):
- *
- *     declare module "./observed" { interface Observed { readonly tls: … } }
+ * The data that reconcilers pass to later reconcilers and to the status during one reconcile.
+ * reconcilerOrder.ts declares which reconciler reads and writes each field.
  */
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Options } from "../../api/plan/effectiveOptions";
 import type { FollowedSite } from "../../api/wire/site";
 import type { Credentials } from "../../agentClient/agents";
 import type { ObservedInstance } from "../cluster/instance";
 import type { ForeignObject } from "../../kube/foreign";
+import type { Awaited, FoundArchive, Kept, NoSnapshots, Summary } from "./observedBackups";
 
 export interface Observed {
   /** The controller's own, towards the agents. */
@@ -78,7 +78,114 @@ export interface Observed {
   };
   /** Of a cluster that is to be stopped: what the next step waits for; absent when all are down. */
   readonly stop: { readonly waitsFor?: string };
+  /** Absent where binary logs are not archived. */
+  readonly archive: FoundArchive & {
+    /** Binary logs that it has yet to read. */
+    readonly logs: Kept;
+  };
+  /** What a new cluster begins with. */
+  readonly restored: NonNullable<NonNullable<MySQLCluster["status"]>["restored"]>;
+  readonly backups: {
+    /** Absent while a controller that has just started does not know them yet. */
+    readonly summary?: Summary;
+    /** Name of the one that is made. */
+    readonly active?: string;
+    /** The cluster is deleted, and waits for its last backup. */
+    readonly final?: Awaited;
+    /** Its storage takes none of a volume in use. */
+    readonly noSnapshots?: NoSnapshots;
+  };
+  /** What the first data of a new cluster wait for and a person must end, as a sentence. */
+  readonly firstDataWait: string;
+  /** How the Job that fills the first volume has ended; without `error` it has succeeded. */
+  readonly bootstrapResult: { readonly error?: string };
+  /** Of a cluster whose image comes from a catalog or with a release. */
+  readonly catalog: {
+    /** The next image, and what it waits for. */
+    readonly next?: { readonly image: string; readonly waitsFor: string; readonly isWindow?: true };
+    /** What a person has to put right, in a sentence. */
+    readonly fault?: string;
+  };
+  readonly hours: {
+    /** What the stop waits for. */
+    readonly waitsFor?: string;
+    /** Why the cluster was not stopped this time. */
+    readonly givenUp?: string;
+  };
+  readonly monitoring: {
+    /** What its pod waits for; absent = for nothing. */
+    readonly waitsFor?: string;
+    /** A person has to act. */
+    readonly isStuck?: true;
+  };
+  /** Volumes that are filled from a backup, by instance: how far that is, as a sentence. */
+  readonly filling: Readonly<Record<string, string>>;
+  /** Present while an edit of spec.version is held back. */
+  readonly upgradeCheck: UpgradeCheck;
+  readonly preference: {
+    /** The instance that is to lead. */
+    readonly to: string;
+    /** Absent = it was asked to, in this run. */
+    readonly waitsFor?: string;
+    /** When to look again, ms. */
+    readonly againMs?: number;
+  };
+  readonly proxies: {
+    readonly wanted: number;
+    /** That take connections. */
+    readonly ready: number;
+    /** `<c>` leads to them. */
+    readonly areUsed: boolean;
+    /** Why the proxy does not take its present configuration. */
+    readonly refused?: string;
+    /** Why one of them does not run. */
+    readonly trouble?: { readonly reason: string; readonly message: string };
+  };
+  /** Instances whose pods get other CPU and memory in place, and what that waits for. */
+  readonly resizes: readonly { readonly name: string; readonly waitsFor: string }[];
+  /**
+   * Why the primary's Service does not lead to it, in the API server's words; absent = it does, or nobody
+   * leads.
+   */
+  readonly unpublished: string;
+  /** Why the writes do not go over, though both specs ask for it, as a sentence. */
+  readonly siteChange: string;
+  /** Why this cluster cannot replicate from the other until a user intervenes, with the remedy. */
+  readonly siteFault: string;
+  /** Nothing else is done with the cluster now, and its volumes grow by themselves all the same. */
+  readonly growsWhileHeld: boolean;
+  /** Of the cluster's own CA. */
+  readonly rotation: {
+    /** false = `<c>-ca` is a person's own. */
+    readonly isOurs: boolean;
+    /** When the CA that signs was made, and the oldest certificate that it signed, ms since 1970. */
+    readonly made: Readonly<Record<"ca" | "certificates", number>>;
+    /** Since when somebody wants new ones. */
+    readonly asked: Readonly<Record<"ca" | "certificates", number>>;
+    /** What the present change, or the taking up of certificates, waits for; absent = all have them. */
+    readonly waitsFor?: string;
+  };
+  /** Of a certificate that others signed: why it is not shown, and what it is not good for. */
+  readonly certified:
+    | { readonly problem: string; readonly isOfIssuer?: true }
+    | {
+        readonly waitsFor?: string;
+        /** The host in the application's Secret: clients there that check names are refused. */
+        readonly lacks?: string;
+      };
+  readonly tls: {
+    /** Of the certificate that ends first. */
+    readonly notAfter: Date;
+    readonly renewed: readonly string[];
+    /** mysqld's, for status.tls; absent when it cannot be read. */
+    readonly shown?: { readonly issuer: string; readonly notAfter: string };
+  };
 }
+
+export type UpgradeCheck =
+  /** What would stop working, each with its remedy. Empty if the check has passed. */
+  | { readonly problems: readonly string[] }
+  | { readonly waitsFor: string; readonly needsCurrentAgents?: true };
 
 export interface OtherSite {
   /** As the agents are told it. */

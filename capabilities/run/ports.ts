@@ -6,13 +6,13 @@ import type { AgentBundle, Agents } from "../../agentClient/agents";
 import type { Settings } from "../cluster/settings";
 import type { Applier } from "../../kube/apply";
 import type { Log } from "../../kube/log";
-import type { Concern } from "./concern";
-import type { Meter } from "./runConcerns";
+import type { Reconciler } from "./reconciler";
+import type { Meter } from "./runReconcilers";
 import type { Kube } from "../../kube/port";
 
 /**
- * What is wrong with this object: the webhooks' rules again, lest the webhook was down (pepr.ts hands them
- * in). `previous` is what exists of it, where the rules about changes are to be asked.
+ * What is wrong with this object: the webhooks' rules again, lest the webhook was down.
+ * `previous` is what exists of it, where the rules about changes are to be asked.
  */
 export type Rules = (cluster: MySQLCluster, previous?: MySQLCluster) => readonly Problem[];
 
@@ -24,8 +24,8 @@ export interface Ports {
   readonly rules: Rules;
   /** Verifies what admission has approved. Without it, no new approval is accepted. */
   readonly approvalKey?: ApprovalKey;
-  /** The features, in the order in which they run (capabilities/concerns.ts). */
-  readonly concerns: readonly Concern[];
+  /** The features, in the order in which they run (reconcilerOrder.ts). */
+  readonly reconcilers: readonly Reconciler[];
   /** Last intent of each agent, by pod UID. */
   readonly lastIntentByPod: Map<string, string>;
   /** The agent that this release brings; undefined = none was found in the controller's image. */

@@ -32,7 +32,7 @@ import type { Observed } from "./observed";
 import { HAND_OVER_MS, SOON_MS } from "./pace";
 import type { Ports } from "./ports";
 import type { RunResult } from "./queue";
-import { runConcerns, silentAgents } from "./runConcerns";
+import { runReconcilers, silentAgents } from "./runReconcilers";
 import { comeAgainMs, statusOf } from "./status/status";
 import { writeStatus } from "./writeStatus";
 import type { Kube } from "../../kube/port";
@@ -70,7 +70,7 @@ const refusalNow = async (ports: Ports, stored: MySQLCluster): Promise<string | 
   formatDenial(ports.rules(stored, await readPrevious(ports, stored)));
 
 async function maintain(ports: Ports, stored: Cluster, files: FoundOptions): Promise<RunResult | undefined> {
-  const { kube, now, concerns } = ports;
+  const { kube, now, reconcilers } = ports;
   const byName = await readSecrets(kube, stored).catch((error: unknown) => blind(ports, stored, [error]));
   const identity = await ensureIdentity(kube, stored, byName);
   const requested = withFileOptions(defaulted(identity.cluster), files);
@@ -93,11 +93,11 @@ async function maintain(ports: Ports, stored: Cluster, files: FoundOptions): Pro
   const before =
     identity.origin === "kept" ? { ...cluster, status: { phase: "Creating" as const } } : cluster;
   const facts = { ...known, observed, ...blocker, refusal: refusalOf(failed) };
-  const status = statusOf(concerns, before, { ...facts, settings, now: now() });
+  const status = statusOf(reconcilers, before, { ...facts, settings, now: now() });
   await writeStatus(ports, cluster, { status, observed });
   await observed.operation?.end?.();
   if (failed.length > 0) throw new AggregateError(failed, messages(failed));
-  return nextRun(comeAgainMs(concerns, status, observed), ran.isHandingOver);
+  return nextRun(comeAgainMs(reconcilers, status, observed), ran.isHandingOver);
 }
 
 function nextRun(requeueAfterMs: number | undefined, isHandingOver: boolean): RunResult | undefined {
@@ -110,14 +110,14 @@ async function runAll(
   ports: Ports,
   cluster: Cluster,
   known: Identity & { readonly secrets: Awaited<ReturnType<typeof readSecrets>> },
-): Promise<Awaited<ReturnType<typeof runConcerns>> & { readonly isHandingOver: boolean }> {
+): Promise<Awaited<ReturnType<typeof runReconcilers>> & { readonly isHandingOver: boolean }> {
   const { namespace, name } = cluster.metadata;
   let instances: readonly string[] | undefined;
   // Until they are known, every name may be an instance's.
   const disruption = new DisruptionGuard((one) => instances?.includes(one) ?? true);
   const own = { ...ports, ...guardedPorts(ports, disruption), disruption, now: ports.now() };
-  const result = await runConcerns(
-    ports.concerns,
+  const result = await runReconcilers(
+    ports.reconcilers,
     { ...own, ...known, cluster, name, namespace },
     {
       ...(ports.meter && { meter: ports.meter }),

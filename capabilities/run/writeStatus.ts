@@ -12,7 +12,7 @@ import { eventsOf } from "./status/events";
 import type { Status } from "./status/facts";
 
 export async function writeStatus(
-  { kube, log, now, concerns }: Ports,
+  { kube, log, now, reconcilers }: Ports,
   cluster: Cluster,
   { status, observed }: { readonly status: Status; readonly observed: Partial<Observed> },
 ): Promise<void> {
@@ -22,6 +22,6 @@ export async function writeStatus(
     dampStatus(cluster.status, withApprovals(cluster, status), { now: now(), uid }),
   );
   if (patch) await kube.patchStatus(refOf(cluster), patch);
-  const changes = eventsOf(concerns, { before: cluster.status, after: status, observed });
+  const changes = eventsOf(reconcilers, { before: cluster.status, after: status, observed });
   await recordEvents({ kube, log }, cluster, [...deletionBlockedEvents(cluster), ...changes], now());
 }

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { expectGolden, sample } from "../../testkit/controller/fakes";
-import { services as concern } from "./concern";
+import { servicesReconciler as reconciler } from "./reconciler";
 import { dataServices, poolServices, services } from "./services";
 
 const place = { cluster: sample(), name: "shop", namespace: "retail", clusterDomain: "cluster.local" };
@@ -40,7 +40,7 @@ test("they are those of the table that certificates and admission go by", () => 
   const spec = { services: { instances: {} }, readReplicas: [{ name: "eu" }, { name: "us" }] };
   const made = services(place, spec).map(({ metadata }) => metadata.name);
   expect(made).toContain("shop-us-0");
-  expect(concern.serves?.flatMap((line) => line.of("shop", spec)).map(({ name }) => name)).toEqual(made);
+  expect(reconciler.serves?.flatMap((line) => line.of("shop", spec)).map(({ name }) => name)).toEqual(made);
 });
 
 test("our own labels cannot be replaced", () => {

@@ -94,7 +94,7 @@ function namedServices(place: ClusterPlace, spec: MySQLClusterSpec): Service[] {
   });
 }
 
-/** All that this concern owns. */
+/** All that this reconciler owns. */
 export function services(
   place: ClusterPlace,
   spec: MySQLClusterSpec,

@@ -4,7 +4,6 @@ import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import type { SiteLeader } from "../run/otherCluster";
-import "./observed";
 import { findPeerLeader } from "./peer";
 
 const GTID_TEXT_MAX = 200;

@@ -11,7 +11,6 @@ import type { Observed } from "../run/observed";
 import { clusterRef, farLeader, ownLeader, type SiteLeader } from "../run/otherCluster";
 import { absentIn, noteGivenUp } from "./bringBack";
 import { handOver, whyNotOver } from "./handOver";
-import "./observed";
 
 /** Comes after members. */
 export async function keepFar(context: Context): Promise<Partial<Observed>> {

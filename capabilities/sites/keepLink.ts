@@ -17,7 +17,6 @@ import { accessSecret, findFar, findNear, type FoundSite } from "../run/otherSit
 import { findOutside } from "../run/outside";
 import { readOwn, removeOwn } from "../run/ownObject";
 import { linkDeployment, linkService, sourceIn, type Source } from "./link";
-import "./observed";
 import { otherOf, whyUnfit } from "./other";
 
 const refsOf = (c: string) => ({

@@ -12,7 +12,6 @@ import { clusterRef, leaderOf, ownLeader, type Place } from "../run/otherCluster
 import { checkDivergence } from "./divergence";
 import { keepFar } from "./far";
 import { handOver, whyNotOver } from "./handOver";
-import "./observed";
 import { returnWriter } from "./return";
 import { otherOf } from "./other";
 import { deposeIfReplaced, establishRole, recordRole } from "./role";

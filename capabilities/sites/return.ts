@@ -10,7 +10,6 @@ import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { clusterRef, farLeader, leaderOf, ownLeader, placeIn, type SiteLeader } from "../run/otherCluster";
 import { absentIn, bringBack, type Writing } from "./bringBack";
-import "./observed";
 
 export async function returnWriter(context: Context): Promise<Partial<Observed>> {
   const { cluster, members, kube, observed } = context;

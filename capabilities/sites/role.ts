@@ -9,7 +9,6 @@ import type { Context } from "../run/context";
 import type { Observed } from "../run/observed";
 import { clusterRef, ownLeader } from "../run/otherCluster";
 import { decideRole } from "./decideRole";
-import "./observed";
 import { findPeerLeader } from "./peer";
 
 /** A replica becomes the writer only in a later epoch, even if its volumes are rolled back to an older copy. */

@@ -6,7 +6,6 @@ import { countGtid, parseGtidSet, subtractGtid } from "../../api/mysql/gtid";
 import type { SiteStatus } from "../../api/wire/site";
 import { lagMaxMs } from "../cluster/cluster";
 import { bad, stuck, type Facts, type Finding, type Status } from "../run/status/facts";
-import "./observed";
 
 type ReplicaOf = NonNullable<Status["replicaOf"]>;
 

@@ -2,7 +2,7 @@
 import type { ClusterEvent } from "../../api/kinds/events";
 import { names } from "../../api/kinds/names";
 import { canonicalQuantity, formatQuantity, parseQuantity } from "../../api/kinds/quantity";
-import type { Change } from "../run/concern";
+import type { Change } from "../run/reconciler";
 import type { VolumeState } from "../run/observed";
 import { conditionIn, good, type Facts, type Finding, type Status } from "../run/status/facts";
 import { rfc3339 } from "../../kube/time";

@@ -11,7 +11,7 @@ import { refusalOf } from "../../kube/errors";
 import { isStopped, memberCluster, type Cluster } from "../cluster/cluster";
 import type { Context } from "../run/context";
 import type { Observed, VolumeState } from "../run/observed";
-import { Unfinished } from "../run/runConcerns";
+import { Unfinished } from "../run/runReconcilers";
 import { CLAIM, lookAtVolumes } from "./look";
 import { moveNext } from "./move";
 import { callNodes } from "./node";

@@ -5,7 +5,7 @@ import { errorText } from "../../api/kinds/errorText";
 import { accountName } from "../../api/kinds/mysqluser";
 import { OldAgent, type Agents } from "../../agentClient/agents";
 import type { Log } from "../../kube/log";
-import type { Leader, ClusterAccess } from "./concern";
+import type { Leader, ClusterAccess } from "./reconciler";
 import { documentOf, isWanted, wantedDatabase, wantedUser } from "./document";
 import { isDatabase, isUser, keyOf, type Declared, type User } from "./kind";
 import { waiting, type Outcome } from "./outcome";

@@ -32,7 +32,7 @@ export const isUser = (object: Declared): object is User => object.kind === MYSQ
 export const isDatabase = (object: Declared): object is Database => object.kind === MYSQLDATABASE_KIND;
 
 /**
- * What is wrong with an object: the webhooks' rules again (pepr.ts hands them in). `others`: earlier ones of
+ * What is wrong with an object: the webhooks' rules again. `others`: earlier ones of
  * the same name in MySQL.
  */
 export interface DeclaredRules {

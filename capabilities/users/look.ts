@@ -16,7 +16,7 @@ import { mergePatch } from "../../kube/patch";
 import { KubeError, type Kube } from "../../kube/port";
 import { recordEvent, releaseRecord } from "../records/store";
 import type { RunResult } from "../run/queue";
-import { asksItself, type ClusterAccess } from "./concern";
+import { asksItself, type ClusterAccess } from "./reconciler";
 import { ask, askToRemove, wayOut, type Answer, type Asked, type AskPorts } from "./ask";
 import { isWanted } from "./document";
 import { judge, stays } from "./judge";

@@ -22,7 +22,7 @@ import { clusterKeyOf } from "../records/openRecords";
 import { WorkQueue, type RunResult } from "../run/queue";
 import { DeclaredBook } from "./book";
 import { clientSecret } from "./clientCertificate";
-import { asksItself, Places, type ClusterAccess } from "./concern";
+import { asksItself, Places, type ClusterAccess } from "./reconciler";
 import { keyOf, type Declared, type DeclaredRules, type User } from "./kind";
 import { look } from "./look";
 import { remembering, type SecretsKube } from "./ownSecrets";

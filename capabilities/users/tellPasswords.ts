@@ -7,7 +7,7 @@ import type { PasswordsAnswer } from "../../api/wire/passwords";
 import { errorText } from "../../api/kinds/errorText";
 import { OldAgent, type AgentAddress, type Agents } from "../../agentClient/agents";
 import type { Log } from "../../kube/log";
-import type { ClusterAccess } from "./concern";
+import type { ClusterAccess } from "./reconciler";
 import type { Prepared } from "./secrets";
 
 export type PasswordAgents = Pick<Agents, "putPasswords">;

@@ -6,10 +6,10 @@ import { API_VERSION } from "../../api/kinds/names";
 import { ArchiveBook } from "../../capabilities/backup/archive/book";
 import { neededBy } from "../../capabilities/backup/archive/needed";
 import { BackupBook } from "../../capabilities/backup/copies/book";
-import { openBackupsBy } from "../../capabilities/backup/copies/concern";
+import { openBackupsBy } from "../../capabilities/backup/copies/reconciler";
 import type { BackupRules } from "../../capabilities/backup/copies/kind";
 import { BackupSweeps } from "../../capabilities/backup/copies/sweep";
-import { concernsWith } from "../../capabilities/concerns";
+import { createTestReconcilers } from "./reconcilers";
 import type { Log } from "../../kube/log";
 import type { KubeObject } from "../../kube/objects";
 import { settings } from "./fakes";
@@ -65,7 +65,7 @@ export class PlayedBackups extends PlayedJobs {
     const known = { open: this.open, book: this.book, rules, isNeeded };
     this.ports = {
       ...portsOf(this.kube, this.agents, () => this.nowMs),
-      concerns: concernsWith({ backups: known, archives }),
+      reconcilers: createTestReconcilers({ backups: known, archives }),
     };
     const ports = { kube: this.kube, now: () => new Date(this.nowMs), ...(this.log && { log: this.log }) };
     this.sweeps = new BackupSweeps(ports, settings, known);

@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { membersOf } from "../../api/kinds/members";
-import { concernsWith } from "../../capabilities/concerns";
+import { createTestReconcilers } from "./reconcilers";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { Applier } from "../../kube/apply";
 import type { KubeObject } from "../../kube/objects";
@@ -29,7 +29,7 @@ export function portsOf(kube: FakeKube, agents: FakeAgents, nowMs: () => number)
     applier,
     settings,
     rules: () => [],
-    concerns: concernsWith(),
+    reconcilers: createTestReconcilers(),
     ...memory,
     now: () => new Date(nowMs()),
   };

@@ -4,8 +4,8 @@ import { API_VERSION } from "../../api/kinds/names";
 import { Applier } from "../../kube/apply";
 import { VOTERS, portsOf } from "./playedCluster";
 import { PlayedJobs } from "./playedJobs";
-import { concernsWith } from "../../capabilities/concerns";
-import { openOperationsBy, sweepOperations } from "../../capabilities/operations/concern";
+import { createTestReconcilers } from "./reconcilers";
+import { openOperationsBy, sweepOperations } from "../../capabilities/operations/reconciler";
 import type { Procedures } from "../../capabilities/operations/decision";
 import { PROCEDURES } from "../../capabilities/operations/procedures";
 import type { OperationRules } from "../../capabilities/operations/store";
@@ -25,7 +25,9 @@ export class PlayedOperations extends PlayedJobs {
     const rules: OperationRules = (operation, cluster) => this.rules(operation, cluster);
     this.ports = {
       ...portsOf(this.kube, this.agents, () => this.nowMs),
-      concerns: concernsWith({ operations: { open: this.open, rules, procedures: this.procedures } }),
+      reconcilers: createTestReconcilers({
+        operations: { open: this.open, rules, procedures: this.procedures },
+      }),
       applier: new Applier(this.kube, () => this.nowMs),
     };
   }

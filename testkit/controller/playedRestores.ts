@@ -3,10 +3,10 @@ import { FINALIZER, LABEL } from "../../api/kinds/labels";
 import type { MySQLOperation, MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import type { MySQLRestore, MySQLRestoreSpec } from "../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../api/kinds/names";
-import { concernsWith } from "../../capabilities/concerns";
+import { createTestReconcilers } from "./reconcilers";
 import type { KubeObject } from "../../kube/objects";
-import { openOperationsBy } from "../../capabilities/operations/concern";
-import { openRestoresBy } from "../../capabilities/backup/restores/concern";
+import { openOperationsBy } from "../../capabilities/operations/reconciler";
+import { openRestoresBy } from "../../capabilities/backup/restores/reconciler";
 import { PROCEDURES } from "../../capabilities/operations/procedures";
 import type { RestoreRules } from "../../capabilities/backup/restores/kind";
 import { PlayedBackups } from "./playedBackups";
@@ -22,7 +22,7 @@ export class PlayedRestores extends PlayedBackups {
     const rules: RestoreRules = (restore, cluster) => this.restoreRules(restore, cluster);
     const known = { open: this.restores, rules };
     const operations = { open: this.operations, rules: () => [], procedures: PROCEDURES };
-    this.ports = { ...this.ports, concerns: concernsWith({ restores: known, operations }) };
+    this.ports = { ...this.ports, reconcilers: createTestReconcilers({ restores: known, operations }) };
   }
 
   /** A MySQLOperation beside it. */

@@ -1,7 +1,7 @@
 /** The status and its events by all features, as a run makes them. */
 import { BackupBook } from "../../capabilities/backup/copies/book";
-import { openBackupsBy } from "../../capabilities/backup/copies/concern";
-import { concernsWith } from "../../capabilities/concerns";
+import { openBackupsBy } from "../../capabilities/backup/copies/reconciler";
+import { createTestReconcilers } from "./reconcilers";
 import type { Cluster } from "../../capabilities/cluster/cluster";
 import type { Observed } from "../../capabilities/run/observed";
 import { eventsOf as eventsBy } from "../../capabilities/run/status/events";
@@ -9,9 +9,10 @@ import type { Status } from "../../capabilities/run/status/facts";
 import { statusOf as statusBy, type StatusInput } from "../../capabilities/run/status/status";
 
 const BACKUPS = { open: openBackupsBy(), book: new BackupBook(), rules: () => [] };
-const CONCERNS = concernsWith({ backups: BACKUPS });
+const RECONCILERS = createTestReconcilers({ backups: BACKUPS });
 
-export const statusOf = (cluster: Cluster, input: StatusInput): Status => statusBy(CONCERNS, cluster, input);
+export const statusOf = (cluster: Cluster, input: StatusInput): Status =>
+  statusBy(RECONCILERS, cluster, input);
 
 export const eventsOf = (before: Status | undefined, after: Status, observed: Partial<Observed>) =>
-  eventsBy(CONCERNS, { before, after, observed });
+  eventsBy(RECONCILERS, { before, after, observed });

@@ -3,7 +3,7 @@
  * itself), and which backups it needs.
  */
 import type { Status } from "../../run/status/facts";
-import type { FoundArchive } from "./observed";
+import type { FoundArchive } from "../../run/observedBackups";
 import { reachedMs } from "./lag";
 import { withWindow } from "./state";
 

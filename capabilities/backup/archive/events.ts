@@ -1,6 +1,6 @@
 /** What of the archive is worth an event: a gap and its end, and who keeps binary logs for it. Pure. */
 import type { ClusterEvent } from "../../../api/kinds/events";
-import type { Change } from "../../run/concern";
+import type { Change } from "../../run/reconciler";
 import { conditionIn } from "../../run/status/facts";
 import type { Observed } from "../../run/observed";
 import { isArchiving } from "./state";

@@ -2,6 +2,7 @@
  * Which members delete no binary logs because the archive has yet to read them. mysqld deletes them by their
  * age; a full disk would stop all writes, so a member that lacks room gives up what the archive lacks. Pure.
  */
+import type { Kept } from "../../run/observedBackups";
 
 /** Of the time after which logs are deleted: further behind than that, they are kept. */
 const PART = 1 / 4;
@@ -19,13 +20,6 @@ export interface Keeping {
   readonly before: readonly string[];
   /** `free`: which part of the volume; absent = nobody knows. */
   readonly members: readonly { readonly name: string; readonly free?: number }[];
-}
-
-export interface Kept {
-  /** Without it some would be gone before they are read. */
-  readonly isNeeded: boolean;
-  /** Names of the members that keep them. */
-  readonly by: readonly string[];
 }
 
 export function keepingLogs({ lagMs, intervalMs, expireMs, before, members }: Keeping): Kept {

@@ -1,6 +1,6 @@
 /** From when on somebody is told that the archive is behind. */
 import { expect, test } from "vitest";
-import type { FoundArchive } from "./observed";
+import type { FoundArchive } from "../../run/observedBackups";
 import { isLate } from "./lag";
 
 const now = new Date("2026-11-21T12:00:00Z");

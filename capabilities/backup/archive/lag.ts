@@ -1,6 +1,6 @@
 /** How far the archive is behind, and from when on that is told. Pure. */
 import type { Status } from "../../run/status/facts";
-import type { FoundArchive } from "./observed";
+import type { FoundArchive } from "../../run/observedBackups";
 
 /** Fewer intervals, or less time, are no news: a pod is replaced, a primary is elected, a store is busy. */
 const LATE_INTERVALS = 10;

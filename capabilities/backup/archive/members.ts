@@ -4,8 +4,8 @@ import { configOf } from "../../../api/plan/effectiveOptions";
 import { effective } from "../../cluster/options";
 import type { ObservedInstance } from "../../cluster/instance";
 import type { Context } from "../../run/context";
-import type { FoundArchive } from "./observed";
-import { keepingLogs, type Kept } from "./keeping";
+import type { FoundArchive, Kept } from "../../run/observedBackups";
+import { keepingLogs } from "./keeping";
 import { lagMs } from "./lag";
 
 type KeepingFacts = Pick<Context, "cluster" | "now" | "observed">;

@@ -20,7 +20,7 @@ import {
   type ArchiveInput,
   type Deployment,
 } from "./deployment";
-import type { FoundArchive } from "./observed";
+import type { FoundArchive } from "../../run/observedBackups";
 import { placeOf } from "./place";
 import { stateIn } from "./state";
 import { ownerText, whoNeedsIt } from "./yieldNode";

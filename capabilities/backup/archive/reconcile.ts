@@ -7,7 +7,7 @@ import { isStopped } from "../../cluster/cluster";
 import type { Context } from "../../run/context";
 import { withForeign, type Observed } from "../../run/observed";
 import { removeOwn } from "../../run/ownObject";
-import type { FoundArchive } from "./observed";
+import type { FoundArchive } from "../../run/observedBackups";
 import { keepingOf } from "./members";
 import { keepRunning, ownDeployment } from "./pod";
 

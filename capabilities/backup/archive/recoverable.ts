@@ -3,7 +3,7 @@ import { names } from "../../../api/kinds/names";
 import type { ForkCause } from "../../../api/wire/archiveState";
 import { rfc3339 } from "../../../kube/time";
 import { bad, conditionIn, type Facts, type Finding, type Status } from "../../run/status/facts";
-import type { FoundArchive } from "./observed";
+import type { FoundArchive } from "../../run/observedBackups";
 import { isLate, reachedMs } from "./lag";
 import { isArchiving } from "./state";
 

@@ -1,6 +1,6 @@
 /** status.backup, as far as the archive tells it. Pure. */
 import type { Facts, Status } from "../../run/status/facts";
-import type { FoundArchive } from "./observed";
+import type { FoundArchive } from "../../run/observedBackups";
 import { lagMs, reachedMs } from "./lag";
 import { withWindow } from "./state";
 import { rfc3339 } from "../../../kube/time";

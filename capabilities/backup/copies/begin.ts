@@ -39,8 +39,8 @@ import {
   snapshotOf,
   takeSnapshot,
   wayOf,
-  type NoSnapshots,
 } from "./snapshot";
+import type { NoSnapshots } from "../../run/observedBackups";
 import { chooseSource, sameSource, type Source } from "./source";
 
 /**

@@ -9,31 +9,7 @@
 import { isOfAll, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { clusterKeyOf, type Admits } from "../../records/openRecords";
 import { storeIn } from "../jobs/source";
-import type { NoSnapshots } from "./snapshot";
-
-export interface EndedBackup {
-  /** "namespace/name" */
-  readonly key: string;
-  readonly name: string;
-  readonly endedMs: number;
-  /** The cluster's when it began; absent = it never began. */
-  readonly clusterId?: string;
-  /** Name of its store; absent if it named none and never started. */
-  readonly store?: string;
-  /** Of one that failed: why. */
-  readonly failure?: string;
-}
-
-/** Of one cluster. */
-export interface Summary {
-  readonly good?: EndedBackup;
-  /** The newest failure that no good backup to the same store has followed. */
-  readonly failed?: EndedBackup;
-  /** The last good one of the data from before, where there is none of the present ones. */
-  readonly former?: EndedBackup;
-  /** A good backup should be younger than this, ms since 1970; absent = no schedule has had two runs. */
-  readonly expectedSinceMs?: number;
-}
+import type { EndedBackup, NoSnapshots, Summary } from "../../run/observedBackups";
 
 /** A schedule expects a good backup of its cluster since then. */
 export interface Expectation {

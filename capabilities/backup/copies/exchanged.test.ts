@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { GOOD_RESULT, STORES } from "../../../testkit/controller/playedBackups";
 import { PlayedRestores } from "../../../testkit/controller/playedRestores";
-import { concernsWith } from "../../concerns";
+import { createTestReconcilers } from "../../../testkit/controller/reconcilers";
 import { BackupBook } from "./book";
 
 let w: PlayedRestores;
@@ -10,7 +10,7 @@ beforeEach(async () => {
   w = new PlayedRestores();
   const restores = { open: w.restores, rules: () => [] };
   const backups = { open: w.open, book: w.book, rules: () => [] };
-  w.ports = { ...w.ports, concerns: concernsWith({ restores, backups }) };
+  w.ports = { ...w.ports, reconcilers: createTestReconcilers({ restores, backups }) };
   await w.ready({ backup: STORES });
   await w.sweep();
 });

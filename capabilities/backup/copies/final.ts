@@ -17,7 +17,7 @@ import type { Kube } from "../../../kube/port";
 import { rfc3339 } from "../../../kube/time";
 import type { Facts, Finding } from "../../run/status/facts";
 import { isLeavingNamespace } from "../jobs/launch";
-import type { Awaited } from "./observed";
+import type { Awaited } from "../../run/observedBackups";
 import { isEnded } from "./record";
 import { minuteOf } from "./schedule";
 

@@ -14,7 +14,7 @@ import type { RecordStore } from "../../records/store";
 import type { BackupBook } from "./book";
 import { isEnded, isExpired } from "./record";
 
-/** What is wrong with this backup of this cluster: the webhooks' rules again (pepr.ts hands them in). */
+/** What is wrong with this backup of this cluster: the webhooks' rules again. */
 export type BackupRules = (backup: MySQLBackup, cluster: MySQLCluster) => readonly Problem[];
 
 /** What the controller knows of backups. */

@@ -11,7 +11,6 @@ import type { Observed } from "../../run/observed";
 import { begin, deadlineMs, type Begun } from "./begin";
 import { finalBackup } from "./final";
 import { follow, refuse, type Follower, type BackupProgress } from "./follow";
-import "./observed";
 import type { Backups, BackupStore } from "./kind";
 import { isBegun, isLater, waiting } from "./record";
 

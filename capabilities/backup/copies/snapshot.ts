@@ -21,11 +21,7 @@ import {
   type FoundSnapshot,
   type VolumeSnapshot,
 } from "../jobs/snapshots";
-
-/** A storage that takes no snapshot of a volume in use. */
-export type NoSnapshots = NonNullable<
-  NonNullable<NonNullable<MySQLCluster["status"]>["backup"]>["noSnapshots"]
->;
+import type { NoSnapshots } from "../../run/observedBackups";
 
 export type SnapshotWay =
   | { readonly is: "ready"; readonly snapshot: FoundSnapshot }

@@ -21,9 +21,9 @@ type Backup = MySQLBackup & KubeObject;
 
 /** What is done about backups outside of their clusters' runs. */
 export class BackupSweeps {
-  private readonly removals;
-  private readonly schedules;
-  private readonly surveys;
+  readonly removals;
+  readonly schedules;
+  readonly surveys;
   private readonly lost;
 
   constructor(
@@ -35,11 +35,6 @@ export class BackupSweeps {
     this.schedules = new Schedules(ports, known.book, known.isNeeded);
     this.surveys = new ObjectLoop(survey(ports, settings), ports);
     this.lost = new LostSnapshots(ports, settings, known.book);
-  }
-
-  /** Whom a watch tells what has changed. */
-  get loops(): readonly Pick<ObjectLoop<never>, "kind" | "note">[] {
-    return [this.removals, this.schedules.loop, this.surveys];
   }
 
   /** @returns the keys of clusters that have something to do */

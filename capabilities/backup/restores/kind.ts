@@ -11,7 +11,7 @@ import type { RecordKind } from "../../records/kind";
 import type { OpenRecords } from "../../records/openRecords";
 import type { RecordStore } from "../../records/store";
 
-/** What is wrong with this restore of this cluster: the webhooks' rules again (pepr.ts hands them in). */
+/** What is wrong with this restore of this cluster: the webhooks' rules again. */
 export type RestoreRules = (restore: MySQLRestore, cluster: MySQLCluster) => readonly Problem[];
 
 /** What the controller knows of restores in place. */

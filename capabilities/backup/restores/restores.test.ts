@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import { refuse } from "../../../api/kinds/problem";
-import { concernsWith } from "../../concerns";
+import { createTestReconcilers } from "../../../testkit/controller/reconcilers";
 import type { Pod } from "../../../kube/objects";
 import { expectGolden } from "../../../testkit/controller/fakes";
 import { GOOD_RESULT, STORES } from "../../../testkit/controller/playedBackups";
@@ -171,7 +171,7 @@ describe("exchanged", () => {
       { open: w.restores, rules: () => [] },
       { open: w.open, book: w.book, rules: () => [], isNeeded: () => false },
     ];
-    w.ports = { ...w.ports, concerns: concernsWith({ restores, backups }) };
+    w.ports = { ...w.ports, reconcilers: createTestReconcilers({ restores, backups }) };
     w.ask("nightly");
     await w.run();
     expect([w.stored("back").status?.phase, w.jobs()]).toEqual(["Swapping", []]);

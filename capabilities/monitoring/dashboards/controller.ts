@@ -47,7 +47,9 @@ export const CONTROLLER_DASHBOARD: Dashboard = {
         },
         {
           ...{ title: "Parts that take longest", kind: "lines", unit: "s" },
-          queries: { "{{concern}}": `topk(5, sum by (concern) (rate(porpoise_concern_seconds_sum[5m])))` },
+          queries: {
+            "{{reconciler}}": `topk(5, sum by (reconciler) (rate(porpoise_concern_seconds_sum[5m])))`,
+          },
         },
         {
           ...{ title: "Requests to the API server", kind: "lines", unit: "ops" },

@@ -53,9 +53,9 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     name: "PorpoiseControllerFails",
     severity: "warning",
     // What fails comes again every 30 s. Many fail together when the API server is away for a moment.
-    expr: `sum by (concern) (increase(porpoise_concern_errors_total[5m])) > 3`,
+    expr: `sum by (reconciler) (increase(porpoise_concern_errors_total[5m])) > 3`,
     for: "10m",
-    summary: "A part of the controller keeps failing: {{ $labels.concern }}.",
+    summary: "A part of the controller keeps failing: {{ $labels.reconciler }}.",
     remedy: `Its log has the error: ${LOG}. What a person has to mend is in the cluster's condition Stalled, too.`,
     page: "monitoring.md#logs",
   },

@@ -12,7 +12,7 @@ import {
 } from "../../../api/kinds/conditions";
 import { deletionBlockedText, isDeletionBlocked } from "../../cluster/protection";
 import { rfc3339 } from "../../../kube/time";
-import type { Concern } from "../concern";
+import type { Reconciler } from "../reconciler";
 import { bad, good, namesOf, stuck, type Condition, type Facts, type Finding } from "./facts";
 import { hasNoAccounts, progress } from "./progress";
 import { isRolling, scaling } from "./scaling";
@@ -20,8 +20,11 @@ import { isStarting, starting, stopping } from "./stopped";
 import { longWaits } from "./waits";
 
 /** Every condition, with the time of its last change kept from the previous status. */
-export function conditionsOf(concerns: readonly Concern[], facts: Facts): Condition[] {
-  const found = [...concerns.flatMap((concern) => concern.conditions?.(facts) ?? []), reconciling(facts)];
+export function conditionsOf(reconcilers: readonly Reconciler[], facts: Facts): Condition[] {
+  const found = [
+    ...reconcilers.flatMap((reconciler) => reconciler.conditions?.(facts) ?? []),
+    reconciling(facts),
+  ];
   const parts = CONDITIONS_OF.MySQLCluster.flatMap((type) =>
     type === "Stalled" ? stalled(facts, worstOf(type, found), found) : (worstOf(type, found) ?? []),
   );

@@ -1,13 +1,13 @@
 /** Events that a change of the status is worth: each feature's, and those of the cluster as a whole. Pure. */
 import type { ClusterEvent } from "../../../api/kinds/events";
-import type { Change, Concern } from "../concern";
+import type { Change, Reconciler } from "../reconciler";
 import { conditionIn, type Blocker } from "./facts";
 
 /** What happened between two statuses. */
-export function eventsOf(concerns: readonly Concern[], change: Change): ClusterEvent[] {
+export function eventsOf(reconcilers: readonly Reconciler[], change: Change): ClusterEvent[] {
   return [
     ...refusal(change),
-    ...concerns.flatMap((concern) => concern.events?.(change) ?? []),
+    ...reconcilers.flatMap((reconciler) => reconciler.events?.(change) ?? []),
     ...stopAndStart(change),
   ];
 }

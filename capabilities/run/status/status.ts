@@ -10,7 +10,7 @@ import { membersFrom, type Members } from "../../cluster/members/members";
 import type { Refusal } from "../../../kube/errors";
 import { arePodsBlocked, foreignObjectsText } from "../../../kube/foreign";
 import { isBlocked } from "../blocked";
-import type { Concern } from "../concern";
+import type { Reconciler } from "../reconciler";
 import { BUSY_MS, DEGRADED_MS, HELD_MS } from "../pace";
 import type { Observed } from "../observed";
 import { conditionsOf } from "./conditions";
@@ -28,17 +28,17 @@ export interface StatusInput extends Omit<Facts, "cluster" | "members"> {
 /**
  * The whole status. What nobody knows now (a version, the last failover) stays as the previous status has it.
  */
-export function statusOf(concerns: readonly Concern[], cluster: Cluster, given: StatusInput): Status {
+export function statusOf(reconcilers: readonly Reconciler[], cluster: Cluster, given: StatusInput): Status {
   const { observed, clusterId, formerClusterIds, settings } = given;
   const input = withObstacles(given, cluster.metadata.name);
   const members = membersFrom(cluster, observed.instances ?? []);
   const facts: Facts = { ...input, cluster, members };
-  const parts = concerns.map((concern) => concern.status?.(facts));
+  const parts = reconcilers.map((reconciler) => reconciler.status?.(facts));
   return {
     ...together(parts),
     phase: phaseOf(cluster, members, isHeldUp(given) ? input : given),
     observedGeneration: cluster.metadata.generation,
-    conditions: conditionsOf(concerns, facts),
+    conditions: conditionsOf(reconcilers, facts),
     selector: `${LABEL.cluster}=${cluster.metadata.name},${LABEL.component}=instance,!${LABEL.pool}`,
     image: imageOf("engine", cluster.spec, settings.images),
     clusterId,
@@ -112,11 +112,11 @@ function leaderless(cluster: Cluster, members: Members): Phase {
 
 /** How soon the cluster is to be looked at again, ms; undefined = a watch, or the sweep, is soon enough. */
 export function comeAgainMs(
-  concerns: readonly Concern[],
+  reconcilers: readonly Reconciler[],
   after: Status,
   observed: Partial<Observed>,
 ): number | undefined {
-  const waits = [paceOf(after, observed), ...concerns.map((one) => one.comeAgainMs?.(after, observed))];
+  const waits = [paceOf(after, observed), ...reconcilers.map((one) => one.comeAgainMs?.(after, observed))];
   const known = waits.filter((ms) => ms !== undefined);
   return known.length === 0 ? undefined : Math.min(...known);
 }

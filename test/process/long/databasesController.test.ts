@@ -10,7 +10,7 @@ import type { WantedAccounts } from "../../../api/wire/users";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { DeclaredObjects } from "../../../capabilities/users/loop";
-import { concernsWith } from "../../../capabilities/concerns";
+import { createTestReconcilers } from "../../../testkit/controller/reconcilers";
 import type { KubeObject, Secret } from "../../../kube/objects";
 import { sample } from "../../../testkit/controller/fakes";
 import { PlayedRestores } from "../../../testkit/controller/playedRestores";
@@ -69,8 +69,8 @@ beforeAll(async () => {
     now: () => new Date(),
   });
   const restores = { open: w.restores, rules: () => [] };
-  const concerns = concernsWith({ restores, places: declared.places });
-  w.ports = { ...w.ports, agents: controllerAgents(cluster), concerns };
+  const reconcilers = createTestReconcilers({ restores, places: declared.places });
+  w.ports = { ...w.ports, agents: controllerAgents(cluster), reconcilers };
   const spec = {
     instances: 1,
     failover: { heartbeat: "200ms", electionTimeout: "4s" },

@@ -1,0 +1,40 @@
+import { admission as databaseAdmission, validateDatabase } from "../../webhooks/mysqldatabase/admission";
+import { admission as userAdmission, validateUser } from "../../webhooks/mysqluser/admission";
+import type { CapabilityDefinition } from "../capability";
+import { credentialsReconciler } from "../credentials/reconciler";
+import { DeclaredObjects } from "../users/loop";
+import { createAccountAccessReconciler } from "../users/reconciler";
+import { watchOwned, type Watch } from "../watching";
+
+export const accountsCapability: CapabilityDefinition = {
+  name: "accounts",
+  description: "Manages MySQL users, databases and the Secrets with their passwords",
+  admits: { MySQLUser: userAdmission, MySQLDatabase: databaseAdmission },
+  setUp({ kube, agents, log, settings, now, clusters }) {
+    const rules = { user: validateUser, database: validateDatabase };
+    // Users and databases have their own queue, so that thousands of them cannot delay a cluster's reconcile.
+    const accounts = new DeclaredObjects({
+      kube,
+      agents,
+      log,
+      settings,
+      now,
+      rules,
+      readCluster: clusters.read,
+    });
+    return {
+      watches: [
+        watchOwned("v1", "Secret"),
+        // MySQLUser, MySQLDatabase, and the Secrets that belong to a MySQLUser.
+        ...[...accounts.kinds, accounts.secrets].map((query): Watch => ({
+          query,
+          onListed: (object) => accounts.note(object),
+          onChanged: (object) => accounts.note(object),
+          onDeleted: (object) => accounts.gone(object),
+        })),
+      ],
+      reconcilers: [credentialsReconciler, createAccountAccessReconciler(accounts.places)],
+      background: [{ resync: () => accounts.sweep(), stop: () => accounts.stop() }],
+    };
+  },
+};

@@ -1,0 +1,89 @@
+/**
+ * MySQLRestore: the data of a cluster are replaced by those of a backup, and can be brought back. Two
+ * features: the first says, before the members are told what is wanted of them, whether anybody may lead; the
+ * second carries the restore out.
+ */
+import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
+import { formatProblem } from "../../../api/kinds/problem";
+import type { Log } from "../../../kube/log";
+import type { Kube } from "../../../kube/port";
+import { OpenRecords } from "../../records/openRecords";
+import { openStore, openStoreIn, readOpen } from "../../records/store";
+import { sweepRecords } from "../../records/sweep";
+import type { Reconciler, HeldCluster, HoldPorts } from "../../run/reconciler";
+import { BUSY_MS, HELD_MS } from "../../run/pace";
+import { isOfDatabases } from "./databases";
+import { close, keepWaiting, release } from "./follow";
+import { isBegun, isHeld, RESTORES, RIGHTS, type Restores, type RestoreStore } from "./kind";
+import { removeLogin } from "./login";
+import { JOBS } from "../jobs/rights";
+import { reconcileRestores } from "./reconcile";
+import { isClosed, isOrdered } from "./swap";
+
+export const openRestoresBy = (
+  isAdmitted?: (cluster: string, namespace: string) => boolean,
+): OpenRecords<MySQLRestore> => new OpenRecords(RESTORES, isAdmitted);
+
+/** Comes before members: they are told by it. */
+export const createDataSwapReconciler = (known: Restores): Reconciler => ({
+  name: "exchange",
+  async reconcile(context) {
+    const store = openStoreIn(context, known.open);
+    if (store === undefined) return {};
+    const restore = (await readOpen(store)).find(isBegun);
+    if (!restore) return {};
+    const { instance } = restore.status ?? {};
+    const closed = (isHeld(restore) ? isOrdered : isClosed)(restore, context.clusterId);
+    const follows = restore.spec.followed === true && { follows: true as const };
+    const kept = instance !== undefined && { keptOn: instance };
+    return { exchange: { name: restore.metadata.name, closed, ...kept, ...follows } };
+  },
+});
+
+/** Comes after members and operations: it needs their answers, and their turn. */
+export const createRestoreReconciler = (known: Restores): Reconciler => ({
+  name: "restores",
+  rights: [...RIGHTS, ...JOBS],
+  reconcile: (context) => reconcileRestores(context, known),
+  comeAgainMs: (_, { exchange: now }) => (now?.closed === true ? BUSY_MS : undefined),
+  hold: (held, ports) => hold(known, held, ports),
+});
+
+/** What has begun stands still with its cluster; what is deleted lets go. */
+async function hold({ open }: Restores, held: HeldCluster, ports: HoldPorts): Promise<number | undefined> {
+  const store = openStore(ports, open, held);
+  if (!store) return undefined;
+  const { key, cluster, waitsFor } = held;
+  const { kube } = ports;
+  const [namespace = "", name = ""] = key.split("/");
+  const message = `Cluster ${name} is deleted.`;
+  const isGone = (restore: MySQLRestore): boolean => waitsFor === undefined || (!cluster && isBegun(restore));
+  for (const restore of await readOpen(store)) {
+    if (isOfDatabases(restore) && (isHeld(restore) || isGone(restore)))
+      await removeLogin({ kube, namespace }, restore);
+    if (isHeld(restore)) await release(store, restore);
+    else if (isGone(restore))
+      await close(store, restore, { phase: "Failed", why: "ClusterMissing", message });
+    else await keepWaiting(store, restore, `${waitsFor ?? ""}${stillClosed(restore)}`);
+  }
+  return waitsFor === undefined ? undefined : HELD_MS;
+}
+
+const stillClosed = ({ status }: MySQLRestore): string =>
+  status?.phase === "Swapping" ? "; until then nobody takes writes, for its data are being exchanged" : "";
+
+/** All restores there are. @returns the keys of clusters that have something to do */
+export function sweepRestores(
+  { kube, log, open }: { readonly kube: Kube; readonly log?: Log; readonly open: OpenRecords<MySQLRestore> },
+  now: Date,
+): Promise<readonly string[]> {
+  const sweep = {
+    kube,
+    open,
+    ...(log && { log }),
+    expire: () => Promise.resolve(),
+    refuse: (store: RestoreStore, restore: MySQLRestore, problem: Parameters<typeof formatProblem>[0]) =>
+      close(store, restore, { phase: "Failed", why: "Refused", message: formatProblem(problem) }),
+  };
+  return sweepRecords(sweep, now);
+}

@@ -1,0 +1,66 @@
+/** The contract between a capability's index.ts and the process that runs it (ADR 0048). */
+import type { Agents } from "../agentClient/agents";
+import type { PorpoiseKindName } from "../kinds";
+import type { Log } from "../kube/log";
+import type { KubeObject } from "../kube/objects";
+import type { Kube } from "../kube/port";
+import type { Admission } from "../webhooks/common/admission";
+import type { Settings } from "./cluster/settings";
+import type { PackageMaps } from "./programs/packageMaps";
+import type { CacheReader, ClusterLookup } from "./run/clusterLookup";
+import type { Metrics, Sources } from "./run/metrics";
+import type { Reconciler } from "./run/reconciler";
+import type { Watch } from "./watching";
+
+export interface CapabilityDefinition {
+  readonly name: string;
+  readonly description: string;
+  /** The admission rules of the kinds that it owns. Each entry becomes Pepr Mutate and Validate bindings. */
+  readonly admits?: Readonly<Partial<Record<PorpoiseKindName, Admission>>>;
+  /**
+   * Creates the capability's part of the controller. It must not start anything or call its dependencies,
+   * because RBAC generation also calls it, without an API server.
+   */
+  setUp(dependencies: CapabilityDependencies): CapabilityRuntime;
+}
+
+export interface CapabilityRuntime {
+  readonly watches: readonly Watch[];
+  /** Its steps in each cluster's reconcile. Their position in this list does not affect their order. */
+  readonly reconcilers: readonly Reconciler[];
+  readonly background?: readonly BackgroundReconciler[];
+  readonly gauges?: Pick<Sources, "backups" | "archives">;
+}
+
+/** Work that runs outside the per-cluster queue. It must never disrupt an instance. */
+export interface BackgroundReconciler {
+  start?(): void;
+  /** Called at every periodic resync. Returns the keys of the clusters that have pending work. */
+  resync?(now: Date): Promise<readonly string[]>;
+  /**
+   * Called as soon as a watch handler enqueues a cluster, and again before the reconcile, which covers changes
+   * that happened while no watch was open.
+   */
+  checkCluster?(clusterKey: string): void;
+  /** Called on SIGTERM. The process exits once the work in progress has finished. */
+  stop?(): Promise<void> | void;
+}
+
+export interface CapabilityDependencies {
+  readonly kube: Kube;
+  readonly agents: Agents;
+  readonly cache: CacheReader;
+  readonly clusters: ClusterLookup;
+  readonly bundles: PackageMaps;
+  readonly settings: Settings;
+  readonly metrics: Metrics;
+  readonly log: Log;
+  readonly now: () => Date;
+  /** Adds a cluster, given as "namespace/name", to the work queue. */
+  readonly enqueue: (clusterKey: string) => void;
+  /**
+   * Returns false if only the status of an operation, backup or restore has changed since the last call. The
+   * three kinds share this filter, and therefore its memory limit.
+   */
+  readonly hasRecordChanged: (record: KubeObject) => boolean;
+}

@@ -1,0 +1,33 @@
+import { API_VERSION } from "../../api/kinds/names";
+import { clusterOf, newsOf, newsOfPrograms } from "../../kube/watchEvents";
+import { admission as clusterAdmission } from "../../webhooks/mysqlcluster/admission";
+import type { CapabilityDefinition } from "../capability";
+import { createBundleMaintenance } from "../installation/backgroundTasks";
+import { watchOwned } from "../watching";
+
+export const coreCapability: CapabilityDefinition = {
+  name: "core",
+  description: "Validates MySQLClusters and queues them for reconciliation",
+  // One validating binding covers the whole spec, because a change has a single plan.
+  admits: { MySQLCluster: clusterAdmission },
+  setUp({ bundles, log }) {
+    // These filters ignore the controller's own status updates and the progress reports of Job pods.
+    const hasClusterChanged = newsOf();
+    const hasPodChanged = newsOfPrograms();
+    return {
+      watches: [
+        {
+          query: { apiVersion: API_VERSION, kind: "MySQLCluster" },
+          onChanged(cluster, enqueue) {
+            if (hasClusterChanged(cluster)) enqueue(clusterOf(cluster));
+          },
+        },
+        watchOwned("v1", "Pod", (pod, enqueue) => {
+          if (hasPodChanged(pod)) enqueue(clusterOf(pod));
+        }),
+      ],
+      reconcilers: [],
+      background: [createBundleMaintenance(bundles, log)],
+    };
+  },
+};

@@ -1,0 +1,14 @@
+/** Clusters that run in some hours only. */
+import type { Reconciler } from "../run/reconciler";
+import { reconcileHours } from "./reconcile";
+
+export const scheduledStopReconciler: Reconciler = {
+  name: "hours",
+  reconcile: reconcileHours,
+  events: ({ observed }) => {
+    const why = observed.hours?.givenUp;
+    return why === undefined
+      ? []
+      : [{ reason: "Missed", message: `Runs on until its hours end the next time: the stop ${why}.` }];
+  },
+};

@@ -1,0 +1,76 @@
+/** The instances: their pods and volumes, those that leave, and those of a cluster that is to be stopped. */
+import type { Reason } from "../../api/kinds/conditions";
+import { names } from "../../api/kinds/names";
+import { KEEP } from "../../api/kinds/rights";
+import type { Reconciler } from "../run/reconciler";
+import { namesOf, stuck, type Facts, type Finding } from "../run/status/facts";
+import { ACCESS } from "./access";
+import { reconcileInstances } from "./reconcile";
+import { reconcileRetirement } from "./retire";
+import { reconcileStop } from "./stop";
+import { deletedEvents, volumesDeleted } from "./volumesDeleted";
+
+/** Comes after what pods run on. */
+export const instancesReconciler: Reconciler = {
+  name: "instances",
+  rights: [
+    { apiVersion: "apps/v1", kinds: ["StatefulSet"], verbs: KEEP, why: "creates one for each instance" },
+    { apiVersion: "v1", kinds: ["Pod"], verbs: ["get", "list", "watch"], why: "finds out how they are" },
+    {
+      apiVersion: "v1",
+      kinds: ["PersistentVolumeClaim"],
+      verbs: ["get", "list", "watch", "create", "patch", "delete"],
+      why: "finds the data of a deleted cluster; creates `storage.extra`; deletes only with `deletion.volumes: delete`, or to rebuild an instance",
+    },
+    {
+      apiVersion: "policy/v1",
+      kinds: ["PodDisruptionBudget"],
+      verbs: KEEP,
+      why: "makes a drain leave a majority. Delete: as for ConfigMaps",
+    },
+    ...ACCESS,
+  ],
+  podsDependOnIt: true,
+  reconcile: reconcileInstances,
+  conditions: (facts) => [...volumesDeleted(facts), ...podTrouble(facts), ...podsRefused(facts)],
+  events: deletedEvents,
+};
+
+/** Comes after members: the leader's answer decides who may go. */
+export const scaleInReconciler: Reconciler = {
+  name: "retirement",
+  only: "running",
+  reconcile: reconcileRetirement,
+  events: ({ observed }) =>
+    (observed.retirement?.removed ?? []).map(({ name, volume }) => {
+      const fate = volume === "retain" ? "stays" : "goes with it";
+      const data = volume === "none" ? "Its data go with it" : `Its volume ${names.dataVolume(name)} ${fate}`;
+      return {
+        reason: "MemberRemoved",
+        message: `${name} is removed: nobody counts on it any more. ${data}.`,
+      };
+    }),
+};
+
+/** In place of what moves pods in a cluster that runs. */
+export const clusterStopReconciler: Reconciler = {
+  name: "stop",
+  only: "stopped",
+  reconcile: reconcileStop,
+};
+
+/** A pod that a person has to help. */
+function podTrouble({ observed }: Facts): readonly Finding[] {
+  const told = ["Unschedulable", "ImagePull", "SecretIncomplete"];
+  const troubled = (observed.instances ?? []).find(({ pod }) => told.includes(pod?.trouble?.reason ?? ""));
+  const trouble = troubled?.pod?.trouble;
+  return troubled && trouble ? [stuck(trouble.reason as Reason, `${troubled.name}: ${trouble.message}`)] : [];
+}
+
+/** Kubernetes does not make the pod. */
+function podsRefused({ members }: Facts): readonly Finding[] {
+  const without = members.all.filter(({ refused }) => refused !== undefined);
+  const refused = without[0]?.refused;
+  if (!refused) return [];
+  return [stuck(refused.reason, `Kubernetes makes no pod of ${namesOf(without)}: ${refused.message}`)];
+}

@@ -1,0 +1,51 @@
+/** The members as their agents describe them. */
+import type { ClusterEvent } from "../../api/kinds/events";
+import type { Change, Reconciler } from "../run/reconciler";
+import { DEGRADED_MS } from "../run/pace";
+import { conditionIn } from "../run/status/facts";
+import { conditions } from "./conditions";
+import { dataSafetyConditions } from "./dataSafety";
+import { reconcileMembers } from "./reconcile";
+import { status } from "./status";
+
+/** Kubernetes takes 1,024 characters. */
+const MESSAGE_MAX = 1_000;
+
+/** Comes after tls and instances. */
+export const membersReconciler: Reconciler = {
+  name: "members",
+  reconcile: reconcileMembers,
+  conditions: (facts) => [...conditions(facts), ...dataSafetyConditions(facts)],
+  status,
+  events: (change) => [...quorumEvents(change), ...endEvents(change)],
+  // A voter that answered a heartbeat late: no watch tells that it does again.
+  comeAgainMs: (after) =>
+    after.phase === "Ready" && conditionIn(after, "FaultTolerant")?.reason === "NoSpareVoter"
+      ? DEGRADED_MS
+      : undefined,
+};
+
+/** The agents record elections themselves. */
+function quorumEvents({ before, after }: Change): ClusterEvent[] {
+  const [was, is] = [before?.phase, after.phase];
+  if (is === "NoQuorum" && was !== "NoQuorum") {
+    const message = conditionIn(after, "Available")?.message ?? "Too few voters answer.";
+    return [{ reason: "QuorumLost", message }];
+  }
+  const isBack = was === "NoQuorum" && (is === "Ready" || is === "Degraded");
+  if (!isBack) return [];
+  const message = `${after.primary ?? ""} takes writes again in term ${after.term ?? 0}.`;
+  return [{ reason: "QuorumRegained", message }];
+}
+
+/** Of a mysqld that ended by itself: the log that says why may be gone with its container. */
+function endEvents({ before, after }: Change): ClusterEvent[] {
+  return (after.members ?? []).flatMap(({ name, lastEnd }) => {
+    const former = before?.members?.find((one) => one.name === name);
+    // A status of before this was known says nothing of it.
+    if (former === undefined || lastEnd === undefined || former.lastEnd?.at === lastEnd.at) return [];
+    const { how = "", errors = [] } = lastEnd;
+    const said = errors.length === 0 ? "It logged no error." : `Its last errors: ${errors.join(" | ")}`;
+    return [{ reason: "MysqldEnded", message: `mysqld of ${name} ${how}. ${said}`.slice(0, MESSAGE_MAX) }];
+  });
+}

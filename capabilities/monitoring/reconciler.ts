@@ -1,0 +1,44 @@
+/** MySQL's metrics (spec.monitoring), from a pod of its own: none of MySQL's knows of it. */
+import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
+import { API_VERSION } from "../../api/kinds/names";
+import { KEEP } from "../../api/kinds/rights";
+import type { Reconciler } from "../run/reconciler";
+import { DEGRADED_MS } from "../run/pace";
+import { OPERATOR } from "./prometheus";
+import { reconcileMonitoring } from "./reconcile";
+import { Unwatched } from "./unwatched";
+
+/** What it remembers lasts as long as the controller. */
+export const createMonitoringReconciler = (unwatched = new Unwatched()): Reconciler => ({
+  name: "monitoring",
+  rights: [
+    {
+      apiVersion: "apps/v1",
+      kinds: ["Deployment"],
+      verbs: KEEP,
+      why: "creates one for each cluster with `spec.monitoring`, whose pod serves MySQL's metrics",
+    },
+    {
+      apiVersion: API_VERSION,
+      kinds: [MYSQLUSER_KIND],
+      verbs: ["get", "create", "patch", "delete"],
+      why: "makes the account that `spec.monitoring` reads MySQL's metrics with",
+    },
+    {
+      apiVersion: OPERATOR,
+      kinds: ["PodMonitor", "PrometheusRule"],
+      verbs: ["get", "create", "patch", "delete"],
+      why: "tells the Prometheus operator of clusters with `spec.monitoring`; without that operator it gives nothing",
+    },
+    {
+      apiVersion: "v1",
+      kinds: ["ConfigMap"],
+      verbs: KEEP,
+      why: "keeps the dashboards of clusters with `spec.monitoring`",
+    },
+  ],
+  reconcile: (context) => reconcileMonitoring(context, unwatched),
+  // No watch tells of the Secret that its account gets.
+  comeAgainMs: (_after, { monitoring: found }) =>
+    found?.waitsFor === undefined || found.isStuck ? undefined : DEGRADED_MS,
+});

@@ -1,0 +1,31 @@
+import type { CapabilityDefinition } from "../capability";
+import { createProxyReconciler } from "../proxy/reconciler";
+import { DeadEndpoints } from "../services/deadEndpoints";
+import { endpointsReconciler, servicesReconciler } from "../services/reconciler";
+import { watchOwned } from "../watching";
+import { networkPolicyReconciler } from "./reconciler";
+
+export const networkCapability: CapabilityDefinition = {
+  name: "network",
+  description: "Manages Services, endpoints, proxies and network policies",
+  setUp({ cache, kube, log }) {
+    const deadEndpoints = new DeadEndpoints({ cache, kube, log });
+    return {
+      watches: [
+        watchOwned("v1", "Service"),
+        watchOwned("discovery.k8s.io/v1", "EndpointSlice"),
+        watchOwned("networking.k8s.io/v1", "NetworkPolicy"),
+        watchOwned("apps/v1", "Deployment"),
+        watchOwned("policy/v1", "PodDisruptionBudget"),
+      ],
+      reconcilers: [
+        servicesReconciler,
+        networkPolicyReconciler,
+        endpointsReconciler,
+        createProxyReconciler(),
+      ],
+      // Removing a lost pod's address cannot wait for a reconcile that is blocked on an unresponsive agent.
+      background: [{ checkCluster: (key) => void deadEndpoints.look(key) }],
+    };
+  },
+};

@@ -1,0 +1,35 @@
+import type { MySQLOperation } from "../../api/kinds/mysqloperation";
+import { admission as operationAdmission } from "../../webhooks/mysqloperation/admission";
+import { validateOperation } from "../../webhooks/mysqloperation/validate";
+import type { CapabilityDefinition } from "../capability";
+import { watchResource } from "../watching";
+import { volumeRefillReconciler } from "./filling";
+import { PROCEDURES } from "./procedures";
+import { createOperationReconciler, openOperationsBy, sweepOperations } from "./reconciler";
+import { upgradeCheckReconciler } from "./upgradeCheck";
+
+export const operationsCapability: CapabilityDefinition = {
+  name: "operations",
+  description: "Runs one-off operations such as switchovers, restarts and upgrades",
+  admits: { MySQLOperation: operationAdmission },
+  setUp({ kube, log, clusters, hasRecordChanged }) {
+    const open = openOperationsBy(clusters.allowsNamespace);
+    return {
+      watches: [
+        watchResource<MySQLOperation>(open.kind, (operation, enqueue) => {
+          if (hasRecordChanged(operation)) enqueue(open.note(operation));
+        }),
+      ],
+      reconcilers: [
+        volumeRefillReconciler,
+        upgradeCheckReconciler,
+        createOperationReconciler({
+          open,
+          procedures: PROCEDURES,
+          rules: (operation, cluster) => validateOperation(operation, { cluster }),
+        }),
+      ],
+      background: [{ resync: (time) => sweepOperations({ kube, log, open }, time) }],
+    };
+  },
+};

@@ -1,0 +1,22 @@
+/** Pools of read replicas whose size is an object of its own, for autoscalers (docs/adr/0027). */
+import { MYSQLREADPOOL_KIND } from "../../api/kinds/mysqlreadpool";
+import { API_VERSION } from "../../api/kinds/names";
+import type { Reconciler } from "../run/reconciler";
+import type { PoolBook } from "./book";
+import { reconcilePools } from "./reconcile";
+
+/** Comes before what removes instances: a spec that lost the size for a moment must cost none. */
+export const createReadPoolReconciler = (book: PoolBook): Reconciler => ({
+  name: "pools",
+  rights: [
+    {
+      ...{ apiVersion: API_VERSION, kinds: [MYSQLREADPOOL_KIND], verbs: ["get", "list", "watch"] },
+      why: "gives pools of read replicas the size that an autoscaler has set",
+    },
+    {
+      ...{ apiVersion: API_VERSION, kinds: [MYSQLREADPOOL_KIND], part: "status", verbs: ["patch"] },
+      why: "reports how many there are",
+    },
+  ],
+  reconcile: (context) => reconcilePools(context, book),
+});

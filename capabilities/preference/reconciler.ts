@@ -1,0 +1,25 @@
+/** The instance that is preferred as primary. */
+import { MYSQLOPERATION_KIND } from "../../api/kinds/mysqloperation";
+import { API_VERSION } from "../../api/kinds/names";
+import type { Reconciler } from "../run/reconciler";
+import { reconcilePreference } from "./reconcile";
+
+export const preferredPrimaryReconciler: Reconciler = {
+  name: "preference",
+  rights: [
+    {
+      ...{ apiVersion: API_VERSION, kinds: [MYSQLOPERATION_KIND], verbs: ["list"] },
+      why: "leaves a primary that somebody has switched to",
+    },
+  ],
+  only: "running",
+  reconcile: reconcilePreference,
+  events({ observed }) {
+    const { to, waitsFor } = observed.preference ?? {};
+    if (to === undefined || waitsFor !== undefined) return [];
+    return [
+      { reason: "SwitchedOver", message: `Leadership goes back to ${to}, which has the highest weight.` },
+    ];
+  },
+  comeAgainMs: (_, { preference: found }) => found?.againMs,
+};

@@ -1,0 +1,59 @@
+/** Proxies in front of a cluster (spec.proxy), from pods of their own: none of MySQL's knows of them. */
+import { names } from "../../api/kinds/names";
+import { KEEP } from "../../api/kinds/rights";
+import { isStopped } from "../cluster/cluster";
+import type { Reconciler } from "../run/reconciler";
+import { DEGRADED_MS } from "../run/pace";
+import { bad, stuck, type Facts, type Finding } from "../run/status/facts";
+import { reconcileProxies, type Turned } from "./reconcile";
+
+/** What it remembers lasts as long as the controller: proxies that are turned off stay longer for it. */
+export const createProxyReconciler = (turned: Turned = new Map()): Reconciler => ({
+  name: "proxy",
+  rights: [
+    {
+      apiVersion: "apps/v1",
+      kinds: ["Deployment"],
+      verbs: KEEP,
+      why: "creates the proxies of clusters with `spec.proxy`",
+    },
+    {
+      apiVersion: "policy/v1",
+      kinds: ["PodDisruptionBudget"],
+      verbs: KEEP,
+      why: "lets drains take one proxy of a cluster at a time",
+    },
+  ],
+  reconcile: (context) => reconcileProxies(context, turned),
+  conditions: findings,
+  status: ({ observed: { proxies: found } }) => ({
+    proxy: found && { instances: found.wanted, ready: found.ready },
+  }),
+  comeAgainMs: (_after, { proxies: found }) =>
+    turned.size > 0 || (found !== undefined && found.ready < found.wanted) ? DEGRADED_MS : undefined,
+});
+
+function findings({ cluster, observed: { proxies: found } }: Facts): readonly Finding[] {
+  if (found === undefined || isStopped(cluster)) return [];
+  const { refused, trouble, areUsed, ready } = found;
+  const c = cluster.metadata.name;
+  const others = ready > 0 ? "Those that run go on as they are." : "None runs.";
+  const why = refused ?? trouble?.message ?? "they are being started";
+  const STUCK = ["ImagePull", "Unschedulable", "SecretIncomplete"] as const;
+  const reason = STUCK.find((one) => one === trouble?.reason);
+  return [
+    ...(areUsed && ready === 0
+      ? [
+          bad(
+            "Available",
+            "NotPublished",
+            `Service ${names.service(c)} leads to the proxies, of which none takes connections: ${why}. ${names.primaryService(c)} leads to the primary.`,
+          ),
+        ]
+      : []),
+    ...(refused === undefined
+      ? []
+      : [bad("ConfigApplied", "Rejected", `New proxies do not start: ${refused}. ${others} Correct it.`)]),
+    ...(reason === undefined ? [] : [stuck(reason, `A proxy does not start: ${why}. ${others}`)]),
+  ];
+}

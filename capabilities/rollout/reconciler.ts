@@ -1,0 +1,44 @@
+/** Restarts of pods and renewal of agents, one step in each run. */
+import type { Reconciler } from "../run/reconciler";
+import { DEGRADED_MS } from "../run/pace";
+import type { Observed } from "../run/observed";
+import type { Status } from "../run/status/facts";
+import { reconcileRollout } from "./reconcile";
+
+/** Comes last: what members are, and whether some come or go, is known. */
+export const rolloutReconciler: Reconciler = {
+  name: "rollout",
+  rights: [
+    { apiVersion: "v1", kinds: ["Pod"], verbs: ["get", "delete"], why: "restarts them one at a time" },
+  ],
+  only: "running",
+  reconcile: reconcileRollout,
+  status: ({ observed }) => ({ rollout: progressOf(observed) }),
+  events({ observed }) {
+    const { restarted } = observed.rollout ?? {};
+    return restarted
+      ? [{ reason: "Restarted", message: `Restarts ${restarted.name}: ${restarted.why}.` }]
+      : [];
+  },
+  comeAgainMs(after, observed) {
+    const { waitsFor, byHand, byPerson, isWindow } = observed.rollout ?? {};
+    const isRenewing = waitsFor !== undefined && !byHand && !byPerson && !isWindow;
+    return after.phase === "Ready" && isRenewing ? DEGRADED_MS : undefined;
+  },
+};
+
+/** Restarts that are still to be made; what the next step waits for, also of the agents' renewal. */
+function progressOf({ instances = [], rollout: found }: Partial<Observed>): Status["rollout"] {
+  const wanted = instances.filter((one) => one.wanted);
+  const revision = wanted[0]?.target?.revision;
+  if (revision === undefined || !found) return undefined;
+  const total = wanted.length;
+  const { outdated, waitsFor, since } = found;
+  return {
+    revision,
+    updated: total - outdated.length,
+    total,
+    ...(since !== undefined && { since }),
+    ...(waitsFor !== undefined && { waitingFor: waitsFor.slice(0, 500) }),
+  };
+}

@@ -1,0 +1,139 @@
+/** The dependencies between reconcilers, and the execution order that follows from them (ADR 0048). */
+import type { Observed } from "./observed";
+
+export interface ReconcilerDependencies<Name extends string = string> {
+  /** The reconcilers that must run first. This one still runs if they fail or are skipped. */
+  readonly after?: readonly Name[];
+  /** The fields that `reconcile` reads. A direct or indirect dependency must write each of them. */
+  readonly reads?: readonly (keyof Observed)[];
+  /** The fields that `reconcile` returns. Any reconciler may add to `foreign` without declaring it. */
+  readonly writes?: readonly (keyof Observed)[];
+}
+
+type DependencyGraph<Name extends string> = Readonly<Record<Name, ReconcilerDependencies<NoInfer<Name>>>>;
+
+/** Makes an unknown name in `after` a compile error. */
+const defineGraph = <Name extends string>(graph: DependencyGraph<Name>): DependencyGraph<Name> => graph;
+
+/**
+ * The keys are released metric label values. Between independent reconcilers, the earlier entry takes
+ * precedence: its problem is the one that a condition reports, and it gets the reconcile's single disruption.
+ */
+export const RECONCILER_DEPENDENCIES = defineGraph({
+  // These create what the pods need.
+  catalog: { writes: ["catalog", "prerequisitesUnknown"] },
+  tls: { writes: ["tls", "credentials"] },
+  accounts: { after: ["tls"], writes: ["applicationHost", "secrets"] },
+  config: { writes: ["options", "poolOptions"] },
+  services: {},
+  network: {},
+  link: { after: ["config"], reads: ["options"], writes: ["site", "siteFault"] },
+  restore: {
+    after: ["config"],
+    reads: ["options"],
+    writes: ["restoring", "restored", "bootstrapResult", "firstDataWait"],
+  },
+  init: {
+    after: ["restore"],
+    reads: ["options"],
+    writes: ["restoring", "restored", "bootstrapResult", "firstDataWait"],
+  },
+
+  // These create the pods and query their agents. The first intent must include the link and any data swap.
+  instances: {
+    after: ["catalog", "accounts", "config", "services", "link", "init"],
+    reads: ["options", "poolOptions", "restoring", "prerequisitesUnknown"],
+    writes: ["instances"],
+  },
+  exchange: { writes: ["exchange"] },
+  members: {
+    after: ["instances", "exchange"],
+    reads: ["credentials", "instances", "exchange", "site"],
+    writes: ["instances"],
+  },
+
+  // These act on the state that the agents reported.
+  sites: {
+    after: ["members"],
+    reads: ["credentials", "instances", "site"],
+    writes: ["siteChange", "siteFault"],
+  },
+  pools: { after: ["members"], reads: ["instances"] },
+  storage: {
+    after: ["members"],
+    reads: ["credentials", "instances", "exchange"],
+    writes: ["volumes", "exchanged", "growsWhileHeld"],
+  },
+  certified: { after: ["members"], reads: ["tls", "instances"], writes: ["rotation", "certified"] },
+  endpoints: { after: ["members"], writes: ["unpublished"] },
+  declared: { after: ["members"], reads: ["applicationHost", "credentials", "instances"] },
+  filling: { after: ["members"], reads: ["instances"], writes: ["filling"] },
+  upgradeCheck: {
+    after: ["members"],
+    reads: ["credentials"],
+    writes: ["upgradeCheck", "needsCurrentAgents"],
+  },
+  operations: {
+    after: ["certified", "filling", "upgradeCheck"],
+    reads: ["credentials", "instances", "exchange", "site", "rotation", "filling", "upgradeCheck"],
+    writes: ["operation", "instances", "needsCurrentAgents"],
+  },
+  restores: { after: ["operations"], reads: ["credentials", "instances", "operation"] },
+  backups: { after: ["members"], reads: ["instances", "exchange"], writes: ["backups"] },
+  archive: { after: ["backups"], reads: ["instances"], writes: ["archive"] },
+  monitoring: { writes: ["monitoring"] },
+  proxy: { writes: ["proxies"] },
+
+  // These remove or restart pods, so requested operations go first. Scale-in needs the pools' current sizes.
+  retirement: { after: ["pools", "operations"], reads: ["instances", "exchange"], writes: ["retirement"] },
+  resources: { after: ["members"], writes: ["resizes"] },
+  hours: {
+    after: ["archive", "retirement"],
+    reads: ["backups", "exchange", "operation", "filling", "restoring", "archive", "retirement"],
+    writes: ["hours"],
+  },
+  rollout: {
+    after: ["retirement", "resources"],
+    reads: ["credentials", "instances", "exchange", "operation", "needsCurrentAgents", "retirement"],
+    writes: ["rollout"],
+  },
+  preference: {
+    after: ["backups", "rollout"],
+    reads: ["credentials", "instances", "exchange", "operation", "backups", "retirement", "rollout"],
+    writes: ["preference"],
+  },
+  stop: { after: ["operations"], reads: ["instances"], writes: ["stop"] },
+});
+
+export type ReconcilerName = keyof typeof RECONCILER_DEPENDENCIES;
+
+/** Sorts the graph topologically. Throws on a cycle, or on a field that is read before it is written. */
+export function resolveReconcilerOrder<Name extends string>(graph: DependencyGraph<Name>): readonly Name[] {
+  // The fields that are available once each reconciler has run. Insertion order is execution order.
+  const resolved = new Map<Name, ReadonlySet<keyof Observed>>();
+  const visit = (name: Name, path: readonly Name[]): ReadonlySet<keyof Observed> => {
+    const known = resolved.get(name);
+    if (known) return known;
+    if (path.includes(name)) throw new Error(`reconciler dependency cycle: ${[...path, name].join(" -> ")}`);
+    const { after = [], reads = [], writes = [] } = graph[name];
+    const inputs = after.flatMap((dependency) => [...visit(dependency, [...path, name])]);
+    const missing = reads.find((field) => !inputs.includes(field));
+    if (missing)
+      throw new Error(`reconciler ${name} reads ${missing}, but none of its dependencies writes it`);
+    const available = new Set([...inputs, ...writes]);
+    resolved.set(name, available);
+    return available;
+  };
+  for (const name of Object.keys(graph) as Name[]) visit(name, []);
+  return [...resolved.keys()];
+}
+
+/** Returns the reconcilers in execution order. Throws unless each is registered exactly once. */
+export function sortReconcilers<T extends { readonly name: ReconcilerName }>(reconcilers: readonly T[]): T[] {
+  return resolveReconcilerOrder(RECONCILER_DEPENDENCIES).flatMap((name) => {
+    const matches = reconcilers.filter((reconciler) => reconciler.name === name);
+    if (matches.length !== 1)
+      throw new Error(`reconciler ${name} is registered ${matches.length} times; expected once`);
+    return matches;
+  });
+}

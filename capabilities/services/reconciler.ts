@@ -1,0 +1,74 @@
+/** The Services, and whether clients get through them to the primary. */
+import { names } from "../../api/kinds/names";
+import { KEEP } from "../../api/kinds/rights";
+import { portOf, SERVICES } from "../../api/plan/services";
+import { isStopped } from "../cluster/cluster";
+import { inTerm } from "../cluster/members/leadership";
+import type { Reconciler } from "../run/reconciler";
+import { DEGRADED_MS } from "../run/pace";
+import { bad, conditionIn, type Facts, type Finding } from "../run/status/facts";
+import { reconcileEndpoints } from "./primaryEndpoint";
+import { reconcileServices } from "./reconcile";
+
+export const servicesReconciler: Reconciler = {
+  name: "services",
+  rights: [
+    {
+      apiVersion: "v1",
+      kinds: ["Service"],
+      verbs: KEEP,
+      why: "creates those of a cluster; deletes the ones of a removed pool",
+    },
+    {
+      apiVersion: "discovery.k8s.io/v1",
+      kinds: ["EndpointSlice"],
+      verbs: ["get", "list", "watch", "patch", "delete"],
+      why: "removes the addresses of pods that are gone, and the slices of a removed pool",
+    },
+  ],
+  serves: [
+    SERVICES.front,
+    SERVICES.primary,
+    SERVICES.replicas,
+    SERVICES.instances,
+    SERVICES.pools,
+    SERVICES.proxy,
+    SERVICES.members,
+  ],
+  podsDependOnIt: true,
+  reconcile: reconcileServices,
+  status({ cluster: { metadata, spec } }) {
+    const { name, namespace } = metadata;
+    const [primary, replicas] = [portOf(spec.services.primary), portOf(spec.services.replicas)];
+    return {
+      endpoints: {
+        service: `${names.service(name)}.${namespace}.svc:${primary}`,
+        primary: `${names.primaryService(name)}.${namespace}.svc:${primary}`,
+        replicas: `${names.replicasService(name)}.${namespace}.svc:${replicas}`,
+      },
+    };
+  },
+};
+
+/** Comes after members: the agents say who leads. */
+export const endpointsReconciler: Reconciler = {
+  name: "endpoints",
+  reconcile: reconcileEndpoints,
+  conditions: (facts) => unpublished(facts),
+  // A Service that is about to lead to a new primary: no watch tells that it does.
+  comeAgainMs: (after) =>
+    after.phase === "Ready" && conditionIn(after, "Available")?.reason === "NotPublished"
+      ? DEGRADED_MS
+      : undefined,
+};
+
+/** It leads, and clients do not get to it. One that comes back from a stop has not started before they do. */
+function unpublished({ cluster, observed, members: { writer } }: Facts): readonly Finding[] {
+  const why = observed.unpublished;
+  if (why === undefined || !writer || isStopped(cluster)) return [];
+  const before = conditionIn(cluster.status, "Available");
+  const reason = before?.reason === "Stopped" ? "Stopped" : "NotPublished";
+  const service = names.primaryService(cluster.metadata.name);
+  const text = `${writer.name} leads ${inTerm(writer)}, and Service ${service} does not lead to it: ${why}`;
+  return [bad("Available", reason, text)];
+}

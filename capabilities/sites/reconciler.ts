@@ -1,0 +1,45 @@
+/** Another cluster with the same data (spec.replicaOf): the way to it, and which of the two takes writes. */
+import { MYSQLRESTORE_KIND } from "../../api/kinds/mysqlrestore";
+import { API_VERSION } from "../../api/kinds/names";
+import { KEEP } from "../../api/kinds/rights";
+import { SERVICES } from "../../api/plan/services";
+import type { Reconciler } from "../run/reconciler";
+import { DEGRADED_MS } from "../run/pace";
+import { keepLink } from "./keepLink";
+import { moveWriter } from "./move";
+import { conditions, status } from "./status";
+
+/** Comes before instances: their agents are told of the link with their first intent. */
+export const replicationLinkReconciler: Reconciler = {
+  name: "link",
+  rights: [
+    {
+      apiVersion: "apps/v1",
+      kinds: ["Deployment"],
+      verbs: KEEP,
+      why: "creates one for each cluster that follows another. Delete: when it follows nobody any more, or is stopped",
+    },
+  ],
+  serves: [SERVICES.link],
+  reconcile: keepLink,
+};
+
+/** Comes after members. */
+export const replicaClusterReconciler: Reconciler = {
+  name: "sites",
+  rights: [
+    {
+      apiVersion: API_VERSION,
+      kinds: [MYSQLRESTORE_KIND],
+      verbs: ["get", "create"],
+      why: "creates one for a lost site that returns, where only a copy of the writer helps",
+    },
+  ],
+  only: "running",
+  reconcile: moveWriter,
+  conditions,
+  status,
+  // No watch tells how far it is, nor that the other cluster has a primary again.
+  comeAgainMs: ({ replicaOf }) =>
+    replicaOf === undefined || replicaOf.state === "Following" ? undefined : DEGRADED_MS,
+};

@@ -1,0 +1,14 @@
+import type { CapabilityDefinition } from "../capability";
+import { createWebhookCertificateRenewal } from "../installation/backgroundTasks";
+import { watchOwned } from "../watching";
+import { certificateRolloutReconciler, certificatesReconciler } from "./reconciler";
+
+export const tlsCapability: CapabilityDefinition = {
+  name: "tls",
+  description: "Issues and renews the certificates of clusters and of the webhooks",
+  setUp: ({ metrics, log }) => ({
+    watches: [watchOwned("v1", "Secret")],
+    reconcilers: [certificatesReconciler, certificateRolloutReconciler],
+    background: [createWebhookCertificateRenewal(metrics, log)],
+  }),
+};

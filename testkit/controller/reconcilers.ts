@@ -1,0 +1,65 @@
+/** The controller's reconcilers, with state that a test controls and a check of their declared data flow. */
+import type { ArchiveBook } from "../../capabilities/backup/archive/book";
+import { createArchiveReconciler } from "../../capabilities/backup/archive/reconciler";
+import type { Backups } from "../../capabilities/backup/copies/kind";
+import { createBackupReconciler } from "../../capabilities/backup/copies/reconciler";
+import type { Restores } from "../../capabilities/backup/restores/kind";
+import {
+  createDataSwapReconciler,
+  createRestoreReconciler,
+} from "../../capabilities/backup/restores/reconciler";
+import { createOperationReconciler } from "../../capabilities/operations/reconciler";
+import type { Operations } from "../../capabilities/operations/store";
+import type { PoolBook } from "../../capabilities/pools/book";
+import { createReadPoolReconciler } from "../../capabilities/pools/reconciler";
+import { describeReconcilers } from "../../capabilities/rights";
+import type { Reconciler } from "../../capabilities/run/reconciler";
+import { RECONCILER_DEPENDENCIES, type ReconcilerName } from "../../capabilities/run/reconcilerOrder";
+import { createAccountAccessReconciler, type Places } from "../../capabilities/users/reconciler";
+
+interface ReconcilerState {
+  readonly operations?: Operations;
+  readonly backups?: Backups;
+  readonly archives?: ArchiveBook;
+  readonly restores?: Restores;
+  readonly pools?: PoolBook;
+  readonly places?: Places;
+}
+
+/** Returns the reconcilers in execution order, without those that need state which the test has not given. */
+export function createTestReconcilers(state: ReconcilerState = {}): readonly Reconciler[] {
+  const { operations, backups, archives, restores, pools, places } = state;
+  const overrides: Partial<Record<ReconcilerName, Reconciler>> = {
+    operations: operations && createOperationReconciler(operations),
+    backups: backups && createBackupReconciler(backups),
+    archive: createArchiveReconciler(archives),
+    exchange: restores && createDataSwapReconciler(restores),
+    restores: restores && createRestoreReconciler(restores),
+    pools: pools && createReadPoolReconciler(pools),
+    declared: places && createAccountAccessReconciler(places),
+  };
+  return describeReconcilers()
+    .flatMap((reconciler) => (reconciler.name in overrides ? (overrides[reconciler.name] ?? []) : reconciler))
+    .map(enforceDeclaredDataFlow);
+}
+
+/** Makes a reconciler fail if it reads or returns a field of `Observed` that it has not declared. */
+export function enforceDeclaredDataFlow(reconciler: Reconciler): Reconciler {
+  const { reads = [], writes = [] } = RECONCILER_DEPENDENCIES[reconciler.name];
+  const listUndeclared = (data: object, declared: readonly string[]) =>
+    Object.keys(data).filter((field) => field !== "foreign" && !declared.includes(field));
+  const fail = (access: string, field: string): never => {
+    throw new Error(`reconciler ${reconciler.name} ${access} ${field}; declare it in reconcilerOrder.ts`);
+  };
+  return {
+    ...reconciler,
+    async reconcile(context) {
+      const observed = { ...context.observed };
+      for (const field of listUndeclared(observed, reads))
+        Object.defineProperty(observed, field, { enumerable: false, get: () => fail("reads", field) });
+      const result = await reconciler.reconcile({ ...context, observed });
+      for (const field of listUndeclared(result, writes)) fail("writes", field);
+      return result;
+    },
+  };
+}
