@@ -27,21 +27,21 @@ import { CATCH_UP_MS, LAG_MAX_MS } from "./transfer";
 
 const transfer = (to?: string): Event => ({ type: "transfer", to, reason: "asked for" });
 
-/** One for which nobody turns to the successor in advance: test/sim/scenarios.handOver.ts has those. */
+/** A leader that skips switchover preparation. test/sim/scenarios.handOver.ts covers the preparation. */
 const leader: typeof ordinaryLeader = (role, change) => ordinaryLeader({ acks: undefined, ...role }, change);
 
-describe("a planned hand-over", () => {
-  test("closes the gate, waits for waiters, gives the term up, then asks the target to stand", () => {
+describe("a switchover", () => {
+  test("closes the gate, waits for pending commits, gives up the term and then sends TimeoutNow", () => {
     const [quiescing, first] = step(leader(), transfer("x-2"), input);
     expect(words(first)).toEqual(["closeGate", "verb quiesce"]);
     const [after, second] = step(quiescing, { type: "quiesced", term: 7, executed: "" }, input);
     const handsOver = ["closeGate", "verb fence", "tell Fenced", `send timeoutNow ${c}`];
-    // A closed mysqld may wait for its fence longer than the lease lasts: the watchdog has nothing to end.
+    // Fencing a closed mysqld may outlast the lease, and the watchdog has no clients to cut off.
     expect(words(second)).toEqual(["watchdog off", ...handsOver]);
     expect(after.role.role).toBe("follower");
   });
 
-  test("the target stands without timeout or pre-vote, under the leader's flag", () => {
+  test("makes the target a candidate without a timeout or pre-vote, citing the leader's term", () => {
     const target = member({ state: { role: following(b) } });
     const [standing, first] = step(
       target,
@@ -56,7 +56,7 @@ describe("a planned hand-over", () => {
     ]);
   });
 
-  test("stays one when its end is forced: the successor tells of a switchover", () => {
+  test("is still reported as a switchover if a failure cuts it short", () => {
     const [quiescing] = step(leader(), transfer("x-2"), input);
     const causes = [
       { type: "mysqldExited" },
@@ -69,7 +69,7 @@ describe("a planned hand-over", () => {
     }
   });
 
-  test("that ends because this agent stood still: who answered before that is asked, though long ago by now", () => {
+  test("picks a follower that was alive at the last reply if the leader's agent was paused", () => {
     const late = { now: NOW + tuning.electionMinMs + 50, chance: 0.5 };
     const [quiescing] = step(
       { ...leader({ leaseUntil: NOW + 400 }), deadlines: { lease: NOW + 400 } },
@@ -81,7 +81,7 @@ describe("a planned hand-over", () => {
     expect(sent(actions)).toMatchObject([{ type: "timeoutNow", cause: "transfer" }]);
   });
 
-  test("a TimeoutNow of another term is void", () => {
+  test("ignores TimeoutNow from another term", () => {
     const state = member({ state: { role: following(b) } });
     expect(
       step(
@@ -95,7 +95,7 @@ describe("a planned hand-over", () => {
     ).toEqual([state, []]);
   });
 
-  test("that does not end in time is ended: leadership is given up all the same", () => {
+  test("gives up leadership even if it times out", () => {
     const [quiescing] = step(leader(), transfer(), input);
     const late = { now: quiescing.deadlines.transfer ?? 0, chance: 0.5 };
     expect(
@@ -108,9 +108,9 @@ describe("a planned hand-over", () => {
     ["x-9", "x-9 is not a healthy voter; choose x-1 or x-2"],
     ["x-2", undefined],
     [undefined, undefined],
-  ])("to %s: %s", (to, refusal) => expect(transferRefusal(leader(), to, NOW)).toBe(refusal));
+  ])("to %s has the blocker: %s", (to, refusal) => expect(transferRefusal(leader(), to, NOW)).toBe(refusal));
 
-  test("is refused when no replica follows, and by who is not the leader", () => {
+  test("is rejected if no replica is following or the member is not the leader", () => {
     expect(transferRefusal(leader({ peers: { [b]: peer(b, { receiving: 6 }) } }), undefined, NOW)).toMatch(
       /no replica follows/,
     );
@@ -121,10 +121,10 @@ describe("a planned hand-over", () => {
   });
 });
 
-describe("the successor holds all before it is asked to stand", () => {
+describe("waiting for the switchover target to catch up", () => {
   const executed = `${K}:1-7,${A}:1-5`;
   const holder = (id: string) => peer(id, { received: executed });
-  /** The leader's gate is closed; c lacks what b acknowledged, unless the test says otherwise. */
+  /** Closes the leader's gate. By default, c is missing the commits that b acknowledged. */
   const quiesced = (to?: string, peers = { [b]: holder(b), [c]: peer(c) }) => {
     const [quiescing] = step(leader({ peers }), transfer(to), input);
     return step(quiescing, { type: "quiesced", term: 7, executed }, input);
@@ -132,7 +132,7 @@ describe("the successor holds all before it is asked to stand", () => {
   const reply = (from: string, change: Partial<HeartbeatReply>): Event =>
     heartbeatReply(from, { round: 11, ...change });
 
-  test("known to hold it: no round more", () => {
+  test("needs no further heartbeat if the target is known to have every commit", () => {
     expect(words(quiesced("x-1")[1])).toEqual([
       "watchdog off",
       "closeGate",
@@ -142,12 +142,12 @@ describe("the successor holds all before it is asked to stand", () => {
     ]);
   });
 
-  test("not named, any that holds it will do, however they are sorted", () => {
+  test("accepts any follower that has every commit if no target was requested", () => {
     const peers = { [b]: peer(b), [c]: holder(c) };
     expect(words(quiesced(undefined, peers)[1])).toContain(`send timeoutNow ${c}`);
   });
 
-  test("else all are told at once what is wanted; leadership stays until the named one shows it", () => {
+  test("polls the followers immediately and keeps leadership until the requested target has every commit", () => {
     const [asking, asked] = quiesced("x-2");
     expect(words(asked)).toEqual(["watchdog off", `send heartbeat ${b}`, `send heartbeat ${c}`]);
     expect(sent(asked)).toMatchObject([{ marker: executed }, { marker: executed }]);
@@ -159,7 +159,7 @@ describe("the successor holds all before it is asked to stand", () => {
     expect(after.role.role).toBe("follower");
   });
 
-  test("the named one is gone, the other not yet known to follow again: it is waited for, if it is able", () => {
+  test("waits for another voter that could follow if the requested target is unavailable", () => {
     const [quiescing] = step(leader(), transfer("x-2"), input);
     const closed = (other: Parameters<typeof peer>[1]) => {
       const peers = { [b]: peer(b, { receiving: 0, ...other }), [c]: peer(c, { answeredAt: NOW - 5_000 }) };
@@ -172,7 +172,7 @@ describe("the successor holds all before it is asked to stand", () => {
       expect(closed(unable).role.role).toBe("follower");
   });
 
-  test("a follower that does not know looks, and tells without waiting for the next round", () => {
+  test("a follower rereads its received set and replies before the next heartbeat", () => {
     const follower = member({ state: { role: following(b), received: `${K}:1-7` } });
     const asks: Event = { type: "message", message: heartbeat({ from: b, marker: executed }) };
     const [looking, first] = step(follower, asks, input);
@@ -181,7 +181,7 @@ describe("the successor holds all before it is asked to stand", () => {
     expect(sent(second)).toMatchObject([{ type: "heartbeatReply", received: executed }]);
   });
 
-  test("who does not come to hold it in time is asked all the same", () => {
+  test("sends TimeoutNow even if the target does not catch up in time", () => {
     const [asking] = quiesced("x-2");
     expect(asking.deadlines.transfer).toBe(NOW + CATCH_UP_MS);
     const late = { now: asking.deadlines.transfer ?? 0, chance: 0.5 };
@@ -194,13 +194,13 @@ describe("the successor holds all before it is asked to stand", () => {
     expect(words(actions)).toContain(`send timeoutNow ${c}`);
   });
 
-  test("I11: at the limit a named one that lacks what another holds does not go first: that one would refuse it", () => {
+  test("I11: on timeout, prefers a voter that has commits which the requested target is missing", () => {
     const late = { now: NOW + CATCH_UP_MS, chance: 0.5 };
     const fresh = { answeredAt: late.now - 50 };
     const peers = { [c]: peer(c, fresh), [b]: peer(b, { ...fresh, received: executed }) };
     /**
-     * Its waiting commits have ended, or not: then only what the voters show is known, and the fence must
-     * hold first.
+     * `known` is the executed set if the pending commits have finished. Otherwise only the voters' reports
+     * are known, and fencing must be confirmed first.
      */
     const asked = (known?: string): string[] => {
       const role = { phase: "quiescing", transferTo: "x-2", executed: known, leaseUntil: Infinity } as const;
@@ -214,10 +214,11 @@ describe("the successor holds all before it is asked to stand", () => {
     expect(asked()).toContain(`send timeoutNow ${b}`);
   });
 
-  test("who has just come back with a backlog is asked only when nobody else is there", () => {
+  test("chooses a lagging follower only if there is no other", () => {
     const behind = { serving: true, lagMs: LAG_MAX_MS + 1, address: "" };
     const late = { received: executed, health: behind };
-    // b shows all at once, but would keep writers waiting; c needs a moment to show it.
+    // b already has every commit but would block writers while it applies them. c reports them a little
+    // later.
     const [asking, asked] = quiesced(undefined, { [b]: peer(b, late), [c]: peer(c) });
     expect(words(asked)).not.toContain(`send timeoutNow ${b}`);
     expect(words(step(asking, reply(c, { received: executed }), input)[1])).toContain(`send timeoutNow ${c}`);
@@ -226,20 +227,20 @@ describe("the successor holds all before it is asked to stand", () => {
     expect(words(quiesced(undefined, both)[1])).toContain(`send timeoutNow ${b}`);
   });
 
-  test("who follows no more is not waited for: the other is asked", () => {
+  test("chooses another follower if the requested target stops following", () => {
     const [asking] = quiesced("x-2");
     expect(words(step(asking, reply(c, { receiving: 0 }), input)[1])).toContain(`send timeoutNow ${b}`);
   });
 });
 
-describe("the end of the pod", () => {
-  test("a follower ends at once, cleanly", () => {
+describe("when the pod terminates", () => {
+  test("a follower exits cleanly and immediately", () => {
     expect(step(member({ state: { role: following(b) } }), { type: "shutdown" }, input)[1]).toEqual([
       { do: "exit", clean: true },
     ]);
   });
 
-  test("a leader hands over, and ends when its fence holds", () => {
+  test("a leader switches over and exits once fencing is confirmed", () => {
     const [quiescing, first] = step(leader(), { type: "shutdown" }, input);
     expect(words(first)).toEqual(["closeGate", "verb quiesce"]);
     const [fencing, second] = step(quiescing, { type: "quiesced", term: 7, executed: "" }, input);
@@ -251,7 +252,7 @@ describe("the end of the pod", () => {
     });
   });
 
-  test("one that hands over already goes on so: its writers do not wait longer for it", () => {
+  test("a switchover in progress keeps its deadline", () => {
     const peers = { [b]: peer(b, { received: "" }), [c]: peer(c, { received: "" }) };
     const [quiescing] = step(leader({ peers }), transfer("x-2"), input);
     const [waiting] = step(quiescing, { type: "quiesced", term: 7, executed: `${A}:1-9` }, input);
@@ -259,20 +260,20 @@ describe("the end of the pod", () => {
     expect([ending.shuttingDown, ending.deadlines.transfer]).toEqual([true, NOW + CATCH_UP_MS]);
   });
 
-  test("a leader alone in the world ends all the same", () => {
+  test("a leader without reachable followers still exits", () => {
     const [quiescing] = step(leader({ peers: {} }), { type: "shutdown" }, input);
     const [fencing] = step(quiescing, { type: "quiesced", term: 7, executed: "" }, input);
     expect(words(step(fencing, { type: "fenced", term: 7, killed: true }, input)[1])).toContain("exit");
   });
 
-  test("who is shutting down neither stands nor starts mysqld again", () => {
+  test("the member neither takes part in elections nor restarts mysqld", () => {
     const [ending] = step(member({ state: { role: following(b) } }), { type: "shutdown" }, input);
     expect(words(step(ending, { type: "mysqldExited" }, input)[1])).toEqual([]);
     const asked: Event = { type: "message", message: voteRequest({ from: b, transfer: 7 }) };
     expect(words(step(ending, asked, input)[1])).toEqual([]);
   });
 
-  test("while mysqld stops the next leader is answered: its lease rests on two, not on one", () => {
+  test("the member replies to the next leader while mysqld stops, which supports that leader's lease", () => {
     const [ending] = step(member({ state: { role: following(b) } }), { type: "shutdown" }, input);
     const [later, actions] = step(
       ending,
@@ -280,43 +281,43 @@ describe("the end of the pod", () => {
       input,
     );
     expect(words(actions)).toEqual(["persist", `send heartbeatReply ${c}`]);
-    // No replica to hand over to, none that serves; and it votes for no other member for as long as any
-    // other.
+    // The member is neither a switchover target nor readable, but makes the same promise as any other
+    // follower.
     const answer = { term: 8, receiving: 0, abstain: true, patienceMs: 600, health: { serving: false } };
     expect(sent(actions)).toMatchObject([answer]);
     expect([nextDeadline(later), step(later, { type: "shutdown" }, input)[1]]).toEqual([undefined, []]);
   });
 });
 
-describe("a leader that cannot go on", () => {
-  test("I7: whose commits wait too long is fenced, which frees them; only then another is asked to stand", () => {
+describe("a stalled leader", () => {
+  test("I7: is fenced before it sends TimeoutNow", () => {
     const [after, actions] = step(leader(), { type: "stalled", term: 7 }, input);
     expect(words(actions)).toEqual(["closeGate", "verb fence", "tell Fenced"]);
     expect(after.role.role).toBe("follower");
     const fenced: Event = { type: "fenced", term: 7, killed: true };
     expect(sent(step(after, fenced, input)[1])).toMatchObject([{ type: "timeoutNow", cause: "stalled" }]);
     const later = step(after, { type: "message", message: heartbeat({ from: c, term: 8 }) }, input)[0];
-    expect(sent(step(later, fenced, input)[1])).toEqual([]); // Another leads already.
+    expect(sent(step(later, fenced, input)[1])).toEqual([]); // There is already a new leader.
   });
 });
 
-describe("a receiver that ends by itself", () => {
+describe("a receiver that stops unexpectedly", () => {
   const lost = (purged: boolean): Event => ({ type: "receiverLost", term: 7, purged });
   const follower = () => member({ state: { role: following(b) } });
 
-  test("is pointed again after a pause", () => {
+  test("is restarted after a delay", () => {
     const [waiting, actions] = step(follower(), lost(false), input);
     expect(words(actions)).toEqual([]);
     const later = { now: waiting.deadlines.retry ?? 0, chance: 0.5 };
     expect(words(step(waiting, { type: "timer" }, later)[1])).toContain("verb follow");
   });
 
-  test("for want of what the leader has purged: the member is cloned", () => {
+  test("triggers a clone if the leader has purged the binary logs", () => {
     expect(words(step(follower(), lost(true), input)[1])).toEqual(["persist", "verb clone"]);
   });
 });
 
-describe("the cluster is to be stopped", () => {
+describe("stopping the cluster", () => {
   const stop: Event = {
     type: "intent",
     clusterId: K,
@@ -327,7 +328,7 @@ describe("the cluster is to be stopped", () => {
     tuning: leader().tuning,
   };
 
-  test("the leader closes, lets waiting commits end and gives up; nobody is asked to stand", () => {
+  test("the leader closes, lets pending commits finish and steps down without sending TimeoutNow", () => {
     const [quiescing, first] = step(leader(), stop, input);
     expect(words(first)).toEqual(["closeGate", "verb quiesce"]);
     const [after, second] = step(quiescing, { type: "quiesced", term: 7, executed: "" }, input);
@@ -335,7 +336,7 @@ describe("the cluster is to be stopped", () => {
     expect(after.role.role).toBe("follower");
   });
 
-  test("one that comes while the successor is waited for ends the wait: nobody is asked", () => {
+  test("ends a switchover that is waiting for its target, without sending TimeoutNow", () => {
     const [quiescing] = step(leader(), transfer("x-2"), input);
     const [waiting] = step(quiescing, { type: "quiesced", term: 7, executed: `${A}:1` }, input);
     const [told] = step(waiting, stop, input);
@@ -347,7 +348,7 @@ describe("the cluster is to be stopped", () => {
     ]);
   });
 
-  test("a leader that is not open yet hears it once it is", () => {
+  test("a leader that is still being promoted closes as soon as it has opened", () => {
     const [opening, none] = step(leader({ phase: "opening" }), stop, input);
     expect(words(none)).toEqual([]);
     const [quiescing, actions] = step(opening, { type: "opened", term: 7 }, input);
@@ -355,7 +356,7 @@ describe("the cluster is to be stopped", () => {
     expect(quiescing.role).toMatchObject({ phase: "quiescing" });
   });
 
-  test("nobody stands by himself, until the word is taken back", () => {
+  test("no member becomes a candidate until the cluster is started again", () => {
     const [stopped] = step(member(), stop, input);
     const [, silent] = step({ ...stopped, deadlines: { election: NOW } }, { type: "timer" }, input);
     expect(words(silent)).toEqual([]);
@@ -368,15 +369,18 @@ describe("the cluster is to be stopped", () => {
 test.each([
   { voters: [a, b, c], unhurried: true },
   { voters: [a, b], unhurried: undefined },
-])("a former primary of $voters.length takes its time where it is not needed", ({ voters, unhurried }) => {
-  const former = member({ durable: { tail: true, config: { ...config, voters } } });
-  const [, actions] = step(
-    former,
-    { type: "message", message: heartbeat({ config: { ...config, voters } }) },
-    input,
-  );
-  const [follow] = actions.flatMap((action) =>
-    action.do === "verb" && action.verb.verb === "follow" ? [action.verb] : [],
-  );
-  expect([follow?.acknowledge, follow?.unhurried]).toEqual([true, unhurried]);
-});
+])(
+  "with $voters.length voters, a previous primary delays following only if others can acknowledge",
+  ({ voters, unhurried }) => {
+    const former = member({ durable: { tail: true, config: { ...config, voters } } });
+    const [, actions] = step(
+      former,
+      { type: "message", message: heartbeat({ config: { ...config, voters } }) },
+      input,
+    );
+    const [follow] = actions.flatMap((action) =>
+      action.do === "verb" && action.verb.verb === "follow" ? [action.verb] : [],
+    );
+    expect([follow?.acknowledge, follow?.unhurried]).toEqual([true, unhurried]);
+  },
+);

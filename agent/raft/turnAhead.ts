@@ -1,7 +1,7 @@
 /**
- * Before a planned hand-over, while clients still write: the voters that commits can do without turn their
- * receivers to the successor, and then the primary's Service does (protocol.md, Preparing a switchover). Its
- * first commit then waits for no new connection, and its clients for no proxy.
+ * Prepares a switchover while clients are still writing (protocol.md, Preparing a switchover). The voters
+ * that commits do not need re-point their receivers to the target, and then the primary Service is pointed
+ * there. The target's first commit then waits for no new connection, and its clients wait for no proxy.
  */
 import { isAlive } from "./eligibleMembers";
 import { chain, dataVoters, deadline, follower, otherVoters, persist, unchanged, verb } from "./state";
@@ -10,19 +10,25 @@ import { enterTerm } from "./term";
 import type { Heartbeat, Input, Leader, MemberId, Peer, State, Step, Turn } from "./types";
 import { canStand } from "./vote";
 
-/** For each of: the others turn, the Service does, the gate closes. Meanwhile every commit needs the successor. */
+/**
+ * The limit for each step: re-pointing the replicas, updating the Service, and closing the gate. Meanwhile
+ * every commit depends on the target.
+ */
 export const TURN_MS = 700;
 
 /**
- * What the API server and the nodes' proxies take on busy cores. More shortens the gap no further, and
- * clients that connect anew would wait long before the others are cut (adr/0036).
+ * The time that the API server and the node proxies need on busy CPUs. Waiting longer would not shorten the
+ * outage, and new connections would be held long before the existing ones are closed (adr/0036).
  */
 const SERVICE_MS = 200;
 
-/** They get everything by way of its applier. */
+/** The re-pointed replicas receive everything through the target's applier, so its lag must be low. */
 const LAG_MS = 250;
 
-/** Undefined where nobody can turn, or anything is out of the ordinary: the hand-over does without. */
+/**
+ * Returns undefined if no replica can be spared or the cluster is not steady. The switchover then proceeds
+ * without preparation.
+ */
 export function turnTo(state: State, role: Leader, successor: Peer, now: number): Turn | undefined {
   const { config, memberId } = state.durable;
   if (config === undefined || !isOrdinary(state, role, now)) return undefined;
@@ -32,7 +38,10 @@ export function turnTo(state: State, role: Leader, successor: Peer, now: number)
   return config.k > 0 && members.length > 0 ? { to: successor.id, members } : undefined;
 }
 
-/** No voter is away, silent for its zone's sake, or behind the configuration; nor is that changing. */
+/**
+ * Checks that every voter is available and has the current configuration, that no zone rule applies, and that
+ * no change is in progress.
+ */
 function isOrdinary(state: State, role: Leader, now: number): boolean {
   const { config, term } = state.durable;
   const isReady = (peer: Peer | undefined): boolean =>
@@ -49,7 +58,7 @@ export function beginTurn(state: State, role: Leader, input: Input): Step {
   return sendHeartbeats(deadline({ ...state, role }, { turn: input.now + TURN_MS }), input);
 }
 
-/** When the others have turned, the successor is told. */
+/** Notifies the target once the other replicas have re-pointed to it. */
 export function callSuccessor(state: State, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader" || role.turn === undefined || role.turn.isDue === true) return unchanged(state);
@@ -62,7 +71,10 @@ export function callSuccessor(state: State, input: Input): Step {
 export const haveTurned = ({ turn, peers }: Leader): boolean =>
   turn?.isDue === true && peers[turn.to]?.via === turn.to;
 
-/** A heartbeat has come. Writers must not be let in to read only: mysqld closes before the Service leads here. */
+/**
+ * Called on each heartbeat. The target closes mysqld before the Service points to it, so that writers do not
+ * get read-only connections.
+ */
 export function closeWhenDue(state: State, { turn }: Heartbeat): Step {
   const { role, durable } = state;
   if (turn?.isDue !== true || turn.to !== durable.memberId || !canStand(state)) return unchanged(state);
@@ -77,24 +89,30 @@ export function onClosedAhead(state: State, { now }: Input): Step {
   return [next, [{ do: "publishAhead", term: durable.term }]];
 }
 
-/** The time for that has passed. */
+/** Called when the Service has had enough time to point to this member. */
 export function afterPublishing(state: State): State {
   const { role } = state;
   const isOurs = role.role === "follower" && role.ahead === "published";
   return deadline(isOurs ? { ...state, role: { ...role, ahead: "ready" } } : state, { turn: undefined });
 }
 
-/** The next heartbeat calls them back. */
+/** The next heartbeat makes the replicas re-point back to the leader. */
 export function withoutTurn(state: State): State {
   if (state.role.role !== "leader") return state;
   return deadline({ ...state, role: { ...state.role, turn: undefined } }, { turn: undefined });
 }
 
-/** From whom this member is to receive in the leader's stead. An abstainer's vote depends on that: never. */
+/**
+ * Returns the member to receive from instead of the leader. An abstaining member never re-points early,
+ * because its vote depends on which leader it received from.
+ */
 export const viaOf = ({ durable }: State, { turn }: Heartbeat): MemberId | undefined =>
   turn?.members.includes(durable.memberId) === true && !durable.abstain ? turn.to : undefined;
 
-/** As `enterTerm`; but a receiver that is connected to the leader of the new term is where I8 wants it. */
+/**
+ * Like `enterTerm`, but keeps a receiver that is already connected to the new term's leader, which satisfies
+ * I8.
+ */
 export function enterTermOf(state: State, { from, term }: Heartbeat, input: Input): Step {
   const { role, durable } = state;
   const isTurned = role.role === "follower" && role.follow === "done" && role.via === from;

@@ -47,40 +47,48 @@ export type MysqldPhase = "down" | "starting" | "running" | "rewinding" | "cloni
 export interface Follower {
   readonly role: "follower";
   readonly leader?: MemberId;
-  /** When this member last answered its leader; -Infinity = never in this term. */
+  /** When this member last replied to its leader, or -Infinity if it has not in this term. */
   readonly answeredAt: number;
-  /** It votes for no other for so long after that: the leader's lease rests on it (I7). */
+  /**
+   * The promise: for this long after `answeredAt`, the member votes for no other. The lease depends on it
+   * (I7).
+   */
   readonly patienceMs: number;
-  /** The last heartbeat of the leader of this term. */
+  /** The latest heartbeat from the leader of this term. */
   readonly heard?: Heartbeat;
-  /** When the first of them came. */
+  /** When that leader's first heartbeat arrived. */
   readonly heardAt?: number;
-  /** A `follow` verb runs or has ended well. */
+  /** Whether a `follow` action is running ("asked") or has succeeded ("done"). */
   readonly follow: "no" | "asked" | "done";
-  /** What that verb was given. */
+  /** The `acknowledge` argument of that action. */
   readonly acknowledge?: boolean;
-  /** The successor, if that verb turned the receiver to it (turnAhead.ts). */
+  /** The switchover target, if that action pointed the receiver to it (prepareSwitchover.ts). */
   readonly via?: MemberId;
-  /** It is that successor: mysqld is being closed, the Service is led here, it has had time for that. */
+  /**
+   * This member's progress as switchover target: closing mysqld, waiting for the Service update, or ready.
+   */
   readonly ahead?: "closing" | "published" | "ready";
-  /** The receiver had turned to this leader before it was elected, and was not stopped since. */
+  /** The receiver was pointed to this leader before its election and has not been stopped since. */
   readonly isConnected?: boolean;
-  /** `receivedTerm` before that verb: restored when the verb ends before a byte was received. */
+  /** The `receivedTerm` from before the `follow` action. It is restored if the action receives nothing. */
   readonly receivedBefore?: Term;
-  /** The marker asked for, while abstaining. */
+  /** The marker that an abstaining member is waiting for. */
   readonly marker?: GtidText;
   readonly markerAskedAt?: number;
 }
 export interface Candidate {
   readonly role: "preCandidate" | "candidate";
-  /** The term asked for: durable.term + 1 as pre-candidate, durable.term as candidate. */
+  /** The requested term: durable.term + 1 for a pre-candidate, and durable.term for a candidate. */
   readonly term: Term;
   readonly standing?: LogSummary;
   readonly votes: readonly MemberId[];
   readonly transfer: Term;
   readonly cause: ElectionCause;
   readonly since: number;
-  /** The vote that came with TimeoutNow. `turned`: voters that would have to stop their receivers for theirs. */
+  /**
+   * The vote that came with TimeoutNow. It counts only if the candidate has the GTIDs in `holds`. `turned`
+   * lists the re-pointed voters, which would have to stop their receivers to vote.
+   */
   readonly given?: { readonly by: MemberId; readonly holds: GtidText; readonly turned: readonly MemberId[] };
 }
 export type LeaderPhase =
@@ -94,10 +102,10 @@ export type LeaderPhase =
   | "quiescing";
 export interface Peer {
   readonly id: MemberId;
-  /** Highest round answered and when that round was sent. */
+  /** The highest round that the member replied to. `answeredAt` is when that round was sent. */
   readonly round: number;
   readonly answeredAt: number;
-  /** Until when it votes for no other member, less the time a fence takes. */
+  /** When the member's promise expires, minus the time for fencing. */
   readonly leaseUntil: number;
   readonly receiving: Term;
   readonly via?: MemberId;
@@ -105,40 +113,42 @@ export interface Peer {
   readonly abstain: boolean;
   readonly canVote: boolean;
   readonly health?: Health;
-  /** The configuration on its disk. */
+  /** The term and version of the configuration that the member has persisted. */
   readonly configTerm: Term;
   readonly configVersion: number;
-  /** It runs a receiver that acknowledges, or does not know. */
+  /** The member has a receiver that acknowledges, or cannot rule that out. */
   readonly acknowledging: boolean;
   /**
-   * Sending time of the newest round whose answer said that it receives from this leader; -Infinity = none.
+   * The send time of the latest round in which the member reported receiving from this leader, or -Infinity.
    */
   readonly followedAt: number;
 }
 
-/** A change of the configuration under way (membership.ts). */
+/** A configuration change in progress (membership.ts). */
 export interface Change {
   readonly kind: "add" | "remove" | "guard";
   readonly member: MemberId;
   /**
-   * add: it holds what the leader has, nearly (catchingUp) → k raised (raising) → it and others hold a marker
-   * (holding) → in the configuration, which spreads.
-   * guard (commitMode.ts): k raised from 0 (raising) → others hold a marker (holding) → the configuration
-   * promises it, which spreads.
-   * remove: out of the configuration, which spreads → seen to be silent (silencing) → the rest holds a marker
-   * (holding) → k lowered.
+   * add: the member nearly catches up (catchingUp), k is raised (raising), the member and others receive a
+   * marker (holding), and the new configuration is distributed (spreading).
+   *
+   * guard, which enables semi-sync (commitMode.ts): k is raised from 0 (raising), others receive a marker
+   * (holding), and the configuration without the lossy flag is distributed (spreading).
+   *
+   * remove: the new configuration is distributed (spreading), the member stops acknowledging (silencing), the
+   * remaining voters receive a marker (holding), and k is lowered (lowering).
    */
   readonly stage: "catchingUp" | "raising" | "holding" | "spreading" | "silencing" | "lowering";
   readonly marker?: GtidText;
-  /** Monotonic ms: since when it is in this stage. */
+  /** The monotonic time at which this stage started. */
   readonly since: number;
 }
-/** Who does not acknowledge to this leader, though it votes (zones.ts). */
+/** The voters that must not acknowledge to this leader (zones.ts). */
 export interface Silence {
   readonly members: readonly MemberId[];
-  /** The first round that said so. */
+  /** The first heartbeat round that carried this list. */
   readonly since: number;
-  /** Nobody in another zone follows, and commits are not to wait for that. */
+  /** No voter in another zone is following, and commits should not wait for one. */
   readonly isSuspended: boolean;
 }
 
@@ -151,142 +161,148 @@ export interface Leader {
   readonly electionStartedAt: number;
   readonly cause: ElectionCause;
   readonly round: number;
-  /** Sending time of recent rounds, oldest first. */
+  /** The send times of recent heartbeat rounds, oldest first. */
   readonly rounds: readonly { readonly round: number; readonly sentAt: number }[];
   readonly leaseUntil: number;
-  /** How many server UUIDs it knows, and the first round that named so many. */
+  /** The number of known server UUIDs, and the first round that carried that many. */
   readonly uuids?: { readonly count: number; readonly since: number };
   readonly peers: Readonly<Record<MemberId, Peer>>;
   readonly silence?: Silence;
   readonly transferTo?: string;
-  /** While it is open, a hand-over has begun and waits for this. */
+  /** The switchover preparation that an open leader is waiting for. */
   readonly turn?: Turn;
-  /** All that mysqld has executed, once that can no longer grow: the successor must hold it. */
+  /** mysqld's executed set, once it is final. The switchover target must have all of it. */
   readonly executed?: GtidText;
   readonly reason: string;
-  /** What mysqld is armed with; undefined while a `setAcks` runs. */
+  /** The k that is set in mysqld. Undefined while a `setAcks` action is running. */
   readonly acks?: number;
-  /** Markers used in this term. */
+  /** The number of markers used in this term. */
   readonly markers: number;
-  /** Markers whose commit has not ended. They are written one after the other. */
+  /** The number of markers whose commit has not finished. They are written sequentially. */
   readonly marking: number;
   readonly change?: Change;
   /**
-   * Members of `durable.left` for which an `exclude` runs, was ever asked for in this term, has ended well.
+   * The members of `durable.left` for which an `exclude` action is running (`excluding`), was ever started in
+   * this term (`everExcluded`), or has succeeded (`excluded`).
    */
   readonly excluding: readonly MemberId[];
   readonly everExcluded: readonly MemberId[];
   readonly excluded: readonly MemberId[];
-  /** Locks that must be taken back; `running`: the `admit` has been asked for. */
+  /** Account locks that must be removed. `running` means that the `admit` action has been started. */
   readonly admitting: readonly (RemovedVoter & { readonly running: boolean })[];
-  /** Verbs of membership that failed in a row; until when none is tried. */
+  /** The number of consecutive failed membership actions. None is retried before `pausedUntil`. */
   readonly failures: number;
   readonly pausedUntil?: number;
-  /** Additions given up since the last one that came about. */
+  /** The number of additions abandoned since the last successful one. */
   readonly givenUp: number;
-  /** No other change is begun before then. */
+  /** No further change starts before this time. */
   readonly changeAfter?: number;
 }
 export type Role = Follower | Candidate | Leader;
 
-/** Outside the configuration: a learner, or a future voter. */
+/** A member outside the configuration: a read replica or a future voter. */
 export interface Observer {
   readonly id: MemberId;
   readonly dataless: boolean;
 }
 
-/** A vote request that waits: for the fence or mysqld's start first, then for the receiver to stop. */
+/**
+ * A vote request that is waiting, first for fencing or for mysqld to start, and then for the receiver to
+ * stop.
+ */
 export interface Ballot {
   readonly request: Vote;
   readonly stage: "waiting" | "stopping";
 }
 
-/** How regular the leader's heartbeats were lately. */
+/** Tracks how regularly the leader's heartbeats have arrived. */
 export interface HeartbeatHistory {
   readonly leader: MemberId;
   readonly term: Term;
   readonly heardAt: number;
   /**
-   * Heartbeats that were nearly too late in the last minute, the factor for waits that the latest of them
-   * requires, and until when they count.
+   * The number of heartbeats that were nearly too late in the last minute. `waitFactor` is the timeout
+   * multiplier that the worst of them requires, and `until` is when they stop counting.
    */
   readonly lateHeartbeats: number;
   readonly waitFactor: number;
   readonly until: number;
 }
 
-/** Promotions of this member that failed for one reason, one after the other. */
+/** Consecutive promotions of this member that failed for the same reason. */
 export interface PromotionFailures {
-  /** As MySQL said it. */
+  /** MySQL's error message. */
   readonly reason: string;
   readonly times: number;
-  /** It does not stand for election before (monotonic ms). */
+  /** The monotonic time before which the member does not become a candidate. */
   readonly until: number;
 }
 
-/** Copies that donors refused, one after the other. */
+/** Consecutive clones that were aborted. */
 export interface RefusedClones {
   readonly times: number;
-  /** No copy is asked for before (monotonic ms). */
+  /** The monotonic time before which no clone is attempted. */
   readonly until: number;
-  /** Reasons that an event has named. */
+  /** The reasons that have already been reported in an event. */
   readonly causes: readonly string[];
 }
 
 export interface State {
   readonly durable: Durable;
-  /** The process of a witness: no mysqld, no verbs, never a candidate. */
+  /** True for a witness, which has no mysqld, starts no mysqld actions and is never a candidate. */
   readonly dataless: boolean;
-  /** Its data comes from a backup, and it has not joined a cluster yet: it forms one alone. */
+  /** The data was restored from a backup and the member has no cluster yet, so it forms one alone. */
   readonly restored?: boolean;
   readonly role: Role;
   readonly tuning: Tuning;
   readonly startedAt: number;
   readonly mysqld: MysqldPhase;
   /**
-   * mysqld may be open for writes, or may still acknowledge commits of an own term: fence before any vote.
+   * mysqld may be open for writes, or may still return OK for commits from this member's term. It must be
+   * fenced before any vote.
    */
   readonly writable: boolean;
-  /** A `fence` verb runs. */
+  /** A `fence` action is running. */
   readonly fencing: boolean;
   readonly serverUuid: string;
-  /** Last set seen; a hint, and exact right after `receiverStopped`. */
+  /**
+   * The last observed received set. It is exact immediately after `receiverStopped`, and otherwise a hint.
+   */
   readonly received: GtidText;
-  /** When mysqld was last looked at (monotonic ms). */
+  /** The monotonic time of the last poll of mysqld. */
   readonly observedAt?: number;
   readonly health: Health;
   readonly ballot?: Ballot;
-  /** The member that is asked to stand instead of this one, once its mysqld is closed. */
+  /** The member that will receive TimeoutNow once the local mysqld is closed. */
   readonly successor?: { readonly id: MemberId; readonly term: Term; readonly cause: HandOverCause };
-  /** How regular heartbeats were lately. */
   readonly heartbeats?: HeartbeatHistory;
-  /** Why there is an election, as its candidates said; for people. */
+  /** The cause of the election according to its candidates. It is used only in reports. */
   readonly cause?: ElectionCause;
   /** Pre-votes that wait for a `readReceived`. */
   readonly preVotes: readonly PreVote[];
   /**
-   * Voters that said they hear no leader either, since this member's mysqld went down or it asked them last.
+   * The voters that reported having no leader since this member's mysqld went down or since its last probe.
    */
   readonly leaderless?: readonly MemberId[];
-  /** What the intent said; undefined until it came. */
+  /** The latest intent. Undefined until one arrives. */
   readonly intent?: {
     readonly clusterId: string;
     readonly members: readonly IntendedMember[];
     readonly initialised: boolean;
-    /** No member may lead: the pods are about to go. */
+    /** The pods are about to stop, so no member may be the leader. */
     readonly stopped?: boolean;
-    /** Diverged data is rebuilt without being asked. */
+    /** A diverged member is rebuilt automatically. */
     readonly rebuildDiverged?: boolean;
-    /** The cluster is formed only with the data of its backup. */
+    /** The cluster may be bootstrapped only from the data of its backup. */
     readonly restored?: boolean;
-    /** Commits are to be held in two zones. */
+    /** Commits should be stored in two zones. */
     readonly zones?: ZoneRule;
-    /** Commits are to wait for nobody. `waitMs`: how long a dead primary is waited for. */
+    /** Commits should not wait for replicas. `waitMs` is how long to wait for a failed primary. */
     readonly lossy?: { readonly waitMs: number };
-    /** Since when the intent wants these members. */
+    /** When the list of members last changed. */
     readonly since?: number;
   };
-  /** Config-less members heard of, by instance name. */
+  /** The latest `hello` from each member without a configuration, by instance name. */
   readonly hellos: Readonly<
     Record<
       string,
@@ -295,52 +311,61 @@ export interface State {
   >;
   /** Members outside the configuration that replicate (learners). */
   readonly observers: readonly Observer[];
-  /** A receiver of this member's mysqld may run and acknowledge. */
+  /** This member's receiver may be running and acknowledging. */
   readonly acknowledging: boolean;
   readonly shuttingDown: boolean;
-  /** `exit` was asked for: mysqld is being stopped, the process ends with it. */
+  /** The `exit` action was emitted: mysqld is stopping, and the process will then exit. */
   readonly ended: boolean;
-  /** What it has reported as taken away by a clone: a clone that is tried again finds the same. */
+  /** The GTID sets already reported as discarded by a clone. A retried clone finds the same ones. */
   readonly discarded?: readonly GtidText[];
-  /** Flags that the running clone has overwritten: it may still fail with the data intact. */
+  /** The flags that the running clone overwrote. They are restored if it aborts with the data intact. */
   readonly beforeClone?: Pick<Durable, "abstain" | "cloning">;
   readonly refusedClones?: RefusedClones;
-  /** Its data is its donor's, and it has not followed a leader since. */
+  /** The member was cloned and has not followed a leader since. */
   readonly copied?: boolean;
-  /** No donor could give a copy since it last followed: the history is replayed, however long it is. */
+  /**
+   * No donor has been available since the member last followed, so it replays the binary logs however long
+   * they are.
+   */
   readonly replays?: boolean;
-  /** When policy last began to replace data that had diverged. */
+  /** When the last automatic rebuild of diverged data started. */
   readonly rebuiltAt?: number;
   /**
-   * Its data directory is gone or empty, and no other member could have a copy: it waits until the data is
-   * put back.
+   * The data directory is missing or empty and no other voter could have a copy, so the member waits for the
+   * data to be put back.
    */
   readonly dataLost?: boolean;
-  /** It has followed since its mysqld started: following another leader is not reported again. */
+  /** The member has followed since mysqld started, so following another leader is not reported again. */
   readonly joined: boolean;
-  /** Verbs that failed in a row; spaces the tries. */
+  /** The number of consecutive failed mysqld actions, which determines the retry delay. */
   readonly failures: number;
-  /** Why mysqld does not run: the last start, rewind or clone that failed; for people. */
+  /** The error from the last failed start, rewind or clone, which tells users why mysqld is not running. */
   readonly startError?: string;
-  /** Its own promotions that failed, until a leader opens. */
+  /** This member's failed promotions. Cleared when any leader opens. */
   readonly promotionFailures?: PromotionFailures;
   readonly deadlines: Deadlines;
 }
 
-/** Times (monotonic ms) at which `timer` wants to come. */
+/** The monotonic times at which the core needs a `timer` event. */
 export interface Deadlines {
-  /** Stand for election, or repeat a candidacy that got stuck. */
+  /** When to become a candidate, or to repeat a stuck candidacy. */
   readonly election?: number;
   readonly heartbeat?: number;
   readonly lease?: number;
-  /** Start a previous leader's mysqld with its tail, or ask whether it must: no elected leader was heard. */
+  /**
+   * When a previous leader that has found no elected leader probes the voters, or starts mysqld with its
+   * tail.
+   */
   readonly recover?: number;
   readonly hello?: number;
-  /** A failed verb is tried again. */
+  /** When to retry a failed mysqld action. */
   readonly retry?: number;
-  /** The latest end of a transfer or shutdown. */
+  /** When a switchover or shutdown times out. */
   readonly transfer?: number;
-  /** Those who turn to the successor are called back; of the successor: the Service leads here. */
+  /**
+   * On the leader, when switchover preparation times out. On the target, when the Service is assumed to point
+   * to it.
+   */
   readonly turn?: number;
 }
 

@@ -26,15 +26,15 @@ const message = (m: Extract<Event, { type: "message" }>["message"]): Event => ({
   message: m,
 });
 const stopped = (received: string, term = 8): Event => ({ type: "receiverStopped", term, received });
-/** The ballot's two steps: the request, then the end of stopReceiver. */
+/** Runs the two steps of a vote: the request, then the result of stopReceiver. */
 function ballot(state: State, request = voteRequest(), received = `${K}:1-7`) {
   const [waiting, first] = step(state, message(request), input);
   const [after, second] = step(waiting, stopped(received, request.term), input);
   return { first, second, after };
 }
 
-describe("a vote", () => {
-  test("I4, I8: the receiver stops first, the vote is on disk before the answer leaves", () => {
+describe("voting", () => {
+  test("I4, I8: the receiver stops first, and the vote is persisted before the reply", () => {
     const { first, second, after } = ballot(member());
     expect(words(first)).toEqual(["verb stopReceiver", "persist"]);
     expect(words(second)).toEqual(["persist", `send voteReply ${b}`]);
@@ -42,7 +42,7 @@ describe("a vote", () => {
     expect(sent(second)).toMatchObject([{ granted: true, term: 8 }]);
   });
 
-  test("a request that comes after the winner's heartbeat is refused, and stops nothing that follows the winner", () => {
+  test("a request after the winner's heartbeat is rejected without stopping the receiver", () => {
     const late = member({
       durable: { term: 8 },
       state: { role: { ...following(b), answeredAt: NOW - 10_000 } },
@@ -53,27 +53,27 @@ describe("a vote", () => {
     expect(after.role).toMatchObject({ leader: b, follow: "done" });
   });
 
-  test("I11: a voter that received more than the candidate refuses and stands next", () => {
+  test("I11: a voter with more transactions rejects the candidate and starts its own election", () => {
     const { second, after } = ballot(member(), voteRequest(), `${K}:1-7,${A}:1-10`);
     expect(sent(second)).toMatchObject([{ granted: false, term: 8 }]);
     expect(after.durable.vote).toBeUndefined();
     expect(after.deadlines.election).toBeLessThan(NOW + 20);
   });
 
-  test("I11: sets that do not contain each other are refused, and the voter does not hurry", () => {
+  test("I11: if neither set contains the other, the voter rejects the candidate and keeps its normal timeout", () => {
     const request = voteRequest({ standing: { lastTerm: 7, received: `${K}:1-7,${B}:1` } });
     const { second, after } = ballot(member(), request, `${K}:1-7,${A}:1`);
     expect(sent(second)).toMatchObject([{ granted: false }]);
     expect(after.deadlines.election).toBeGreaterThan(NOW + 500);
   });
 
-  test("a higher barrier wins over a longer set", () => {
+  test("a higher barrier wins over a larger set", () => {
     const request = voteRequest({ standing: { lastTerm: 8, received: `${K}:1-8` }, term: 9 });
     const { second } = ballot(member(), request, `${K}:1-7,${A}:1-10`);
     expect(sent(second)).toMatchObject([{ granted: true }]);
   });
 
-  test("I4: the same candidate asking again gets the same answer, another a refusal", () => {
+  test("I4: a repeated request gets the same reply, and another candidate is rejected", () => {
     const voted = member({ durable: { term: 8, vote: b } });
     expect(sent(step(voted, message(voteRequest()), input)[1])).toMatchObject([{ granted: true }]);
     expect(sent(step(voted, message(voteRequest({ from: c })), input)[1])).toMatchObject([
@@ -81,12 +81,12 @@ describe("a vote", () => {
     ]);
   });
 
-  test("I7: while the leader is alive a vote is ignored, term and all", () => {
+  test("I7: while the leader is alive, a request is ignored together with its term", () => {
     const state = member({ state: { role: following(b) } });
     expect(step(state, message(voteRequest({ from: c })), input)).toEqual([state, []]);
   });
 
-  test("the leader's own wish to hand over lifts that", () => {
+  test("a transfer started by the current leader releases the voter from its promise", () => {
     const state = member({ state: { role: following(b) } });
     expect(words(step(state, message(voteRequest({ from: c, transfer: 7 })), input)[1])).toContain(
       "verb stopReceiver",
@@ -94,12 +94,12 @@ describe("a vote", () => {
     expect(step(state, message(voteRequest({ from: c, transfer: 6 })), input)[1]).toEqual([]);
   });
 
-  test("an agent that has just started ignores votes: it may have forgotten whom it answered", () => {
+  test("an agent that has just started ignores requests, because an earlier promise may still apply", () => {
     const state = member({ state: { startedAt: NOW - 100 } });
     expect(step(state, message(voteRequest()), input)[1]).toEqual([]);
   });
 
-  test("I2: a writable mysqld is fenced, confirmed, before its set is read", () => {
+  test("I2: fencing of a writable mysqld is confirmed before its set is read", () => {
     const deposed = leader({ leaseUntil: NOW - 1 });
     const [fencing, first] = step(deposed, message(voteRequest()), input);
     expect(words(first)).toEqual(["closeGate", "verb fence", "tell Fenced", "persist"]);
@@ -108,14 +108,14 @@ describe("a vote", () => {
     expect(sent(step(stopping, stopped(`${K}:1-7`), input)[1])).toMatchObject([{ granted: true }]);
   });
 
-  test("a fence that had to kill leaves no set to read: no answer", () => {
+  test("the voter does not reply if fencing had to kill mysqld", () => {
     const [fencing] = step(leader({ leaseUntil: NOW - 1 }), message(voteRequest()), input);
     const [after, actions] = step(fencing, { type: "fenced", term: 8, killed: true }, input);
     expect(sent(actions)).toEqual([]);
     expect(after).toMatchObject({ ballot: undefined, mysqld: "down" });
   });
 
-  test("a member without mysqld does not answer, but the term counts", () => {
+  test("a member whose mysqld is down adopts the term but does not reply", () => {
     const [after, actions] = step(member({ state: { mysqld: "down" } }), message(voteRequest()), input);
     expect(words(actions)).not.toContain(`send voteReply ${b}`);
     expect(after.durable.term).toBe(8);
@@ -125,13 +125,13 @@ describe("a vote", () => {
     { won: 6, lastTerm: 6, granted: true, as: "won the last term it received in" },
     { won: 5, lastTerm: 6, granted: false, as: "may lack what it acknowledged in that term" },
     { won: 0, lastTerm: 7, granted: true, as: "has a later barrier, and so all that came before" },
-  ])("an abstainer goes by terms, not by sets: who $as, $granted", ({ won, lastTerm, granted }) => {
+  ])("an abstaining member votes for a candidate that $as: $granted", ({ won, lastTerm, granted }) => {
     const abstainer = member({ durable: { abstain: true, receivedTerm: 6 } });
     const request = voteRequest({ won, standing: { lastTerm, received: "" } });
     expect(sent(ballot(abstainer, request, `${A}:1-99`).second)).toMatchObject([{ granted }]);
   });
 
-  test("an abstainer that waits to be cloned has no mysqld and votes all the same: else nobody could lead its clone", () => {
+  test("an abstaining member that is waiting for a clone votes without a running mysqld", () => {
     const durable = { abstain: true, cloning: true, receivedTerm: 6 };
     const state = member({ durable, state: { mysqld: "down" } });
     const [after, actions] = step(state, message(voteRequest({ won: 6 })), input);
@@ -139,7 +139,7 @@ describe("a vote", () => {
     expect(after.durable.vote).toBe(b);
   });
 
-  test("I8: an agent restarted beside its mysqld does not know what that receives: it stops it first", () => {
+  test("I8: a restarted agent stops any running receiver before it votes", () => {
     const ready: Event = { type: "mysqldReady", received: `${K}:1-7`, serverUuid: A };
     const [waiting, first] = step(member({ state: { mysqld: "starting" } }), message(voteRequest()), input);
     expect(words(first)).toEqual(["persist"]);
@@ -149,11 +149,11 @@ describe("a vote", () => {
     expect(sent(step(stopping, stopped(`${K}:1-7`), input)[1])).toMatchObject([{ granted: true }]);
   });
 
-  test("an older configuration is refused", () => {
+  test("a candidate with an older configuration is rejected", () => {
     expect(sent(ballot(member(), voteRequest({ configTerm: 0 })).second)).toMatchObject([{ granted: false }]);
   });
 
-  test("a stranger's request counts for nothing", () => {
+  test("a request from an unknown member is ignored", () => {
     const state = member();
     expect(step(state, message(voteRequest({ from: "x-9.z" })), input)).toEqual([state, []]);
   });
@@ -172,7 +172,7 @@ describe("a pre-vote", () => {
     expect(after.durable.term).toBe(7);
   });
 
-  test("is refused with an older configuration, and told the newer one: else neither could ever win", () => {
+  test("with an older configuration is rejected, and the candidate adopts the newer one from the reply", () => {
     const [waiting] = step(member(), message({ ...voteRequest({ configTerm: 0 }), type: "preVote" }), input);
     const [, actions] = step(waiting, read(`${K}:1-7`), input);
     const { config } = member().durable;
@@ -182,14 +182,14 @@ describe("a pre-vote", () => {
     expect(step(older, message(told), input)[0].durable.config).toEqual(config);
   });
 
-  test("is refused by a member with more, which then stands soon", () => {
+  test("is rejected by a member with more transactions, which then starts its own election", () => {
     const [waiting] = step(member(), ask(), input);
     const [after, actions] = step(waiting, read(`${K}:1-7,${A}:1`), input);
     expect(sent(actions)).toMatchObject([{ granted: false }]);
     expect(after.deadlines.election).toBeLessThan(NOW + 20);
   });
 
-  test("who has promised the silent leader more time is asked again soon, and after the longest patience no more often than else", () => {
+  test("is repeated every heartbeat interval until the longest promise has expired, and then less often", () => {
     const { electionMinMs, heartbeatMs } = tuning;
     let state = member({ state: { role: following(b), deadlines: { election: NOW } } });
     const asked: number[] = [];
@@ -205,7 +205,7 @@ describe("a pre-vote", () => {
     expect(pauses.at(-1)).toBeGreaterThanOrEqual(electionMinMs);
   });
 
-  test("of two that stand at once with equal data the lower id goes first", () => {
+  test("gives priority to the lower ID if two candidates have the same data", () => {
     const standing = { lastTerm: 7, received: `${K}:1-7` };
     const state = member({ state: { role: candidate({ role: "preCandidate", term: 8, standing }) } });
     const [waiting] = step(state, ask(b), input);

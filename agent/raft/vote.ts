@@ -1,9 +1,9 @@
 /**
- * The voter's side: pre-votes and votes (protocol.md, Election).
+ * The voter's side of pre-votes and votes (protocol.md, Election).
  *
- * A vote is given only with the receiver stopped, so that the set it is compared by cannot grow afterwards;
- * with mysqld fenced, so that no voter outside the electorate can still acknowledge to it; and from disk, so
- * that no crash gives it twice.
+ * A member votes only under three conditions. Its receiver is stopped, so that the compared set cannot grow
+ * afterwards. Its mysqld is fenced, so that no voter outside the electing majority can still acknowledge its
+ * commits. And the vote is on disk, so that a crash cannot make it vote twice.
  */
 import { configNewer, dominates, logSummaryOf } from "./logComparison";
 import { chain, follower, isVoter, isWitness, persist, send, unchanged, verb } from "./state";
@@ -11,24 +11,24 @@ import { enterTerm, fence, fromVoter, leaderIsAlive, rearmElection, standSoon } 
 import { onMissedCandidate } from "./startWithTail";
 import type { Configuration, Input, PreVote, State, Step, Vote } from "./types";
 
-/** A pre-vote changes nothing; it is answered from the set as it is. */
+/** A pre-vote changes nothing. It is decided from the current set, without stopping the receiver. */
 export function onPreVote(state: State, request: PreVote, input: Input): Step {
-  // A candidate with an old configuration may have left the cluster without knowing.
+  // A candidate with an old configuration may not know that it was removed.
   if (isVoter(state) && !fromVoter(state, request) && newerConfig(state, request).config !== undefined)
     return [state, [preVoteReply(state, request, false)]];
   if (!isVoter(state) || !fromVoter(state, request) || leaderIsAlive(state, request.transfer, input))
     return unchanged(state);
   if (request.term <= state.durable.term) return [state, [preVoteReply(state, request, false)]];
   if (votesWithoutSet(state)) return [state, [preVoteReply(state, request, grants(state, request))]];
-  // A member that cannot read its set grants nothing; but the candidate may need to know that it hears no
-  // leader either (startWithTail.ts).
+  // A member that cannot read its set grants nothing. It still replies, because the candidate may need to
+  // know that this member has no leader either (startWithTail.ts).
   if (state.mysqld !== "running")
     return [onMissedCandidate(state, request.from, input), [preVoteReply(state, request, false)]];
   const preVotes = [...state.preVotes.filter(({ from }) => from !== request.from), request];
   return [{ ...state, preVotes }, [verb(state, { verb: "readReceived" })]];
 }
 
-/** Answers the pre-votes that waited for `state.received` to be read. */
+/** Replies to the pre-votes that were waiting for `state.received` to be read. */
 export function answerPreVotes(state: State, input: Input): Step {
   const answer = (now: State, request: PreVote): Step => {
     if (leaderIsAlive(now, request.transfer, input)) return unchanged(now);
@@ -40,11 +40,11 @@ export function answerPreVotes(state: State, input: Input): Step {
   return chain([{ ...state, preVotes: [] }, []], ...steps);
 }
 
-/** A member that is a candidate already would only lose its votes. */
+/** A member that is already a candidate would only lose its votes by starting again. */
 const standsInstead = (state: State, request: PreVote): boolean =>
   state.role.role !== "candidate" && holdsMore(state, request);
 
-/** Two candidates with the same data would split the votes: the lower id goes first. */
+/** Two candidates with the same data would split the vote, so the lower ID has priority. */
 function goesFirst({ role, durable }: State, { from, standing }: PreVote): boolean {
   const equal =
     role.role === "preCandidate" && role.standing !== undefined && dominates(role.standing, standing);
@@ -55,26 +55,28 @@ function yieldTo(state: State, input: Input): State {
   return state.role.role === "preCandidate" ? rearmElection({ ...state, role: follower() }, input) : state;
 }
 
-/** A vote request: fence and stop the receiver first, answer when both have ended. */
+/** Fences mysqld and stops the receiver, and replies only when both have finished. */
 export function onVote(state: State, request: Vote, input: Input): Step {
   if (!isVoter(state) || !fromVoter(state, request) || leaderIsAlive(state, request.transfer, input))
     return unchanged(state);
   if (request.term < state.durable.term) return [state, [voteReply(state, request, false)]];
-  const entered = request.term > state.durable.term; // Then the receiver is being stopped already.
+  const entered = request.term > state.durable.term; // Entering the term already stops the receiver.
   return chain(enterTerm(state, request.term, input), (now) => openBallot(now, request, entered, input));
 }
 
 /**
- * Members whose answer needs no set: a witness has none; an abstainer goes by who won earlier terms, and
- * while its mysqld is down it has no receiver. Otherwise a power cut of all members would prevent every
- * election: the clone waits for a leader, the leader for votes. After a failure `down` only means "not known
- * to run" (I8).
+ * Some members vote without a received set. A witness has none. An abstaining member votes by who won earlier
+ * terms, and has no receiver while its mysqld is down. Without this rule, a power loss on all members would
+ * prevent every election, with clones waiting for a leader and candidates waiting for votes. After a failed
+ * action, `down` means only that mysqld is not known to be running (I8).
  */
 function votesWithoutSet(state: State): boolean {
   return isWitness(state) || (state.durable.abstain && state.mysqld === "down" && state.failures === 0);
 }
 
-/** Whether an election that began now could count on this member. Never for safety. */
+/**
+ * Checks whether an election that started now could count on this member. Safety never depends on the result.
+ */
 export function canVote(state: State): boolean {
   const { durable, mysqld, shuttingDown } = state;
   return !shuttingDown && (votesWithoutSet(state) || (mysqld === "running" && !durable.abstain));
@@ -83,9 +85,9 @@ export function canVote(state: State): boolean {
 function openBallot(state: State, request: Vote, stopping: boolean, input: Input): Step {
   const { vote } = state.durable;
   if (vote !== undefined || state.role.role !== "follower" || state.role.leader !== undefined) {
-    // I4: a repeated request of the candidate that has the vote gets the same answer. Once the term has its
-    // leader, votes no longer count, and stopping the receiver for one would leave it stopped: no heartbeat
-    // starts it again. The vote of the last leader may have been given on a condition (transfer.ts).
+    // I4: a repeated request from the candidate that has the vote gets the same reply. The exception is the
+    // last leader, whose vote may have been conditional (transfer.ts). Once the term has a leader, votes no
+    // longer count, and the receiver must not be stopped because no heartbeat would restart it.
     return [state, [voteReply(state, request, vote === request.from && !mayHaveGiven(state))]];
   }
   if (state.ballot !== undefined) return unchanged(state);
@@ -95,7 +97,7 @@ function openBallot(state: State, request: Vote, stopping: boolean, input: Input
     const next: State = { ...state, ballot: { request, stage: "stopping" } };
     return [next, stopping ? [] : [verb(state, { verb: "stopReceiver" })]];
   }
-  // One that is down cannot answer.
+  // A member whose mysqld is down cannot reply.
   return state.mysqld === "starting"
     ? [{ ...state, ballot: { request, stage: "waiting" } }, []]
     : unchanged(onMissedCandidate(state, request.from, input));
@@ -103,7 +105,10 @@ function openBallot(state: State, request: Vote, stopping: boolean, input: Input
 
 const mayHaveGiven = ({ durable: { ledTerm, term } }: State): boolean => ledTerm > 0 && ledTerm === term - 1;
 
-/** The fence holds, or mysqld runs. After a restart of the agent alone the receiver may still be running. */
+/**
+ * Called when fencing is confirmed or mysqld has started. The receiver may still be running if only the agent
+ * restarted.
+ */
 export function continueBallot(state: State): Step {
   if (state.ballot?.stage !== "waiting") return unchanged(state);
   if (state.mysqld !== "running") return [{ ...state, ballot: undefined }, []];
@@ -113,27 +118,28 @@ export function continueBallot(state: State): Step {
   ];
 }
 
-/** `state.received` was read with the receiver stopped: vote or refuse. */
+/** Grants or rejects the vote. `state.received` must have been read with the receiver stopped. */
 export function decide(state: State, input: Input): Step {
   const { ballot, durable } = state;
   if (ballot === undefined || ballot.stage !== "stopping") return unchanged(state);
   const closed: State = { ...state, ballot: undefined };
   const { request } = ballot;
-  if (request.term !== durable.term || durable.vote !== undefined) return unchanged(closed); // Overtaken.
+  if (request.term !== durable.term || durable.vote !== undefined) return unchanged(closed); // Superseded.
   if (!grants(closed, request)) {
     const next = holdsMore(closed, request) ? standSoon({ ...closed, cause: request.cause }, input) : closed;
     return [next, [voteReply(next, request, false)]];
   }
   return chain(persist(rearmElection(closed, input), { vote: request.from }), (now) => [
     now,
-    [voteReply(now, request, true)], // I3, I4: on disk before the answer leaves.
+    [voteReply(now, request, true)], // I3, I4: persisted before the reply is sent.
   ]);
 }
 
 /**
- * I11. An abstainer cannot compare: it lost what it once acknowledged. It accepts a candidate that won a term
- * not below the last one it received in or led: at its election that winner held all that was acknowledged
- * before.
+ * I11. An abstaining member cannot compare sets, because it lost transactions that it acknowledged. It
+ * accepts a candidate that won a term at least as high as the last term in which it received or was leader,
+ * since that winner had every earlier acknowledged commit. It also accepts a candidate with the barrier of a
+ * later term.
  */
 function grants(state: State, request: PreVote | Vote): boolean {
   const asked = { term: request.configTerm, version: request.configVersion };
@@ -147,13 +153,14 @@ function grants(state: State, request: PreVote | Vote): boolean {
   return dominates(request.standing, logSummaryOf(state.durable, state.received));
 }
 
-/** Whether this member should stand for election instead. */
+/** Checks whether this member should be the candidate instead. */
 function holdsMore(state: State, request: PreVote | Vote): boolean {
   return canStand(state) && dominates(logSummaryOf(state.durable, state.received), request.standing);
 }
 
 /**
- * A member without a running mysqld, an abstainer and a diverged one do not stand (protocol.md, Election).
+ * A member cannot be a candidate if, for example, mysqld is not running or it is abstaining or diverged
+ * (protocol.md, Election).
  */
 export function canStand(state: State): boolean {
   const { abstain, quarantined, cloning } = state.durable;

@@ -24,7 +24,7 @@ const fenceMs = electionMinMs - leaseMs;
 
 const of = (from: string, term = 7) => ({ from, term });
 
-/** A leader's heartbeats with these silences before them, in shares of the shortest election timeout. */
+/** Simulates heartbeats with the given gaps, as fractions of the minimum election timeout. */
 function historyOf(...silences: number[]): { history: HeartbeatHistory; now: number } {
   let now = NOW;
   let history = heartbeatHistoryAfter(undefined, of(b), tuning, now);
@@ -33,7 +33,7 @@ function historyOf(...silences: number[]): { history: HeartbeatHistory; now: num
   return { history, now };
 }
 
-describe("the pace", () => {
+describe("the election timeout multiplier", () => {
   test.each([
     { what: "in time", silences: [0.25, 0.25, 0.25], pace: 1 },
     { what: "late once", silences: [0.25, 0.7, 0.25], pace: 1 },
@@ -41,25 +41,25 @@ describe("the pace", () => {
     { what: "once later than anybody was bound to wait", silences: [0.7, 1.1, 0.25], pace: 4 },
     { what: "away for longer than any patience", silences: [0.7, 4.1, 0.25, 9], pace: 1 },
     { what: "in time for a minute again", silences: [0.7, 0.7, ...Array<number>(500).fill(0.25)], pace: 1 },
-  ])("heartbeats $what: $pace", ({ silences, pace }) => {
+  ])("is $pace when heartbeats are $what", ({ silences, pace }) => {
     const { history, now } = historyOf(...silences);
     expect(waitFactor({ heartbeats: history, role: following(b) }, now)).toBe(pace);
   });
 
-  test("a new leader's first heartbeat says nothing about the silence before it", () => {
+  test("ignores the gap before a new leader's first heartbeat", () => {
     const { history, now } = historyOf(0.7);
     const next = heartbeatHistoryAfter(history, of(c), tuning, now + electionMinMs);
     expect(next).toMatchObject({ leader: c, lateHeartbeats: 1 });
   });
 
-  test("nor does one that leads again: this member led meanwhile, or did not hear who did", () => {
+  test("ignores the gap before the same leader's first heartbeat in a new term", () => {
     const { history, now } = historyOf(0.7);
     const next = heartbeatHistoryAfter(history, of(b, 9), tuning, now + electionMinMs);
     expect(next).toMatchObject({ leader: b, term: 9, lateHeartbeats: 1 });
   });
 });
 
-test("what comes late while the own mysqld starts makes nobody patient", () => {
+test("late heartbeats do not extend the election timeout while the local mysqld is starting", () => {
   const after = (mysqld: State["mysqld"], dataless = false): number => {
     let now = NOW;
     let state = member({ state: { role: following(b), mysqld, dataless } });
@@ -73,17 +73,17 @@ test("what comes late while the own mysqld starts makes nobody patient", () => {
   expect(after("down", true)).toBe(2); // A witness.
 });
 
-/** A follower's step after a heartbeat of b. */
+/** Delivers a heartbeat from b to a follower. */
 const hears = (state: State, now = NOW): Step =>
   step(state, { type: "message", message: heartbeat({ from: b }) }, { ...input, now });
 
 const promised = ([, actions]: Step): number | undefined =>
   sent(actions).flatMap((one) => (one.type === "heartbeatReply" ? [one.patienceMs] : []))[0];
 
-describe("what a follower promises", () => {
+describe("a follower's promise", () => {
   const patient = { ...tuning, electionMinMs: 5 * electionMinMs, electionMaxMs: 6 * electionMinMs };
 
-  test("longer silences only when they are on disk: the answer leaves first, the next one says it", () => {
+  test("is extended only in the reply after the longer value has been persisted", () => {
     const state = member({
       durable: { patienceMs: electionMinMs },
       state: { role: following(b), tuning: patient },
@@ -95,7 +95,7 @@ describe("what a follower promises", () => {
     expect(promised(hears(first[0], NOW + 100))).toBe(patient.electionMinMs);
   });
 
-  test("the longest to a leader without whom nobody could be elected, and to no other", () => {
+  test("has the maximum length only while the leader cannot be replaced", () => {
     const needed = heartbeat({ from: b, needed: true });
     const first = step(
       member({ state: { role: following(b) } }),
@@ -105,12 +105,12 @@ describe("what a follower promises", () => {
     expect(persisted(first[1]).at(-1)).toMatchObject({ patienceMs: 4 * electionMinMs });
     const next = step(first[0], { type: "message", message: needed }, { ...input, now: NOW + 100 });
     expect(promised(next)).toBe(4 * electionMinMs);
-    // The third is back, or this leader is given up: what was promised is kept, no more.
+    // The leader can be replaced again, so the existing promise is honoured but not extended.
     expect(promised(hears(next[0], NOW + 200))).toBe(4 * electionMinMs - 100);
     expect(promised(hears(next[0], NOW + 4 * electionMinMs))).toBe(electionMinMs);
   });
 
-  test("shorter ones when what it promised before has passed", () => {
+  test("is shortened only after the longer promise has expired", () => {
     const role = following(b, { answeredAt: NOW - 100, patienceMs: patient.electionMinMs });
     const first = hears(member({ durable: { patienceMs: patient.electionMinMs }, state: { role } }));
     expect(promised(first)).toBe(patient.electionMinMs - 100);
@@ -132,13 +132,13 @@ describe("the leader's lease", () => {
     peers: { [b]: peer(b, { leaseUntil: -Infinity }), [c]: peer(c, { leaseUntil: -Infinity }) },
   });
 
-  test("lasts as long as a majority is bound, whatever its own settings say", () => {
+  test("lasts as long as a majority has promised, regardless of the leader's settings", () => {
     expect(lease(silent, [b, { patienceMs: 300 }])).toBe(sentAt + 300 - fenceMs);
     expect(lease(silent, [b, { patienceMs: 2_400 }])).toBe(sentAt + 2_400 - fenceMs);
     expect(lease(silent, [b, { patienceMs: 300 }], [c, { patienceMs: 700 }])).toBe(sentAt + 700 - fenceMs);
   });
 
-  test("five need two others", () => {
+  test("needs promises from two followers if there are five voters", () => {
     const [d, e] = ["shop-3.dddd", "shop-4.eeee"];
     const config = { term: 7, version: 1, voters: [a, b, c, d, e], witnesses: [], k: 2 };
     const five = { ...silent, durable: { ...silent.durable, config } };
@@ -147,7 +147,7 @@ describe("the leader's lease", () => {
   });
 });
 
-test("I7: what a member promised before it was started it owes still: it neither forgets it nor stands meanwhile", () => {
+test("I7: a promise from before a restart stays persisted and delays the member's candidacy", () => {
   const long = 4 * electionMinMs;
   const restarted = member({ durable: { patienceMs: long }, state: { startedAt: NOW - 100 } });
   const hear = (now: number): Step =>

@@ -1,33 +1,32 @@
 /**
- * How long a member waits for its leader before it stands for election or votes for another, and what it
- * promises the leader (I7).
+ * Determines how long a member waits for its leader before becoming a candidate or voting for another, and
+ * what it promises the leader (I7).
  *
- * The leader's lease rests on what its followers have promised, never on what it believes their settings to
- * be: a change of the spec reaches the members one after the other, and each allows for late heartbeats by
- * itself. Where machines are short of CPU or disk for longer than the lease, an election would cost writers a
- * second and gain nothing.
+ * The lease is based on the followers' promises, never on what the leader assumes their settings to be. A
+ * spec change reaches the members at different times, and each member adapts to late heartbeats
+ * independently. If machines are starved of CPU or disk for longer than the lease, an election would block
+ * writes for a second and gain nothing.
  */
 import { electionQuorum } from "../../api/plan/quorum";
 import { isVoter, otherVoters, persist, unchanged, votersOf } from "./state";
 import type { Heartbeat, HeartbeatHistory, Input, Leader, MemberId, State, Step, Tuning } from "./types";
 
 /**
- * A silence of more than this share of the shortest election timeout, ended by the same leader, is a near
- * miss.
+ * A heartbeat is late if the gap since the same leader's previous one exceeds this fraction of the minimum
+ * election timeout.
  */
 const LATE = 0.5;
-/** A single one may be chance: a paused process, a cut link. */
+/** A single late heartbeat may be a one-off, such as a paused process or a dropped connection. */
 const LATE_HEARTBEATS_MIN = 2;
-/** Waits are at most so many times as long. */
 const WAIT_FACTOR_MAX = 4;
-/** So long after the last near miss the waits are as the spec says again. */
+/** The timeout returns to its configured value this long after the last late heartbeat. */
 const HOLD_MS = 60_000;
 
 const NO_LATE_HEARTBEATS = { lateHeartbeats: 0, waitFactor: 1, until: -Infinity } as const;
 
 /**
- * The history after a heartbeat that came now. A silence longer than the longest wait does not count: this
- * member was paused or cut off.
+ * Adds a heartbeat that arrived at `now`. A gap longer than the maximum promise is ignored, because it means
+ * that this member was paused or isolated.
  */
 export function heartbeatHistoryAfter(
   history: HeartbeatHistory | undefined,
@@ -37,7 +36,7 @@ export function heartbeatHistoryAfter(
 ): HeartbeatHistory {
   const { lateHeartbeats, waitFactor, until } =
     history !== undefined && now < history.until ? history : NO_LATE_HEARTBEATS;
-  // Other members led since its last term, or this one did.
+  // A gap counts only within one term of one leader. Otherwise another member may have been leader during it.
   const silentMs = history?.leader === leader && history.term === term ? now - history.heardAt : 0;
   if (silentMs <= LATE * electionMinMs || silentMs > WAIT_FACTOR_MAX * electionMinMs)
     return { leader, term, heardAt: now, lateHeartbeats, waitFactor, until };
@@ -53,8 +52,8 @@ export function heartbeatHistoryAfter(
 }
 
 /**
- * The same for a member. Heartbeats that came late while its own mysqld started do not count: its machine is
- * never slower than then, and it neither stands nor votes.
+ * Like `recordHeartbeatArrival`, but ignores late heartbeats while the member's mysqld is starting. Its
+ * machine is at its slowest then, and it can neither be a candidate nor vote.
  */
 export function heartbeatHistoryOf(
   { heartbeats, mysqld, tuning }: State,
@@ -69,9 +68,8 @@ export function heartbeatHistoryOf(
 }
 
 /**
- * How many times as long as the spec says this member waits now: 1, 2 or 4. The longest where no other member
- * could be elected without this leader: an election would only interrupt writers, and while a pod starts its
- * machine is at its slowest.
+ * Returns 1, 2 or 4. The maximum applies if no other member could be elected without this leader: an election
+ * would only interrupt writers, and a machine is at its slowest while a pod is starting.
  */
 export function waitFactor({ heartbeats, role }: Pick<State, "heartbeats" | "role">, now: number): number {
   if (role.role === "follower" && role.heard?.needed) return WAIT_FACTOR_MAX;
@@ -82,24 +80,26 @@ export function waitFactor({ heartbeats, role }: Pick<State, "heartbeats" | "rol
     : 1;
 }
 
-/** What {@link patienceMs} is at most. */
+/** Returns the upper bound of {@link getEffectiveElectionMinMs}. */
 export const longestWaitMs = ({ electionMinMs }: Tuning): number => WAIT_FACTOR_MAX * electionMinMs;
 
-/** The shortest silence after which this member would stand for election, ms. */
+/** Returns the shortest time without a heartbeat after which this member would become a candidate. */
 export const patienceMs = (state: State, now: number): number =>
   state.tuning.electionMinMs * waitFactor(state, now);
 
-/** Until when this member votes for no other than its leader; -Infinity without one. */
+/**
+ * Returns the time until which this member votes for no member but its leader, or -Infinity if it has none.
+ */
 export const promisedUntil = ({ role }: State): number =>
   role.role === "follower" ? role.answeredAt + role.patienceMs : -Infinity;
 
-/** How long the present promise to the same leader still binds, ms. */
+/** Returns how much longer the current promise to this leader lasts. */
 const owedMs = (state: State, leader: MemberId, now: number): number =>
   state.role.role === "follower" && state.role.leader === leader ? promisedUntil(state) - now : 0;
 
 /**
- * What the answer to a heartbeat promises, ms from now: no more than is on disk, since a restart must not
- * break it, and no less than the last promise.
+ * Returns the promise for a heartbeat reply, measured from now. It is no longer than the persisted value,
+ * because a restart must not break it, and no shorter than the rest of the previous promise.
  */
 export function promiseMs(state: State, leader: MemberId, now: number): number {
   const wanted = patienceMs(state, now);
@@ -108,15 +108,15 @@ export function promiseMs(state: State, leader: MemberId, now: number): number {
 }
 
 /**
- * Until when a promise may bind that was given before this process started: it is no longer known to which
- * leader.
+ * Returns the time until which a promise from before this process started may apply. The leader that it was
+ * made to is unknown.
  */
 export const earlierPromiseUntil = ({ startedAt, durable: { patienceMs = 0 } }: State): number =>
   startedAt + patienceMs;
 
 /**
- * Stores what the next answers will promise. This happens after the present answer has left, since the disk
- * may be the slow part.
+ * Persists the promise for future replies. This happens after the current reply is sent, because the disk may
+ * be what is slow.
  */
 export function storePromise(state: State, { now }: Input): Step {
   const wanted = patienceMs(state, now);
@@ -124,22 +124,25 @@ export function storePromise(state: State, { now }: Input): Step {
   return owed - now > wanted ? unchanged(state) : persist(state, { patienceMs: wanted });
 }
 
-/** Until when a majority of the present voters cannot elect another, less the time a fence takes. */
+/**
+ * Returns the time until which no majority of the current voters can elect another leader, minus the time for
+ * fencing.
+ */
 export function promisedLease(state: State, { peers }: Leader, now: number): number {
   const ends = otherVoters(state).map((id) => peers[id]?.leaseUntil ?? -Infinity);
-  // Its own vote is bound as long as the lease lasts; alone it binds itself.
+  // The leader's own vote is bound for as long as the lease lasts. A sole voter grants itself the lease.
   if (isVoter(state)) ends.push(ends.length > 0 ? Infinity : now + state.tuning.leaseMs);
   return ends.sort((a, b) => b - a)[electionQuorum(votersOf(state).length) - 1] ?? -Infinity;
 }
 
 /**
- * Whether the lease rests on the present voters alone. It may rest on a promise of one that has just left:
- * any majority of the voters after one change includes such a member, but after two changes it need not.
+ * Checks that the lease depends only on current voters. It may depend on the promise of a voter that was just
+ * removed. After one change, every majority still includes a member that is bound, but after two it need not.
  */
 export const restsOnPresentVoters = (state: State, role: Leader, now: number): boolean =>
   role.leaseUntil <= promisedLease(state, role, now);
 
-/** By when the last follower of this leader will have stood for election, should the leader fall silent. */
+/** Returns the time by which every follower will have become a candidate if this leader stops responding. */
 export const lastCandidacyBy = ({ tuning }: State, { peers }: Leader): number => {
   const { electionMinMs, electionMaxMs, leaseMs } = tuning;
   const waits = Object.values(peers).map(

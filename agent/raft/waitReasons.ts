@@ -1,12 +1,12 @@
-/** What a change of the configuration waits for, in words for people. */
+/** Describes what a configuration change is waiting for. Each result reads correctly after "Waiting for ". */
 import { instanceOfMember } from "../../api/kinds/names";
 import { admissible, unwantedVoters } from "./eligibleMembers";
 import { settled } from "./membership";
 import type { Change, State } from "./types";
 
 /**
- * Why the configuration is not yet what the intent wants, in one sentence; undefined = it is, or this member
- * does not lead. `now`: monotonic ms.
+ * Returns undefined if the configuration matches the intent or this member is not the leader. `now` is
+ * monotonic time in milliseconds.
  */
 export function membershipWaitsFor(state: State, now: number): string | undefined {
   const { role } = state;
@@ -22,7 +22,6 @@ const HOLDING: Readonly<Record<Change["kind"], (name: string) => string>> = {
   guard: () => "the replicas to hold all that was committed",
 };
 
-/** What the change waits for, as the end of a sentence that begins with "waits for". */
 export function changeWaitsFor({ kind, member, stage }: Change): string {
   const name = instanceOfMember(member);
   switch (stage) {

@@ -1,9 +1,9 @@
 /**
- * Commits that are held in two zones (`spec.failover.zones`; protocol.md, Zones). Of the voters in the
- * leader's own zone at most k - 1 acknowledge: whichever k acknowledgements a commit gets, one comes from
- * elsewhere. k stays as it is, and with it all that elections rest on.
+ * Stores every commit in two zones (`spec.failover.zones`; protocol.md, Zones). At most k - 1 voters in the
+ * leader's zone acknowledge, so any k acknowledgements include one from another zone. Neither k nor anything
+ * else that elections rely on changes.
  *
- * The leader names those that are to be silent in its heartbeats, so a voter knows it before it follows.
+ * The leader's heartbeats list the voters that must not acknowledge, so a voter knows this before it follows.
  */
 import { instanceOfMember } from "../../api/kinds/names";
 import type { SecondZone } from "../../api/wire/memberStatus";
@@ -12,16 +12,16 @@ import { countMissing } from "./logComparison";
 import { dataVoters, isDataVoter, same } from "./state";
 import type { Configuration, Heartbeat, Leader, MemberId, Peer, Silence, State } from "./types";
 
-/** A voter that lacks more would hold up every commit until it has caught up. */
+/** A voter that is further behind would block every commit until it has caught up. */
 const LACKS_MAX = 1_000;
 
 interface Places {
-  /** Other voters with data that may be in the leader's zone: those of which nobody knows count as such. */
+  /** The other data voters in the leader's zone, including those whose zone is unknown. */
   readonly near: readonly MemberId[];
   readonly far: readonly MemberId[];
 }
 
-/** Undefined: the rule is not asked for, or no voter is elsewhere, as far as anybody knows. */
+/** Returns undefined if the rule is not enabled or no voter is known to be in another zone. */
 function placesIn(state: State): Places | undefined {
   const { intent, durable } = state;
   const zoneOf = (id: MemberId): string | undefined => intent?.zones?.of[instanceOfMember(id)];
@@ -36,18 +36,18 @@ function placesIn(state: State): Places | undefined {
 }
 
 /**
- * Its volume was emptied, or its data are to be copied from this leader: a commit that waits for it would
- * keep it from coming back.
+ * Checks whether the voter's volume was wiped or it must be cloned from this leader. A commit waiting for
+ * that voter would prevent it from rejoining.
  */
 function isGone({ role, observers }: State, id: MemberId, isLeaderDonor: boolean): boolean {
   if (observers.some((one) => instanceOfMember(one.id) === instanceOfMember(id))) return true;
   return isLeaderDonor && role.role === "leader" && role.peers[id]?.abstain === true;
 }
 
-/** Acknowledgements that commits will wait for once the change under way has ended, if it lowers them. */
+/** Returns k, or the lower value that it will have after the change in progress. */
 const leastAcks = (config: Configuration): number => Math.min(config.k, fullK(config));
 
-/** For the heartbeats of round `round`. */
+/** Determines which voters must not acknowledge, for the heartbeats of `round`. */
 export function silenceAt(
   state: State,
   role: Leader,
@@ -68,8 +68,8 @@ export function silenceAt(
 }
 
 /**
- * Whether enough of them acknowledge. One that was away for long counts again only when it has nearly caught
- * up: until then every commit would wait for it.
+ * Checks whether enough of the given voters are following. After a long absence, a voter counts again only
+ * once it has nearly caught up, because every commit would otherwise wait for it.
  */
 function canCarry(
   state: State,
@@ -90,8 +90,8 @@ const hasNearly = ({ received }: State, peer: Peer): boolean =>
   countMissing(received, peer.received) <= LACKS_MAX;
 
 /**
- * Of those that are to be silent and answer, the ones that may still acknowledge. One that does not answer
- * has heard no heartbeat by which it would follow.
+ * Lists the responsive voters that must not acknowledge but may still do so. An unresponsive voter has
+ * received no heartbeat that would make it follow.
  */
 export function notSilentYet(state: State, now: number): readonly MemberId[] {
   if (state.role.role !== "leader" || state.role.silence === undefined) return [];
@@ -106,23 +106,29 @@ export function notSilentYet(state: State, now: number): readonly MemberId[] {
 export const isToBeSilent = ({ silence }: Leader, id: MemberId): boolean =>
   silence?.members.includes(id) === true;
 
-/** Whether this member's receiver acknowledges to the leader whose heartbeat it is (I6). */
+/** Checks whether this member's receiver should acknowledge to the sender of the heartbeat (I6). */
 export const acknowledges = (state: State, { silent = [] }: Heartbeat): boolean =>
   isDataVoter(state) && !silent.includes(state.durable.memberId);
 
-/** Voters of which one must have each commit; none where nothing is asked for, or the rule rests. */
+/**
+ * Lists the voters of which at least one must have each commit. The list is empty if the rule is disabled or
+ * suspended.
+ */
 export const elsewhere = (state: State): readonly MemberId[] =>
   state.role.role === "leader" && state.role.silence?.isSuspended === false
     ? (placesIn(state)?.far ?? [])
     : [];
 
-/** Whether writes are to wait for the voter, and not to go on without it. */
+/** Checks whether writes must wait for this voter rather than continue without it. */
 export function isLastElsewhere(state: State, id: MemberId): boolean {
   const places = state.intent?.zones?.rule === "required" ? placesIn(state) : undefined;
   return places !== undefined && places.far.every((one) => one === id);
 }
 
-/** On an open leader whose rule is `required`: too few follow that may acknowledge, so writes wait. */
+/**
+ * Checks whether the rule is `required` and too few of the voters that may acknowledge are following, so that
+ * writes are blocked.
+ */
 export function waitsForZone(state: State, now: number): boolean {
   const { role, durable, intent } = state;
   if (role.role !== "leader" || !role.silence || intent?.zones?.rule !== "required") return false;
@@ -135,7 +141,7 @@ export function waitsForZone(state: State, now: number): boolean {
   return follow.filter((id) => id !== durable.memberId).length < (config?.k ?? 0);
 }
 
-/** For people; undefined on a member that does not lead, or where nobody asked for it. */
+/** Returns undefined if this member is not the leader or the rule is not enabled. */
 export function secondZoneOf(state: State, now: number): SecondZone | undefined {
   const { role, durable, intent } = state;
   if (role.role !== "leader" || intent?.zones === undefined || durable.config === undefined) return undefined;

@@ -19,7 +19,10 @@ function led(third: Partial<Peer>, role: Partial<Leader> = {}) {
 const catchUpOf = (state: State, now: number, askedMs: number) =>
   catchUpAfter(NO_CATCH_UP, state, { now, askedMs }).slowed;
 
-/** For whom writers yield after so many seconds with 1,000 commits in each; the third is behind from `fromS` on. */
+/**
+ * Returns the instances that writes are throttled for after `seconds` at 1,000 commits per second. The third
+ * voter starts to lag at `fromS`.
+ */
 function unasked(seconds: number, { fromS = 0, change = (state: State) => state } = {}) {
   let catchUp = NO_CATCH_UP;
   for (let ms = 0; ms <= seconds * 1_000; ms += 200) {
@@ -31,7 +34,7 @@ function unasked(seconds: number, { fromS = 0, change = (state: State) => state 
   return catchUp.slowed?.instances;
 }
 
-test("unasked they yield to one that has come back, for 30 s", () => {
+test("by default, writes are throttled for 30 s after a lagging voter rejoins", () => {
   expect([0.2, 1, 29, 31].map((seconds) => unasked(seconds))).toEqual([
     undefined,
     ["x-2"],
@@ -40,7 +43,7 @@ test("unasked they yield to one that has come back, for 30 s", () => {
   ]);
 });
 
-test("not to one that falls behind later, nor with topology async", () => {
+test("by default, writes are not throttled for a voter that lags later, or with the async topology", () => {
   expect(unasked(40, { fromS: 35 })).toBeUndefined();
   const change = (state: State) => ({
     ...state,
@@ -49,7 +52,7 @@ test("not to one that falls behind later, nor with topology async", () => {
   expect(unasked(5, { change })).toBeUndefined();
 });
 
-test("writers are slowed for a voter that is behind, and the primary says so", () => {
+test("a configured delay throttles writes for a lagging voter, and the primary reports it", () => {
   const catchUp = catchUpOf(led({}), NOW, 20);
   expect(catchUp).toEqual({ delayMs: 20, instances: ["x-2"] });
   expect(phaseSentence(led({}), { catchUp })).toBe(
@@ -64,6 +67,6 @@ test.each([
   ["it receives from another", led({ receiving: config.term - 1 }), 20],
   ["it is silent", led({ answeredAt: NOW - 60_000 }), 20],
   ["the leader hands over", led({}, { phase: "quiescing" }), 20],
-])("not where %s", (_why, state, delayMs) => {
+])("writes are not throttled when %s", (_why, state, delayMs) => {
   expect(catchUpOf(state, NOW, delayMs)).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 /**
- * Writers are slowed for a voter that is behind (adr/0038). To apply a transaction costs about as much as to
- * write it, so beside a primary at full load it would hardly gain. Pure.
+ * Throttles writes so that a lagging voter can catch up (adr/0038). Applying a transaction costs about as
+ * much as writing it, so a replica would hardly gain on a primary under full load.
  */
 import { instanceOfMember } from "../../api/kinds/names";
 import { countGtid, parseGtidSet } from "../../api/mysql/gtid";
@@ -10,29 +10,30 @@ import { otherVoters } from "../raft/state";
 import type { MemberId, State } from "../raft/types";
 import { paceAfter, type Pace } from "./pace";
 
-/** Half of the lag with which a member that has come back is ready. */
+/** Half of the lag at which a rejoining member becomes ready. */
 const BEHIND_MS = 500;
-/** Unless asked, writers yield for so long after a voter has come back. */
+/** Without a configured delay, writes are throttled for at most this long after a voter rejoins. */
 const BACK_MS = 30_000;
 
 export interface Slowed {
-  /** That each commit waits. */
+  /** The delay that is added to each commit. */
   readonly delayMs: number;
   readonly instances: readonly string[];
 }
 
 export interface CatchUp {
-  /** Since when each voter receives from this leader. */
+  /** When each voter started receiving from this leader. */
   readonly since: Readonly<Record<MemberId, number>>;
   readonly pace?: Pace;
-  /** Undefined: commits wait for nobody's sake. */
+  /** Undefined if commits are not being delayed. */
   readonly slowed?: Slowed;
 }
 
 export const NO_CATCH_UP: CatchUp = { since: {} };
 
 /**
- * `askedMs`: `spec.failover.catchUpDelay`. Not for a voter whose applier stands still: it would not help.
+ * `askedMs` is `spec.failover.catchUpDelay`. A voter whose applier has stopped is ignored, because throttling
+ * would not help it.
  */
 export function catchUpAfter(
   before: CatchUp,
@@ -49,7 +50,7 @@ export function catchUpAfter(
     (id) => role.peers[id]?.health?.serving === true && role.peers[id].health.lagMs > BEHIND_MS,
   );
   if (askedMs !== undefined) return { since, slowed: slowedFor(behind, askedMs) };
-  // Who chooses `topology: async` wants commits that wait for no replica.
+  // With `topology: async`, the user has chosen commits that never wait for a replica.
   const back = isLossy(state) ? [] : behind.filter((id) => now - (since[id] ?? now) < BACK_MS);
   if (back.length === 0 || state.observedAt === undefined) return { since };
   const pace = paceAfter(before.pace, {
