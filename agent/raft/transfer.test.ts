@@ -104,7 +104,7 @@ describe("a switchover", () => {
   });
 
   test.each([
-    ["x-0", "x-0 is the primary already"],
+    ["x-0", "x-0 is already the primary"],
     ["x-9", "x-9 is not a healthy voter; choose x-1 or x-2"],
     ["x-2", undefined],
     [undefined, undefined],
@@ -112,11 +112,14 @@ describe("a switchover", () => {
 
   test("is rejected if no replica is following or the member is not the leader", () => {
     expect(transferRefusal(leader({ peers: { [b]: peer(b, { receiving: 6 }) } }), undefined, NOW)).toMatch(
-      /no replica follows/,
+      /no replica is replicating/,
     );
-    expect(transferRefusal(member(), undefined, NOW)).toBe("x-0 is not the leader");
+    expect(transferRefusal(member(), undefined, NOW)).toBe("x-0 is not the primary");
     const state = leader({ peers: {} });
-    const event = { what: "SwitchoverDropped", reason: "no replica follows; wait until one does" };
+    const event = {
+      what: "SwitchoverDropped",
+      reason: "no replica is replicating from the primary; try again when one is",
+    };
     expect(step(state, transfer(), input)).toEqual([state, [{ do: "announce", event }]]);
   });
 });

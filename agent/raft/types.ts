@@ -1,24 +1,26 @@
 /**
- * The agent's core: election, promotion, fencing and the way back of an ex-primary (protocol.md), as data.
+ * Types of the Raft core, which decides elections, promotion, fencing and the recovery of a previous primary
+ * (protocol.md).
  *
- * `step(state, event, input)` is the only entry. It is pure: no I/O, clock or chance of its own; time and
- * chance come in with `input`. It returns the new state and the actions to carry out. What the caller owes
- * it, in order:
+ * `step(state, event, input)` is the only entry point. It is pure: it performs no I/O, and time and
+ * randomness come from `input`. It returns the new state and the actions to execute.
  *
- *  1. Actions are carried out in the order given. `persist` is on disk (fsync of file and directory) before
- *     any later `send` of the same or a later step leaves (I3, I4), and before the next event is stepped.
- *  2. A `verb` is started at its place in the order and not waited for; its end comes back as the event of
- *     the same name with the `term` it was given. A verb ends exactly once, also when it fails: then `failed`
- *     comes. `clone` says `discarded` before it takes data away that no leader has. `stopReceiver` and
- *     `follow` move the same receiver: the port runs them one after the other, in the order given.
- *  3. When `durable.term` has grown, the caller supersedes the port (MysqlPort.supersede): statements of an
- *     older term are killed and end as `failed`, which is ignored here. `startMysqld`, `rewind`, `clone` and
- *     `fence` are bound to no term: they go on, and their ends count whatever the term.
- *  4. The caller steps a `timer` event at `nextDeadline(state)` at the latest. Late is safe, early is
- *     harmless.
- *  5. Messages may be lost, doubled, delayed and reordered; they are never altered (mutual TLS).
- *  6. `now` never goes back while the process lives (a monotonic clock); its zero has no meaning between
- *     processes.
+ * The caller's contract:
+ *
+ *  1. Actions are executed in the order given. A `persist` is flushed to disk before any later `send` of the
+ *     same or a later step (I3, I4), and before the next event is handled.
+ *  2. A mysqld action (`verb`) is started in order but not awaited. Its result returns as the corresponding
+ *     event, with the `term` that it was started with. Each action has exactly one result, which may be
+ *     `failed`. `clone` also emits `discarded` before it removes data that no leader has. `stopReceiver` and
+ *     `follow` control the same receiver, so the port runs them sequentially, in the order given.
+ *  3. When `durable.term` increases, the caller calls the port's `supersede`. Statements from an older term
+ *     are killed and result in `failed`, which the core ignores. `startMysqld`, `rewind`, `clone` and `fence`
+ *     are independent of the term: they continue, and their results count in any term.
+ *  4. The caller delivers a `timer` event by `getNextTimerDeadline(state)`. A late event is safe and an early
+ *     one is harmless.
+ *  5. Messages may be lost, duplicated, delayed and reordered, but are never altered (mutual TLS).
+ *  6. `now` never decreases during the life of the process (a monotonic clock). Its values cannot be compared
+ *     between processes.
  */
 import type { GtidText } from "../../api/mysql/gtid";
 import type { Action } from "./actions";
@@ -80,8 +82,10 @@ export interface Candidate {
   readonly role: "preCandidate" | "candidate";
   /** The requested term: durable.term + 1 for a pre-candidate, and durable.term for a candidate. */
   readonly term: Term;
+  /** The log summary that the candidate presents. Absent until its received set has been read. */
   readonly standing?: LogSummary;
   readonly votes: readonly MemberId[];
+  /** The term of the leader that sent TimeoutNow, or 0 for an ordinary election. */
   readonly transfer: Term;
   readonly cause: ElectionCause;
   readonly since: number;

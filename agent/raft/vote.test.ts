@@ -123,8 +123,8 @@ describe("voting", () => {
 
   test.each([
     { won: 6, lastTerm: 6, granted: true, as: "won the last term it received in" },
-    { won: 5, lastTerm: 6, granted: false, as: "may lack what it acknowledged in that term" },
-    { won: 0, lastTerm: 7, granted: true, as: "has a later barrier, and so all that came before" },
+    { won: 5, lastTerm: 6, granted: false, as: "may be missing acknowledged commits" },
+    { won: 0, lastTerm: 7, granted: true, as: "has a later barrier" },
   ])("an abstaining member votes for a candidate that $as: $granted", ({ won, lastTerm, granted }) => {
     const abstainer = member({ durable: { abstain: true, receivedTerm: 6 } });
     const request = voteRequest({ won, standing: { lastTerm, received: "" } });

@@ -35,12 +35,12 @@ function historyOf(...silences: number[]): { history: HeartbeatHistory; now: num
 
 describe("the election timeout multiplier", () => {
   test.each([
-    { what: "in time", silences: [0.25, 0.25, 0.25], pace: 1 },
+    { what: "on time", silences: [0.25, 0.25, 0.25], pace: 1 },
     { what: "late once", silences: [0.25, 0.7, 0.25], pace: 1 },
     { what: "late twice", silences: [0.7, 0.25, 0.7], pace: 2 },
-    { what: "once later than anybody was bound to wait", silences: [0.7, 1.1, 0.25], pace: 4 },
-    { what: "away for longer than any patience", silences: [0.7, 4.1, 0.25, 9], pace: 1 },
-    { what: "in time for a minute again", silences: [0.7, 0.7, ...Array<number>(500).fill(0.25)], pace: 1 },
+    { what: "late twice, once beyond the minimum timeout", silences: [0.7, 1.1, 0.25], pace: 4 },
+    { what: "absent for longer than any promise", silences: [0.7, 4.1, 0.25, 9], pace: 1 },
+    { what: "on time again for a minute", silences: [0.7, 0.7, ...Array<number>(500).fill(0.25)], pace: 1 },
   ])("is $pace when heartbeats are $what", ({ silences, pace }) => {
     const { history, now } = historyOf(...silences);
     expect(waitFactor({ heartbeats: history, role: following(b) }, now)).toBe(pace);

@@ -11,32 +11,32 @@ import type { Change, State } from "./types";
 export function membershipWaitsFor(state: State, now: number): string | undefined {
   const { role } = state;
   if (role.role !== "leader" || state.durable.config === undefined) return undefined;
-  if (role.acks === undefined) return "the number of acknowledgements is being set";
-  if (!settled(state)) return "a majority of the voters has not stored the configuration yet";
-  return role.change === undefined ? idleReason(state, now) : `waits for ${changeWaitsFor(role.change)}`;
+  if (role.acks === undefined) return "the primary to set the number of required semi-sync acknowledgements";
+  if (!settled(state)) return "a majority of voters to persist the current membership";
+  return role.change === undefined ? idleReason(state, now) : changeWaitsFor(role.change);
 }
 
 const HOLDING: Readonly<Record<Change["kind"], (name: string) => string>> = {
-  add: (name) => `${name} and the other voters to hold all that was committed`,
-  remove: () => "the remaining voters to hold all that was committed",
-  guard: () => "the replicas to hold all that was committed",
+  add: (name) => `${name} and the other voters to receive all committed transactions`,
+  remove: () => "the remaining voters to receive all committed transactions",
+  guard: () => "the replicas to receive all committed transactions",
 };
 
 export function changeWaitsFor({ kind, member, stage }: Change): string {
   const name = instanceOfMember(member);
   switch (stage) {
     case "catchingUp":
-      return `${name} to hold nearly all that the primary has`;
+      return `${name} to catch up with the primary`;
     case "raising":
-      return "MySQL to wait for more acknowledgements";
+      return "the primary to raise the number of required semi-sync acknowledgements";
     case "holding":
       return HOLDING[kind](name);
     case "spreading":
-      return "a majority of the voters to have the new configuration on disk";
+      return "a majority of voters to persist the new membership";
     case "silencing":
-      return `${name} to acknowledge no more`;
+      return `${name} to stop acknowledging commits`;
     case "lowering":
-      return "MySQL to wait for fewer acknowledgements";
+      return "the primary to lower the number of required semi-sync acknowledgements";
   }
 }
 
@@ -48,10 +48,10 @@ function idleReason(state: State, now: number): string | undefined {
   );
   const able = admissible(state, now).map(({ id }) => instanceOfMember(id));
   const absent = missing.filter(({ name }) => !able.includes(name)).map(({ name }) => name);
-  if (absent.length > 0) return `${absent.join(", ")} must follow first`;
+  if (absent.length > 0) return `${absent.join(", ")} to connect to the primary`;
   const extra = unwantedVoters(state).map(instanceOfMember);
-  if (extra.length > 0) return `the rest without ${extra[0] ?? ""} could not elect or commit now`;
+  if (extra.length > 0) return `enough healthy voters to keep a quorum after removing ${extra[0] ?? ""}`;
   return missing.length > 0
-    ? `the voters with ${missing[0]?.name ?? ""} could not elect or commit now`
+    ? `enough healthy voters to keep a quorum after adding ${missing[0]?.name ?? ""}`
     : undefined;
 }

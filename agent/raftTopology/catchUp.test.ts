@@ -56,17 +56,17 @@ test("a configured delay throttles writes for a lagging voter, and the primary r
   const catchUp = catchUpOf(led({}), NOW, 20);
   expect(catchUp).toEqual({ delayMs: 20, instances: ["x-2"] });
   expect(phaseSentence(led({}), { catchUp })).toBe(
-    "primary of term 7, open for writes; commits take 20 ms longer for x-2 to catch up (failover.catchUpDelay)",
+    "primary in term 7, open for writes; delaying commits by 20 ms so that x-2 can catch up (failover.catchUpDelay)",
   );
 });
 
 test.each([
-  ["it is switched off", led({}), 0],
-  ["it has caught up", led({ health: health(0) }), 20],
-  ["its applier stands still", led({ health: health(4_000, false) }), 20],
-  ["it receives from another", led({ receiving: config.term - 1 }), 20],
-  ["it is silent", led({ answeredAt: NOW - 60_000 }), 20],
-  ["the leader hands over", led({}, { phase: "quiescing" }), 20],
+  ["the delay is 0", led({}), 0],
+  ["the voter has caught up", led({ health: health(0) }), 20],
+  ["the voter's applier has stopped", led({ health: health(4_000, false) }), 20],
+  ["the voter is receiving from another leader", led({ receiving: config.term - 1 }), 20],
+  ["the voter is unresponsive", led({ answeredAt: NOW - 60_000 }), 20],
+  ["the leader is switching over", led({}, { phase: "quiescing" }), 20],
 ])("writes are not throttled when %s", (_why, state, delayMs) => {
   expect(catchUpOf(state, NOW, delayMs)).toBeUndefined();
 });
