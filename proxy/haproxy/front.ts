@@ -1,4 +1,6 @@
-/** HAProxy, told by its socket; MySQL Router behind it asks. */
+/**
+ * Controls HAProxy through its admin socket, and serves cluster metadata to MySQL Router if it is configured.
+ */
 import type { HaproxyGuide } from "../../api/wire/proxy";
 import type { Front, Log } from "../front";
 import { answerRouter } from "../router/server";

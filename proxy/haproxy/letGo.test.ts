@@ -3,7 +3,7 @@ import { nextToGo, sessionsIn, type Session } from "./letGo";
 
 const session = (id: string, calls = "1"): Session => ({ id, calls });
 
-test("reads clients' sessions, and no others", () => {
+test("parses only the client sessions from show sess", () => {
   const text = [
     "0x55a1: proto=tcpv4 src=10.0.0.7:4711 fe=writes be=write srv=s-0 ts=02 epoch=0 age=3s calls=7 rate=0 cpu=0",
     "0x55a2: proto=tcpv4 src=10.0.0.8:4712 fe=reads be=read srv=s-1 ts=02 age=3s calls=1 rate=0",
@@ -13,7 +13,7 @@ test("reads clients' sessions, and no others", () => {
   expect(sessionsIn(text)).toEqual([session("0x55a1", "7"), session("0x55a2")]);
 });
 
-test("an equal part in each step, all in the last, and the silent ones first", () => {
+test("closes an equal share of sessions in each step, idle ones first", () => {
   const all = ["a", "b", "c", "d"].map((id) => session(id));
   expect(nextToGo(all, [], 2)).toHaveLength(2);
   expect(nextToGo(all, [], 1)).toHaveLength(4);

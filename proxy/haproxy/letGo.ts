@@ -1,26 +1,28 @@
-/** Ends a proxy's connections one after the other: all at once would be one crowd at the next proxy. */
+/**
+ * Closes HAProxy's client connections gradually, so that they do not all reconnect to another proxy at once.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { order } from "./socket";
 
-/** New clients still come: the nodes follow a Service within a second or two. */
+/** New clients keep arriving for a second or two, until every node has seen the Service change. */
 const FOLLOW_MS = 3_000;
 const STEPS = 40;
 const STEP_MS = 250;
 
 export interface Session {
   readonly id: string;
-  /** Grows with each thing that is said there. */
+  /** A counter that increases whenever the session is active. */
   readonly calls: string;
 }
 
-/** Clients' sessions in the answer to `show sess`. */
+/** Returns the client sessions in the output of `show sess`. */
 export function sessionsIn(text: string): readonly Session[] {
   return [...text.matchAll(/^(0x[0-9a-f]+): .*\bfe=(?:writes|reads)\b.*?\bcalls=(\w+)/gm)].map(
     ([, id = "", calls = ""]) => ({ id, calls }),
   );
 }
 
-/** Whom to end in this step: of those that are left an equal part in each, the silent ones first. Pure. */
+/** Spreads the remaining sessions evenly over the remaining steps, idle sessions first. Pure. */
 export function nextToGo(
   now: readonly Session[],
   before: readonly Session[],
@@ -32,7 +34,7 @@ export function nextToGo(
   return sorted.slice(0, Math.ceil(now.length / Math.max(1, stepsLeft)));
 }
 
-/** Never throws: a proxy that does not answer has no clients. */
+/** Never throws: an unresponsive proxy has no clients to drain. */
 export async function letGo(ports: {
   readonly run: string;
   readonly log: (message: string, about?: object) => void;

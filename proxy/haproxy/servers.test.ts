@@ -11,7 +11,7 @@ const server = (path: string, state: Server["state"], ip?: string): Server => {
   return { group: group as Server["group"], name, state, ...{ ip: place(name, ip).ip } };
 };
 
-test("one that was started a moment ago knows nobody", () => {
+test("adds all servers to a freshly started HAProxy", () => {
   expect(told([], [place("s-0")], [place("s-1", "fd00::1")])).toEqual([
     "add server write/s-0 ipv4@10.0.0.0:3306 maxconn 1000000",
     "set server write/s-0 state ready",
@@ -21,11 +21,11 @@ test("one that was started a moment ago knows nobody", () => {
   ]);
 });
 
-test("clients wait while nobody is open: what they have begun there may end", () => {
+test("disables the write server without closing its sessions while there is no primary", () => {
   expect(told([server("write/s-0", "ready")], [])).toEqual(["set server write/s-0 state maint"]);
 });
 
-test("the next primary: whoever still hangs on the former one is let go first", () => {
+test("closes sessions to the former primary before enabling the new one", () => {
   const found = [server("write/s-0", "ready"), server("write/s-1", "maint")];
   expect(told(found, [place("s-1")])).toEqual([
     "set server write/s-0 state maint",
@@ -34,7 +34,7 @@ test("the next primary: whoever still hangs on the former one is let go first", 
   ]);
 });
 
-test("a pod that was made anew has another address", () => {
+test("updates the address of a recreated pod", () => {
   expect(told([server("write/s-0", "ready", "10.0.0.9")], [place("s-0")])).toEqual([
     "shutdown sessions server write/s-0",
     "set server write/s-0 addr 10.0.0.0",
@@ -42,15 +42,15 @@ test("a pod that was made anew has another address", () => {
   ]);
 });
 
-test("who reads from a replica that is too late reads on, and nobody new comes", () => {
+test("drains a lagging replica without closing its sessions", () => {
   expect(told([server("read/s-1", "ready")], [])).toEqual(["set server read/s-1 state drain"]);
 });
 
-test("what is as it is to be is told nothing", () => {
+test("sends no commands when HAProxy is already in the desired state", () => {
   expect(told([server("write/s-0", "ready"), server("read/s-1", "drain")], [place("s-0")])).toEqual([]);
 });
 
-test("reads HAProxy's own words", () => {
+test("parses the output of show servers state", () => {
   const text = [
     "1",
     "# be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight",

@@ -1,4 +1,4 @@
-/** HAProxy's servers as they are and as they are to be, and the commands between the two. Pure. */
+/** Computes the commands that bring HAProxy's servers from their current state to the desired one. Pure. */
 import { isIPv6 } from "node:net";
 import { GROUPS, type Group, type HaproxyGuide } from "../../api/wire/proxy";
 import type { Place } from "../../api/wire/route";
@@ -11,11 +11,11 @@ export interface Server {
   readonly state: "ready" | "drain" | "maint";
 }
 
-/** For no cause but this one clients would be sent there. */
+/** The bits of srv_admin_state that keep clients away from an otherwise usable server. */
 const MAINTENANCE = 0x01 | 0x02 | 0x04 | 0x20 | 0x40;
 const DRAINED = 0x08 | 0x10;
 
-/** By the answer to `show servers state`; a server that is part of the configuration is none of ours. */
+/** Parses the output of `show servers state`, omitting the statically configured placeholder. */
 export function serversIn(text: string): readonly Server[] {
   const lines = text.split("\n").map((line) => line.trim());
   const columns = (lines.find((line) => line.startsWith("# ")) ?? "").slice(2).split(" ");
@@ -31,7 +31,7 @@ export function serversIn(text: string): readonly Server[] {
   });
 }
 
-/** The one that our configuration names: waitingRoom.ts. */
+/** The only server in the static configuration. See waitingRoom.ts. */
 export const WAITING = "waiting";
 
 export interface Telling {
@@ -40,7 +40,10 @@ export interface Telling {
   readonly config: Pick<HaproxyGuide, "mysqlPort" | "check">;
 }
 
-/** Writes first. In their order: nobody writes to the former primary once the next one is open. */
+/**
+ * The write backend comes first. The order ensures that no client writes to the former primary once the new
+ * one is enabled.
+ */
 export function commandsFor(input: Telling): readonly string[] {
   return GROUPS.flatMap((group) => [...closing(input, group), ...opening(input, group)]);
 }
@@ -52,7 +55,8 @@ function closing({ found, wanted }: Telling, group: Group): readonly string[] {
   const own = found.filter((server) => server.group === group);
   const open = own.filter((server) => server.state === "ready" && !isWanted(server, wanted));
   return open.map(({ name }) =>
-    // Whoever reads there reads on. Where writes wait, running commits end, and the agent ends the rest.
+    // Existing read sessions continue. On the write backend, running commits finish and the agent closes the
+    // other sessions.
     group === "read" ? `set server read/${name} state drain` : `set server write/${name} state maint`,
   );
 }
@@ -68,7 +72,7 @@ function opening({ found, wanted, config }: Telling, group: Group): readonly str
     return [
       ...(group === "write" ? others(known, instance) : []),
       ...(server === undefined ? added(place, group, config) : []),
-      // Its pod is another one: who still talks to the former address gets no answer.
+      // The pod was recreated, so sessions to its former address would hang.
       ...(moved ? [`shutdown sessions server ${path}`, `set server ${path} addr ${ip}`] : []),
       `set server ${path} state ready`,
     ];
@@ -81,7 +85,9 @@ const others = (known: ReadonlyMap<string, Server>, instance: string): readonly 
     .filter((name) => name !== instance)
     .map((name) => `shutdown sessions server write/${name}`);
 
-/** Whoever waits is sent only to a server that has a limit. This one is never reached. */
+/**
+ * HAProxy dispatches queued clients only to a server with a connection limit. This limit is never reached.
+ */
 const QUEUED = "maxconn 1000000";
 
 function added({ instance, ip }: Place, group: Group, { mysqlPort, check }: Telling["config"]): string[] {

@@ -1,12 +1,12 @@
-/** HAProxy's socket for orders: one connection for each, which it closes after its answer. */
+/** A client for HAProxy's admin socket. HAProxy closes the connection after each response. */
 import { connect } from "node:net";
 import { join } from "node:path";
 import { ORDERS } from "../../api/wire/proxy";
 
-/** It answers within a millisecond. */
+/** HAProxy normally responds within a millisecond. */
 const LIMIT_MS = 2_000;
 
-/** All commands in one order. @throws when nobody answers there */
+/** Sends all commands in one request. @throws Error if HAProxy does not respond. */
 export function order(run: string, commands: readonly string[]): Promise<string> {
   return new Promise((resolve, reject) => {
     const parts: Buffer[] = [];

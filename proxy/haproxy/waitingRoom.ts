@@ -1,17 +1,20 @@
 /**
- * HAProxy lets clients wait, and sends them on in the moment when a server opens, only while there is a
- * server that is full. This is one: it takes a single connection, and that one is ours. Nothing is ever said
- * there.
+ * HAProxy queues clients, and dispatches them as soon as a server is enabled, only while the backend has a
+ * server that is full. This placeholder server accepts a single connection, which the sidecar occupies. It
+ * carries no traffic.
  */
 import { rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { WAITING_ROOM } from "../../api/wire/proxy";
 
-/** A client that came before us speaks as little as MySQL's clients do: it has to come again. */
+/**
+ * A MySQL client that takes the slot first sends nothing, so it is disconnected after this time and must
+ * reconnect.
+ */
 const CLIENT_MS = 500;
 const AGAIN_MS = 100;
 
-/** `entered`: called when it is ours, so each time HAProxy was started. */
+/** Calls `onOccupied` each time the sidecar takes the slot, which happens after every HAProxy start. */
 export function keepWaitingRoom(folder: string, entered: () => void): void {
   const inside = `${folder}/${WAITING_ROOM.inside}`;
   rmSync(inside, { force: true });
@@ -23,7 +26,7 @@ export function keepWaitingRoom(folder: string, entered: () => void): void {
   server.listen(inside, () => enter(`${folder}/${WAITING_ROOM.entrance}`, entered));
 }
 
-/** Through HAProxy, as often as it is started. */
+/** Connects through HAProxy, and reconnects whenever HAProxy restarts. */
 function enter(entrance: string, entered: () => void): void {
   const socket = connect(entrance, () => {
     socket.write("ours\n");

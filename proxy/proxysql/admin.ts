@@ -1,10 +1,10 @@
-/** A connection to ProxySQL's admin interface, as long as it lives. */
+/** A connection to ProxySQL's admin interface. It does not reconnect. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
 import { ADMIN, ORDERS } from "../../api/wire/proxy";
 
-/** It answers within a few milliseconds. */
+/** ProxySQL normally responds within a few milliseconds. */
 const LIMIT_MS = 2_000;
 
 export type Row = Readonly<Record<string, unknown>>;
@@ -12,11 +12,11 @@ export type Row = Readonly<Record<string, unknown>>;
 export class Admin {
   private constructor(
     private readonly connection: Connection,
-    /** Settled when ProxySQL has ended, or does not answer. */
+    /** Resolves when ProxySQL exits or the connection fails. */
     readonly gone: Promise<void>,
   ) {}
 
-  /** @throws when nobody answers there */
+  /** @throws Error if ProxySQL does not respond. */
   static async connect(run: string): Promise<Admin> {
     const connection = await createConnection({
       socketPath: join(run, ORDERS),
@@ -31,7 +31,9 @@ export class Admin {
     return new Admin(connection, gone);
   }
 
-  /** One at a time: of two in one packet it carries out the first, and says that all is well. */
+  /**
+   * Sends one statement at a time. Given two in one packet, ProxySQL runs only the first and reports success.
+   */
   async tell(statements: readonly string[]): Promise<void> {
     for (const sql of statements) await this.connection.query({ sql, timeout: LIMIT_MS });
   }

@@ -36,7 +36,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-test("it is ready without a primary, once it knows who may come in", async () => {
+test("ProxySQL is ready once it has the accounts, even without a primary", async () => {
   await waitUntil("ProxySQL answers", async () => logged.some((line) => line.includes("answers")));
   expect(front.isUp()).toBe(false);
   write([{ name: "app", passwords: ["one"] }]);
@@ -44,7 +44,7 @@ test("it is ready without a primary, once it knows who may come in", async () =>
   expect(proxysql.runtime.SERVERS).toEqual([]);
 });
 
-test("a rotated password is told before the former one goes, and never logged", async () => {
+test("applies a rotated password before the previous one is removed, and never logs either", async () => {
   write([{ name: "app", passwords: ["first-password", "next-password"] }]);
   await waitUntil("the first", async () => users().includes("first-password"));
   write([{ name: "app", passwords: ["next-password", "first-password"] }]);
@@ -52,7 +52,7 @@ test("a rotated password is told before the former one goes, and never logged", 
   expect(logged.join()).not.toContain("-password");
 });
 
-test("ProxySQL that was started anew is told everything again, and nobody is taken for another", async () => {
+test("reapplies the servers and accounts after ProxySQL restarts", async () => {
   write([{ name: "app", passwords: ["one"] }]);
   void front.set({ write: [{ instance: "s-0", ip: "10.0.0.1" }], read: [] }, 3);
   await waitUntil("the primary", async () => writers().includes("10.0.0.1"));
@@ -72,14 +72,14 @@ test("requires TLS of every account when the cluster does", async () => {
   expect(proxysql.runtime.USERS).toMatchObject([{ username: "app", use_ssl: 1 }]);
 });
 
-test("another certificate is taken into use", async () => {
+test("reloads TLS when the certificate changes", async () => {
   write([]);
   await waitUntil("the first", async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 1);
   writeFileSync(join(folder, "tls.crt"), "second");
   await waitUntil("the second", async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 2);
 });
 
-test("its end: nobody new is let in, and those who are there may end", async () => {
+test("draining stops new connections and waits for existing clients", async () => {
   write([]);
   await waitUntil("it is up", async () => front.isUp());
   proxysql.sql("UPDATE stats_mysql_global SET Variable_Value='3'");

@@ -1,6 +1,6 @@
 /**
- * ProxySQL, told by its admin interface: who leads, which accounts there are, and that there is another
- * certificate. Whenever it was started anew it is told everything again.
+ * Configures ProxySQL's servers, accounts and certificate through its admin interface, and reapplies all of
+ * them whenever ProxySQL restarts.
  */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
@@ -13,12 +13,12 @@ import { Admin } from "./admin";
 import { letGo } from "./letGo";
 import { accountStatements, serverStatements } from "./statements";
 
-/** Kubernetes changes the files of Secrets without a word. */
+/** The mounted Secrets are polled, because Kubernetes updates them without notice. */
 const LOOK_MS = 1_000;
 const AGAIN_MS = 100;
 const PATIENCE_MS = 1_000;
 
-/** What it is to be told, each with a text that changes with it. */
+/** The parts of the configuration. Each is applied when its digest changes. */
 type Part = "accounts" | "certificate" | "servers";
 
 export class ProxysqlFront implements Front {
@@ -27,7 +27,7 @@ export class ProxysqlFront implements Front {
   private admin: Admin | undefined;
   private wake: () => void = () => undefined;
   private isOver = false;
-  /** For what `set` has asked. */
+  /** The callers of `setBackends` that are waiting for their change to be applied. */
   private readonly waiting: (() => void)[] = [];
   readonly holds = true;
 
@@ -42,7 +42,7 @@ export class ProxysqlFront implements Front {
     this.wanted = { to, term };
     const done = new Promise<void>((resolve) => this.waiting.push(resolve));
     this.wake();
-    // An agent that is not asked is taken for silent.
+    // The wait is bounded, because the agent is not polled again until this returns.
     await Promise.race([done, sleep(PATIENCE_MS, undefined, { ref: false })]);
   }
 
@@ -54,7 +54,7 @@ export class ProxysqlFront implements Front {
     return letGo(this.admin, this.log);
   }
 
-  /** For tests: the program itself ends. */
+  /** Only tests call this. In production the process exits instead. */
   stop(): void {
     this.isOver = true;
     this.admin?.close();
@@ -78,7 +78,7 @@ export class ProxysqlFront implements Front {
     }
   }
 
-  /** @throws when it has ended */
+  /** @throws Error when the connection closes. */
   private async keep(admin: Admin): Promise<never> {
     const gone = admin.gone.then(() => Promise.reject(new Error("it has ended")));
     gone.catch(() => undefined);
@@ -92,7 +92,7 @@ export class ProxysqlFront implements Front {
   }
 
   private async tellServers(admin: Admin): Promise<void> {
-    // Until a leader has spoken, clients wait.
+    // Clients wait until a leader has reported.
     if (!this.wanted) return;
     const { to, term } = this.wanted;
     const waiting = this.waiting.splice(0);
@@ -114,7 +114,7 @@ export class ProxysqlFront implements Front {
     });
   }
 
-  /** It has read the first one when it started. */
+  /** Reloads the certificate when it changes. ProxySQL reads the initial one at startup. */
   private async tellCertificate(admin: Admin): Promise<void> {
     const text = await readFile(join(this.config.tls, "tls.crt"), "utf8").catch(() => undefined);
     if (text === undefined) return;
@@ -132,7 +132,9 @@ export class ProxysqlFront implements Front {
     this.log(`told ProxySQL its ${part}`, about);
   }
 
-  /** A pod of a configuration that does not count as it is written must not replace one that works. */
+  /**
+   * Exits if ProxySQL would ignore a configured variable, so that this pod does not replace a working one.
+   */
   private async checkVariables(admin: Admin): Promise<void> {
     const rows = await admin.ask("SELECT variable_name AS name FROM global_variables");
     const known = new Set(rows.map(({ name }) => name));
@@ -145,7 +147,7 @@ export class ProxysqlFront implements Front {
 
 const digestOf = (text: string): string => createHash("sha256").update(text).digest("hex");
 
-/** No statement: there may be a password in it. */
+/** Only the code is logged, because the message may quote a statement that contains a password. */
 const reasonOf = (error: unknown): string => String((error as { code?: string }).code ?? "unknown");
 
 export const proxysqlFront = (config: ProxysqlGuide, log: Log): Front => new ProxysqlFront(config, log);

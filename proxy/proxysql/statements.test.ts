@@ -28,25 +28,25 @@ const tell = (write: string, read: string, term: number): Promise<void> => {
   const wanted: Wanted = { write: places(write), read: places(read) };
   return admin.tell(serverStatements(wanted, { term, port: 3306, maxConnections: 100 }));
 };
-/** "0 10.0.0.1": a group, and who is in it. */
+/** Returns each server as its hostgroup and address, such as "0 10.0.0.1". */
 const servers = (): string[] =>
   proxysql.runtime.SERVERS.map(({ hostgroup_id, hostname, status }) =>
     [hostgroup_id, hostname, ...(status === "ONLINE" ? [] : [status])].join(" "),
   );
 
-describe("who leads", () => {
-  test("is written to, and the others are read", async () => {
+describe("ProxySQL routing", () => {
+  test("sends writes to the primary and reads to the replicas", async () => {
     await tell("s-0", "s-1 s-2", 3);
     expect(servers()).toEqual(["0 10.0.0.0", "1 10.0.0.1", "1 10.0.0.2"]);
   });
 
-  test("a failover: the former primary is cut off, and its replica takes its place", async () => {
+  test("replaces the former primary after a failover", async () => {
     await tell("s-0", "s-1 s-2", 3);
     await tell("s-1", "s-2", 4);
     expect(servers()).toEqual(["0 10.0.0.1", "1 10.0.0.2"]);
   });
 
-  test("a planned change: what runs may end, and what is new waits until the next one opens", async () => {
+  test("lets transactions finish during a switchover and holds new ones for the next primary", async () => {
     await tell("s-0", "s-1 s-2", 3);
     await tell("", "s-1 s-2", 3);
     expect(servers()).toEqual(["0 10.0.0.0 OFFLINE_SOFT", "1 10.0.0.1", "1 10.0.0.2"]);
@@ -54,14 +54,14 @@ describe("who leads", () => {
     expect(servers()).toEqual(["0 10.0.0.1", "1 10.0.0.2"]);
   });
 
-  test("the same one again: it is open once more", async () => {
+  test("brings a re-elected primary back online", async () => {
     await tell("s-0", "s-1", 3);
     await tell("", "s-1", 3);
     await tell("s-0", "s-1", 5);
     expect(servers()).toEqual(["0 10.0.0.0", "1 10.0.0.1"]);
   });
 
-  test("what a leader of an older term says late changes nothing", async () => {
+  test("ignores a late update from an older term", async () => {
     await tell("s-1", "s-2", 4);
     const before = proxysql.runtime.SERVERS;
     await tell("s-0", "s-1 s-2", 3);
@@ -69,19 +69,19 @@ describe("who leads", () => {
     expect(proxysql.runtime.SERVERS).toEqual(before);
   });
 
-  test("a replica that is read no more goes, in the same term", async () => {
+  test("removes a replica that stops serving within the same term", async () => {
     await tell("s-0", "s-1 s-2", 3);
     await tell("s-0", "s-2", 3);
     expect(servers()).toEqual(["0 10.0.0.0", "1 10.0.0.2"]);
   });
 
-  test("the primary, where no replica is left to read", async () => {
+  test("sends reads to the primary when no replica is left", async () => {
     await tell("s-0", "s-0", 3);
     expect(servers()).toEqual(["0 10.0.0.0", "1 10.0.0.0"]);
   });
 });
 
-test("accounts: both passwords of each let in, whatever characters they have", async () => {
+test("configures both passwords of an account, including special characters", async () => {
   const secret = `it's; "DROP"\\ -- ü`;
   await admin.tell(
     accountStatements([
@@ -99,7 +99,7 @@ test("accounts: both passwords of each let in, whatever characters they have", a
   expect(Buffer.from(second, "hex").toString()).toBe("the former");
 });
 
-test("accounts that are gone are gone there, too", async () => {
+test("removes deleted accounts from ProxySQL", async () => {
   await admin.tell(accountStatements([{ name: "old", passwords: ["one"] }]));
   await admin.tell(accountStatements([{ name: "new", passwords: ["two"] }]));
   expect(proxysql.runtime.USERS.map(({ username }) => username)).toEqual(["new"]);

@@ -1,27 +1,26 @@
 /**
- * What ProxySQL is told, in SQLite's words: it keeps its configuration in tables, and acts by them once they
- * are loaded. Pure.
+ * Builds ProxySQL admin statements, in SQLite syntax. ProxySQL stores its configuration in tables, which take
+ * effect when they are loaded to runtime. Pure.
  */
 import type { ProxyAccount } from "../../api/wire/proxy";
 import type { Wanted } from "../known";
 
-/** Its groups of servers. */
 export const HOSTGROUPS = { write: 0, read: 1 } as const;
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
 export interface Around {
-  /** Of the leader who says so. */
+  /** The term of the leader that reported the backends. */
   readonly term: number;
   readonly port: number;
-  /** To each server. */
+  /** The connection limit for each server. */
   readonly maxConnections: number;
 }
 
 /**
- * Every row has the term of its leader: what an older one said changes nothing, however late it comes. While
- * nobody takes writes, transactions end where they are, and what is new waits. Once the next primary is open,
- * the former one is cut off.
+ * Each row records its leader's term, so a late update from an older term changes nothing. While there is no
+ * primary, running transactions finish and new ones wait. Once the new primary accepts writes, the former one
+ * is removed.
  */
 export function serverStatements({ write, read }: Wanted, { term, port, maxConnections }: Around): string[] {
   const rows = [
@@ -49,7 +48,10 @@ export function serverStatements({ write, read }: Wanted, { term, port, maxConne
   ];
 }
 
-/** Stored as well: ProxySQL that starts again in this pod lets clients in before we have spoken. */
+/**
+ * The accounts are also saved to disk, so that a restarted ProxySQL accepts clients before the sidecar
+ * reconnects.
+ */
 export function accountStatements(accounts: readonly ProxyAccount[], requiresTls = false): string[] {
   const added = accounts.map(({ name, passwords: [password = "", other], needsTls }) => {
     const second = other === undefined ? "" : JSON.stringify({ additional_password: hexOf(other) });

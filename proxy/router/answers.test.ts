@@ -6,7 +6,7 @@ import { answerRouter } from "./server";
 
 const config: RouterConfig = { asked: "127.0.0.1:28406", write: "127.0.0.1:3306", read: "127.0.0.1:3307" };
 
-test("a cluster of two that never changes, behind the doors of the proxy; we ourselves are hidden", () => {
+test("reports the proxy's two ports as members and hides the metadata server", () => {
   const instances = answerTo("select C.cluster_id from mysql_innodb_cluster_metadata.v2_instances I", config);
   expect(instances?.map((row) => [row[3], row[5]])).toEqual([
     ["127.0.0.1:28406", '{"tags":{"_hidden":true}}'],
@@ -21,12 +21,12 @@ test("a cluster of two that never changes, behind the doors of the proxy; we our
   ]);
 });
 
-test("what it wants to write down is taken and forgotten, and what we do not know is empty", () => {
+test("ignores Router's writes and returns no rows for unknown queries", () => {
   expect(answerTo("UPDATE mysql_innodb_cluster_metadata.v2_routers SET x = 1", config)).toBeUndefined();
   expect(answerTo("SELECT address FROM mysql_innodb_cluster_metadata.v2_routers", config)).toEqual([]);
 });
 
-test("in MySQL's protocol, to whoever has no password", async () => {
+test("serves the metadata over the MySQL protocol without a password", async () => {
   const server = answerRouter(config);
   const connection = await createConnection({ host: "127.0.0.1", port: 28406, user: "nobody" });
   await connection.query("START TRANSACTION");

@@ -1,11 +1,11 @@
 /**
- * What MySQL Router asks a server about its cluster, and our answers: a primary and a replica that never
- * change. Both are ports of the proxy in the same pod, which leads from there to who it is now. So Router
- * decides nothing about the cluster, and has no account in it. Pure.
+ * Answers MySQL Router's metadata queries with a fixed primary and replica. Both are ports of the proxy in
+ * the same pod, which forwards to the current members. Router therefore makes no topology decisions and needs
+ * no account in the cluster. Pure.
  */
 import type { RouterConfig } from "../../api/wire/proxy";
 
-/** A table as text: what its columns are called Router does not look at. */
+/** Rows of text values. Router ignores column names. */
 export type Rows = readonly (readonly string[])[];
 
 const CLUSTER = "porpoise";
@@ -18,8 +18,8 @@ interface Member {
 }
 
 /**
- * Router asks the first one again and again, and that must be us: a primary, for those come first, that is
- * hidden from clients.
+ * Router polls the first member, which must be this metadata server. It is listed as a primary, because those
+ * come first, and is hidden from clients.
  */
 const membersOf = ({ asked, write, read }: RouterConfig): readonly Member[] => [
   { id: "asked", address: asked, role: "PRIMARY", attributes: '{"tags":{"_hidden":true}}' },
@@ -29,13 +29,13 @@ const membersOf = ({ asked, write, read }: RouterConfig): readonly Member[] => [
 
 type Answer = (members: readonly Member[]) => Rows;
 
-/** By what stands in the question; the first that fits. In the order of columns that Router asks for. */
+/** The first matching pattern applies. Columns are in the order in which Router selects them. */
 const ANSWERS: readonly (readonly [asked: RegExp, answer: Answer])[] = [
-  // From 2.3 on it would look for guidelines, too.
+  // From schema version 2.3, Router would also query routing guidelines.
   [/\bschema_version\b/, () => [["2", "2", "0"]]],
   [/\bcount\(clusterset_id\)/, () => [["0"]]],
   [/^select cluster_type\b/, () => [["gr"]]],
-  // It is not to write down when it was here.
+  // This stops Router from recording its check-in times.
   [/\bv2_router_options\b/, () => [['{"stats_updates_frequency":0}']]],
   [
     /\bv2_instances\b/,
@@ -51,7 +51,7 @@ const ANSWERS: readonly (readonly [asked: RegExp, answer: Answer])[] = [
   ],
 ];
 
-/** It refuses servers of a later series than its own. */
+/** Router rejects servers of a later series than its own. */
 export const VERSION = "8.4.0";
 
 function hostAndPort(address: string): readonly [host: string, port: string] {
@@ -59,7 +59,7 @@ function hostAndPort(address: string): readonly [host: string, port: string] {
   return [address.slice(0, colon), address.slice(colon + 1)];
 }
 
-/** Undefined: it was no question. What we do not know is empty. */
+/** Returns undefined for anything but a SELECT, and no rows for an unrecognised SELECT. */
 export function answerTo(statement: string, config: RouterConfig): Rows | undefined {
   const text = statement.trim().toLowerCase();
   if (!text.startsWith("select")) return undefined;

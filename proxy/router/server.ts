@@ -1,4 +1,4 @@
-/** Where MySQL Router asks about its cluster, on loopback: answers.ts has what it is told. */
+/** Serves the answers in metadata.ts to MySQL Router on a loopback port. */
 import type { RouterConfig } from "../../api/wire/proxy";
 import { serveMysql, type MysqlServer } from "../mysqlServer";
 import { answerTo, VERSION } from "./answers";
@@ -9,7 +9,7 @@ export function answerRouter(config: RouterConfig): MysqlServer {
     version: VERSION,
     reply(statement) {
       const rows = answerTo(statement, config);
-      // It counts the columns, and looks at no name.
+      // Router checks the number of columns but ignores their names.
       return rows && { names: (rows[0] ?? [""]).map((_, at) => `c${at}`), rows };
     },
   });
