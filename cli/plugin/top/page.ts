@@ -1,17 +1,17 @@
-/** What `top` shows. Pure. */
+/** Formats the output of `top`. */
 import type { StatementCost, StatementExample } from "../../../api/wire/statements";
 import { harmless, table, type Paint } from "../frame/output";
 import { duration, whole } from "./figures";
 
-/** Long enough to find it again. */
+/** Long enough to identify a query with --digest. */
 const NAME = 8;
 const HEAD = ["SHARE", "TIME", "CALLS", "EACH", "ROWS EACH", "ERRORS", "DIGEST", "STATEMENT"];
 
 export interface Shown {
   readonly statements: readonly StatementCost[];
-  /** Of all statements. */
+  /** The total time of all statements. */
   readonly seconds: number;
-  /** Of the terminal; undefined = nothing is cut. */
+  /** The terminal's width. If undefined, lines are not truncated. */
   readonly columns: number | undefined;
   readonly paint: Paint;
 }
@@ -58,6 +58,6 @@ export function aboutOne(cost: StatementCost, { example, plan, noPlan }: Stateme
   ];
 }
 
-/** @returns the reason why there is no page */
+/** Returns undefined if the agent's response is not an error. */
 export const refusalIn = (answer: unknown): string | undefined =>
   typeof answer === "object" && answer !== null && "reason" in answer ? String(answer.reason) : undefined;

@@ -1,4 +1,4 @@
-/** MySQLUsers of the plugin: as they are made, how far they are, as a list. Pure. */
+/** Builds and lists MySQLUser resources, and reports their progress. */
 import {
   accountName,
   MYSQLUSER_KIND,
@@ -13,19 +13,19 @@ import { table } from "../frame/output";
 
 type Grant = NonNullable<MySQLUserSpec["grants"]>[number];
 export type Preset = NonNullable<Grant["preset"]>;
-/** Those of single databases, then those of the whole server. */
+/** The database-level presets, followed by the global ones. */
 export const PRESETS = ["readWrite", "readOnly", "owner", "monitor", "cdc", "admin"] as const;
 const OF_SERVER: readonly Preset[] = ["monitor", "cdc", "admin"];
 
 export interface Account {
   readonly name: string;
   readonly databases: readonly string[];
-  /** Some are for the databases, others for the whole server. */
+  /** Database-level presets apply to `databases`, and global presets to the whole server. */
   readonly presets: readonly Preset[];
   readonly hosts: readonly string[];
 }
 
-/** @throws Failure when nobody can say on what it has its rights */
+/** @throws Failure if the presets and the databases do not match */
 export function userOf(
   cluster: Pick<MySQLCluster, "metadata">,
   { name, databases, presets, hosts }: Account,
@@ -64,7 +64,7 @@ export function userProgress({ metadata, status = {} }: MySQLUser): Progress {
   return phase === "Failed" ? bad(why ?? "MySQL refuses it") : goesOn(phase, why);
 }
 
-/** Until MySQL has dropped the account. */
+/** Includes the Ready message only if it reports a problem. Otherwise it predates the deletion. */
 export function removalProgress({ metadata, status }: MySQLUser): Progress {
   return goesOn("Deleting", metadata.deletionTimestamp === undefined ? undefined : said(status, "Ready"));
 }

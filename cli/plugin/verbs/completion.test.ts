@@ -11,7 +11,7 @@ beforeEach(() => {
   person.api.put({ ...sample(), metadata: { name: "web", namespace: "sales" } });
 });
 
-/** The words that a shell is offered, without their meaning. */
+/** Returns the completion candidates without their descriptions. */
 async function offered(...line: readonly string[]): Promise<string[]> {
   const { out, err } = await person.types("__complete", "--", ...line);
   expect(err).toBe("");
@@ -20,7 +20,7 @@ async function offered(...line: readonly string[]): Promise<string[]> {
   return lines.map((one) => one.split("\t")[0] ?? "");
 }
 
-describe("what could stand there", () => {
+describe("shell completion", () => {
   test.each([
     [["stat"], ["status"]],
     [["status", ""], ["shop"]],
@@ -45,24 +45,24 @@ describe("what could stand there", () => {
     [["help", "vers"], ["version"]],
     [["sql", "shop", "--", "-e", ""], []],
     [["nonsense", ""], []],
-  ])("%j", async (line, words) => expect(await offered(...line)).toEqual(words));
+  ])("for %j offers %j", async (line, words) => expect(await offered(...line)).toEqual(words));
 
-  test("nothing, where nobody answers or no right is", async () => {
+  test("offers nothing if the lookup is denied", async () => {
     person.api.mayDo = () => false;
     expect(await offered("status", "")).toEqual([]);
   });
 });
 
-test("the helper of the shells is no verb for people", async () => {
+test("__complete is hidden from the help and from completion", async () => {
   expect((await person.types("help")).out).not.toContain("__complete");
   expect(await offered("__")).toEqual([]);
 });
 
-test.each(SHELLS)("%s gets its script", async (shell) => {
+test.each(SHELLS)("completion prints the script for %s", async (shell) => {
   expect((await person.types("completion", shell)).out).toBe(SCRIPTS[shell]);
 });
 
-test("bash reads it, and completes", () => {
+test("the bash script passes the command line to the plugin and reads its candidates", () => {
   const words = `kubectl-porpoise() { printf '%s\\n' "$*" $'status\\tShow' :4; }`;
   const typed = "COMP_WORDS=(kubectl-porpoise status --output = js); COMP_CWORD=4; _kubectl_porpoise";
   const shown = 'printf "%s|" "${COMPREPLY[@]}"';

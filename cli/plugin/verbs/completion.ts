@@ -17,7 +17,7 @@ For kubectl porpoise, kubectl's own completion asks ${FOR_KUBECTL}, which has to
   },
 });
 
-/** As kubectl understands it (Cobra): do not offer files. */
+/** The Cobra directive that tells kubectl not to complete file names. */
 const NO_FILES = ":4";
 
 export const complete = verb({
@@ -31,7 +31,7 @@ export const complete = verb({
     const { words, ask } = completionOf(line, call.world.verbs);
     const common = switchesIn(line);
     const connect = () => call.world.connect(common, () => undefined);
-    // Whoever presses a key wants no error.
+    // Pressing Tab must never print an error.
     const names = ask === undefined ? [] : await namesOf({ ...call, common, connect }, ask).catch(() => []);
     const last = line.at(-1) ?? "";
     const all = [...words, ...names.map((name) => [name] as const)].filter(([word]) => word.startsWith(last));

@@ -29,7 +29,7 @@ On a machine without a browser: ssh -t -L 8090:127.0.0.1:8090 HOST kubectl porpo
       throw misused(`--port is a number up to 65535; got ${switches.port}`);
     const warnings = new Warnings();
     const connection = await world.connect(common, warnings.heard);
-    // Most calls of the plugin do without it.
+    // Loaded on demand, because no other command needs it.
     const { openRoom } = await import("../../console/server/room");
     const room = {
       ...{ connection, warnings, only: common.namespace, nowMs: () => world.nowMs() },
@@ -50,7 +50,7 @@ On a machine without a browser: ssh -t -L 8090:127.0.0.1:8090 HOST kubectl porpo
   },
 });
 
-/** By the system's own way to open an address; without one the person opens it himself. */
+/** Opens the default browser. Errors are ignored, because the user can open the printed URL instead. */
 async function open(world: World, address: string): Promise<void> {
   const programs: Readonly<Record<string, readonly [string, ...string[]]>> = {
     darwin: ["open"],

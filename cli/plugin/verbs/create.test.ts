@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { Person } from "../../../testkit/plugin/person";
 
-test("asks what no switch says, and an empty answer is the default", async () => {
+test("create prompts for omitted flags and uses the default for an empty answer", async () => {
   const person = new Person();
   person.isAtTerminal = true;
   person.answers = ["5", "4Gi", "", ""];
@@ -22,7 +22,7 @@ test("asks what no switch says, and an empty answer is the default", async () =>
   expect(code).toBe(0);
 });
 
-test("without a terminal, and with --yes, nothing is asked", async () => {
+test("create does not prompt without a terminal or with --yes, and rejects an existing name", async () => {
   const person = new Person();
   expect((await person.types("create", "shop", "--no-wait")).code).toBe(0);
   person.isAtTerminal = true;
@@ -33,7 +33,7 @@ test("without a terminal, and with --yes, nothing is asked", async () => {
   expect(code).toBe(1);
 });
 
-test("YAML for git needs no kubeconfig", async () => {
+test("create --dry-run rejects invalid flags without contacting the API server", async () => {
   const person = new Person();
   person.api.tryOut = () => Promise.reject(new Error("not asked"));
   const { err, code } = await person.types("create", "--instances=none", "--dry-run");
@@ -42,7 +42,7 @@ test("YAML for git needs no kubeconfig", async () => {
   expect((await person.types("create", "--memory=much", "--dry-run")).code).toBe(2);
 });
 
-test("who does not wait for ever says so", async () => {
+test("create --timeout stops waiting and exits with 6", async () => {
   const person = new Person();
   const { err, code } = await person.types("create", "shop", "--timeout=1m");
   expect(err).toContain(
@@ -51,7 +51,7 @@ test("who does not wait for ever says so", async () => {
   expect(code).toBe(6);
 });
 
-test("what a person has to mend is told while it waits; what is refused ends it", async () => {
+test("create keeps waiting while pods are unschedulable, and fails if the spec is rejected", async () => {
   const person = new Person();
   const stalled = (reason: string) => () => {
     const cluster = person.api.find<MySQLCluster>("MySQLCluster retail/shop")!;

@@ -38,7 +38,7 @@ kubectl porpoise create shop --memory=16Gi --storage=200Gi --dry-run > shop.yaml
 
 Without a terminal, with --yes and with --dry-run nothing is asked: what no switch says is as by default.`,
   async run(call) {
-    // First: nobody answers five questions to learn that there is no kubeconfig.
+    // Report a missing kubeconfig before the user has answered all the prompts.
     const where = await namespaceOf(call);
     const answers = await answersOf(call);
     if (!answers) return EXIT.interrupted;
@@ -56,7 +56,7 @@ Without a terminal, with --yes and with --dry-run nothing is asked: what no swit
   },
 });
 
-/** undefined = he has had enough. */
+/** Returns undefined if the user aborts. */
 async function answersOf(call: CreateCall): Promise<Answers | undefined> {
   const { switches, world } = call;
   const isAsked = world.inputIsTerminal && !switches.yes && !switches["dry-run"];
@@ -71,7 +71,7 @@ async function answersOf(call: CreateCall): Promise<Answers | undefined> {
   return answers as Answers;
 }
 
-/** YAML for git needs no kubeconfig. */
+/** A dry run must work without a kubeconfig. */
 async function namespaceOf(call: CreateCall): Promise<string> {
   if (call.common.namespace !== undefined) return call.common.namespace;
   if (!call.switches["dry-run"]) return (await call.connect()).namespace;

@@ -16,7 +16,7 @@ beforeEach(() => {
   person.api.put({ ...sample({ config }), status: { effective } } as never);
 });
 
-test("each meaning is of an option that MySQL has", () =>
+test("every described option exists in MySQL", () =>
   expect(Object.keys(MEANINGS).filter((name) => !OPTION_NAMES.includes(name))).toEqual([]));
 
 test.each([
@@ -26,19 +26,19 @@ test.each([
   ["replica_parallel_workers", /apply|applies/, /accepted/, /has 64, not 100: more hold up each failover/],
   ["innodb_buffer_pool_instances", /restarts the instances/, /accepted/, /has MySQL's own default/],
   ["sync_binlog", /belongs to Porpoise: acknowledged commits depend on it/, /refused/, /retail/],
-])("%s", async (option, ...said) => {
+])("explain describes %s and its value on the cluster", async (option, ...said) => {
   const { out, err, code } = await person.types("explain", option);
   for (const pattern of said) expect(out).toMatch(pattern);
   expect([err, code]).toEqual(["", 0]);
 });
 
-test("one that is gone, or misspelt", async () => {
+test("explain suggests a replacement for a removed option", async () => {
   const { err, code } = await person.types("explain", "innodb_log_file_size");
   expect(err).toMatch(/has no option innodb_log_file_size. Use innodb_redo_log_capacity./);
   expect(code).toBe(4);
 });
 
-test("with a value admission says what the change would do", async () => {
+test("explain with a value prints the change plan or the admission error", async () => {
   person.api.warnings = ["plan: online: config.max_connections 800 -> 900 on 3 instances"];
   const { out } = await person.types("explain", "max_connections=900", "shop");
   expect(out).toContain("accepts the change:\n  plan: online: config.max_connections 800 -> 900");
@@ -49,7 +49,7 @@ test("with a value admission says what the change would do", async () => {
   expect(refused.code).toBe(0);
 });
 
-test("without a cluster it explains all the same", async () => {
+test("explain works without a cluster", async () => {
   const { out, err, code } = await person.types("explain", "sql_mode", "-n", "empty");
   expect(out).toContain("how strict MySQL is");
   expect(err).toContain("No cluster is shown: there is no MySQLCluster in namespace empty");

@@ -36,7 +36,9 @@ const splitOnce = (word: string): string[] => {
   return at < 0 ? [word] : [word.slice(0, at), word.slice(at + 1)];
 };
 
-/** Without a name the only one there is; no cluster is no obstacle to an explanation. */
+/**
+ * Without a name, returns the namespace's only cluster. An option can also be explained without a cluster.
+ */
 async function clusterToShow(
   call: Call<typeof SWITCHES>,
   name: string | undefined,
@@ -51,7 +53,7 @@ async function clusterToShow(
   }
 }
 
-/** What admission says to the change. */
+/** Returns the admission webhook's response to the change. */
 async function tried(
   call: Call<typeof SWITCHES>,
   { metadata: { namespace, name } }: MySQLCluster,

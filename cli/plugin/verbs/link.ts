@@ -6,7 +6,7 @@ import { clusterNamed } from "../frame/clusters";
 import { EXIT, Failure } from "../frame/failure";
 import { verb } from "../frame/verb";
 
-/** Keys of the Secret that `replicaOf.secretName` names: of which of the cluster's own, and as what. */
+/** Maps each key of the Secret for `replicaOf.secretName` to its source Secret and key. */
 const KEYS = {
   username: ["system", "repl-username"],
   password: ["system", "repl-password"],

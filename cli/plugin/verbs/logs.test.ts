@@ -17,7 +17,7 @@ beforeEach(() => {
   ]);
 });
 
-test("all members as one, by time, and who said it", async () => {
+test("logs merges all members chronologically and prefixes each line with its source", async () => {
   expect((await person.types("logs", "shop")).out.split("\n")).toEqual([
     "shop-0  supervisor | mysqld started",
     "shop-1  mysqld | ready",
@@ -32,12 +32,12 @@ test.each([
   ["mysql", 2],
   ["agent", 2],
   ["all", 5],
-])("--component=%s", async (component, count) => {
+])("logs --component=%s selects %i lines", async (component, count) => {
   const { out } = await person.types("logs", `--component=${component}`);
   expect(out.trim().split("\n")).toHaveLength(count);
 });
 
-test("one that has none is told, and the others are read", async () => {
+test("logs reports an unreadable member and prints the others", async () => {
   person.api.logs.delete("shop-0-0/mysql");
   const { out, err, code } = await person.types("logs");
   expect(err).toContain("the container has no log");
@@ -47,7 +47,7 @@ test("one that has none is told, and the others are read", async () => {
   expect((await person.types("logs")).code).toBe(1);
 });
 
-test("for programs, an object a line", async () => {
+test("logs -o json prints one object per line", async () => {
   const { out } = await person.types("logs", "--instance=shop-1", "-o", "json");
   expect(
     out
@@ -60,7 +60,7 @@ test("for programs, an object a line", async () => {
   ]);
 });
 
-test("-f goes on over the restart of a pod, and says nothing twice", async () => {
+test("logs -f continues after a pod restart without repeating lines", async () => {
   let looks = 0;
   person.meanwhile = () => {
     looks += 1;
@@ -82,7 +82,7 @@ test.each([
   [["--tail=all"], "--tail is a number of lines; got all"],
   [["--since=soon"], "--since: not a duration"],
   [["--instance=shop-7"], "--instance is one of shop-0, shop-1; got shop-7"],
-])("%j is refused", async (switches, said) => {
+])("logs rejects %j", async (switches, said) => {
   const { err, code } = await person.types("logs", ...switches);
   expect(err).toContain(said);
   expect(code).toBe(2);

@@ -23,7 +23,10 @@ kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --d
   },
 });
 
-/** "sql_mode=ANSI,TRADITIONAL". @throws Failure */
+/**
+ * Parses an argument such as "sql_mode=ANSI,TRADITIONAL".
+ * @throws Failure if it is not an assignment
+ */
 function optionOf(word: string): [option: string, value: OptionValue] {
   const at = word.indexOf("=");
   if (at < 1) throw misused(`an option is written as max_connections=800; got ${JSON.stringify(word)}`);

@@ -1,4 +1,4 @@
-/** The loss of a majority: who can begin is found out by asking everybody. */
+/** Tests how `recover` selects a member after quorum loss. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { sample } from "../../../testkit/controller/fakes";
@@ -40,7 +40,7 @@ beforeEach(() => {
   };
 });
 
-test("what may be lost is shown first, and the one with the latest term leads on", async () => {
+test("recover shows the possible data loss, then promotes the member with the highest term", async () => {
   person.answers = ["shop"];
   const available = { type: "Available", status: "True" };
   person.meanwhile = () =>
@@ -64,14 +64,14 @@ test("what may be lost is shown first, and the one with the latest term leads on
   expect(code).toBe(0);
 });
 
-test("--dry-run ends with the plan, and another answer than the name does nothing", async () => {
+test("recover changes nothing in a dry run or without confirmation", async () => {
   expect((await person.types("recover", "shop", "--dry-run")).code).toBe(0);
   person.answers = ["y"];
   expect((await person.types("recover", "shop")).code).toBe(1);
   expect(told.filter((input) => input.includes("execute"))).toEqual([]);
 });
 
-test("a majority that answers is no loss", async () => {
+test("recover fails if the cluster still has quorum", async () => {
   const reason = "a majority answers (shop-1, shop-2): nothing is lost";
   answers = { "shop-1-0": { reason }, "shop-2-0": { reason } };
   const { out, err, code } = await person.types("recover", "shop", "--yes");
@@ -84,14 +84,14 @@ test.each([
   "mysqld of shop-0 does not run (down): it waited for the others, and starts now; plan again when it runs",
   "mysqld of shop-0 does not run (starting)",
   "mysqld of shop-0 does not run (rewinding)",
-])("a previous primary is waited for, until it can say what it has: %s", async (reason) => {
+])("recover waits for a previous primary whose agent reports: %s", async (reason) => {
   answers["shop-0-0"] = { reason };
   person.meanwhile = () => void (answers["shop-0-0"] = plan(8, "50"));
   const { out } = await person.types("recover", "shop", "--dry-run");
   expect(out).toContain("shop-0 would lead alone");
 });
 
-test("a survivor that has yet to see the loss is asked again", async () => {
+test("recover retries a survivor that has not yet detected the loss of quorum", async () => {
   answers = { "shop-1-0": { reason: "shop-1 leads: nothing is lost" } };
   person.meanwhile = () => void (answers["shop-1-0"] = plan(7, "30"));
   const { out, err } = await person.types("recover", "shop", "--dry-run");

@@ -61,7 +61,6 @@ async function plansOf(call: RecoverCall, members: readonly Member[]): Promise<r
   }
 }
 
-/** Pure. */
 function recoveredProgress({ status }: MySQLCluster, clusterId: string): Progress {
   if (status?.clusterId !== clusterId) return goesOn("the controller takes the new cluster id over");
   const isAvailable = status.conditions?.some((one) => one.type === "Available" && one.status === "True");

@@ -5,7 +5,7 @@ import { sample } from "../../../testkit/controller/fakes";
 import { Person } from "../../../testkit/plugin/person";
 import { discreet, discreetLog } from "../report/text";
 
-/** Nothing of it may come out, wherever it stood. */
+/** A marker for sensitive values, which must not appear anywhere in the report. */
 const PLANTED = "Pl4nted";
 const HASH = `$A$005$${PLANTED}x/y`;
 const labels = { "porpoise.dev/cluster": "shop", app: "pepr-porpoise-watcher" };
@@ -113,7 +113,7 @@ async function written(): Promise<{ readonly text: string; readonly out: string 
   return { text: gunzipSync(archive ?? Buffer.alloc(0)).toString(), out };
 }
 
-test("nothing that was planted comes out, and what helps does", async () => {
+test("report redacts every sensitive value and keeps the diagnostic details", async () => {
   const { text, out } = await written();
   expect(
     text.split("\n").filter((line) => line.includes(PLANTED) || line.includes(btoa(PLANTED).slice(0, 9))),
@@ -165,7 +165,7 @@ test.each(["text", "json"])(
   },
 );
 
-test("without the right to Secrets only words that nothing marks can slip through", async () => {
+test("without access to Secrets, report misses only passwords that are not labelled as such", async () => {
   person.api.mayDo = (_, resource) => resource !== "secrets";
   const { text, out } = await written();
   const slipped = text.split("\n").filter((line) => line.includes(PLANTED));
@@ -173,7 +173,7 @@ test("without the right to Secrets only words that nothing marks can slip throug
   expect(out).toContain("without Secrets, to look for their values in the report: you have no right");
 });
 
-test("a tenant's rights give a smaller report, which names what is missing", async () => {
+test("with a tenant's permissions, report lists what it could not read", async () => {
   person.api.mayDo = (_, resource) => resource.startsWith("porpoise.dev/");
   const { text, out } = await written();
   expect(text).toContain("objects/MySQLCluster.yaml");
@@ -181,14 +181,14 @@ test("a tenant's rights give a smaller report, which names what is missing", asy
   expect(out).toContain("without Pods: ");
 });
 
-test("no file is written over", async () => {
+test("report does not overwrite an existing file", async () => {
   expect((await person.types("report", "--file=a.tar.gz")).code).toBe(0);
   const { err, code } = await person.types("report", "--file=a.tar.gz");
   expect(err).toContain("a.tar.gz exists");
   expect(code).toBe(2);
 });
 
-describe("what is hidden in a text", () => {
+describe("text redaction", () => {
   test.each([
     [`mysql://app:${PLANTED}@shop-primary:3306/app`],
     [`--password=${PLANTED}`],
@@ -203,7 +203,7 @@ describe("what is hidden in a text", () => {
     [`got "a ${PLANTED}" here`],
     [`ann.${PLANTED}@example.com wrote`],
     [`eyJhbGciOi.${PLANTED}.abc`],
-  ])("%s", (text) => {
+  ])("redacts %s", (text) => {
     expect(discreet(text)).not.toContain(PLANTED);
     expect(discreet(text)).not.toContain("A1A1");
     expect(discreet(text)).toMatch(/\[(hidden|statement)\]/);
@@ -218,9 +218,9 @@ describe("what is hidden in a text", () => {
     ["spec.config.max_connections: must be 1 to 100000; got 0. Set 1 or more."],
     ["Update the store, or select another one"],
     ["a password is replaced every 90d"],
-  ])("%s stays", (text) => expect(discreet(text)).toBe(text));
+  ])("keeps %s", (text) => expect(discreet(text)).toBe(text));
 
-  test("of MySQL's log only its own lines are read", () => {
+  test("keeps only the mysqld lines that have an error log header", () => {
     expect(discreetLog("mysqld | 2026-11-21T09:41:08Z 0 [System] [MY-010931] [Server] ready")).toContain(
       "ready",
     );

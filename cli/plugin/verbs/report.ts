@@ -10,7 +10,7 @@ const SWITCHES = {
   since: { type: "string", value: "TIME", help: "logs no older than this, as 2h" },
 } as const satisfies Switches;
 
-/** Of each log: some days of a quiet cluster. */
+/** Enough for several days of a quiet cluster. */
 const LINES = "20000";
 
 export const report = verb({

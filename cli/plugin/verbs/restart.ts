@@ -31,7 +31,7 @@ kubectl porpoise restart shop-1 shop-2    these alone`,
   },
 });
 
-/** The first word is a cluster if there is one of that name, else an instance as the others. */
+/** Treats the first argument as a cluster if one has that name, and otherwise as an instance. */
 async function meant(
   call: Call<typeof SWITCHES>,
 ): Promise<{ readonly cluster: MySQLCluster; readonly instances: readonly string[] }> {

@@ -1,4 +1,4 @@
-/** Nothing is replaced that nobody has meant. */
+/** Checks that `restore` replaces data only after confirmation. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlrestore";
@@ -25,8 +25,8 @@ const becomes = (status: MySQLRestoreStatus) => (): void => {
   if (one) person.api.put({ ...one, status });
 };
 
-describe("in place", () => {
-  test("the moment is told in full, and the cluster's name is asked for", async () => {
+describe("an in-place restore", () => {
+  test("prints the resolved target time and asks for the cluster name", async () => {
     person.answers = ["shop"];
     person.meanwhile = becomes({ phase: "AwaitingConclusion", restoredTo: "2026-11-21T08:41:00Z" });
     const { out, err, code } = await person.types("restore", "shop", "--to=9:41");
@@ -42,20 +42,20 @@ describe("in place", () => {
   test.each([
     [["yes"], "nothing was done", 1],
     [[], "there is nobody to ask: --yes says that it is meant", 2],
-  ])("after the answer %j nothing happens", async (answers, said, exit) => {
+  ])("changes nothing after the answer %j", async (answers, said, exit) => {
     person.answers = answers;
     const { err, code } = await person.types("restore", "shop");
     expect(err).toContain(said);
     expect([code, restores()]).toEqual([exit, []]);
   });
 
-  test("--yes is for scripts", async () => {
+  test("skips the confirmation with --yes", async () => {
     await person.types("restore", "shop", "--yes", "--no-wait");
     expect(restores()).toHaveLength(1);
   });
 });
 
-test("a new cluster replaces nothing, and nothing is asked", async () => {
+test("restore --into creates a new cluster without asking for confirmation", async () => {
   const { code } = await person.types("restore", "shop", "--into=again", "--no-wait");
   expect(code).toBe(0);
   expect(person.api.find("MySQLCluster retail/again")).toMatchObject({
@@ -63,13 +63,13 @@ test("a new cluster replaces nothing, and nothing is asked", async () => {
   });
 });
 
-describe("the conclusion", () => {
+describe("restore --conclude", () => {
   beforeEach(async () => {
     await person.types("restore", "shop", "--yes", "--no-wait");
     becomes({ phase: "AwaitingConclusion" })();
   });
 
-  test("is asked for, too, and followed", async () => {
+  test("asks for confirmation and waits for the result", async () => {
     person.answers = ["shop"];
     person.meanwhile = becomes({ phase: "Reverted" });
     const { out, err, code } = await person.types("restore", "shop", "--conclude=revert");
@@ -78,7 +78,7 @@ describe("the conclusion", () => {
     expect([out, code]).toEqual(["reverted: the data from before are back in use\n", 0]);
   });
 
-  test("needs a restore that waits for it", async () => {
+  test("fails if no restore is waiting", async () => {
     becomes({ phase: "Accepted" })();
     const { err, code } = await person.types("restore", "shop", "--conclude=accept", "--yes");
     expect(err).toContain("no restore of shop waits for its conclusion");
@@ -95,7 +95,7 @@ test.each([
   ],
   [["--backup=weekly"], "there is no MySQLBackup weekly in namespace retail", 4],
   [["--into=again", "--database=orders"], "leave --database out", 2],
-])("%j is refused", async (switches, said, exit) => {
+])("restore rejects %j", async (switches, said, exit) => {
   const { err, code } = await person.types("restore", "shop", ...switches);
   expect(err).toContain(said);
   expect(code).toBe(exit);

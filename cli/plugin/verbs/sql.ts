@@ -35,7 +35,7 @@ kubectl porpoise sql shop < changes.sql
 With -o it prints the pod that it would use, and connects to nobody.`,
   async run(call) {
     const { account, common } = whoIs(call);
-    // The API server must not take MySQL's account for a user of its own.
+    // Connect with the adjusted flags, so that a MySQL account in --as is not impersonated in Kubernetes.
     const connection = await call.world.connect(common, (text) => call.output.note(text));
     const connected = { ...call, common, connect: async () => connection };
     const cluster = await clusterNamed(connected, call.words[0]);

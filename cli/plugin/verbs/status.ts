@@ -5,7 +5,7 @@ import { overviewOf } from "../status/overview";
 import { pageOf } from "../status/page";
 
 const EVERY_MS = 2_000;
-/** Clears a terminal, and what one could scroll back to of the last look. */
+/** Clears the terminal and its scrollback, which would otherwise fill with earlier refreshes. */
 const CLEAR = "\u001b[H\u001b[2J\u001b[3J";
 
 export const status = verb({
@@ -21,7 +21,7 @@ kubectl porpoise status shop -w    the same, every two seconds`,
     let before = "";
     do {
       const shown = await look(call);
-      // A pipe gets each state once; on a terminal ages grow, too.
+      // Piped output is printed only on a change. A terminal is always refreshed, so that the ages advance.
       if (call.world.out.isTerminal && call.switches.watch) call.world.out.write(CLEAR);
       if (call.world.out.isTerminal || shown.state !== before) call.output.show(shown.data, shown.page);
       before = shown.state;
