@@ -47,13 +47,13 @@ function sourceText({ backup, path = "" }: RestoreSource, time: string | undefin
   const of = time === undefined ? "" : ` from ${time}`;
   if (backup !== undefined) return `backup ${backup}${of}`;
   if (time !== undefined) return `a backup${of}`;
-  return path.includes("/") ? `the backup at ${path}` : `the best backup of cluster ${path}`;
+  return path.includes("/") ? `the backup at ${path}` : `the most suitable backup of cluster ${path}`;
 }
 
 function untilText({ to }: RestoreSource): string {
   if (to === undefined) return "";
-  if (to.time !== undefined) return ` and what was committed until ${to.time}`;
-  return to.latest === true ? " and all that was archived since" : " and transactions after it";
+  if (to.time !== undefined) return ` plus transactions up to ${to.time}`;
+  return to.latest === true ? " plus all archived transactions" : " plus later transactions";
 }
 
 interface Choice extends Pick<Beginning, "name" | "restore"> {

@@ -29,7 +29,7 @@ describe.each(LEAST)("$kind", ({ kind, spec }) => {
 
   test("rejects a resource from a namespace that the cluster does not allow", async () => {
     const text =
-      "spec.clusterNamespace: platform/shop does not admit retail. Add it to its allowedNamespaces.";
+      "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.";
     const answer = (...admitted: string[]) =>
       said(admission, elsewhere, { reader: world(platformCluster(admitted), nightly) });
     expect(await answer()).toContain(text);
@@ -40,10 +40,10 @@ describe.each(LEAST)("$kind", ({ kind, spec }) => {
 
   test("warns if the cluster does not exist", async () => {
     expect(await told(admission, next, { reader: world(nightly) })).toEqual([
-      "advice: cluster shop does not exist; this waits for it.",
+      "advice: cluster shop does not exist. Porpoise will wait until it is created.",
     ]);
     expect(await told(admission, elsewhere, { reader: world(nightly) })).toEqual([
-      "advice: cluster platform/shop does not exist; this waits for it.",
+      "advice: cluster platform/shop does not exist. Porpoise will wait until it is created.",
     ]);
   });
 

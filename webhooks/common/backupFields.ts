@@ -34,6 +34,6 @@ async function readScratchFacts(
 
 export function adviseScratch({ facts: { retains } }: { readonly facts: BackupFacts }): Problem[] {
   if (retains === undefined) return [];
-  const what = `each backup leaves a disk: StorageClass ${retains} retains`;
+  const what = `StorageClass ${retains} has reclaim policy Retain, so every backup leaves its scratch volume behind`;
   return [advise([], `${what}. Set the cluster's spec.backup.scratch.storageClass.`)];
 }

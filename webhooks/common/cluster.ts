@@ -90,7 +90,7 @@ export function adviseCluster<T extends AboutCluster>({ next, facts }: Change<T,
 }
 
 export function waitsFor(path: Path, what: string): Problem {
-  return advise(path, `${what} does not exist; this waits for it.`);
+  return advise(path, `${what} does not exist. Porpoise will wait until it is created.`);
 }
 
 /**

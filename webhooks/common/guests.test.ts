@@ -20,8 +20,9 @@ const grant = (scope: string, ...privileges: string[]) => ({ grants: [{ scope, p
 const preset = (scope: string, name: string) => ({ grants: [{ scope, preset: name }] });
 
 const tell = (path: string, got: string, instead: string): string =>
-  `spec.${path}: not for other namespaces; got ${got}. ${instead}, or add retail to trustedNamespaces of platform/shop.`;
-const scope = (got: string): string => tell("grants[0].scope", got, "Name databases of applications");
+  `spec.${path}: requires a namespace that the cluster trusts; got ${got}. ${instead}, or add retail to trustedNamespaces of platform/shop.`;
+const scope = (got: string): string =>
+  tell("grants[0].scope", got, "Limit the scope to application databases");
 
 const TOO_MUCH: { kind?: string; spec: object; says: string }[] = [
   { spec: preset("*.*", "admin"), says: scope("*.*") },
@@ -30,7 +31,7 @@ const TOO_MUCH: { kind?: string; spec: object; says: string }[] = [
   { spec: preset("%.*", "readOnly"), says: scope("%.*") },
   { spec: preset("mysql.user", "readOnly"), says: scope("mysql.user") },
   { spec: grant("s%.*", "CREATE VIEW"), says: scope("s%.*") },
-  { spec: { roles: ["dba"] }, says: tell("roles[0]", "dba", "Write its grants here") },
+  { spec: { roles: ["dba"] }, says: tell("roles[0]", "dba", "List the role's privileges in spec.grants") },
   { spec: { adopt: true }, says: tell("adopt", "true", "Remove it") },
   { kind: "MySQLDatabase", spec: { adopt: true }, says: tell("adopt", "true", "Remove it") },
 ];
@@ -105,7 +106,7 @@ test.each(["MySQLUser", "MySQLDatabase"])(
     };
     const next = guest(kind, { adopt: true, name: theirs.metadata.name, encrypted: true });
     expect(await said(admissionOf(kind), next, { reader })).toEqual([
-      "spec.clusterNamespace: platform/shop does not admit retail. Add it to its allowedNamespaces.",
+      "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.",
     ]);
     expect(asked).toEqual(["MySQLCluster"]);
   },

@@ -24,7 +24,7 @@ test("warns when a user edits a field that Argo CD manages", () => {
     "kubectl-edit": { "f:version": {} },
   });
   expect(told(edited, byTool)).toEqual([
-    "advice: argocd manages spec.version and will undo this. Change it there.",
+    "advice: argocd manages spec.version and will revert this change. Change the source manifest instead.",
   ]);
 });
 
@@ -37,7 +37,7 @@ test("names Flux and the full path of a nested field", () => {
   const byFlux = managed({ "kustomize-controller": version });
   const edited = managed({ "kustomize-controller": { "f:version": {} }, kubectl: version });
   expect(told(edited, byFlux)).toEqual([
-    "advice: flux manages spec.storage.size and will undo this. Change it there.",
+    "advice: flux manages spec.storage.size and will revert this change. Change the source manifest instead.",
   ]);
 });
 

@@ -12,4 +12,7 @@ export function adviseManagers(next: ApiObject, previous: ApiObject | undefined)
 }
 
 export const adviseManaged = (field: string, tool: string): Problem =>
-  advise(field.split("."), `${tool} manages ${field} and will undo this. Change it there.`);
+  advise(
+    field.split("."),
+    `${tool} manages ${field} and will revert this change. Change the source manifest instead.`,
+  );

@@ -30,8 +30,8 @@ export function validateOwner<T extends ApiObject<string, { readonly cluster: st
       (one) => claims(one).includes(claim) && (previous !== undefined || !isOlder(next, one)),
     );
     if (owner === undefined) continue;
-    const what = `${claim} on ${next.spec.cluster} belongs to ${owner.kind} ${nameOf(owner)}`;
-    return [refuse(["spec", "name"], what, { remedy: "Edit that." })];
+    const what = `${claim} in cluster ${next.spec.cluster} is already managed by ${owner.kind} ${nameOf(owner)}`;
+    return [refuse(["spec", "name"], what, { remedy: "Edit that resource instead." })];
   }
   return [];
 }

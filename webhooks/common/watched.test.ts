@@ -29,7 +29,7 @@ test.each([
   );
   const next = sample({ kind, spec: { cluster: "shop", name: "api" }, metadata: { name: "second" } });
   expect(await said(admission, next, { reader })).toEqual([
-    `spec.name: ${what} on shop belongs to ${kind} retail/first. Edit that.`,
+    `spec.name: ${what} in cluster shop is already managed by ${kind} retail/first. Edit that resource instead.`,
   ]);
   expect(lists).toEqual([]);
 });

@@ -48,9 +48,10 @@ function adviseBackupStore({ next, facts }: Change<MySQLBackup, ClusterFacts>): 
 export function planDeletion(backup: MySQLBackup, siblings: Siblings<MySQLBackup>): Problem[] {
   const { metadata, spec, status } = backup;
   const place = status?.location === undefined ? "" : ` at ${status.location}`;
-  if (spec.deletionPolicy !== "delete") return [plan([], `delete: ${metadata.name}; its data stays${place}`)];
+  if (spec.deletionPolicy !== "delete")
+    return [plan([], `delete: ${metadata.name}; its data is kept${place}`)];
   const isLast = isGood(backup) && siblings.isComplete && !siblings.found.some(isGood);
-  const last = `${metadata.name} is the last backup of ${clusterName(backup)}: nothing can be restored.`;
+  const last = `${metadata.name} is the last backup of ${clusterName(backup)}. After this deletion, the cluster cannot be restored.`;
   return [...(isLast ? [advise([], last)] : []), plan([], `delete: ${metadata.name} and its data${place}`)];
 }
 

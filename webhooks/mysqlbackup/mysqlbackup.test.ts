@@ -14,7 +14,7 @@ const SUCCEEDED = { phase: "Succeeded", location: "s3://shop-mysql/nightly" };
 
 test("warns if the named store does not exist", async () => {
   expect(await said(admission, backup({ store: "main" }))).toEqual([
-    "advice: store main of cluster shop does not exist; this waits for it.",
+    "advice: store main of cluster shop does not exist. Porpoise will wait until it is created.",
   ]);
   const reader = world(shopCluster({ backup: { stores: [{ name: "main" }] } }));
   expect(await said(admission, backup({ store: "main" }), { reader })).toEqual([]);
@@ -23,7 +23,7 @@ test("warns if the named store does not exist", async () => {
 
 test("warns if the cluster has no backup store", async () => {
   expect(await said(admission, backup())).toEqual([
-    "advice: a store of cluster shop does not exist; this waits for it.",
+    "advice: the default backup store of cluster shop does not exist. Porpoise will wait until it is created.",
   ]);
 });
 
@@ -45,7 +45,7 @@ describe("scratch volume", () => {
   test("warns if the StorageClass retains volumes", async () => {
     const reader = world(keeps, storageClass("keep", "Retain"), storageClass("cold", "Delete", "sc1"));
     expect(await said(admission, backup(), { reader })).toEqual([
-      "advice: each backup leaves a disk: StorageClass keep retains. Set the cluster's spec.backup.scratch.storageClass.",
+      "advice: StorageClass keep has reclaim policy Retain, so every backup leaves its scratch volume behind. Set the cluster's spec.backup.scratch.storageClass.",
     ]);
   });
 
@@ -81,7 +81,7 @@ describe("deletion", () => {
   test("warns when the last backup is deleted", async () => {
     const running = backup({}, "running", { phase: "Running" });
     expect(await saidToDeletion(admission, gone, world(shopCluster(), gone, running))).toEqual([
-      "advice: nightly is the last backup of shop: nothing can be restored.",
+      "advice: nightly is the last backup of shop. After this deletion, the cluster cannot be restored.",
       "plan: delete: nightly and its data at s3://shop-mysql/nightly",
     ]);
   });
@@ -96,7 +96,7 @@ describe("deletion", () => {
   test("reports that retained data is kept", async () => {
     const kept = backup({}, "nightly", SUCCEEDED);
     expect(await saidToDeletion(admission, kept, world(shopCluster(), kept))).toEqual([
-      "plan: delete: nightly; its data stays at s3://shop-mysql/nightly",
+      "plan: delete: nightly; its data is kept at s3://shop-mysql/nightly",
     ]);
   });
 

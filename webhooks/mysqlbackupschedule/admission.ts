@@ -27,7 +27,7 @@ function adviseScheduleStore({ next, facts }: Change<MySQLBackupSchedule, Cluste
 }
 
 export function planDeletion({ metadata }: MySQLBackupSchedule): Problem[] {
-  return [plan([], `delete: ${metadata.name}; the backups it made stay`)];
+  return [plan([], `delete: ${metadata.name}; the backups that it created are kept`)];
 }
 
 export const admission = admissionOf(

@@ -13,7 +13,7 @@ const reader = world(shopCluster({ backup: { stores: [{ name: "main" }] } }));
 
 test("rejects an unknown time zone", async () => {
   expect(await said(admission, schedule({ timeZone: "Europe/Berlim" }), { reader })).toEqual([
-    "spec.timeZone: not known; got Europe/Berlim. Write it as Europe/Berlin.",
+    "spec.timeZone: unknown time zone; got Europe/Berlim. Write it as Europe/Berlin.",
   ]);
   expect(await said(admission, schedule({ timeZone: "Europe/Berlin" }), { reader })).toEqual([]);
 });
@@ -37,21 +37,27 @@ describe("cron expression", () => {
   test("allows suspending an existing schedule that is invalid", async () => {
     const old = { schedule: "*/90 * * * *" };
     expect(await about({ ...old, suspend: true }, old)).toEqual([
-      "advice: no backup is made: spec.schedule is wrong: steps cannot be greater than maximum value of part (60). Write it as 30 2 * * *.",
+      "advice: no backups are taken, because spec.schedule is invalid: steps cannot be greater than maximum value of part (60). Write it as 30 2 * * *.",
     ]);
   });
 
   test.each([
-    ["0 2 30 2 *", "advice: 0 2 30 2 * never comes. Write it as 30 2 * * *."],
+    [
+      "0 2 30 2 *",
+      "advice: 0 2 30 2 * never matches a date, so no backups will be taken. Write it as 30 2 * * *.",
+    ],
     [
       "* * * * *",
-      "advice: * * * * * copies all data every minute. For each moment between there is the archive.",
+      "advice: * * * * * takes a full backup every minute. Back up less often and use point-in-time recovery.",
     ],
     [
       "* 2 * * *",
-      "advice: * 2 * * * copies all data every minute. For each moment between there is the archive.",
+      "advice: * 2 * * * takes a full backup every minute. Back up less often and use point-in-time recovery.",
     ],
-    ["0 2 1-7 * 1", "advice: 0 2 1-7 * 1 runs on days 1-7 and also on each weekday 1. Set one of them to *."],
+    [
+      "0 2 1-7 * 1",
+      "advice: 0 2 1-7 * 1 runs when either the day of month (1-7) or the weekday (1) matches. Set one of them to *.",
+    ],
   ])("warns about %s", async (times, advice) => expect(await about({ schedule: times })).toEqual([advice]));
 
   test.each(["30 2 * * *", "5/15 * * * *", "0 0 29 2 *", "0 2 */2 * 1", "0 2 * * 7"])(
@@ -62,12 +68,12 @@ describe("cron expression", () => {
 
 test("warns if the template's store does not exist", async () => {
   expect(await said(admission, schedule({ template: { store: "away" } }), { reader })).toEqual([
-    "advice: store away of cluster shop does not exist; this waits for it.",
+    "advice: store away of cluster shop does not exist. Porpoise will wait until it is created.",
   ]);
 });
 
 test("reports that deleting a schedule keeps its backups", async () => {
   expect(await saidToDeletion(admission, schedule())).toEqual([
-    "plan: delete: nightly; the backups it made stay",
+    "plan: delete: nightly; the backups that it created are kept",
   ]);
 });

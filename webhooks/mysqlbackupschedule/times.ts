@@ -19,22 +19,30 @@ export function validateTimes({ next, previous }: Change<MySQLBackupSchedule, un
   const got = next.spec[field];
   // An invalid schedule that predates this rule takes no backups, but must remain editable.
   if (previous && got === previous.spec[field])
-    return [advise(["spec", field], `no backup is made: spec.${field} is wrong: ${what}. ${REMEDY[field]}`)];
+    return [
+      advise(
+        ["spec", field],
+        `no backups are taken, because spec.${field} is invalid: ${what}. ${REMEDY[field]}`,
+      ),
+    ];
   return [refuse(["spec", field], what, { got, remedy: REMEDY[field] })];
 }
 
 function adviseTimes(spec: MySQLBackupSchedule["spec"]): Problem[] {
   const { schedule } = spec;
   const pauseMs = shortestPauseMs({ schedule });
-  if (pauseMs === undefined) return [advise(SCHEDULE, `${schedule} never comes. ${REMEDY.schedule}`)];
+  if (pauseMs === undefined)
+    return [
+      advise(SCHEDULE, `${schedule} never matches a date, so no backups will be taken. ${REMEDY.schedule}`),
+    ];
   const often = pauseMs < OFTEN_MS ? [advise(SCHEDULE, oftenText(schedule, pauseMs))] : [];
   const [, , day = "*", , weekday = "*"] = schedule.trim().split(/ +/);
   const isEither = ![day, weekday].some((one) => one.startsWith("*"));
-  const either = `${schedule} runs on days ${day} and also on each weekday ${weekday}. Set one of them to *.`;
+  const either = `${schedule} runs when either the day of month (${day}) or the weekday (${weekday}) matches. Set one of them to *.`;
   return [...often, ...(isEither ? [advise(SCHEDULE, either)] : [])];
 }
 
 function oftenText(schedule: string, pauseMs: number): string {
   const every = pauseMs === 60_000 ? "minute" : `${pauseMs / 60_000} min`;
-  return `${schedule} copies all data every ${every}. For each moment between there is the archive.`;
+  return `${schedule} takes a full backup every ${every}. Back up less often and use point-in-time recovery.`;
 }

@@ -18,7 +18,10 @@ export function planDeletion({ metadata, spec }: MySQLBackupStore): Problem[] {
 function adviseNfs({ spec }: MySQLBackupStore): Problem[] {
   if (!spec.nfs) return [];
   return [
-    advise(["spec", "nfs"], "no pod may mount nfs where a namespace enforces restricted (docs/backup.md)."),
+    advise(
+      ["spec", "nfs"],
+      "pods cannot mount NFS volumes in namespaces that enforce restricted Pod Security (docs/backup.md).",
+    ),
   ];
 }
 

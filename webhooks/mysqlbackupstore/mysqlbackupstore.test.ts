@@ -18,6 +18,6 @@ test("reports that deleting a store keeps its data", async () => {
 
 test("warns that restricted namespaces cannot mount an NFS store", async () => {
   expect(await said(admission, store({ nfs: { server: "nas", path: "/exports" } }))).toEqual([
-    "advice: no pod may mount nfs where a namespace enforces restricted (docs/backup.md).",
+    "advice: pods cannot mount NFS volumes in namespaces that enforce restricted Pod Security (docs/backup.md).",
   ]);
 });

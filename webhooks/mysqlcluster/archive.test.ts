@@ -12,7 +12,7 @@ const on: MySQLClusterSpec = { backup: { stores: [main, away] } };
 const with_ = (archive: NonNullable<MySQLClusterSpec["backup"]>["archive"]): MySQLClusterSpec => ({
   backup: { ...on.backup, archive },
 });
-const BEGINS = "plan: archives binary logs to main every 30s; any moment of the last 7d can be restored";
+const BEGINS = "plan: binary logs are archived to main every 30s; point-in-time recovery covers the last 7d";
 
 test.each<[string, MySQLClusterSpec | undefined, MySQLClusterSpec, readonly string[]]>([
   ["a cluster without a store", undefined, {}, []],
@@ -23,19 +23,19 @@ test.each<[string, MySQLClusterSpec | undefined, MySQLClusterSpec, readonly stri
     "disabling the archive",
     on,
     with_({ enabled: false }),
-    ["plan: binary logs are no longer archived; what main has of them stays there until you delete it"],
+    ["plan: binary logs are no longer archived; the logs already in main are kept until you delete them"],
   ],
   [
     "changing the store",
     on,
     with_({ store: "away" }),
-    ["plan: the archive begins anew in away; earlier moments are restored from main"],
+    ["plan: a new binary log archive starts in away; recovery to earlier times uses main"],
   ],
   [
     "a shorter retention period",
     on,
     with_({ keep: "24h" }),
-    ["plan: binary logs older than 1d are deleted from the archive, for good"],
+    ["plan: binary logs older than 1d are permanently deleted from the archive"],
   ],
   ["a longer retention period", on, with_({ keep: "30d" }), []],
   [

@@ -32,9 +32,9 @@ function archived(cluster: MySQLCluster | undefined): Archived | undefined {
 
 function beginning(next: MySQLCluster, previous: MySQLCluster | undefined): Problem[] {
   const [was, is] = [archived(previous), archived(next)];
-  const [from, to] = [was?.store?.name ?? "its store", is?.store?.name ?? "its store"];
+  const [from, to] = [was?.store?.name ?? "the backup store", is?.store?.name ?? "the backup store"];
   if (!is) {
-    const stays = `what ${from} has of them stays there until you delete it`;
+    const stays = `the logs already in ${from} are kept until you delete them`;
     return was ? [plan(PATH, `binary logs are no longer archived; ${stays}`)] : [];
   }
   const keep = formatDuration(is.keepMs);
@@ -43,7 +43,7 @@ function beginning(next: MySQLCluster, previous: MySQLCluster | undefined): Prob
     return [
       plan(
         PATH,
-        `archives binary logs to ${to} every ${every}; any moment of the last ${keep} can be restored`,
+        `binary logs are archived to ${to} every ${every}; point-in-time recovery covers the last ${keep}`,
       ),
     ];
   }
@@ -51,9 +51,11 @@ function beginning(next: MySQLCluster, previous: MySQLCluster | undefined): Prob
   const shorter = is.keepMs < was.keepMs;
   return [
     ...(moved
-      ? [plan(PATH, `the archive begins anew in ${to}; earlier moments are restored from ${from}`)]
+      ? [plan(PATH, `a new binary log archive starts in ${to}; recovery to earlier times uses ${from}`)]
       : []),
-    ...(shorter ? [plan(PATH, `binary logs older than ${keep} are deleted from the archive, for good`)] : []),
+    ...(shorter
+      ? [plan(PATH, `binary logs older than ${keep} are permanently deleted from the archive`)]
+      : []),
   ];
 }
 

@@ -8,13 +8,16 @@ export function validateCatalog({ next: { spec } }: Change): Problem[] {
   if (spec.imageCatalog === undefined && spec.imageCatalogScope !== undefined)
     return [
       refuse(["spec", "imageCatalogScope"], "requires spec.imageCatalog", {
-        remedy: "Name a catalog, or remove it.",
+        remedy: "Set spec.imageCatalog, or remove this field.",
       }),
     ];
   if (spec.imageCatalog === undefined || spec.image === undefined) return [];
   const remedy = "Remove one of them.";
   return [
-    refuse(["spec", "imageCatalog"], "cannot stand beside spec.image", { got: spec.imageCatalog, remedy }),
+    refuse(["spec", "imageCatalog"], "cannot be combined with spec.image", {
+      got: spec.imageCatalog,
+      remedy,
+    }),
   ];
 }
 
@@ -31,7 +34,7 @@ export function validateMaintenance({ next: { spec } }: Change): Problem[] {
     ...(spec.update?.agent === "window" ? [{ path: ["spec", "update", "agent"], got: "window" }] : []),
   ];
   const idle = waiting.map(({ path, got }) =>
-    refuse(path, "waits for a window, and there is none", { got, remedy: "Add maintenance.windows." }),
+    refuse(path, "requires a maintenance window", { got, remedy: "Add maintenance.windows." }),
   );
   return [...wrong, ...idle];
 }

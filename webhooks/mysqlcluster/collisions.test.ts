@@ -19,7 +19,7 @@ const asks = (next: MySQLCluster, there: MySQLCluster, previous?: MySQLCluster):
 
 test("rejects a cluster named like another cluster's Service", () => {
   const says = (name: string) =>
-    `metadata.name: Service ${name} belongs to cluster shop; got ${name}. Choose another.`;
+    `metadata.name: Service ${name} belongs to cluster shop; got ${name}. Choose a different value.`;
   for (const name of ["shop-primary", "shop-replicas", "shop-instances"])
     expect(asks(named(name), named("shop"))).toEqual([says(name)]);
   expect(asks(named("shop-eu"), named("shop", "eu"))).toEqual([says("shop-eu")]);
@@ -27,23 +27,23 @@ test("rejects a cluster named like another cluster's Service", () => {
 
 test("rejects a cluster whose Service is named like another cluster", () => {
   expect(asks(named("shop"), named("shop-replicas"))).toEqual([
-    "metadata.name: Service shop-replicas belongs to cluster shop-replicas; got shop. Choose another.",
+    "metadata.name: Service shop-replicas belongs to cluster shop-replicas; got shop. Choose a different value.",
   ]);
 });
 
 test("rejects a pool whose Service is named like another cluster", () => {
   const says =
-    "spec.readReplicas[0].name: Service shop-eu belongs to cluster shop-eu; got eu. Choose another.";
+    "spec.readReplicas[0].name: Service shop-eu belongs to cluster shop-eu; got eu. Choose a different value.";
   expect(asks(named("shop", "eu"), named("shop-eu"))).toEqual([says]);
   expect(asks(named("shop", "eu"), named("shop-eu"), named("shop"))).toEqual([says]);
 });
 
 test("rejects pools of two clusters with the same Service name", () => {
   expect(asks(named("shop-eu", "west"), named("shop", "us", "eu-west"))).toEqual([
-    "spec.readReplicas[0].name: Service shop-eu-west belongs to cluster shop; got west. Choose another.",
+    "spec.readReplicas[0].name: Service shop-eu-west belongs to cluster shop; got west. Choose a different value.",
   ]);
   expect(asks(named("shop", "us", "eu-west"), named("shop-eu", "west"))).toEqual([
-    "spec.readReplicas[1].name: Service shop-eu-west belongs to cluster shop-eu; got eu-west. Choose another.",
+    "spec.readReplicas[1].name: Service shop-eu-west belongs to cluster shop-eu; got eu-west. Choose a different value.",
   ]);
 });
 

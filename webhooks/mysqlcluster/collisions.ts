@@ -24,7 +24,7 @@ export function validateCollisions({ next, previous, facts }: Change): Problem[]
     if (shared === undefined) return [];
     const { path, got } = shared.askedAt ?? { path: ["metadata", "name"], got: next.metadata.name };
     const what = `Service ${shared.name} belongs to cluster ${other.metadata.name}`;
-    return [refuse(path, what, { got, remedy: "Choose another." })];
+    return [refuse(path, what, { got, remedy: "Choose a different value." })];
   });
 }
 

@@ -26,8 +26,8 @@ test("validates options against the cluster's MySQL series", () => {
     "spec.config.innodb_log_file_size: has no effect. Use innodb_redo_log_capacity.",
   ]);
   expect(said({ version: "8.0", config: { master_info_repository: "FILE", ssl: false } })).toEqual([
-    "spec.config.master_info_repository: belongs to Porpoise; got FILE. Remove it.",
-    "spec.config.ssl: belongs to Porpoise; got OFF. Remove it.",
+    "spec.config.master_info_repository: is managed by Porpoise; got FILE. Remove it.",
+    "spec.config.ssl: is managed by Porpoise; got OFF. Remove it.",
   ]);
 });
 
@@ -49,17 +49,17 @@ test.each<[string, MySQLClusterSpec, string]>([
   [
     "a reserved option",
     { config: { log_bin: false } },
-    "spec.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
+    "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
   ],
   [
     "a reserved option, giving the reason",
     { config: { sync_binlog: 0 } },
-    "spec.config.sync_binlog: belongs to Porpoise: acknowledged commits depend on it; got 0. Remove it.",
+    "spec.config.sync_binlog: is managed by Porpoise: acknowledged commits depend on it; got 0. Remove it.",
   ],
   [
     "a temporarily reserved option",
     { config: { "replica-net-timeout": 60 } },
-    "spec.config.replica-net-timeout: belongs to Porpoise for now: replicas notice a silent primary by it; got 60. Remove it.",
+    "spec.config.replica-net-timeout: is managed by Porpoise in this release: replicas use it to detect an unresponsive primary; got 60. Remove it.",
   ],
   [
     "an option that MySQL has removed",
@@ -69,52 +69,52 @@ test.each<[string, MySQLClusterSpec, string]>([
   [
     "a buffer pool larger than memory",
     { resources: GI16, config: { innodb_buffer_pool_size: "20G" } },
-    "spec.config.innodb_buffer_pool_size: exceeds memory 16Gi; got 20G. Set 12G or less.",
+    "spec.config.innodb_buffer_pool_size: needs more than the container's memory of 16Gi; got 20G. Set 12G or less.",
   ],
   [
     "a buffer pool above 100%",
     { resources: GI16, config: { innodb_buffer_pool_size: "120%" } },
-    "spec.config.innodb_buffer_pool_size: exceeds memory 16Gi; got 120%. Set 12G or less.",
+    "spec.config.innodb_buffer_pool_size: needs more than the container's memory of 16Gi; got 120%. Set 12G or less.",
   ],
   [
     "a buffer pool larger than the default memory",
     { config: { "innodb-buffer-pool-size": 2147483648 } },
-    "spec.config.innodb-buffer-pool-size: exceeds memory 1Gi; got 2147483648. Set 768M or less.",
+    "spec.config.innodb-buffer-pool-size: needs more than the container's memory of 1Gi; got 2147483648. Set 768M or less.",
   ],
   [
     "a buffer pool of exabytes",
     { config: { innodb_buffer_pool_size: "2E" } },
-    "spec.config.innodb_buffer_pool_size: exceeds memory 1Gi; got 2E. Set 768M or less.",
+    "spec.config.innodb_buffer_pool_size: needs more than the container's memory of 1Gi; got 2E. Set 768M or less.",
   ],
   [
     "a redo log larger than the volume",
     { storage: { size: "10Gi" }, config: { innodb_redo_log_capacity: "16G" } },
-    "spec.config.innodb_redo_log_capacity: leaves no room on the volume of 10Gi; got 16G. Set 2560M or less.",
+    "spec.config.innodb_redo_log_capacity: leaves no space for data on the 10Gi volume; got 16G. Set 2560M or less.",
   ],
   [
     "a log buffer that is too big",
     { config: { innodb_log_buffer_size: "4095M" } },
-    "spec.config.innodb_log_buffer_size: exceeds memory 1Gi; got 4095M. Set 768M or less.",
+    "spec.config.innodb_log_buffer_size: needs more than the container's memory of 1Gi; got 4095M. Set 768M or less.",
   ],
   [
-    "a size that exceeds memory because it is allocated many times",
+    "a size that needs more than the container's memory of because it is allocated many times",
     { config: { performance_schema_max_sql_text_length: "1M" } },
-    "spec.config.performance_schema_max_sql_text_length: exceeds memory 1Gi; got 1M. Set 32212 or less.",
+    "spec.config.performance_schema_max_sql_text_length: needs more than the container's memory of 1Gi; got 1M. Set 32212 or less.",
   ],
   [
     "more threads than the redo log supports",
     { config: { innodb_thread_concurrency: 1000, innodb_redo_log_capacity: "64M" } },
-    "spec.config.innodb_thread_concurrency: needs an innodb_redo_log_capacity of 148M; got 1000. Set that, or 0.",
+    "spec.config.innodb_thread_concurrency: needs an innodb_redo_log_capacity of 148M; got 1000. Increase the redo log capacity, or set this option to 0.",
   ],
   [
     "a buffer pool that is too small for the page size",
     { config: { innodb_buffer_pool_size: "16M", innodb_page_size: "64K" } },
-    "spec.config.innodb_buffer_pool_size: is too small for pages of 65536; got 16M. Set 17039360 or more.",
+    "spec.config.innodb_buffer_pool_size: is too small for a page size of 65536 bytes; got 16M. Set 17039360 or more.",
   ],
   [
     "a keyring migration option",
     { config: { keyring_migration_port: 3306 } },
-    "spec.config.keyring_migration_port: has mysqld move keys and end; got 3306. Remove it.",
+    "spec.config.keyring_migration_port: would make mysqld migrate its keys and exit; got 3306. Remove it.",
   ],
   [
     "a percentage for a count",
@@ -153,7 +153,7 @@ test.each<[string, MySQLClusterSpec, string]>([
   [
     "a list as a value",
     { config: { max_connections: [1] as unknown as number } },
-    "spec.config.max_connections: must be a string, a number, true or false; got [1]. Write one value.",
+    "spec.config.max_connections: must be a string, a number, true or false; got [1]. Use a single value.",
   ],
   [
     "a line break in a value",
@@ -168,27 +168,27 @@ test.each<[string, MySQLClusterSpec, string]>([
   [
     "a percentage for a non-numeric option",
     { config: { sql_mode: "70%" } },
-    "spec.config.sql_mode: is not a size: no share of the memory; got 70%. Write the value itself.",
+    "spec.config.sql_mode: is not a size, so it cannot be a percentage of memory; got 70%. Use a literal value.",
   ],
   [
     "two spellings of the same option",
     { config: { max_connections: 1, "max-connections": 2 } },
-    "spec.config.max-connections: stands there twice; got max_connections too. Remove one.",
+    "spec.config.max-connections: is set twice with different spellings; got max_connections too. Remove one.",
   ],
   [
     "files outside the data volume",
     { config: { innodb_log_group_home_dir: "/tmp" } },
-    "spec.config.innodb_log_group_home_dir: belongs to Porpoise; got /tmp. Remove it.",
+    "spec.config.innodb_log_group_home_dir: is managed by Porpoise; got /tmp. Remove it.",
   ],
   [
     "disabling the doublewrite buffer",
     { config: { innodb_doublewrite: false } },
-    "spec.config.innodb_doublewrite: belongs to Porpoise: a page half written at a power cut is mended by it; got OFF. Remove it.",
+    "spec.config.innodb_doublewrite: is managed by Porpoise: it repairs partially written pages after a power failure; got OFF. Remove it.",
   ],
   [
     "a flush method that does not sync",
     { config: { innodb_flush_method: "nosync" } },
-    "spec.config.innodb_flush_method: loses commits at a power cut; got nosync. Set O_DIRECT.",
+    "spec.config.innodb_flush_method: can lose commits in a power failure; got nosync. Set O_DIRECT.",
   ],
   [
     "a value below the minimum",
@@ -233,7 +233,7 @@ test.each<[string, MySQLClusterSpec, string]>([
   [
     "an unknown member of a set",
     { config: { log_output: "FILE,SYSLOG" } },
-    "spec.config.log_output: takes NONE, FILE, TABLE; got FILE,SYSLOG. Remove SYSLOG.",
+    "spec.config.log_output: accepts only NONE, FILE, TABLE; got FILE,SYSLOG. Remove SYSLOG.",
   ],
 ])("rejects %s", (_, spec, text) => expect(said(spec)).toEqual([text]));
 
@@ -248,7 +248,7 @@ test("every numeric option has a valid range, and every enum and set has values"
 
 test("lower_case_table_names is immutable", () => {
   const fixed =
-    "spec.config.lower_case_table_names: fixed at creation. Make a new cluster from a dump with replicaOf, promote it.";
+    "spec.config.lower_case_table_names: cannot be changed after creation. Migrate to a new cluster with replicaOf.endpoints, then promote it.";
   expect(said({ config: { lower_case_table_names: 1 } })).toEqual([]);
   expect(said({ config: { lower_case_table_names: 1 } }, {})).toEqual([fixed]);
   expect(said({}, { config: { lower_case_table_names: 1 } })).toEqual([fixed]);
@@ -267,7 +267,7 @@ test("allows an option that was accepted before it became reserved, but only unc
     return validateConfig({ next, previous, facts: {} }).map(formatProblem);
   };
   const refused = (got: string) => [
-    `spec.config.innodb-undo-directory: belongs to Porpoise; got ${got}. Remove it.`,
+    `spec.config.innodb-undo-directory: is managed by Porpoise; got ${got}. Remove it.`,
   ];
   expect(edit("/data/undo")).toEqual([]);
   expect(edit("/data/other")).toEqual(refused("/data/other"));
@@ -368,6 +368,6 @@ test("ignores performance schema memory when the performance schema is off", () 
 test("warns when Porpoise overrides a value", () => {
   expect(said({ config: { replica_parallel_workers: 8, replica_max_allowed_packet: "1G" } })).toEqual([]);
   expect(said({ config: { replica_parallel_workers: 200 } })).toEqual([
-    "advice: config.replica_parallel_workers stays 64: more hold up each failover.",
+    "advice: Porpoise overrides config.replica_parallel_workers with 64: more workers delay every failover.",
   ]);
 });

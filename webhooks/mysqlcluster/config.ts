@@ -56,9 +56,13 @@ function ownFile({ next: { metadata, spec } }: Change): Problem[] {
     configMap !== names.configMap(metadata.name)
       ? []
       : [
-          refuse(["spec", "configFrom", i, "configMap"], "is made from this spec", {
-            ...{ got: configMap, remedy: "Name one of your own." },
-          }),
+          refuse(
+            ["spec", "configFrom", i, "configMap"],
+            "is the ConfigMap that Porpoise generates for this cluster",
+            {
+              ...{ got: configMap, remedy: "Use a separate ConfigMap." },
+            },
+          ),
         ],
   );
 }
@@ -66,7 +70,9 @@ function ownFile({ next: { metadata, spec } }: Change): Problem[] {
 function adviseHeld(config: Config): Problem[] {
   return Object.entries(config).flatMap(([key, value]) => {
     const held = enforcedValue(key, rendered(key, value, 0));
-    return held === undefined ? [] : [advise(at(key), `config.${key} stays ${held.value}: ${held.why}.`)];
+    return held === undefined
+      ? []
+      : [advise(at(key), `Porpoise overrides config.${key} with ${held.value}: ${held.why}.`)];
   });
 }
 
@@ -111,7 +117,7 @@ function validateValue(key: string, { config, version }: Written, memories: read
     return [
       refuse(at(key), "must be a string, a number, true or false", {
         got: value,
-        remedy: "Write one value.",
+        remedy: "Use a single value.",
       }),
     ];
   }
@@ -121,9 +127,9 @@ function validateValue(key: string, { config, version }: Written, memories: read
   const type = optionInfo(key, version)?.type;
   if (isShare(value) && type !== undefined && type !== "int") {
     return [
-      refuse(at(key), "is not a size: no share of the memory", {
+      refuse(at(key), "is not a size, so it cannot be a percentage of memory", {
         got: value,
-        remedy: "Write the value itself.",
+        remedy: "Use a literal value.",
       }),
     ];
   }
@@ -148,7 +154,8 @@ function validateFixed({ next, previous }: Change): Problem[] {
     const [before, after] = [fixedOption(previous, name), fixedOption(next, name)];
     if ((before?.value ?? standard) === (after?.value ?? standard)) return [];
     const key = after?.key ?? before?.key ?? name;
-    const message = "fixed at creation. Make a new cluster from a dump with replicaOf, promote it.";
+    const message =
+      "cannot be changed after creation. Migrate to a new cluster with replicaOf.endpoints, then promote it.";
     return [{ severity: "error", path: at(key), message }];
   });
 }
@@ -163,7 +170,12 @@ function saidTwice(keys: readonly string[]): Problem[] {
     const first = keys.slice(0, i).find((other) => bareOption(other) === bareOption(key));
     return first === undefined
       ? []
-      : [refuse(at(key), "stands there twice", { got: `${first} too`, remedy: "Remove one." })];
+      : [
+          refuse(at(key), "is set twice with different spellings", {
+            got: `${first} too`,
+            remedy: "Remove one.",
+          }),
+        ];
   });
 }
 

@@ -45,32 +45,32 @@ test.each<[name: string, written: object, says: string[]]>([
   [
     "rejects a sidecar with a reserved name",
     { pod: { sidecars: [{ name: "mysql" }] } },
-    ["spec.pod.sidecars[0].name: reserved; got mysql. Choose another."],
+    ["spec.pod.sidecars[0].name: is reserved; got mysql. Choose a different value."],
   ],
   [
     "rejects an init container with a reserved name",
     { pod: { initContainers: [tail, { name: "porpoise" }] } },
-    ["spec.pod.initContainers[1].name: reserved; got porpoise. Choose another."],
+    ["spec.pod.initContainers[1].name: is reserved; got porpoise. Choose a different value."],
   ],
   [
     "rejects names that are invalid in Kubernetes",
     { pod: { sidecars: [{ ...tail, name: "Tail_1" }], volumes: [{ name: "a.b" }] } },
     [
-      "spec.pod.sidecars[0].name: must be small letters, digits and dashes; got Tail_1. Choose another.",
-      "spec.pod.volumes[0].name: must be small letters, digits and dashes; got a.b. Choose another.",
+      "spec.pod.sidecars[0].name: must consist of lower-case letters, digits and dashes; got Tail_1. Choose a different value.",
+      "spec.pod.volumes[0].name: must consist of lower-case letters, digits and dashes; got a.b. Choose a different value.",
     ],
   ],
   [
     "rejects two containers with the same name",
     { pod: { initContainers: [tail], sidecars: [tail] } },
-    ["spec.pod.sidecars[0].name: taken by an initContainer; got tail. Choose another."],
+    ["spec.pod.sidecars[0].name: is already used by an init container; got tail. Choose a different value."],
   ],
   [
     "rejects reserved ports",
     { pod: { sidecars: [{ ...tail, ports: [{ containerPort: 3306 }, { containerPort: 9443 }] }] } },
     [
-      "spec.pod.sidecars[0].ports[0].containerPort: reserved; got 3306. Choose another.",
-      "spec.pod.sidecars[0].ports[1].containerPort: reserved; got 9443. Choose another.",
+      "spec.pod.sidecars[0].ports[0].containerPort: is reserved; got 3306. Choose a different value.",
+      "spec.pod.sidecars[0].ports[1].containerPort: is reserved; got 9443. Choose a different value.",
     ],
   ],
   [
@@ -78,8 +78,8 @@ test.each<[name: string, written: object, says: string[]]>([
     { pod: { sidecars: [{ ...tail, volumeMount: [] }, { name: "b" }, { name: "c", image: "" }] } },
     [
       "spec.pod.sidecars[0].volumeMount: unknown to Kubernetes. Use volumeMounts.",
-      "spec.pod.sidecars[1].image: a container needs one. Name an image.",
-      'spec.pod.sidecars[2].image: a container needs one; got "". Name an image.',
+      "spec.pod.sidecars[1].image: is required. Set the container image.",
+      'spec.pod.sidecars[2].image: is required; got "". Set the container image.',
     ],
   ],
   [
@@ -92,19 +92,21 @@ test.each<[name: string, written: object, says: string[]]>([
       backup: { job: { pod: { sidecars: [{ ...tail, readinessProbe: {} }] } } },
     },
     [
-      "spec.pod.initContainers[0].readinessProbe: would take MySQL out of its Services and hold up drains. Use a livenessProbe.",
-      "spec.pod.sidecars[0].readinessProbe: would take MySQL out of its Services and hold up drains. Use a livenessProbe.",
+      "spec.pod.initContainers[0].readinessProbe: is not allowed, because a failing probe would remove MySQL from its Services and block node drains. Use a livenessProbe.",
+      "spec.pod.sidecars[0].readinessProbe: is not allowed, because a failing probe would remove MySQL from its Services and block node drains. Use a livenessProbe.",
     ],
   ],
   [
     "rejects a reserved volume name in a pool",
     { readReplicas: [{ name: "r", pod: { volumes: [{ name: "data" }] } }] },
-    ["spec.readReplicas[0].pod.volumes[0].name: reserved; got data. Choose another."],
+    ["spec.readReplicas[0].pod.volumes[0].name: is reserved; got data. Choose a different value."],
   ],
   [
     "rejects a hostPath volume",
     { witness: { pod: { volumes: [{ name: "n", hostPath: { path: "/var" } }] } } },
-    ["spec.witness.pod.volumes[0].hostPath: not allowed; got /var. Use a StorageClass of local volumes."],
+    [
+      "spec.witness.pod.volumes[0].hostPath: not allowed; got /var. Use a StorageClass that provides local volumes.",
+    ],
   ],
   [
     "rejects mounts over the directories of the operator and the image",
@@ -118,7 +120,7 @@ test.each<[name: string, written: object, says: string[]]>([
     },
     ["/data/", "/", "/var/../data/x", "/usr"].map(
       (path, i) =>
-        `spec.pod.volumeMounts[${[0, 1, 3, 4][i]}].mountPath: reserved; got ${path}. Choose another.`,
+        `spec.pod.volumeMounts[${[0, 1, 3, 4][i]}].mountPath: is reserved; got ${path}. Choose a different value.`,
     ),
   ],
   [
@@ -139,8 +141,8 @@ test.each<[name: string, written: object, says: string[]]>([
     },
     [
       "spec.pod.volumeMounts[0].name: no volume has this name; got no. Add it to volumes.",
-      "spec.pod.sidecars[0].volumeMounts[0].name: the data are MySQL's to write; got data. Set readOnly: true.",
-      "spec.pod.sidecars[0].volumeMounts[1].name: reserved; got secrets. Add a volume of your own.",
+      "spec.pod.sidecars[0].volumeMounts[0].name: only MySQL may write to the data volume; got data. Set readOnly: true.",
+      "spec.pod.sidecars[0].volumeMounts[1].name: is reserved; got secrets. Add a volume of your own.",
     ],
   ],
   [
@@ -157,15 +159,15 @@ test.each<[name: string, written: object, says: string[]]>([
     "rejects an extra volume with a reserved name and path",
     { storage: { extra: [{ name: "data", size: "1Gi", mountPath: "/data/x" }] } },
     [
-      "spec.storage.extra[0].name: reserved; got data. Choose another.",
-      "spec.storage.extra[0].mountPath: reserved; got /data/x. Choose another.",
+      "spec.storage.extra[0].name: is reserved; got data. Choose a different value.",
+      "spec.storage.extra[0].mountPath: is reserved; got /data/x. Choose a different value.",
     ],
   ],
   [
     "rejects an envFrom entry without a source",
     { pod: { envFrom: [{ name: "settings" }] } },
     [
-      'spec.pod.envFrom[0]: names one ConfigMap or one Secret; got {"name":"settings"}. Write configMapRef: {name: x}, or secretRef.',
+      'spec.pod.envFrom[0]: must refer to exactly one ConfigMap or Secret; got {"name":"settings"}. Set configMapRef.name or secretRef.name.',
     ],
   ],
   [
@@ -174,8 +176,8 @@ test.each<[name: string, written: object, says: string[]]>([
       pod: { securityContext: { runAsUser: 0 }, containerSecurityContext: { runAsUser: 1000 } },
     },
     [
-      "spec.pod.securityContext.runAsUser: MySQL does not run as root; got 0. Remove it, or name another user.",
-      "spec.pod.containerSecurityContext.runAsUser: is the pod's to say; got 1000. Set it in securityContext.",
+      "spec.pod.securityContext.runAsUser: MySQL does not run as root; got 0. Remove it, or use a non-root UID.",
+      "spec.pod.containerSecurityContext.runAsUser: must be set at the pod level; got 1000. Set it in securityContext.",
     ],
   ],
   [
@@ -188,9 +190,9 @@ test.each<[name: string, written: object, says: string[]]>([
       },
     },
     [
-      "advice: volume shared: all these pods mount claim dumps; unless it is ReadWriteMany, pods on other nodes wait. Use ephemeral for one each.",
-      "advice: postStart: if it fails, Kubernetes ends MySQL and starts it again.",
-      "advice: preStop: MySQL is asked to stop when it has ended, in what is left of 90 s.",
+      "advice: volume shared: all pods share PVC dumps. Unless it is ReadWriteMany, pods on other nodes cannot start. Use an ephemeral volume to give each pod its own.",
+      "advice: postStart: if this hook fails, Kubernetes kills and restarts the MySQL container.",
+      "advice: preStop: MySQL starts shutting down only after this hook, within the rest of the 90 s grace period.",
     ],
   ],
 ])("%s", (_, written, says) => expect(said(written)).toEqual(says));
@@ -204,7 +206,7 @@ test("rejects changing the user that owns the files on existing volumes", () => 
   expect(said(pool, {})).toEqual([]);
   expect(said({ ...pool, instances: 5 }, { readReplicas: [{ name: "new" }] })).toHaveLength(1);
   expect(said(of(1000), {})).toEqual([
-    "spec.pod.securityContext.runAsUser: fixed at creation: the files on the volumes belong to this user; got 999 -> 1000. Put it back.",
+    "spec.pod.securityContext.runAsUser: cannot be changed after creation, because this user owns the files on the volumes; got 999 -> 1000. Revert the change.",
   ]);
 });
 

@@ -46,7 +46,7 @@ const reservedName = (name: string, ours: readonly string[], at: Path): Problem[
   ours.includes(name) ? [reserved([...at, "name"], name)] : [];
 
 const taken = (path: Path, got: string): Problem =>
-  refuse(path, "taken by an initContainer", { got, remedy: "Choose another." });
+  refuse(path, "is already used by an init container", { got, remedy: "Choose a different value." });
 
 function reservedPorts({ ports }: Container, at: Path): Problem[] {
   return (ports ?? []).flatMap(({ containerPort }, i) =>
@@ -58,7 +58,7 @@ function reservedPorts({ ports }: Container, at: Path): Problem[] {
 
 function withoutImage({ image }: Container, at: Path): Problem[] {
   if (typeof image === "string" && image.trim() !== "") return [];
-  return [refuse([...at, "image"], "a container needs one", { got: image, remedy: "Name an image." })];
+  return [refuse([...at, "image"], "is required", { got: image, remedy: "Set the container image." })];
 }
 
 /**
@@ -67,7 +67,8 @@ function withoutImage({ image }: Container, at: Path): Problem[] {
  */
 function decidesReadiness({ readinessProbe }: Container, at: Path): Problem[] {
   if (readinessProbe === undefined || readinessProbe === null) return [];
-  const what = "would take MySQL out of its Services and hold up drains";
+  const what =
+    "is not allowed, because a failing probe would remove MySQL from its Services and block node drains";
   return [refuse([...at, "readinessProbe"], what, { remedy: "Use a livenessProbe." })];
 }
 

@@ -21,6 +21,6 @@ export function copyLine(adds: readonly StepOf<"add">[], { after, status }: Copy
     config: after.config,
     ...(status && { status }),
   });
-  const kept = isInPods(after) ? "" : "; a kept volume only catches up";
-  return text === undefined ? [] : [plan(["spec"], `copy: ${text}${kept}`)];
+  const kept = isInPods(after) ? "" : "; a retained volume only needs to catch up";
+  return text === undefined ? [] : [plan(["spec"], `clone: ${text}${kept}`)];
 }

@@ -13,17 +13,15 @@ export function validateDataSource({ next, previous }: Change): Problem[] {
     bootstrap?.restore !== undefined
       ? "spec.bootstrap.restore"
       : beginsWithSql(next.spec)
-        ? "the SQL of spec.bootstrap.init"
+        ? "the SQL in spec.bootstrap.init"
         : undefined;
   if (other === undefined) return [];
-  return [
-    refuse(AT, `a cluster begins with one of dataSource and ${other}`, { remedy: "Remove one of them." }),
-  ];
+  return [refuse(AT, `cannot be combined with ${other}`, { remedy: "Remove one of them." })];
 }
 
 export function planDataSource({ next, previous }: Change): Problem[] {
   const { name } = next.spec.storage?.dataSource ?? {};
   if (name === undefined || previous !== undefined) return [];
   const size = "its first volume is at least as large as the snapshot needs";
-  return [plan(AT, `${next.metadata.name} begins with the data of VolumeSnapshot ${name}; ${size}`)];
+  return [plan(AT, `${next.metadata.name} is restored from VolumeSnapshot ${name}; ${size}`)];
 }

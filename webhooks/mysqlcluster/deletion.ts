@@ -3,6 +3,7 @@ import { deletedVolumesOf } from "../../api/kinds/members";
 import { withDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { isInPods } from "../../api/kinds/podData";
 import { plan, refuse, type Problem } from "../../api/kinds/problem";
+import { formatCount } from "../../lib/formatCount";
 import type { Change } from "./rule";
 
 /**
@@ -13,14 +14,14 @@ export function validateDeletion(cluster: MySQLCluster, backups = 0): Problem[] 
   const { metadata, spec } = cluster;
   const { deletion, instances } = withDefaults(spec);
   if (deletion.protect) {
-    const what = `${metadata.name} is protected: not deleted`;
+    const what = `${metadata.name} has deletion protection enabled`;
     return [refuse([], what, { remedy: "Set spec.deletion.protect: false first." })];
   }
   const count = formatCount(instances, "instance");
-  const verb = deletion.finalBackup ? "delete, after a last backup" : "delete";
+  const verb = deletion.finalBackup ? "delete, after a final backup" : "delete";
   const kept = backups === 0 ? "" : formatCount(backups, "backup");
   const lost = deletedVolumesOf(cluster).map((volume) =>
-    plan([], `for good: ${volume} goes with its pod: it was deleted while in use`),
+    plan([], `irreversible: ${volume} is lost with its pod, because the PVC was deleted while in use`),
   );
   const stays = kept && `; ${kept} ${backups === 1 ? "is kept" : "are kept"}`;
   if (isInPods(spec)) return [plan([], `${verb}: ${count} with all data${stays}`)];
@@ -34,6 +35,6 @@ export function validateDeletion(cluster: MySQLCluster, backups = 0): Problem[] 
 export function validateFinalBackup({ next }: Change): Problem[] {
   const { deletion, backup } = next.spec;
   if (deletion?.finalBackup !== true || (backup?.stores ?? []).length > 0) return [];
-  const remedy = "Name one in spec.backup.stores.";
-  return [refuse(["spec", "deletion", "finalBackup"], "there is no store for it", { got: true, remedy })];
+  const remedy = "Add a store to spec.backup.stores.";
+  return [refuse(["spec", "deletion", "finalBackup"], "requires a backup store", { got: true, remedy })];
 }

@@ -14,9 +14,9 @@ const inMemory = (sizeLimit?: string): MySQLClusterSpec["storage"] => ({
   emptyDir: { medium: "Memory", ...(sizeLimit !== undefined && { sizeLimit }) },
 });
 const volumes = (field: string, got: string): string =>
-  `spec.${field}: needs volumes, and storage.emptyDir has none; got ${got}. Remove one of the two.`;
-const all = "all data are in the pods (storage.emptyDir) and would be lost";
-const together = "Kubernetes would end all instances at about the same time, as each reaches it";
+  `spec.${field}: requires persistent volumes and cannot be combined with storage.emptyDir; got ${got}. Remove one of the two.`;
+const all = "stopping a cluster that uses storage.emptyDir would lose all data";
+const together = "Kubernetes would evict all instances at about the same time when they reach this limit";
 const limits = (memory: string) => ({ requests: { memory }, limits: { memory } });
 
 test.each<[string, MySQLClusterSpec, string[]]>([
@@ -95,7 +95,7 @@ test.each<[string, MySQLClusterSpec, string[]]>([
   [
     "requires a size limit for medium Memory",
     { storage: inMemory() },
-    ["spec.storage.emptyDir.sizeLimit: medium Memory needs it. Write it as 2Gi."],
+    ["spec.storage.emptyDir.sizeLimit: is required with medium Memory. Write it as 2Gi."],
   ],
   [
     "accepts a size limit that fits into memory",
@@ -106,14 +106,14 @@ test.each<[string, MySQLClusterSpec, string[]]>([
     "rejects a size limit that leaves mysqld too little memory",
     { resources: limits("4Gi"), storage: inMemory("2Gi") },
     [
-      "spec.storage.emptyDir.sizeLimit: does not fit into memory 4Gi beside the buffer pool of 2Gi; got 2Gi. Set more memory, or a smaller innodb_buffer_pool_size.",
+      "spec.storage.emptyDir.sizeLimit: does not fit into 4Gi of memory together with the 2Gi buffer pool; got 2Gi. Increase the memory, or reduce innodb_buffer_pool_size.",
     ],
   ],
   [
     "rejects a size limit that is too small for the redo log",
     { resources: limits("4Gi"), storage: inMemory("1Gi") },
     [
-      "spec.storage.emptyDir.sizeLimit: leaves no room beside the redo log; got 1Gi. Set 1.5Gi or more, or a smaller innodb_redo_log_capacity.",
+      "spec.storage.emptyDir.sizeLimit: is too small for both the redo log and the data; got 1Gi. Set 1.5Gi or more, or a smaller innodb_redo_log_capacity.",
     ],
   ],
 ])("emptyDir validation %s", (_, spec, says) => {
@@ -128,15 +128,20 @@ test.each([
 ])("checks an upgrade from %s to %s with emptyDir (accepted: %s)", (before, after, isAccepted) => {
   const of = (version: string) => shop(inPods({ version }));
   const said = validateEmptyDir({ next: of(after), previous: of(before), facts: {} }).map(formatProblem);
-  const what = "new pods could not copy the data (storage.emptyDir) from those of another version";
-  const refusal = `spec.version: ${what}; got ${before} -> ${after}. Make a new cluster with replicaOf, promote it.`;
+  const what =
+    "with storage.emptyDir, new pods must clone their data, which is not possible between these versions";
+  const refusal = `spec.version: ${what}; got ${before} -> ${after}. Create a new cluster with replicaOf, then promote it.`;
   expect(said).toEqual(isAccepted ? [] : [refusal]);
 });
 
 test("warns on creation how many pod failures lose the data", () => {
   const told = (spec: MySQLClusterSpec) => adviseEmptyDir({ next: shop(spec), facts: {} }).map(formatProblem);
-  expect(told(inPods())).toEqual(["advice: data are lost when 2 pods end at once."]);
-  expect(told(inPods({ instances: 1 }))).toEqual(["advice: all data are lost with the only pod."]);
+  expect(told(inPods())).toEqual([
+    "advice: with storage.emptyDir, data is lost if 2 pods are deleted at the same time.",
+  ]);
+  expect(told(inPods({ instances: 1 }))).toEqual([
+    "advice: with storage.emptyDir, all data is lost when the only pod is deleted.",
+  ]);
   expect(told({})).toEqual([]);
 });
 
@@ -157,13 +162,13 @@ describe("restart plan with emptyDir", () => {
 
   test("includes a clone for each instance", () => {
     expect(planned(3)).toContain(
-      "plan: copy: up to 6Gi each, about 2 min each at 64 MiB/s; each restarted instance begins without data",
+      "plan: clone: up to 6Gi each, about 2 min each at 64 MiB/s; each restarted instance starts empty",
     );
   });
 
   test("warns that the restart of a single instance is postponed", () => {
     expect(planned(1)).toContain(
-      "advice: this restart waits: the data are in the pods. Set instances: 3 until it is done.",
+      "advice: the restart is postponed to protect the data in storage.emptyDir. Set instances: 3 until it completes.",
     );
   });
 });

@@ -60,7 +60,13 @@ function needingVolumes({ spec }: MySQLCluster): Problem[] {
   return fields.flatMap(([path, got]) =>
     got === undefined
       ? []
-      : [refuse(["spec", ...path], "needs volumes, and storage.emptyDir has none", { got, remedy })],
+      : [
+          refuse(
+            ["spec", ...path],
+            "requires persistent volumes and cannot be combined with storage.emptyDir",
+            { got, remedy },
+          ),
+        ],
   );
 }
 
@@ -68,7 +74,7 @@ const DEFAULT_SIZE = withDefaults({}).storage.size;
 
 /** Stopping all pods would leave no member to clone from. */
 function endingAll({ spec }: MySQLCluster): Problem[] {
-  const what = "all data are in the pods (storage.emptyDir) and would be lost";
+  const what = "stopping a cluster that uses storage.emptyDir would lose all data";
   const remedy = "Remove it, or delete the cluster.";
   return [
     ...(spec.stopped === true ? [refuse(["spec", "stopped"], what, { got: true, remedy })] : []),
@@ -86,7 +92,7 @@ function sizeProblems(spec: DefaultedMySQLClusterSpec): Problem[] {
   const { medium = "", sizeLimit } = spec.storage.emptyDir ?? {};
   if (medium === "Memory") return sizeLimit === undefined ? [unlimited] : roomProblems(spec, sizeLimit);
   const ephemeral = spec.resources.limits?.["ephemeral-storage"];
-  const what = "Kubernetes would end all instances at about the same time, as each reaches it";
+  const what = "Kubernetes would evict all instances at about the same time when they reach this limit";
   const remedy = "Remove it, or set emptyDir.medium: Memory.";
   return [
     ...(sizeLimit === undefined ? [] : [refuse([...AT, "sizeLimit"], what, { got: sizeLimit, remedy })]),
@@ -96,7 +102,9 @@ function sizeProblems(spec: DefaultedMySQLClusterSpec): Problem[] {
   ];
 }
 
-const unlimited = refuse([...AT, "sizeLimit"], "medium Memory needs it", { remedy: "Write it as 2Gi." });
+const unlimited = refuse([...AT, "sizeLimit"], "is required with medium Memory", {
+  remedy: "Write it as 2Gi.",
+});
 
 /** Headroom above the buffer pool for connections and the agent, and above the redo log for data. */
 const BESIDE = 512 * MI;
@@ -112,11 +120,16 @@ function roomProblems(spec: DefaultedMySQLClusterSpec, sizeLimit: string): Probl
     const limit = parseQuantity(sizeLimit);
     if (limit < redo + BESIDE) {
       const remedy = `Set ${formatQuantity(redo + BESIDE)} or more, or a smaller innodb_redo_log_capacity.`;
-      return [refuse([...AT, "sizeLimit"], "leaves no room beside the redo log", { got: sizeLimit, remedy })];
+      return [
+        refuse([...AT, "sizeLimit"], "is too small for both the redo log and the data", {
+          got: sizeLimit,
+          remedy,
+        }),
+      ];
     }
     if (limit + pool + BESIDE <= memory) return [];
-    const what = `does not fit into memory ${formatQuantity(memory)} beside the buffer pool of ${formatQuantity(pool)}`;
-    const remedy = "Set more memory, or a smaller innodb_buffer_pool_size.";
+    const what = `does not fit into ${formatQuantity(memory)} of memory together with the ${formatQuantity(pool)} buffer pool`;
+    const remedy = "Increase the memory, or reduce innodb_buffer_pool_size.";
     return [refuse([...AT, "sizeLimit"], what, { got: sizeLimit, remedy })];
   });
   return found.slice(0, 1);
@@ -128,8 +141,9 @@ function otherSeries(next: MySQLCluster, previous: MySQLCluster): Problem[] {
   const [was, is] = [before, after].map((version = "") => parseVersion(version));
   const isSame = was?.series === is?.series && (is?.series !== "8.0" || was?.patch === is?.patch);
   if (isSame) return [];
-  const what = "new pods could not copy the data (storage.emptyDir) from those of another version";
-  const remedy = "Make a new cluster with replicaOf, promote it.";
+  const what =
+    "with storage.emptyDir, new pods must clone their data, which is not possible between these versions";
+  const remedy = "Create a new cluster with replicaOf, then promote it.";
   return [refuse(["spec", "version"], what, { got: `${before} -> ${after}`, remedy })];
 }
 
@@ -139,8 +153,8 @@ export function adviseEmptyDir({ next, previous }: Change): Problem[] {
   const voters = votersOf(next).length;
   const text =
     voters === 1
-      ? "all data are lost with the only pod."
-      : `data are lost when ${electionQuorum(voters)} pods end at once.`;
+      ? "with storage.emptyDir, all data is lost when the only pod is deleted."
+      : `with storage.emptyDir, data is lost if ${electionQuorum(voters)} pods are deleted at the same time.`;
   return [advise(AT, text)];
 }
 
@@ -150,12 +164,13 @@ export function recopyLines(steps: readonly Step[], { after, status }: CopyInput
   if (!isInPods(after) || restart === undefined) return [];
   const known = { metadata: { name: "", namespace: "" }, spec: after };
   if (toleratedLosses(votersOf(known).length) === 0) {
-    const waits = "this restart waits: the data are in the pods. Set instances: 3 until it is done.";
+    const waits =
+      "the restart is postponed to protect the data in storage.emptyDir. Set instances: 3 until it completes.";
     return [advise(AT, waits)];
   }
   const copies = restart.steps.filter((one) => one.do === "restart").length;
   const size = status?.members?.find(({ name }) => name === status.primary)?.disk?.total ?? 0;
   const input = { copies, size, config: after.config, ...(status && { status }) };
   const text = copyText({ ...input, donor: copies > 1 ? "replica" : "primary" });
-  return text === undefined ? [] : [plan(AT, `copy: ${text}; each restarted instance begins without data`)];
+  return text === undefined ? [] : [plan(AT, `clone: ${text}; each restarted instance starts empty`)];
 }

@@ -11,7 +11,7 @@ const said = (rule: Rule, spec: MySQLClusterSpec, previous?: MySQLClusterSpec): 
 
 test("warns about losing the encryption key only on creation", () => {
   expect(said(adviseEncryption, { encryption })).toEqual([
-    "advice: Whoever loses key of Secret vault loses the data and their backups. Keep a copy elsewhere.",
+    "advice: if the encryption key (Secret vault, entry key) is lost, the data and its backups are unrecoverable. Keep a copy elsewhere.",
   ]);
   expect(said(adviseEncryption, { encryption }, { encryption })).toEqual([]);
   expect(said(adviseEncryption, {})).toEqual([]);
@@ -20,7 +20,7 @@ test("warns about losing the encryption key only on creation", () => {
 test("warns that dumps and binary logs are unencrypted without backup.encryption", () => {
   const stores = [{ name: "main", s3: { bucket: "shop" } }];
   expect(said(adviseClearBackups, { encryption, backup: { stores } })).toEqual([
-    "advice: Dumps and archived binary logs lie readable in the stores. Set backup.encryption.",
+    "advice: logical backups and archived binary logs are stored unencrypted. Set backup.encryption.",
   ]);
   expect(
     said(adviseClearBackups, { encryption, backup: { stores, encryption: { secretName: "lock" } } }),
@@ -30,7 +30,7 @@ test("warns that dumps and binary logs are unencrypted without backup.encryption
 
 test("rejects options that would disable encryption", () => {
   expect(said(validateEncryption, { encryption, config: { "default-table-encryption": false } })).toEqual([
-    "spec.config.default-table-encryption: is ON where spec.encryption is set; got OFF. Remove it.",
+    "spec.config.default-table-encryption: must be ON when spec.encryption is set; got OFF. Remove it.",
   ]);
   expect(said(validateEncryption, { encryption, config: { innodb_file_per_table: 0 } })).toHaveLength(1);
   expect(said(validateEncryption, { encryption, config: { innodb_undo_log_encrypt: "ON" } })).toEqual([]);

@@ -9,7 +9,7 @@ const PATH = ["spec", "encryption"] as const;
 export function adviseEncryption({ next: { spec }, previous }: Change): Problem[] {
   if (spec.encryption === undefined || previous !== undefined) return [];
   const { secretName, key = "key" } = spec.encryption.keyring;
-  const lost = `Whoever loses ${key} of Secret ${secretName} loses the data and their backups. Keep a copy elsewhere.`;
+  const lost = `if the encryption key (Secret ${secretName}, entry ${key}) is lost, the data and its backups are unrecoverable. Keep a copy elsewhere.`;
   return [advise(PATH, lost)];
 }
 
@@ -17,7 +17,7 @@ export function adviseEncryption({ next: { spec }, previous }: Change): Problem[
 export function adviseClearBackups({ next: { spec } }: Change): Problem[] {
   if (spec.encryption === undefined || (spec.backup?.stores ?? []).length === 0) return [];
   if (spec.backup?.encryption !== undefined) return [];
-  const text = "Dumps and archived binary logs lie readable in the stores. Set backup.encryption.";
+  const text = "logical backups and archived binary logs are stored unencrypted. Set backup.encryption.";
   return [advise(["spec", "backup", "encryption"], text)];
 }
 
@@ -34,7 +34,7 @@ export function validateEncryption({ next: { spec } }: Change): Problem[] {
     .filter(([key, value]) => DECIDED.test(bareOption(key)) && !/^(on|1|true)$/i.test(String(value)))
     .map(([key, value]) => {
       const got = value === false ? "OFF" : value;
-      return refuse(["spec", "config", key], "is ON where spec.encryption is set", {
+      return refuse(["spec", "config", key], "must be ON when spec.encryption is set", {
         got,
         remedy: "Remove it.",
       });

@@ -8,8 +8,12 @@ type Init = NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["init"]>;
 
 test.each<[string, Init, readonly string[]]>([
   ["accepts a custom database and owner", { database: "orders", owner: "web", charset: "utf8mb4" }, []],
-  ["rejects a system database", { database: "mysql" }, ["database: belongs to MySQL or Porpoise; got mysql"]],
-  ["rejects root as the owner", { owner: "root" }, ["owner: belongs to MySQL or Porpoise; got root"]],
+  [
+    "rejects a system database",
+    { database: "mysql" },
+    ["database: is reserved for MySQL or Porpoise; got mysql"],
+  ],
+  ["rejects root as the owner", { owner: "root" }, ["owner: is reserved for MySQL or Porpoise; got root"]],
   [
     "accepts a collation that matches the character set",
     { charset: "utf8mb4", collation: "utf8mb4_bin" },
@@ -19,7 +23,7 @@ test.each<[string, Init, readonly string[]]>([
   [
     "rejects a collation of another character set",
     { charset: "latin1", collation: "utf8mb4_bin" },
-    ["collation: is none of latin1"],
+    ["collation: does not match character set latin1"],
   ],
 ])("%s", (_, init, says) => {
   const next = shop({ bootstrap: { init } });

@@ -10,16 +10,16 @@ export function validateFirstDatabase({ next, previous }: Change): Problem[] {
   const { database = "", owner = "", charset, collation } = next.spec.bootstrap?.init ?? {};
   if (previous !== undefined) return [];
   const reserved = (field: string, got: string): Problem =>
-    refuse([...AT, field], "belongs to MySQL or Porpoise", { got, remedy: "Choose another name." });
+    refuse([...AT, field], "is reserved for MySQL or Porpoise", { got, remedy: "Choose another name." });
   const foreign = charset !== undefined && collation !== undefined && !isOf(collation, charset);
   return [
     ...(isReservedDatabase(database) ? [reserved("database", database)] : []),
     ...(isReservedAccount(owner) ? [reserved("owner", owner)] : []),
     ...(foreign
       ? [
-          refuse([...AT, "collation"], `is none of ${charset}`, {
+          refuse([...AT, "collation"], `does not match character set ${charset}`, {
             got: collation,
-            remedy: "Leave out one of the two.",
+            remedy: "Remove the charset or the collation.",
           }),
         ]
       : []),

@@ -24,14 +24,14 @@ export function planGaps(
   const { usual, seldomOver } = SWITCHOVER_GAP_MS;
   const lines = [
     handsOver
-      ? `write gap: about ${seconds(usual)} at the switchover, seldom over ${seconds(seldomOver)}`
+      ? `write downtime: about ${seconds(usual)} at the switchover, rarely over ${seconds(seldomOver)}`
       : "",
     steps.some((step) => step.do === "set" && step.field === "readOnly" && step.after === true)
-      ? "write gap: until readOnly is false; reads go on"
+      ? "write downtime: until readOnly is false; reads continue"
       : "",
-    withData && instances === 1 ? "write gap: until the only instance is up again" : "",
+    withData && instances === 1 ? "write downtime: until the only instance has restarted" : "",
     withData && instances === 2 && witness === undefined
-      ? "write gap: two voters and no witness: writes wait while either restarts"
+      ? "write downtime: with two voters and no witness, writes block while either instance restarts"
       : "",
   ];
   return lines.filter((line) => line !== "").map((line) => plan(["spec"], line));

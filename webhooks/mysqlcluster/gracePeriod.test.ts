@@ -7,7 +7,7 @@ import { reviewChange, validateCluster } from "./validate";
 const pod = (terminationGracePeriodSeconds: number) => ({ pod: { terminationGracePeriodSeconds } });
 const told = (spec: MySQLClusterSpec): string[] => validateCluster(shop(spec)).map(formatProblem);
 const advice = (seconds: number): string =>
-  `advice: MySQL may be killed after ${seconds} s, and has to recover then. Set terminationGracePeriodSeconds: 60 or more.`;
+  `advice: MySQL may be killed after ${seconds} s and need crash recovery. Set terminationGracePeriodSeconds: 60 or more.`;
 
 test("accepts a short grace period with a warning that fits on one line", () => {
   expect(told(pod(10))).toEqual([advice(10)]);

@@ -14,18 +14,20 @@ export function validateGroup({ next, previous }: Change): Problem[] {
   const problems: Problem[] = [];
   if (seriesOf(String(version)) !== SERIES)
     problems.push(
-      refuse(["spec", "version"], "no group of this series yet", {
+      refuse(["spec", "version"], "Group Replication is not yet supported on this MySQL series", {
         got: String(version),
-        remedy: `Set "${SERIES}", or topology raft.`,
+        remedy: `Set "${SERIES}", or use topology raft.`,
       }),
     );
   if (next.spec.replicaOf !== undefined && next.spec.group?.multiPrimary === true)
     problems.push(
-      refuse(["spec", "replicaOf"], "needs one primary", { remedy: "Remove group.multiPrimary." }),
+      refuse(["spec", "replicaOf"], "requires single-primary mode", { remedy: "Remove group.multiPrimary." }),
     );
   // MySQL accepts such a table and rejects only writes to it, so users find out late.
   if (previous === undefined)
-    problems.push(advise(["spec", "topology"], "a group takes no writes to tables without a primary key."));
+    problems.push(
+      advise(["spec", "topology"], "Group Replication rejects writes to tables without a primary key."),
+    );
   return [...problems, ...ofWriters({ next, previous })];
 }
 
@@ -34,18 +36,18 @@ function ofWriters({ next, previous }: Pick<Change, "next" | "previous">): Probl
   if (group?.multiPrimary !== true) {
     const remedy = "Set multiPrimary: true, or remove it.";
     return group?.writers === "all"
-      ? [refuse(["spec", "group", "writers"], "needs multiPrimary", { got: "all", remedy })]
+      ? [refuse(["spec", "group", "writers"], "requires multiPrimary", { got: "all", remedy })]
       : [];
   }
   const numbering = Object.keys(config)
     .filter((option) => /^auto_increment_(increment|offset)$/.test(bareOption(option)))
     .map((option) =>
-      refuse(["spec", "config", option], "each of several writers has its own", {
+      refuse(["spec", "config", option], "is set separately for each instance in multi-primary mode", {
         got: config[option],
         remedy: "Remove it.",
       }),
     );
   if (previous?.spec.group?.multiPrimary === true) return numbering;
-  const text = "MySQL then refuses SERIALIZABLE, and cascading foreign keys.";
+  const text = "in multi-primary mode, MySQL rejects SERIALIZABLE transactions and cascading foreign keys.";
   return [...numbering, advise(["spec", "group", "multiPrimary"], text)];
 }

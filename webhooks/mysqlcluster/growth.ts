@@ -4,9 +4,9 @@ import { VOTERS } from "../../api/kinds/members";
 import { plan, type Problem } from "../../api/kinds/problem";
 import { formatQuantity } from "../../api/kinds/quantity";
 import type { NextVolume, Step } from "../../api/plan/plan";
+import { formatCount } from "../../lib/formatCount";
 import { copyText } from "../common/copy";
 import type { CopyInput } from "./copy";
-import { countOf } from "./text";
 
 /** Returns one line for each set of volumes with the same size. */
 export const growthLines = (steps: readonly Step[]): Problem[] =>
@@ -26,10 +26,10 @@ export function exchangeLines(steps: readonly Step[], { after, status }: CopyInp
     if (step.do !== "exchange") return [];
     const path = ["spec", "storage", step.storageClass === undefined ? "size" : "storageClass"];
     const copies = step.steps.filter((one) => one.do === "exchange").length;
-    const line = `rebuild: ${countOf(copies, "instance")} in turn on ${nextVolumes(step)}`;
+    const line = `rebuild: ${formatCount(copies, "instance")}, one at a time, on ${nextVolumes(step)}`;
     const known = { copies, size: after.storage.size, config: after.config, ...(status && { status }) };
     const text = copyText({ ...known, donor: copies > 1 ? "replica" : "primary" });
-    return [plan(path, line), ...(text === undefined ? [] : [plan(path, `copy: ${text}`)])];
+    return [plan(path, line), ...(text === undefined ? [] : [plan(path, `clone: ${text}`)])];
   });
 }
 
@@ -38,8 +38,8 @@ function growthLine({ members, group, volume, fromBytes, toBytes }: GrowStep): P
   if (volume !== undefined)
     return plan(
       ["spec", "storage", "extra"],
-      `grow: volume ${volume} of ${members.join(", ")} ${size}, online`,
+      `expand: volume ${volume} of ${members.join(", ")} ${size}, online`,
     );
   const path = group === VOTERS ? ["spec", "storage", "size"] : ["spec", "readReplicas"];
-  return plan(path, `grow: ${countOf(members, "volume")} ${size}, online`);
+  return plan(path, `expand: ${formatCount(members.length, "volume")} ${size}, online`);
 }

@@ -23,7 +23,7 @@ test.each([
     isFine
       ? []
       : [
-          `spec.config.authentication_policy: names no way to log in that this MySQL has; got ${got}. Set caching_sha2_password, or remove it.`,
+          `spec.config.authentication_policy: must name authentication plugins that this MySQL version provides; got ${got}. Set caching_sha2_password, or remove it.`,
         ],
   );
   // A cluster that already has the value can still be changed.
@@ -40,7 +40,7 @@ test("requires collation_server to match character_set_server if both are set", 
   expect(said({ config: { collation_server } })).toEqual([]);
   expect(said({ config: { collation_server, character_set_server: "latin1" } })).toEqual([]);
   expect(said({ config: { collation_server, character_set_server: "utf8mb4" } })).toEqual([
-    "spec.config.collation_server: is none of that character_set_server; got latin1_swedish_ci. Remove one of the two.",
+    "spec.config.collation_server: does not match character_set_server; got latin1_swedish_ci. Remove one of the two.",
   ]);
 });
 
@@ -82,6 +82,6 @@ test.each<[string, NonNullable<MySQLClusterSpec["config"]>, number]>([
 test("rejects an upgrade to a series without the configured authentication plugin", () => {
   const on = (version: string) => shop({ version, config: { authentication_policy: NATIVE } });
   expect(validateConfig({ next: on("8.4"), previous: on("8.0"), facts: {} }).map(formatProblem)).toEqual([
-    expect.stringContaining("names no way to log in that this MySQL has"),
+    expect.stringContaining("must name authentication plugins that this MySQL version provides"),
   ]);
 });

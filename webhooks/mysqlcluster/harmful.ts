@@ -42,43 +42,43 @@ const HARMS: readonly Harm[] = [
     name: /^authentication_policy$/,
     isHarmful: (value, other, series) =>
       !areFactors(value.replaceAll(" ", ""), passwordLogins(series, other)),
-    what: "names no way to log in that this MySQL has",
+    what: "must name authentication plugins that this MySQL version provides",
     remedy: "Set caching_sha2_password, or remove it.",
   },
   {
     name: /^default_authentication_plugin$/,
     isHarmful: (value, other, series) => !passwordLogins(series, other).includes(value.toLowerCase()),
-    what: "names no way to log in that this MySQL has",
+    what: "must name authentication plugins that this MySQL version provides",
     remedy: "Set caching_sha2_password, or remove it.",
   },
   {
     name: /^default_storage_engine$/,
     isHarmful: (value) => !/^innodb$/i.test(value),
-    what: "must be InnoDB: tables of other engines are not made here",
+    what: "must be InnoDB, because other storage engines are disabled",
     remedy: "Remove it.",
   },
   {
     name: /^(default_table_encryption|innodb_redo_log_encrypt|innodb_undo_log_encrypt)$/,
     isHarmful: isOn,
-    what: "needs a keyring",
-    remedy: "Remove it, and make a cluster with spec.encryption.",
+    what: "requires a keyring",
+    remedy: "Remove it, and create a cluster with spec.encryption.",
   },
   {
     name: /^caching_sha2_password_enforce_storage_format$/,
     isHarmful: isOn,
-    what: "lets accounts expire that have another format, the agents' too",
-    remedy: "Remove it: caching_sha2_password_storage_format is for new passwords.",
+    what: "would expire every password stored in another format, including those of Porpoise's agents",
+    remedy: "Remove it, and use caching_sha2_password_storage_format for new passwords.",
   },
   {
     name: /^thread_handling$/,
     isHarmful: (value) => !/^(one-thread-per-connection|0)$/i.test(value),
-    what: "lets one connection in at a time",
+    what: "would allow only one connection at a time",
     remedy: "Remove it.",
   },
   {
     name: /^tls_version$/,
     isHarmful: (value) => !/^TLSv1\.[23](,TLSv1\.[23])*$/i.test(value),
-    what: "must name TLSv1.2, TLSv1.3 or both: mysqld knows no others, and replicas connect by TLS alone",
+    what: "must name TLSv1.2, TLSv1.3 or both, because mysqld supports no other versions and replication requires TLS",
     remedy: "Set TLSv1.2,TLSv1.3.",
   },
   {
@@ -86,7 +86,7 @@ const HARMS: readonly Harm[] = [
     // With an empty list, a client that offers TLS 1.3 is rejected instead of falling back to TLS 1.2.
     isHarmful: (value, other) =>
       value === "" ? !/^TLSv1\.2$/i.test(other("tls_version")) : !areSuites.test(value),
-    what: "leaves replicas and clients no cipher that they know",
+    what: "must list cipher suites that replicas and clients support",
     remedy: "Set TLS_AES_256_GCM_SHA384 or TLS_AES_128_GCM_SHA256.",
   },
   {
@@ -97,32 +97,32 @@ const HARMS: readonly Harm[] = [
         .replace(/^utf8$/, "utf8mb3");
       return characterSet !== "" && characterSetOf(value) !== characterSet;
     },
-    what: "is none of that character_set_server",
+    what: "does not match character_set_server",
     remedy: "Remove one of the two.",
   },
   {
     name: /^protocol_compression_algorithms$/,
     isHarmful: (value) => !value.toLowerCase().split(",").includes("uncompressed"),
-    what: "keeps out who does not compress, the agents and replicas too",
+    what: "would reject uncompressed connections, including those of the agents and replicas",
     remedy: "Add uncompressed.",
   },
   {
     name: /^keyring_migration_/,
     isHarmful: (value) => !/^(0|off|false)$/i.test(value),
-    what: "has mysqld move keys and end",
+    what: "would make mysqld migrate its keys and exit",
     remedy: "Remove it.",
   },
   {
     name: /^ndbcluster$/,
     isHarmful: (value) => !/^(off|0|false)$/i.test(value),
-    what: "has mysqld wait for the data nodes of an NDB Cluster, which there are none of",
+    what: "would make mysqld wait for NDB Cluster data nodes that do not exist",
     remedy: "Remove it.",
   },
   {
     name: /^default_time_zone$/,
     isHarmful: (value) => !isTimeZone(value),
-    what: "is no time zone that MySQL has",
-    remedy: "Set a name, as Europe/Berlin, or an offset, as +02:00.",
+    what: "is not a time zone that MySQL recognises",
+    remedy: "Use a name such as Europe/Berlin, or an offset such as +02:00.",
   },
 ];
 

@@ -8,11 +8,11 @@ import { shop } from "./sample";
 test.each([
   [
     { logs: { slow: {} }, config: { long_query_time: 2 } },
-    "long_query_time: spec.logs decides it; got 2. Remove one of the two.",
+    "long_query_time: is already controlled by spec.logs; got 2. Remove one of the two.",
   ],
   [
     { logs: { audit: true }, config: { "log-output": "TABLE" } },
-    "log-output: spec.logs decides it; got TABLE. Remove one of the two.",
+    "log-output: is already controlled by spec.logs; got TABLE. Remove one of the two.",
   ],
 ])("rejects an option that spec.logs also sets: %j", (spec, says) =>
   expect(validateLogs({ next: shop(spec), facts: {} }).map(formatProblem)).toEqual([`spec.config.${says}`]),
@@ -27,8 +27,8 @@ test("accepts log options that spec.logs does not set", () => {
 test("warns about overhead and sensitive values only when spec.logs changes", () => {
   const next = shop({ logs: { slow: {}, general: true, values: true } });
   expect(adviseLogs({ next, facts: {} }).map(formatProblem)).toEqual([
-    "advice: MySQL writes every statement to the volume for this: measure what it costs.",
-    "advice: printed statements have their values, whoever may read the logs.",
+    "advice: the general and audit logs write every statement to the data volume. Measure the overhead.",
+    "advice: logged statements include literal values, which anyone who can read the pod logs will see.",
   ]);
   expect(adviseLogs({ next, previous: next, facts: {} })).toEqual([]);
 });

@@ -13,7 +13,7 @@ export function validateLogs({ next }: Change): Problem[] {
   return Object.entries(next.spec.config ?? {}).flatMap(([key, value]) =>
     taken.has(bareOption(key))
       ? [
-          refuse(["spec", "config", key], "spec.logs decides it", {
+          refuse(["spec", "config", key], "is already controlled by spec.logs", {
             got: value,
             remedy: "Remove one of the two.",
           }),
@@ -32,7 +32,7 @@ export function adviseLogs({ next, previous }: Change): Problem[] {
       ? [
           advise(
             ["spec", "logs"],
-            "MySQL writes every statement to the volume for this: measure what it costs.",
+            "the general and audit logs write every statement to the data volume. Measure the overhead.",
           ),
         ]
       : []),
@@ -40,7 +40,7 @@ export function adviseLogs({ next, previous }: Change): Problem[] {
       ? [
           advise(
             ["spec", "logs", "values"],
-            "printed statements have their values, whoever may read the logs.",
+            "logged statements include literal values, which anyone who can read the pod logs will see.",
           ),
         ]
       : []),

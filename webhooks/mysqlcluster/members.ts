@@ -59,7 +59,12 @@ function removal({ members, volumes, switchover }: RemoveStep, turn: string): Pr
   return [
     ...said(members, "remove", `${fate}${turn}`),
     ...(switchover
-      ? [plan(pathOf(members), "switchover: the primary is among them and hands over first")]
+      ? [
+          plan(
+            pathOf(members),
+            "switchover: the primary is being removed, so another instance is promoted first",
+          ),
+        ]
       : []),
     ...(volumes === "delete" ? lost.map((line) => plan(path, line)) : []),
   ];
@@ -77,7 +82,9 @@ const votesIn = ({ members: [first] }: AddStep | RemoveStep): boolean =>
 function what([first]: Group): string {
   if (first?.kind === "witness") return " (votes, holds no data)";
   if (first?.kind !== "learner") return "";
-  return (first.delay ?? "0s") === "0s" ? " (reads, no vote)" : ` (reads ${first.delay} behind, no vote)`;
+  return (first.delay ?? "0s") === "0s"
+    ? " (non-voting read replica)"
+    : ` (non-voting read replica, delayed by ${first.delay})`;
 }
 
 function pathOf([first]: Group): Path {

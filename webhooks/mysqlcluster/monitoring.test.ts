@@ -28,7 +28,7 @@ test.each<[string, Exporter, string[]]>([
   [
     "rejects a reserved exporter argument",
     { args: ["--web.listen-address=:80"] },
-    ["spec.monitoring.exporter.args: belongs to Porpoise; got --web.listen-address=:80. Remove it."],
+    ["spec.monitoring.exporter.args: is managed by Porpoise; got --web.listen-address=:80. Remove it."],
   ],
 ])("%s", (_, exporter, said) =>
   expect(

@@ -23,6 +23,6 @@ export function validateMonitoring({ next }: Change): Problem[] {
     }),
     ...args
       .filter((one) => OURS.test(one))
-      .map((one) => refuse([...path, "args"], "belongs to Porpoise", { got: one, remedy: "Remove it." })),
+      .map((one) => refuse([...path, "args"], "is managed by Porpoise", { got: one, remedy: "Remove it." })),
   ];
 }

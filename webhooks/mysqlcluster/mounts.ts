@@ -80,10 +80,12 @@ function unknownVolumes(
     if (known.has(name)) return [];
     if (mayRead && name === "data") {
       const remedy = "Set readOnly: true.";
-      return readOnly === true ? [] : [refuse(path, "the data are MySQL's to write", { got: name, remedy })];
+      return readOnly === true
+        ? []
+        : [refuse(path, "only MySQL may write to the data volume", { got: name, remedy })];
     }
     if (ours.volumes.includes(name)) {
-      return [refuse(path, "reserved", { got: name, remedy: "Add a volume of your own." })];
+      return [refuse(path, "is reserved", { got: name, remedy: "Add a volume of your own." })];
     }
     return [refuse(path, "no volume has this name", { got: name, remedy: "Add it to volumes." })];
   });
@@ -97,7 +99,7 @@ function hostPaths(volumes: readonly Volume[], at: Path): Problem[] {
       : [
           refuse([...at, i, "hostPath"], "not allowed", {
             got: hostPath.path,
-            remedy: "Use a StorageClass of local volumes.",
+            remedy: "Use a StorageClass that provides local volumes.",
           }),
         ],
   );
@@ -112,7 +114,7 @@ export function adviseSharedVolumes({ next }: Change): Problem[] {
         : [
             advise(
               [...at, "volumes", i],
-              `volume ${name}: all these pods mount claim ${claim.claimName ?? ""}; unless it is ReadWriteMany, pods on other nodes wait. Use ephemeral for one each.`,
+              `volume ${name}: all pods share PVC ${claim.claimName ?? ""}. Unless it is ReadWriteMany, pods on other nodes cannot start. Use an ephemeral volume to give each pod its own.`,
             ),
           ],
     ),

@@ -30,4 +30,4 @@ export function validateMetadata({ labels = {}, annotations = {} }: Added, at: P
 }
 
 export const reserved = (path: Path, got: string): Problem =>
-  refuse(path, "reserved", { got, remedy: "Choose another." });
+  refuse(path, "is reserved", { got, remedy: "Choose a different value." });

@@ -38,10 +38,15 @@ export const OF_JOBS: OurParts = {
 };
 
 export const reserved = (path: Path, got: unknown): Problem =>
-  refuse(path, "reserved", { got, remedy: "Choose another." });
+  refuse(path, "is reserved", { got, remedy: "Choose a different value." });
 
 /** Kubernetes would reject the StatefulSet if a container or volume name is not a DNS label. */
 export const misnamed = (path: Path, name: string): Problem[] =>
   /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name)
     ? []
-    : [refuse(path, "must be small letters, digits and dashes", { got: name, remedy: "Choose another." })];
+    : [
+        refuse(path, "must consist of lower-case letters, digits and dashes", {
+          got: name,
+          remedy: "Choose a different value.",
+        }),
+      ];

@@ -26,55 +26,63 @@ test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
     "rejects an external source for an existing cluster",
     { replicaOf: OLD },
     shop({}),
-    ["spec.replicaOf.endpoints: only a new cluster follows a server outside. Remove it, or create another."],
+    [
+      "spec.replicaOf.endpoints: only a new cluster can replicate from an external server. Remove it, or create a new cluster.",
+    ],
   ],
   [
     "rejects two sources of initial data",
     { replicaOf: OLD, bootstrap: { restore: { backup: "nightly" } } },
     undefined,
-    ["spec.replicaOf.endpoints: its first data come from there. Remove the other beginning."],
+    [
+      "spec.replicaOf.endpoints: conflicts with another source of initial data. Remove the other source from spec.bootstrap or spec.storage.dataSource.",
+    ],
   ],
   [
     "rejects CA verification without a CA",
     { replicaOf: { ...OLD, tls: { verify: "ca" } } },
     undefined,
-    ["spec.replicaOf.tls.verify: needs caSecretName; got ca. Name the Secret with ca.crt."],
+    ["spec.replicaOf.tls.verify: requires caSecretName; got ca. Set it to a Secret that contains ca.crt."],
   ],
   [
     "rejects identity verification of an IP address",
     { replicaOf: BY_ADDRESS },
     undefined,
-    ["spec.replicaOf.tls.verify: checks names, not addresses; got 10.0.0.7. Use its name, or ca."],
+    [
+      "spec.replicaOf.tls.verify: identity verification requires a host name instead of an IP address; got 10.0.0.7. Use the host name, or set verify: ca.",
+    ],
   ],
   [
     "rejects a Secret without endpoints",
     { replicaOf: { cluster: "west", secretName: "db" } },
     undefined,
-    ["spec.replicaOf.secretName: belongs to endpoints. Remove it."],
+    ["spec.replicaOf.secretName: applies only together with endpoints. Remove it."],
   ],
   [
     "rejects switching from an external server to a cluster",
     { replicaOf: { cluster: "west" } },
     shop({ replicaOf: OLD }),
-    ["spec.replicaOf.cluster: it has the data of a server outside. Promote it first."],
+    [
+      "spec.replicaOf.cluster: cannot be set while this cluster is migrating from an external server. Promote this cluster first.",
+    ],
   ],
   [
     "rejects replicating selected databases from a cluster",
     { replicaOf: { cluster: "west", databases: ["shop"] } },
     undefined,
-    ["spec.replicaOf.databases: belongs to a server outside. Remove it."],
+    ["spec.replicaOf.databases: applies only when the source is an external server. Remove it."],
   ],
   [
     "rejects a remote cluster without endpoints or a store",
     { replicaOf: { clusterId } },
     undefined,
-    ["spec.replicaOf.clusterId: needs endpoints or store. Name one."],
+    ["spec.replicaOf.clusterId: requires endpoints or store. Set one of them."],
   ],
   [
     "rejects a remote cluster without certificate verification",
     { replicaOf: { ...OLD, clusterId, tls: { verify: "none" } } },
     undefined,
-    ["spec.replicaOf.tls.verify: a cluster has an authority; got none. Use ca."],
+    ["spec.replicaOf.tls.verify: the certificate of a source cluster must be verified; got none. Use ca."],
   ],
   [
     "accepts a remote source cluster for an existing cluster",
@@ -86,7 +94,9 @@ test.each<[string, MySQLClusterSpec, MySQLCluster | undefined, string[]]>([
     "rejects a physical clone of an external server",
     { bootstrap: { clone: { ...OLD, method: "clone" } } },
     undefined,
-    ["spec.bootstrap.clone.method: a server outside is copied by dump; got clone. Remove it."],
+    [
+      "spec.bootstrap.clone.method: an external server can be copied only with method dump; got clone. Remove it.",
+    ],
   ],
 ])("%s", (_, spec, previous, says) => {
   const change = { next: shop(spec), facts: {}, ...(previous && { previous }) };

@@ -21,7 +21,9 @@ const idle = (at: Path, fields: Readonly<Record<string, unknown>>, why: string):
   );
 
 const twoBeginnings = (at: Path): Problem =>
-  refuse(at, "its first data come from there", { remedy: "Remove the other beginning." });
+  refuse(at, "conflicts with another source of initial data", {
+    remedy: "Remove the other source from spec.bootstrap or spec.storage.dataSource.",
+  });
 
 export function validateOutside(change: Change): Problem[] {
   const { spec } = change.next;
@@ -40,8 +42,8 @@ function ofServer(change: Change, source: ReplicaOf): Problem[] {
   const path = [...AT, "endpoints"];
   if (hasMovedIn(change) === false)
     return [
-      refuse(path, "only a new cluster follows a server outside", {
-        remedy: "Remove it, or create another.",
+      refuse(path, "only a new cluster can replicate from an external server", {
+        remedy: "Remove it, or create a new cluster.",
       }),
     ];
   const isFilled = previous === undefined && beginsWithData({ ...next.spec, replicaOf: undefined });
@@ -52,7 +54,9 @@ function ofServer(change: Change, source: ReplicaOf): Problem[] {
   return [
     ...(isFilled ? [twoBeginnings(path)] : []),
     ...changed.map((field) =>
-      refuse([...AT, field], "fixed with the first copy", { remedy: "Put it back." }),
+      refuse([...AT, field], "cannot be changed after the initial data copy", {
+        remedy: "Revert the change.",
+      }),
     ),
     ...idle(AT, { store: source.store }, "applies only when the source is a MySQLCluster"),
     ...validateTrust(AT, source),
@@ -66,10 +70,14 @@ function ofCluster(change: Change, source: ReplicaOf): Problem[] {
   const isFilled =
     previous === undefined && (beginsWithSql(next.spec) || next.spec.bootstrap?.clone !== undefined);
   return [
-    ...(endpoints ? [] : idle(AT, { secretName, tls }, "belongs to endpoints")),
-    ...idle(AT, { databases, users }, "belongs to a server outside"),
+    ...(endpoints ? [] : idle(AT, { secretName, tls }, "applies only together with endpoints")),
+    ...idle(AT, { databases, users }, "applies only when the source is an external server"),
     ...(hasMovedIn(change)
-      ? [refuse(path, "it has the data of a server outside", { remedy: "Promote it first." })]
+      ? [
+          refuse(path, "cannot be set while this cluster is migrating from an external server", {
+            remedy: "Promote this cluster first.",
+          }),
+        ]
       : []),
     ...(isFilled ? [twoBeginnings(path)] : []),
     ...(isFar(next.spec) ? ofFar(change, source) : []),
@@ -79,16 +87,25 @@ function ofCluster(change: Change, source: ReplicaOf): Problem[] {
 function ofFar({ next }: Change, { clusterId, endpoints, secretName, store, tls }: ReplicaOf): Problem[] {
   const path = [...AT, "clusterId"];
   if (clusterId === next.status?.clusterId)
-    return [refuse(path, "is this cluster's own", { remedy: "Name that of the other." })];
+    return [
+      refuse(path, "is this cluster's own ID", { remedy: "Use status.clusterId of the source cluster." }),
+    ];
   if (endpoints === undefined)
-    return store === undefined ? [refuse(path, "needs endpoints or store", { remedy: "Name one." })] : [];
+    return store === undefined
+      ? [refuse(path, "requires endpoints or store", { remedy: "Set one of them." })]
+      : [];
   if (endpoints.length > 1)
     return [
-      refuse([...AT, "endpoints"], "a cluster has one", { remedy: "Name the address of its primary." }),
+      refuse([...AT, "endpoints"], "must have exactly one entry when the source is a cluster", {
+        remedy: "Use the address of the source's primary.",
+      }),
     ];
   if (tls?.verify === "none")
     return [
-      refuse([...AT, "tls", "verify"], "a cluster has an authority", { got: "none", remedy: "Use ca." }),
+      refuse([...AT, "tls", "verify"], "the certificate of a source cluster must be verified", {
+        got: "none",
+        remedy: "Use ca.",
+      }),
     ];
   return validateTrust(AT, { endpoints, tls: { caSecretName: secretName, ...tls } });
 }
@@ -97,14 +114,19 @@ export function validateClone({ next, previous }: Change): Problem[] {
   const { clone } = next.spec.bootstrap ?? {};
   if (clone === undefined || previous !== undefined) return [];
   const { endpoints, secretName, tls, databases, users, method = "auto" } = clone;
-  const [fits, of] = endpoints ? ["dump", "a server outside"] : ["clone", "a cluster"];
+  const [fits, of] = endpoints ? ["dump", "an external server"] : ["clone", "a cluster"];
   return [
     ...(endpoints
       ? validateTrust(CLONE, clone)
-      : idle(CLONE, { secretName, tls, databases, users }, "belongs to endpoints")),
+      : idle(CLONE, { secretName, tls, databases, users }, "applies only together with endpoints")),
     ...(method === "auto" || method === fits
       ? []
-      : [refuse([...CLONE, "method"], `${of} is copied by ${fits}`, { got: method, remedy: "Remove it." })]),
+      : [
+          refuse([...CLONE, "method"], `${of} can be copied only with method ${fits}`, {
+            got: method,
+            remedy: "Remove it.",
+          }),
+        ]),
     ...(next.spec.storage?.dataSource ? [twoBeginnings(CLONE)] : []),
   ];
 }
@@ -114,23 +136,33 @@ function validateTrust(at: Path, { endpoints = [], tls = {} }: NamedSource): Pro
   const path = [...at, "tls", "verify"];
   // Otherwise any server with a certificate from a public CA could obtain the password.
   if (verify === "ca" && caSecretName === undefined)
-    return [refuse(path, "needs caSecretName", { got: verify, remedy: "Name the Secret with ca.crt." })];
+    return [
+      refuse(path, "requires caSecretName", {
+        got: verify,
+        remedy: "Set it to a Secret that contains ca.crt.",
+      }),
+    ];
   const address = endpoints.find(({ host }) => ADDRESS.test(host));
   return verify === "identity" && address
-    ? [refuse(path, "checks names, not addresses", { got: address.host, remedy: "Use its name, or ca." })]
+    ? [
+        refuse(path, "identity verification requires a host name instead of an IP address", {
+          got: address.host,
+          remedy: "Use the host name, or set verify: ca.",
+        }),
+      ]
     : [];
 }
 
 export function planOutside({ next: { metadata, spec }, previous }: Change): Problem[] {
   if (previous !== undefined) return [];
   const source = spec.replicaOf ?? spec.bootstrap?.clone ?? {};
-  const [at, follows] = spec.replicaOf ? [AT, " and follows it"] : [CLONE, ""];
+  const [at, follows] = spec.replicaOf ? [AT, " and then replicates from it"] : [CLONE, ""];
   if (beginsOutside(spec)) {
     const what = `${metadata.name} copies the databases of ${outsideName(source)}${follows}`;
-    return [plan([...at, "endpoints"], `${what}; writers there wait for a moment, once`)];
+    return [plan([...at, "endpoints"], `${what}; writes on the source are briefly blocked once`)];
   }
   if (!beginsAsCopy(spec)) return [];
   const name = isFar(spec) ? farName(spec) : source.cluster;
   const what = spec.replicaOf?.store === undefined ? "a copy" : "the newest backup";
-  return [plan(at, `${metadata.name} begins with ${what} of ${name}${follows}`)];
+  return [plan(at, `${metadata.name} is initialised from ${what} of ${name}${follows}`)];
 }

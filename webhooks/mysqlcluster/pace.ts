@@ -3,7 +3,7 @@ import type { DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { stepOf, type Step, type StepOf } from "../../api/plan/plan";
 import { isOpen, nextWindow } from "../../api/plan/windows";
 import { plan, type Problem } from "../../api/kinds/problem";
-import { countOf } from "./text";
+import { formatCount } from "../../lib/formatCount";
 
 type Spec = DefaultedMySQLClusterSpec;
 
@@ -27,10 +27,16 @@ function updateLines(restart: StepOf<"restart">, { update }: Spec): Problem[] {
   const isTrial = canary > 0 && canary < restart.outdated.length;
   const handsOver = restart.leaderUnknown || restart.steps.some((step) => step.do === "switchover");
   const lines = [
-    isTrial && ["canary", `trial: ${countOf(canary, "instance")}; the others wait for update.canary: 0`],
-    !settle.startsWith("0") && ["settle", `settle: each serves for ${settle} before the next restarts`],
+    isTrial && [
+      "canary",
+      `canary: ${formatCount(canary, "instance")}; the others restart when you set update.canary: 0`,
+    ],
+    !settle.startsWith("0") && [
+      "settle",
+      `settle: each instance must be ready for ${settle} before the next one restarts`,
+    ],
     primary === "manual" &&
-      handsOver && ["primary", "by hand: the primary restarts when you have switched over"],
+      handsOver && ["primary", "manual switchover: the primary restarts only after you switch over"],
   ];
   return lines.flatMap((line) => (line ? [plan(["spec", "update", line[0] ?? ""], line[1] ?? "")] : []));
 }

@@ -8,7 +8,7 @@ import { planChange } from "./plan";
 import { shop } from "./sample";
 import { reviewChange } from "./validate";
 
-const GAP = "plan: write gap: about 0.1 s at the switchover, seldom over 0.3 s";
+const GAP = "plan: write downtime: about 0.1 s at the switchover, rarely over 0.3 s";
 
 describe("change plan", () => {
   const status = { primary: "shop-1" };
@@ -86,8 +86,8 @@ describe("change plan", () => {
       {},
       { instances: 1 },
       [
-        "plan: remove: shop-1, shop-2; their volumes stay; voters 3 -> 1",
-        "plan: switchover: the primary is among them and hands over first",
+        "plan: remove: shop-1, shop-2; their volumes are kept; voters 3 -> 1",
+        "plan: switchover: the primary is being removed, so another instance is promoted first",
         GAP,
       ],
     ],
@@ -96,16 +96,16 @@ describe("change plan", () => {
       { storage: { scaleIn: "delete" } },
       { instances: 2, storage: { scaleIn: "delete" } },
       [
-        "advice: 2 instances, no witness: no automatic failover. Add witness: {}.",
+        "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
         "plan: remove: shop-2 and its volume; voters 3 -> 2",
-        "plan: for good: data-shop-2-0 deleted with all data on it",
+        "plan: irreversible: data-shop-2-0 is deleted with all its data",
       ],
     ],
     [
       "replacing the third instance with a witness",
       {},
       { instances: 2, witness: {} },
-      ["plan: add: shop-witness (votes, holds no data)", "plan: remove: shop-2; its volume stays"],
+      ["plan: add: shop-witness (votes, holds no data)", "plan: remove: shop-2; its volume is kept"],
     ],
     [
       "adding, removing, scaling and delaying pools",
@@ -115,10 +115,10 @@ describe("change plan", () => {
       },
       [
         "plan: online: readReplicas[hourago].delay 1h -> 2h",
-        "plan: add: shop-reports-1 (reads, no vote)",
-        "plan: add: shop-new-0 (reads, no vote)",
-        "plan: service: shop-new is made",
-        "plan: remove: shop-old-0; its volume stays",
+        "plan: add: shop-reports-1 (non-voting read replica)",
+        "plan: add: shop-new-0 (non-voting read replica)",
+        "plan: service: shop-new is created",
+        "plan: remove: shop-old-0; its volume is kept",
         "plan: service: shop-old is removed",
       ],
     ],
@@ -164,7 +164,7 @@ describe("change plan", () => {
       "a manual restart",
       { update: { strategy: "onDelete" } },
       { update: { strategy: "onDelete" }, image: "x" },
-      ["plan: restart by hand: shop-2, shop-0, switchover, shop-1 (image)", GAP],
+      ["plan: manual restart: shop-2, shop-0, switchover, shop-1 (image)", GAP],
     ],
     [
       "a canary, a settle time and a manual switchover",
@@ -172,9 +172,9 @@ describe("change plan", () => {
       { update: { canary: 1, settle: "5m", primary: "manual" }, image: "x" },
       [
         "plan: restart: shop-2, shop-0, switchover, shop-1 (image)",
-        "plan: trial: 1 instance; the others wait for update.canary: 0",
-        "plan: settle: each serves for 5m before the next restarts",
-        "plan: by hand: the primary restarts when you have switched over",
+        "plan: canary: 1 instance; the others restart when you set update.canary: 0",
+        "plan: settle: each instance must be ready for 5m before the next one restarts",
+        "plan: manual switchover: the primary restarts only after you switch over",
         GAP,
       ],
     ],
@@ -184,7 +184,7 @@ describe("change plan", () => {
       { version: "9.7.4" },
       [
         "plan: restart: shop-2, shop-0, switchover, shop-1 (image)",
-        "plan: for good: version 9.7.3 -> 9.7.4; the way back is a backup of 9.7.3",
+        "plan: irreversible: version 9.7.3 -> 9.7.4; rolling back requires restoring a backup of 9.7.3",
         GAP,
       ],
     ],
@@ -200,7 +200,7 @@ describe("change plan", () => {
       { update: { agent: "now" } },
       [
         "plan: online: update.agent lazy -> now",
-        "plan: renew: agents of an older release, one by one, MySQL runs on; the primary hands over",
+        "plan: agent update: older agents are replaced one at a time without restarting MySQL; one switchover",
         GAP,
       ],
     ],
@@ -210,7 +210,7 @@ describe("change plan", () => {
       { instances: 1, update: { agent: "now" } },
       [
         "plan: online: update.agent lazy -> now",
-        "plan: renew: agents of an older release, one by one, MySQL runs on",
+        "plan: agent update: older agents are replaced one at a time without restarting MySQL",
       ],
     ],
     [
@@ -235,12 +235,15 @@ describe("change plan", () => {
     const next = shop({ instances: 1, image: "x" });
     expect(
       formatWarnings(reviewChange(next, shop({ instances: 1 }, { status: { primary: "shop-0" } }))),
-    ).toEqual(["plan: restart: shop-0 (image)", "plan: write gap: until the only instance is up again"]);
+    ).toEqual([
+      "plan: restart: shop-0 (image)",
+      "plan: write downtime: until the only instance has restarted",
+    ]);
   });
 
   test("restarts the primary last even if it cannot be predicted", () => {
     expect(formatWarnings(reviewChange(shop({ image: "x" }), shop()))).toEqual([
-      "plan: restart: shop-2, shop-1, shop-0, whoever leads then last, after a switchover (image)",
+      "plan: restart: shop-2, shop-1, shop-0, with the primary moved to last, after a switchover (image)",
       GAP,
     ]);
     expect(changed({ instances: 4 }, { instances: 4, image: "x" })).toContain(
@@ -250,19 +253,19 @@ describe("change plan", () => {
     expect(
       formatWarnings(reviewChange(shop({ image: "x" }, leaves), shop({ instances: 4 }, leaves))),
     ).toEqual([
-      "plan: remove: shop-3; its volume stays; voters 4 -> 3",
-      "plan: switchover: the primary is among them and hands over first",
-      "plan: restart: shop-2, shop-1, shop-0, whoever leads then last, after a switchover (image)",
+      "plan: remove: shop-3; its volume is kept; voters 4 -> 3",
+      "plan: switchover: the primary is being removed, so another instance is promoted first",
+      "plan: restart: shop-2, shop-1, shop-0, with the primary moved to last, after a switchover (image)",
       GAP,
     ]);
   });
 
   test("reports write downtime for two voters without a witness", () => {
     expect(changed({ instances: 2 }, { instances: 2, image: "x" })).toEqual([
-      "advice: 2 instances, no witness: no automatic failover. Add witness: {}.",
+      "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
       "plan: restart: shop-0, switchover, shop-1 (image)",
       GAP,
-      "plan: write gap: two voters and no witness: writes wait while either restarts",
+      "plan: write downtime: with two voters and no witness, writes block while either instance restarts",
     ]);
   });
 
@@ -284,27 +287,27 @@ describe("change plan", () => {
     const lines = (state: MySQLClusterStatus, after: MySQLClusterSpec) =>
       formatWarnings(reviewChange(shop(after), shop({}, { status: state }))).slice(1);
     expect(lines(status("4096Mi", "10240Mi"), { instances: 5 })).toEqual([
-      "plan: copy: up to 6Gi each, about 2 min each at 64 MiB/s; a kept volume only catches up",
+      "plan: clone: up to 6Gi each, about 2 min each at 64 MiB/s; a retained volume only needs to catch up",
     ]);
     expect(lines(status("1024Gi", "2048Gi"), { readReplicas: [{ name: "reports" }] })[0]).toBe(
-      "plan: copy: up to 10Gi, about 3 min at 64 MiB/s; a kept volume only catches up",
+      "plan: clone: up to 10Gi, about 3 min at 64 MiB/s; a retained volume only needs to catch up",
     );
     expect(lines(status("4096Mi", "10240Mi", false), { instances: 5 })).toEqual([
-      "plan: copy: up to 6Gi each, about 3 min each at 32 MiB/s; a kept volume only catches up",
+      "plan: clone: up to 6Gi each, about 3 min each at 32 MiB/s; a retained volume only needs to catch up",
     ]);
     expect(lines({ primary: "shop-0" }, { instances: 5 })).toEqual([]);
   });
 
   test("describes pausing, resuming and changes while paused", () => {
     expect(changed({ paused: true }, { paused: true, config: { max_connections: 5 } })).toEqual([
-      "advice: shop is paused: this waits for paused: false.",
+      "advice: shop is paused, so this request is postponed until you set spec.paused: false.",
       "plan: online: config.max_connections default -> 5 on 3 instances",
     ]);
     expect(changed({}, { paused: true })).toEqual([
-      "plan: pause: the controller leaves shop as it is; failover goes on",
+      "plan: pause: the controller stops reconciling shop; automatic failover still works",
     ]);
     expect(changed({ paused: true }, {})).toEqual([
-      "plan: resume: what was changed while it was paused is done now",
+      "plan: resume: changes made while the cluster was paused are now applied",
     ]);
   });
 
@@ -317,7 +320,7 @@ describe("change plan", () => {
     const lines = (before: MySQLClusterSpec, after: MySQLClusterSpec) =>
       formatWarnings(planChange({ next: shop(after), previous: shop(before, { status }), facts: {} }));
     expect(lines(spec(false), spec(true))).toEqual([
-      "plan: stop: shop-reports-0, then shop-0, shop-2, then shop-1; volumes stay; nobody reads or writes",
+      "plan: stop: shop-reports-0, then shop-0, shop-2, then shop-1; volumes are kept; MySQL is unavailable",
     ]);
     const changed = { image: "x", config: { max_connections: 7 }, failover: { heartbeat: "200ms" } };
     const later = "plan: at the next start: config.max_connections, failover.heartbeat, image";
@@ -327,11 +330,11 @@ describe("change plan", () => {
       "plan: online: deletion.volumes retain -> delete",
       later,
     ]);
-    expect(lines(spec(true), spec(false))).toEqual(["plan: start: 4 pods on the volumes they had"]);
+    expect(lines(spec(true), spec(false))).toEqual(["plan: start: 4 pods on the existing volumes"]);
     expect(lines(spec(true), spec(true, { instances: 1 }))).toEqual([
-      "advice: shop is stopped: this waits for stopped: false.",
-      "plan: remove: shop-1, shop-2; their volumes stay; voters 3 -> 1",
-      "plan: switchover: the primary is among them and hands over first",
+      "advice: shop is stopped, so this request is postponed until you set spec.stopped: false.",
+      "plan: remove: shop-1, shop-2; their volumes are kept; voters 3 -> 1",
+      "plan: switchover: the primary is being removed, so another instance is promoted first",
       GAP,
     ]);
   });
@@ -339,7 +342,7 @@ describe("change plan", () => {
   test("reports restarts that are pending from an earlier change", () => {
     const rolling = { status: { primary: "shop-1", rollout: { revision: "a", updated: 1, total: 3 } } };
     expect(formatWarnings(reviewChange(shop({}, rolling), shop({}, rolling)))).toEqual([
-      "plan: pending: 2 pods of an earlier change still wait for their restart",
+      "plan: pending: an earlier change still has to restart 2 pods",
     ]);
   });
 
@@ -364,7 +367,7 @@ describe("change plan", () => {
     const online = { ...Object.fromEntries(sizes), max_connections: 7, wait_timeout: 60, back_log: 90 };
     const more = { interactive_timeout: 60, net_read_timeout: 60, net_write_timeout: 60 };
     expect(changed({}, { config: { ...online, ...more } })).toEqual([
-      "plan: online: 10 options, no restart for them",
+      "plan: online: 10 options are applied without a restart",
       "plan: restart: shop-2, shop-0, switchover, shop-1 (config.back_log)",
       GAP,
     ]);
@@ -375,8 +378,8 @@ describe("change plan", () => {
     expect(formatWarnings(reviewChange(next))).toEqual([]);
     expect(formatWarnings(reviewChange(next, undefined, { isDryRun: true }))).toEqual([
       "plan: add: shop-0, shop-1, shop-2; voters 0 -> 3",
-      "plan: add: shop-reports-0 (reads, no vote)",
-      "plan: service: shop-reports is made",
+      "plan: add: shop-reports-0 (non-voting read replica)",
+      "plan: service: shop-reports is created",
     ]);
   });
 

@@ -3,7 +3,11 @@
  * The steps are the same ones that the controller executes (api/plan/plan.ts).
  */
 import { ANNOTATION } from "../../api/kinds/labels";
-import { withDefaults, type DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import {
+  withDefaults,
+  type DefaultedMySQLClusterSpec,
+  type MySQLCluster,
+} from "../../api/kinds/mysqlcluster";
 import { planOf, type Step, type StepOf } from "../../api/plan/plan";
 import { advise, plan, type Problem } from "../../api/kinds/problem";
 import { shrinkable, withVolumes } from "../../api/plan/growth";
@@ -11,19 +15,19 @@ import { changeOf, creationOf, type SpecChange } from "../../api/plan/state";
 import { sourceOf, takenImage } from "../../api/mysql/catalog";
 import { imageOf } from "../../api/mysql/images";
 import { isAllowed } from "../../api/kinds/waivers";
+import { formatCount } from "../../lib/formatCount";
 import { recopyLines } from "./emptyDir";
 import { planGaps } from "./gaps";
 import { exchangeLines, growthLines } from "./growth";
 import { planMembers } from "./members";
 import { paceLines } from "./pace";
-import { pendingRestarts } from "./pending";
 import { resizeLines } from "./resizes";
 import { fieldsOf } from "./reasons";
 import { proxyLines } from "./proxy";
 import type { Change } from "./rule";
 import { settingLines } from "./settings";
 import { extraLines } from "./storageExtra";
-import { listed, countOf } from "./text";
+import { listed } from "./text";
 import { goesBack, versionBefore } from "./version";
 
 type Spec = DefaultedMySQLClusterSpec;
@@ -63,7 +67,7 @@ export function planChange({ next, previous, facts }: Change): Problem[] {
     ...exchangeLines(steps, { after, ...(status && { status }) }),
     ...versionLine(versionBefore(previous, version), version, isAllowed(next, "downgrade")),
     ...planGaps(steps, after),
-    ...pendingRestarts({ after, status }),
+    ...describePendingRestarts(after, status),
   ];
   return lines.length === 0 ? [plan([], "nothing changes")] : lines;
 }
@@ -82,14 +86,24 @@ function stateLines(step: Step, cluster: string): Problem[] {
     case "wait":
       return waitLine(step, "paused", cluster);
     case "pause":
-      return [plan(["spec", "paused"], `pause: the controller leaves ${cluster} as it is; failover goes on`)];
+      return [
+        plan(
+          ["spec", "paused"],
+          `pause: the controller stops reconciling ${cluster}; automatic failover still works`,
+        ),
+      ];
     case "resume":
-      return [plan(["spec", "paused"], "resume: what was changed while it was paused is done now")];
+      return [plan(["spec", "paused"], "resume: changes made while the cluster was paused are now applied")];
     case "start":
-      return [plan(["spec", "stopped"], `start: ${countOf(step.members, "pod")} on the volumes they had`)];
+      return [
+        plan(
+          ["spec", "stopped"],
+          `start: ${formatCount(step.members.length, "pod")} on the existing volumes`,
+        ),
+      ];
     case "stop": {
       const waves = step.waves.map((wave) => wave.join(", "));
-      const tail = "; volumes stay; nobody reads or writes";
+      const tail = "; volumes are kept; MySQL is unavailable";
       return listed({ head: "stop", items: waves, glue: ", then ", tail }).map((line) =>
         plan(["spec", "stopped"], line),
       );
@@ -102,7 +116,12 @@ function stateLines(step: Step, cluster: string): Problem[] {
 /** Warns that the following lines of the plan are postponed. */
 function waitLine(step: Step, field: StepOf<"wait">["field"], cluster: string): Problem[] {
   if (step.do !== "wait" || step.field !== field) return [];
-  return [advise(["spec", field], `${cluster} is ${field}: this waits for ${field}: false.`)];
+  return [
+    advise(
+      ["spec", field],
+      `${cluster} is ${field}, so this request is postponed until you set spec.${field}: false.`,
+    ),
+  ];
 }
 
 /** Longer lists of reasons are abbreviated, so that they fit next to the member names. */
@@ -113,9 +132,9 @@ function restartLines(step: StepOf<"restart">, specs: SpecChange): Problem[] {
   const { steps, byHand, leaderUnknown } = step;
   const why = fieldsOf(step, specs);
   const items = steps.map((step) => (step.do === "switchover" ? "switchover" : step.name));
-  if (leaderUnknown) items.push("whoever leads then last, after a switchover");
+  if (leaderUnknown) items.push("with the primary moved to last, after a switchover");
   return listed({
-    head: byHand ? "restart by hand" : "restart",
+    head: byHand ? "manual restart" : "restart",
     items,
     glue: ", ",
     tail: why.length === 0 ? "" : ` (${shortened(why)})`,
@@ -125,17 +144,17 @@ function restartLines(step: StepOf<"restart">, specs: SpecChange): Problem[] {
 /** An older version cannot open data that a newer version has upgraded. */
 function versionLine(before: string, after: string, downgradeAllowed: boolean): Problem[] {
   if (!goesBack(after, before, downgradeAllowed)) return [];
-  const text = `for good: version ${before} -> ${after}; the way back is a backup of ${before}`;
+  const text = `irreversible: version ${before} -> ${after}; rolling back requires restoring a backup of ${before}`;
   return [plan(["spec", "version"], text)];
 }
 
 /** Names no members, because the specs do not show which agents are outdated. */
 function renewLine({ steps, leaderUnknown }: StepOf<"renew">): Problem {
   const handsOver = leaderUnknown || steps.some((step) => step.do === "switchover");
-  const tail = handsOver ? "; the primary hands over" : "";
+  const tail = handsOver ? "; one switchover" : "";
   return plan(
     ["spec", "update", "agent"],
-    `renew: agents of an older release, one by one, MySQL runs on${tail}`,
+    `agent update: older agents are replaced one at a time without restarting MySQL${tail}`,
   );
 }
 
@@ -143,4 +162,16 @@ function shortened(why: readonly string[]): string {
   const text = why.join(", ");
   if (text.length <= REASONS_MAX || why.length === 1) return text;
   return `${why[0] ?? ""} and ${why.length - 1} more`;
+}
+
+/** Restarts that are outstanding from an earlier change happen in addition to this plan. */
+function describePendingRestarts({ update }: Spec, status: MySQLCluster["status"]): Problem[] {
+  const { updated = 0, total = 0 } = status?.rollout ?? {};
+  if (updated >= total) return [];
+  const pods = formatCount(total - updated, "pod");
+  const message =
+    update.strategy === "onDelete"
+      ? `pending: you still have to delete ${pods} to apply an earlier change`
+      : `pending: an earlier change still has to restart ${pods}`;
+  return [plan(["spec"], message)];
 }

@@ -36,7 +36,7 @@ export function adviseGracePeriod({ next }: Change): Problem[] {
       : [
           advise(
             [...at, "terminationGracePeriodSeconds"],
-            `MySQL may be killed after ${seconds} s, and has to recover then. Set terminationGracePeriodSeconds: ${SHORT_GRACE} or more.`,
+            `MySQL may be killed after ${seconds} s and need crash recovery. Set terminationGracePeriodSeconds: ${SHORT_GRACE} or more.`,
           ),
         ],
   );
@@ -68,8 +68,8 @@ function validateOne({ own, at, isJob }: WrittenPod): Problem[] {
 function validateSource(source: Readonly<Record<string, unknown>>, at: Path): Problem[] {
   const named = ["configMapRef", "secretRef"].filter((kind) => isNamed(source[kind]));
   if (named.length === 1) return [];
-  const remedy = "Write configMapRef: {name: x}, or secretRef.";
-  return [refuse(at, "names one ConfigMap or one Secret", { got: source, remedy })];
+  const remedy = "Set configMapRef.name or secretRef.name.";
+  return [refuse(at, "must refer to exactly one ConfigMap or Secret", { got: source, remedy })];
 }
 
 const isNamed = (value: unknown): boolean =>
@@ -80,10 +80,15 @@ function adviseHooks({ next }: Change): Problem[] {
   return writtenPods(next.spec).flatMap(({ own: { lifecycle }, at, whole, isJob }) => {
     if (isJob || !lifecycle) return [];
     const seconds = whole.terminationGracePeriodSeconds ?? 0;
-    const before = `MySQL is asked to stop when it has ended, in what is left of ${seconds} s.`;
+    const before = `MySQL starts shutting down only after this hook, within the rest of the ${seconds} s grace period.`;
     return [
       ...(lifecycle.postStart
-        ? [advise([...at, "lifecycle"], "postStart: if it fails, Kubernetes ends MySQL and starts it again.")]
+        ? [
+            advise(
+              [...at, "lifecycle"],
+              "postStart: if this hook fails, Kubernetes kills and restarts the MySQL container.",
+            ),
+          ]
         : []),
       ...(lifecycle.preStop ? [advise([...at, "lifecycle"], `preStop: ${before}`)] : []),
     ];

@@ -13,32 +13,32 @@ const haproxy: MySQLClusterSpec = { proxy: { type: "haproxy" } };
 test("enabling a proxy describes the new route and warns about client addresses", () => {
   expect(changed({}, haproxy)).toEqual([
     "plan: online: proxy.type default -> haproxy",
-    "plan: proxy: shop leads to shop-proxy as soon as one takes connections",
-    "advice: MySQL sees the proxies' addresses: accounts limited to other hosts are refused.",
-    "plan: service: shop-proxy is made",
+    "plan: proxy: Service shop routes to shop-proxy as soon as a proxy pod is ready",
+    "advice: MySQL sees the proxy's address as the client host, so accounts limited to other hosts cannot log in.",
+    "plan: service: shop-proxy is created",
   ]);
 });
 
 test("disabling a proxy reroutes clients before it removes the pods", () => {
   expect(changed(haproxy, { proxy: { type: "none" } })).toContain(
-    "plan: proxy: shop leads to the primary at once; the proxies go two minutes later",
+    "plan: proxy: Service shop routes to the primary immediately; the proxy pods are deleted two minutes later",
   );
 });
 
 test("changing the proxy type replaces the proxy pods", () => {
   expect(changed(haproxy, { proxy: { type: "router" } })).toEqual([
     "plan: online: proxy.type haproxy -> router",
-    "plan: proxy: others take the place of shop-proxy's pods, one by one",
+    "plan: proxy: the pods of shop-proxy are replaced one at a time",
   ]);
 });
 
 test("warns about the accounts that ProxySQL accepts, and rejects health check settings", () => {
   expect(changed(haproxy, { proxy: { type: "proxysql" } })).toContain(
-    "advice: ProxySQL lets in MySQLUsers, the account in Secret shop-app, and nobody else: others connect to shop-primary.",
+    "advice: ProxySQL accepts only MySQLUsers and the account in Secret shop-app. Other accounts must use shop-primary.",
   );
   const next = shop({ proxy: { type: "proxysql", check: { fall: 2 } } });
   expect(validateProxy({ next, facts: {} }).map(formatProblem)).toEqual([
-    'spec.proxy.check: means nothing to ProxySQL; got {"fall":2}. Remove it: ProxySQL follows the agents alone.',
+    'spec.proxy.check: is not used by ProxySQL; got {"fall":2}. Remove it, because ProxySQL gets member health from the agents.',
   ]);
 });
 
@@ -51,6 +51,6 @@ test("other proxy changes do not restart MySQL", () => {
 test("rejects a primary port that the proxy already uses", () => {
   const next = shop({ ...haproxy, services: { primary: { port: 3307 } } });
   expect(validateServices({ next, facts: {} }).map(formatProblem)).toEqual([
-    "spec.services.primary.port: taken on the proxy's Service; got 3307. Choose another.",
+    "spec.services.primary.port: is already in use on the proxy's Service; got 3307. Choose a different value.",
   ]);
 });

@@ -9,8 +9,8 @@ import type { Change } from "./rule";
 export function validateProxy({ next }: Change): Problem[] {
   const { type, check } = next.spec.proxy ?? {};
   if (type !== "proxysql" || check === undefined) return [];
-  const remedy = "Remove it: ProxySQL follows the agents alone.";
-  return [refuse(["spec", "proxy", "check"], "means nothing to ProxySQL", { got: check, remedy })];
+  const remedy = "Remove it, because ProxySQL gets member health from the agents.";
+  return [refuse(["spec", "proxy", "check"], "is not used by ProxySQL", { got: check, remedy })];
 }
 
 export function proxyLines(c: string, { before, after }: SpecChange): Problem[] {
@@ -22,17 +22,26 @@ export function proxyLines(c: string, { before, after }: SpecChange): Problem[] 
       ? [
           advise(
             path,
-            `ProxySQL lets in MySQLUsers, the account in Secret ${names.appSecret(c)}, and nobody else: others connect to ${names.primaryService(c)}.`,
+            `ProxySQL accepts only MySQLUsers and the account in Secret ${names.appSecret(c)}. Other accounts must use ${names.primaryService(c)}.`,
           ),
         ]
       : [];
   if (was && is && before.proxy?.type !== after.proxy?.type)
-    return [plan(path, `proxy: others take the place of ${names.proxy(c)}'s pods, one by one`), ...accounts];
+    return [plan(path, `proxy: the pods of ${names.proxy(c)} are replaced one at a time`), ...accounts];
   if (was === is) return [];
-  if (!is) return [plan(path, `proxy: ${c} leads to the primary at once; the proxies go two minutes later`)];
+  if (!is)
+    return [
+      plan(
+        path,
+        `proxy: Service ${c} routes to the primary immediately; the proxy pods are deleted two minutes later`,
+      ),
+    ];
   return [
-    plan(path, `proxy: ${c} leads to ${names.proxy(c)} as soon as one takes connections`),
-    advise(path, "MySQL sees the proxies' addresses: accounts limited to other hosts are refused."),
+    plan(path, `proxy: Service ${c} routes to ${names.proxy(c)} as soon as a proxy pod is ready`),
+    advise(
+      path,
+      "MySQL sees the proxy's address as the client host, so accounts limited to other hosts cannot log in.",
+    ),
     ...accounts,
   ];
 }

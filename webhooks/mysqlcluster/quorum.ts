@@ -36,8 +36,13 @@ function noneToSpare(
   { path, got }: Said,
 ): Problem[] {
   if (alive >= voters || alive > needed) return [];
-  const remedy = silent.length > 0 ? repair(silent) : "Wait until all of them answer.";
-  return [refuse(path, `${alive} of ${voters} voters live, all needed`, { got, remedy })];
+  const remedy = silent.length > 0 ? repair(silent) : "Wait until all voters are reachable.";
+  return [
+    refuse(path, `${alive} of ${voters} voters are reachable, and the quorum needs all of them`, {
+      got,
+      remedy,
+    }),
+  ];
 }
 
 function fewStaying(

@@ -2,7 +2,8 @@
 import { accessDenial } from "../../api/kinds/access";
 import { addedSources } from "../../api/kinds/clusterSources";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { advise, refuse, type Path, type Problem } from "../../api/kinds/problem";
+import { refuse, type Path, type Problem } from "../../api/kinds/problem";
+import { waitsFor } from "../common/cluster";
 import type { Change } from "./rule";
 
 export type ReferenceKind = "Issuer" | "StorageClass" | "MySQLCluster" | "MySQLBackup" | "MySQLBackupStore";
@@ -59,7 +60,12 @@ export function validateSources({ next }: Change): Problem[] {
   const { name, namespace } = next.metadata;
   return sourcesOf(next.spec).flatMap(({ source, path }) =>
     source.cluster === name && (source.namespace ?? namespace) === namespace
-      ? [refuse([...path, "cluster"], "is this cluster", { got: name, remedy: "Name another." })]
+      ? [
+          refuse([...path, "cluster"], "a cluster cannot be its own source", {
+            got: name,
+            remedy: "Choose a different cluster.",
+          }),
+        ]
       : [],
   );
 }

@@ -13,7 +13,7 @@ test("plans an in-place resize if the Kubernetes version supports it", () => {
     return formatWarnings(planChange({ ...change, facts: { kubernetesMinor } }));
   };
   expect(lines(34)).toEqual([
-    "plan: online: resources.requests.memory 1Gi -> 2Gi on 3 instances, in place; the buffer pool follows",
+    "plan: online: resources.requests.memory 1Gi -> 2Gi on 3 instances, in place; the buffer pool is resized too",
   ]);
   const restart = "plan: restart: shop-2, shop-0, switchover, shop-1 (resources.requests.memory)";
   expect(lines(32)).toContain(restart);

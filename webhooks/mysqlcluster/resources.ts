@@ -21,11 +21,11 @@ function validateOverrides(spec: DefaultedMySQLClusterSpec): Problem[] {
   return overrides.flatMap(({ ordinals, resources }, i) => {
     const at = ["spec", "overrides", i];
     const taken = ordinals.find((one) => overrides.slice(0, i).some((other) => other.ordinals.includes(one)));
-    const remedy = "Write all of it in one.";
+    const remedy = "Merge them into one override.";
     return [
       ...(taken === undefined
         ? []
-        : [refuse([...at, "ordinals"], "an instance stands in two overrides", { got: taken, remedy })]),
+        : [refuse([...at, "ordinals"], "an instance is listed in two overrides", { got: taken, remedy })]),
       ...(resources === undefined ? [] : validateOne(groupSpec(spec, VOTERS, ordinals[0]), at)),
     ];
   });
@@ -37,8 +37,8 @@ function validateOne({ resources }: DefaultedMySQLClusterSpec, at: Path): Proble
     const [limit, request] = [limits[name], requests[name]];
     if (limit === undefined || !isBelow(limit, request)) return [];
     const path = [...at, "resources", "limits", name];
-    const remedy = `Set ${String(request)} or more, or request less.`;
-    return [refuse(path, `below the request ${String(request)}`, { got: String(limit), remedy })];
+    const remedy = `Set ${String(request)} or more, or lower the request.`;
+    return [refuse(path, `is below the request of ${String(request)}`, { got: String(limit), remedy })];
   });
 }
 

@@ -17,12 +17,12 @@ type Restore = NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["restore"]
 const CASES: readonly (readonly [name: string, restore: Restore, says: readonly string[]])[] = [
   ["accepts a backup without a recovery target", {}, []],
   ["accepts a past time in another time zone", { to: { time: "2026-11-21T10:59:00+01:00" } }, []],
-  ["rejects a time in the future", { to: { time: "2026-11-21T10:59:00Z" } }, ["to.time: has not come yet"]],
+  ["rejects a time in the future", { to: { time: "2026-11-21T10:59:00Z" } }, ["to.time: is in the future"]],
   ["rejects an invalid date", { to: { time: "2026-02-30T10:00:00Z" } }, ["to.time: is not a valid date"]],
   [
     "rejects a time before the end of the backup",
     { to: { time: "2026-11-20T02:29:00Z" } },
-    ["to.time: not restorable; got 2026-11-20T02:29:00Z. Choose 2026-11-20T02:30Z or later."],
+    ["to.time: is outside the recovery window; got 2026-11-20T02:29:00Z. Choose 2026-11-20T02:30Z or later."],
   ],
   [
     "accepts skipping a transaction on the way to the latest one",
@@ -30,17 +30,19 @@ const CASES: readonly (readonly [name: string, restore: Restore, says: readonly 
     [],
   ],
   ["accepts a GTID set", { to: { gtid: `${ONE}-25` } }, []],
-  ["rejects an invalid GTID set", { to: { gtid: "23" } }, ["to.gtid: must be a set of transactions"]],
+  ["rejects an invalid GTID set", { to: { gtid: "23" } }, ["to.gtid: must be a GTID set"]],
   ["accepts a single GTID in beforeGtid", { to: { beforeGtid: ONE } }, []],
   [
     "rejects a range in beforeGtid",
     { to: { beforeGtid: `${ONE}-25` } },
-    ["to.beforeGtid: must be one transaction"],
+    ["to.beforeGtid: must be a single GTID"],
   ],
   [
     "rejects skipGtids without a recovery target",
     { skipGtids: ONE },
-    ["skipGtids: needs to: a backup alone is taken as it is"],
+    [
+      "skipGtids: requires a recovery target, because transactions can be skipped only during binary log replay",
+    ],
   ],
 ];
 
@@ -63,9 +65,11 @@ test("the plan names the backup, its date and any newer backup", () => {
   const said = (backups: readonly KnownBackup[]) =>
     planFirstData({ next, facts: { backups } }).map(formatProblem);
   const begins =
-    "plan: shop begins with backup nightly of 2026-11-20T02:30:00Z, unless its volumes were kept";
+    "plan: shop is restored from backup nightly from 2026-11-20T02:30:00Z, unless it has retained volumes";
   expect(said([NIGHTLY])).toEqual([begins]);
-  expect(said([NIGHTLY, newer])).toEqual([`${begins}; newer is nightly-12 of 2026-11-21T02:30:00Z`]);
+  expect(said([NIGHTLY, newer])).toEqual([
+    `${begins}; a newer backup exists: nightly-12 from 2026-11-21T02:30:00Z`,
+  ]);
   expect(planFirstData({ next, previous: next, facts: {} })).toEqual([]);
 });
 
@@ -76,15 +80,15 @@ test("allows changing bootstrap.restore only after initialisation, with a warnin
   const said = (previous: MySQLCluster, next: MySQLCluster) =>
     validateFixedRestore({ next, previous, facts: {} }).map(formatProblem);
   expect(said(made("nightly"), made())).toEqual([
-    "advice: shop keeps the data that it has. Made anew without volumes, it begins empty.",
+    "advice: shop keeps its current data. If it is recreated without its volumes, it will start empty.",
   ]);
   for (const previous of [made(), made("nightly")])
     expect(said(previous, made("newer"))).toEqual([
-      "advice: shop keeps the data that it has. It counts when the cluster is made anew.",
+      "advice: shop keeps its current data. spec.bootstrap.restore applies only if the cluster is recreated.",
     ]);
   expect(said(made("nightly"), made("nightly"))).toEqual([]);
   const begun = shop({ bootstrap: { restore: { backup: "nightly" } } });
   expect(said(begun, shop())).toEqual([
-    "spec.bootstrap.restore: fixed until the cluster has its data. Wait until shop is Ready, or delete it and make it anew.",
+    "spec.bootstrap.restore: cannot be changed until the cluster is initialised. Wait until shop is Ready, or delete and recreate it.",
   ]);
 });

@@ -19,7 +19,13 @@ export function validateRestoreTarget({ next, previous, facts }: Change): Proble
     ...(to?.beforeGtid === undefined ? [] : transactions([...AT, "to", "beforeGtid"], to.beforeGtid, 1)),
     ...(skipGtids === undefined ? [] : transactions([...AT, "skipGtids"], skipGtids)),
     ...(skipGtids !== undefined && to === undefined
-      ? [refuse([...AT, "skipGtids"], "needs to: a backup alone is taken as it is", { remedy: "Add to." })]
+      ? [
+          refuse(
+            [...AT, "skipGtids"],
+            "requires a recovery target, because transactions can be skipped only during binary log replay",
+            { remedy: "Set spec.bootstrap.restore.to." },
+          ),
+        ]
       : []),
   ];
 }
@@ -27,17 +33,17 @@ export function validateRestoreTarget({ next, previous, facts }: Change): Proble
 function moment(time: string, { spec }: MySQLCluster, { backups = [], now }: Facts): Problem[] {
   const named = backups.find(({ metadata }) => metadata.name === spec.bootstrap?.restore?.backup);
   const say = (what: string, remedy: string) => [refuse([...AT, "to", "time"], what, { got: time, remedy })];
-  if (!isTime(time)) return say("is not a valid date", "There is no such day; choose another.");
+  if (!isTime(time)) return say("is not a valid date", "Check the day and month.");
   const early = beforeBackup(time, named?.status?.endTime);
-  if (early !== undefined) return say("not restorable", early);
+  if (early !== undefined) return say("is outside the recovery window", early);
   if (now === undefined || Date.parse(time) <= now.getTime()) return [];
-  return say("has not come yet", "Name a moment in the past, or latest: true.");
+  return say("is in the future", "Use a time in the past, or set latest: true.");
 }
 
 function transactions(path: Path, text: string, most = Infinity): Problem[] {
   const count = counted(text);
   if (count !== undefined && count > 0 && count <= most) return [];
-  const what = most === 1 ? "must be one transaction" : "must be a set of transactions";
+  const what = most === 1 ? "must be a single GTID" : "must be a GTID set";
   return [refuse(path, what, { got: text, remedy: "Write it as uuid:23." })];
 }
 
@@ -55,8 +61,8 @@ export function planFirstData({ next, previous, facts: { backups = [] } }: Chang
   if (restore === undefined || previous !== undefined) return [];
   const { name } = next.metadata;
   const { what, newer } = firstData({ name, restore, backups });
-  const passedOver = newer === undefined ? "" : `; newer is ${newer}`;
-  return [plan(AT, `${name} begins with ${what}, unless its volumes were kept${passedOver}`)];
+  const passedOver = newer === undefined ? "" : `; a newer backup exists: ${newer}`;
+  return [plan(AT, `${name} is restored from ${what}, unless it has retained volumes${passedOver}`)];
 }
 
 /**
@@ -68,14 +74,14 @@ export function validateFixedRestore({ next, previous }: Change): Problem[] {
   if (previous === undefined || !hasChanged(before, after)) return [];
   const { name } = next.metadata;
   if (!hasData(previous)) {
-    const remedy = `Wait until ${name} is Ready, or delete it and make it anew.`;
-    return [refuse(AT, "fixed until the cluster has its data", { remedy })];
+    const remedy = `Wait until ${name} is Ready, or delete and recreate it.`;
+    return [refuse(AT, "cannot be changed until the cluster is initialised", { remedy })];
   }
   const then =
     after === undefined
-      ? "Made anew without volumes, it begins empty"
-      : "It counts when the cluster is made anew";
-  return [advise(AT, `${name} keeps the data that it has. ${then}.`)];
+      ? "If it is recreated without its volumes, it will start empty"
+      : "spec.bootstrap.restore applies only if the cluster is recreated";
+  return [advise(AT, `${name} keeps its current data. ${then}.`)];
 }
 
 const hasData = ({ metadata, status }: MySQLCluster): boolean =>

@@ -67,21 +67,26 @@ function judge(option: string, value: number, room: Room): Wrong[] {
   if (taken !== undefined && taken * value > memoryBytes) {
     const most = (memoryBytes * 0.75) / taken;
     const remedy = `Set ${taken === 1 ? formatMysqlSize(most) : Math.floor(most)} or less.`;
-    return [{ what: `exceeds memory ${memory}`, remedy }];
+    return [{ what: `needs more than the container's memory of ${memory}`, remedy }];
   }
   // With the default page size, MySQL's own minimum is sufficient.
   if (option === POOL && pageBytes > PAGE_BYTES && value < POOL_PAGES * pageBytes) {
     const remedy = `Set ${POOL_PAGES * pageBytes} or more.`;
-    return [{ what: `is too small for pages of ${pageBytes}`, remedy }];
+    return [{ what: `is too small for a page size of ${pageBytes} bytes`, remedy }];
   }
   // The whole redo log is allocated at startup.
   if (option === REDO && value >= parseQuantity(volume)) {
     const remedy = `Set ${formatMysqlSize(parseQuantity(volume) / 4)} or less.`;
-    return [{ what: `leaves no room on the volume of ${volume}`, remedy }];
+    return [{ what: `leaves no space for data on the ${volume} volume`, remedy }];
   }
   const needed = REDO_BYTES * (value + 10);
   if (option === THREADS && needed > redoBytes)
-    return [{ what: `needs an ${REDO} of ${formatMysqlSize(needed + 2 ** 20)}`, remedy: "Set that, or 0." }];
+    return [
+      {
+        what: `needs an ${REDO} of ${formatMysqlSize(needed + 2 ** 20)}`,
+        remedy: "Increase the redo log capacity, or set this option to 0.",
+      },
+    ];
   return [];
 }
 

@@ -29,12 +29,12 @@ test.each<Table[number]>([
   [
     "rejects the X Protocol port",
     { services: { primary: { port: 33060 } } },
-    ["spec.services.primary.port: taken on this Service; got 33060. Choose another."],
+    ["spec.services.primary.port: is already in use on this Service; got 33060. Choose a different value."],
   ],
   [
     "rejects a port that the proxy uses",
     { proxy: { service: { port: 3308 } } },
-    ["spec.proxy.service.port: taken on this Service; got 3308. Choose another."],
+    ["spec.proxy.service.port: is already in use on this Service; got 3308. Choose a different value."],
   ],
   [
     "rejects a duplicate node port",
@@ -42,13 +42,15 @@ test.each<Table[number]>([
       services: { primary: { nodePort: 30001 } },
       readReplicas: [{ name: "bi", service: { nodePort: 30001 } }],
     },
-    ["spec.readReplicas[0].service.nodePort: taken by services.primary; got 30001. Choose another."],
+    [
+      "spec.readReplicas[0].service.nodePort: is already used by services.primary; got 30001. Choose a different value.",
+    ],
   ],
   [
     "rejects externalTrafficPolicy on a ClusterIP Service",
     { services: { primary: { externalTrafficPolicy: "Local" } } },
     [
-      "spec.services.primary.externalTrafficPolicy: needs type NodePort or LoadBalancer; got Local. Remove it, or set type.",
+      "spec.services.primary.externalTrafficPolicy: requires type NodePort or LoadBalancer; got Local. Remove it, or set type.",
     ],
   ],
   [
@@ -60,14 +62,14 @@ test.each<Table[number]>([
       },
     },
     [
-      "spec.services.replicas.ipFamilies: two need ipFamilyPolicy PreferDualStack or RequireDualStack; got IPv4, IPv6. Set it.",
+      "spec.services.replicas.ipFamilies: two IP families require ipFamilyPolicy PreferDualStack or RequireDualStack; got IPv4, IPv6. Set ipFamilyPolicy.",
     ],
   ],
   [
     "rejects a reserved label",
     { readReplicas: [{ name: "r", service: { labels: { "porpoise.dev/cluster": "x" } } }] },
     [
-      "spec.readReplicas[0].service.labels[porpoise.dev/cluster]: reserved; got porpoise.dev/cluster. Choose another.",
+      "spec.readReplicas[0].service.labels[porpoise.dev/cluster]: is reserved; got porpoise.dev/cluster. Choose a different value.",
     ],
   ],
 ])("Services: %s", (_, spec, says) => expect(by(validateServices)(spec)).toEqual(says));
@@ -77,7 +79,7 @@ test("rejects changing the primary IP family of a Service", () => {
     services: { primary: { ipFamilyPolicy: "PreferDualStack" as const, ipFamilies } },
   });
   expect(by(validateServices)(of("IPv6", "IPv4"), { previous: of("IPv4") })).toEqual([
-    "spec.services.primary.ipFamilies: begins with IPv4 for good; got IPv6, IPv4. Write IPv4 first.",
+    "spec.services.primary.ipFamilies: the primary IP family (IPv4) cannot be changed; got IPv6, IPv4. List IPv4 first.",
   ]);
   expect(by(validateServices)(of("IPv4", "IPv6"), { previous: of("IPv4") })).toEqual([]);
 });
@@ -87,7 +89,7 @@ test("rejects changing the class of an existing load balancer", () => {
     services: { primary: { type, loadBalancerClass } },
   });
   expect(by(validateServices)(of("b"), { previous: of("a") })).toEqual([
-    "spec.services.primary.loadBalancerClass: fixed while there is a load balancer; got a -> b. Set type: ClusterIP first, then the other class.",
+    "spec.services.primary.loadBalancerClass: cannot be changed while the load balancer exists; got a -> b. Set type: ClusterIP first, then switch back with the new class.",
   ]);
   expect(by(validateServices)(of("b"), { previous: { services: { primary: {} } } })).toEqual([]);
 });
@@ -95,7 +97,7 @@ test("rejects changing the class of an existing load balancer", () => {
 test("requires renewBefore to be shorter than the certificate's duration", () => {
   expect(by(validateTls)({})).toEqual([]);
   expect(by(validateTls)({ tls: { duration: "48h", renewBefore: "2d" } })).toEqual([
-    "spec.tls.renewBefore: must be shorter than duration 48h; got 2d. Set a third of it.",
+    "spec.tls.renewBefore: must be shorter than duration 48h; got 2d. Use about a third of the duration.",
   ]);
 });
 
@@ -103,7 +105,7 @@ test("warns if an external certificate omits the host in the application Secret"
   const spec = (...sans: string[]) => ({ tls: { secretName: "corp", sans } });
   const said = by(adviseNames)(spec("db.example.com"));
   expect(said).toEqual([
-    expect.stringMatching(/^advice: tls\.sans lacks shop\.\w+\.svc, the host in Secret shop-app/),
+    expect.stringMatching(/^advice: tls\.sans does not include shop\.\w+\.svc, the host in Secret shop-app/),
   ]);
   expect(by(adviseNames)(spec("db.example.com"), { previous: spec("db.example.com") })).toEqual([]);
   for (const service of ["shop", "shop-primary"])
@@ -116,7 +118,7 @@ test("rejects shrinking an extra volume", () => {
   const extra = (size: string) => ({ storage: { extra: [{ name: "logs", size, mountPath: "/logs" }] } });
   expect(by(validateExtraStorage)(extra("2Gi"), { previous: extra("1Gi") })).toEqual([]);
   expect(by(validateExtraStorage)(extra("1Gi"), { previous: extra("2Gi") })).toEqual([
-    "spec.storage.extra[0].size: cannot shrink; got 2Gi -> 1Gi. Put it back, or add a volume of another name.",
+    "spec.storage.extra[0].size: cannot shrink; got 2Gi -> 1Gi. Revert the change, or add a volume with a different name.",
   ]);
 });
 
@@ -159,18 +161,18 @@ describe("referenced objects", () => {
     const facts = { missing: names };
     expect(by(adviseMissing)(everything)).toEqual([]);
     expect(by(adviseMissing)(everything, { facts })).toEqual([
-      "advice: StorageClass fast does not exist; this waits for it.",
-      "advice: StorageClass slow does not exist; this waits for it.",
-      "advice: Issuer corp does not exist; this waits for it.",
-      "advice: MySQLBackup nightly does not exist; this waits for it.",
-      "advice: cluster east/dc1 does not exist; this waits for it.",
+      "advice: StorageClass fast does not exist. Porpoise will wait until it is created.",
+      "advice: StorageClass slow does not exist. Porpoise will wait until it is created.",
+      "advice: Issuer corp does not exist. Porpoise will wait until it is created.",
+      "advice: MySQLBackup nightly does not exist. Porpoise will wait until it is created.",
+      "advice: cluster east/dc1 does not exist. Porpoise will wait until it is created.",
     ]);
   });
 
   test("warns about a store that the spec does not define", () => {
     expect(by(adviseStores)({ backup: { stores: [{ name: "a" }], archive: { store: "a" } } })).toEqual([]);
     expect(by(adviseStores)({ backup: { archive: { store: "b" } } })).toEqual([
-      "advice: store b does not exist; this waits for it.",
+      "advice: store b does not exist. Porpoise will wait until it is created.",
     ]);
   });
 
@@ -182,7 +184,7 @@ describe("referenced objects", () => {
       "allows only other namespaces",
       ["sales"],
       [
-        "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not admit retail. Add it to its allowedNamespaces.",
+        "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shared.",
       ],
     ],
   ])("checks access to a MySQLBackupStore in another namespace that %s", (_, allowed, says) => {
@@ -198,7 +200,7 @@ describe("referenced objects", () => {
   test("rejects a cluster that replicates from itself", () => {
     expect(by(validateSources)({ replicaOf: { cluster: "shop", namespace: "east" } })).toEqual([]);
     expect(by(validateSources)({ replicaOf: { cluster: "shop" } })).toEqual([
-      "spec.replicaOf.cluster: is this cluster; got shop. Name another.",
+      "spec.replicaOf.cluster: a cluster cannot be its own source; got shop. Choose a different cluster.",
     ]);
   });
 
@@ -215,13 +217,15 @@ describe("referenced objects", () => {
       "only allowed",
       source({ allowedNamespaces: ["retail"] }),
       [
-        "spec.replicaOf.namespace: platform/main does not trust retail. Add it to its trustedNamespaces. Or apply this as a user who may edit platform/main.",
+        "spec.replicaOf.namespace: platform/main does not trust namespace retail. Add retail to spec.trustedNamespaces of platform/main. Or apply this as a user who may edit platform/main.",
       ],
     ],
     [
       "approved but not admitted",
       { ...source({ allowedNamespaces: ["sales"] }), approvals },
-      ["spec.replicaOf.namespace: platform/main does not admit retail. Add it to its allowedNamespaces."],
+      [
+        "spec.replicaOf.namespace: platform/main does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/main.",
+      ],
     ],
   ])("checks access to a source cluster in another namespace: %s", (_, facts, says) =>
     expect(

@@ -49,7 +49,12 @@ function servicesOf({ services, readReplicas = [], proxy }: MySQLClusterSpec): N
 function takenOnService({ name, path, port }: NamedService): Problem[] {
   const taken = name === "proxy.service" ? PROXY_PORTS : [X_PORT];
   if (port === undefined || !taken.includes(port)) return [];
-  return [refuse([...path, "port"], "taken on this Service", { got: port, remedy: "Choose another." })];
+  return [
+    refuse([...path, "port"], "is already in use on this Service", {
+      got: port,
+      remedy: "Choose a different value.",
+    }),
+  ];
 }
 
 /** Applications are given the primary's port, so the proxy must be able to listen on it too. */
@@ -57,14 +62,19 @@ function takenOnProxy(spec: MySQLClusterSpec): Problem[] {
   const got = portOf(spec.services?.primary);
   if (!hasProxy(spec) || !PROXY_PORTS.includes(got)) return [];
   const path = ["spec", "services", "primary", "port"];
-  return [refuse(path, "taken on the proxy's Service", { got, remedy: "Choose another." })];
+  return [
+    refuse(path, "is already in use on the proxy's Service", { got, remedy: "Choose a different value." }),
+  ];
 }
 
 function takenOnNodes({ path, nodePort }: NamedService, at: number, all: readonly NamedService[]): Problem[] {
   const first = all.slice(0, at).find((other) => nodePort !== undefined && other.nodePort === nodePort);
   if (first === undefined) return [];
   return [
-    refuse([...path, "nodePort"], `taken by ${first.name}`, { got: nodePort, remedy: "Choose another." }),
+    refuse([...path, "nodePort"], `is already used by ${first.name}`, {
+      got: nodePort,
+      remedy: "Choose a different value.",
+    }),
   ];
 }
 
@@ -73,7 +83,7 @@ function withoutWayIn({ path, type = "ClusterIP", externalTrafficPolicy }: Named
   if (type !== "ClusterIP" || externalTrafficPolicy === undefined) return [];
   const remedy = "Remove it, or set type.";
   const at = [...path, "externalTrafficPolicy"];
-  return [refuse(at, "needs type NodePort or LoadBalancer", { got: externalTrafficPolicy, remedy })];
+  return [refuse(at, "requires type NodePort or LoadBalancer", { got: externalTrafficPolicy, remedy })];
 }
 
 /** Applies Kubernetes' own rules early, so that the cluster does not stall on them. */
@@ -85,12 +95,17 @@ function validateFamilies(
   const got = ipFamilies.join(", ");
   if (ipFamilies.length > 1 && ipFamilyPolicy === "SingleStack")
     return [
-      refuse(at, "two need ipFamilyPolicy PreferDualStack or RequireDualStack", { got, remedy: "Set it." }),
+      refuse(at, "two IP families require ipFamilyPolicy PreferDualStack or RequireDualStack", {
+        got,
+        remedy: "Set ipFamilyPolicy.",
+      }),
     ];
   const [first] = ipFamilies;
   const [was] = before.find((other) => other.name === name)?.ipFamilies ?? [];
   if (was === undefined || first === undefined || was === first) return [];
-  return [refuse(at, `begins with ${was} for good`, { got, remedy: `Write ${was} first.` })];
+  return [
+    refuse(at, `the primary IP family (${was}) cannot be changed`, { got, remedy: `List ${was} first.` }),
+  ];
 }
 
 /** Applies Kubernetes' own rule early, so that the cluster does not stall on it. */
@@ -100,9 +115,9 @@ function changedClass(
 ): Problem[] {
   const was = before.find((other) => other.name === name);
   if (type !== "LoadBalancer" || was?.type !== type || was.loadBalancerClass === loadBalancerClass) return [];
-  const remedy = "Set type: ClusterIP first, then the other class.";
+  const remedy = "Set type: ClusterIP first, then switch back with the new class.";
   return [
-    refuse([...path, "loadBalancerClass"], "fixed while there is a load balancer", {
+    refuse([...path, "loadBalancerClass"], "cannot be changed while the load balancer exists", {
       got: `${was.loadBalancerClass ?? "none"} -> ${loadBalancerClass ?? "none"}`,
       remedy,
     }),

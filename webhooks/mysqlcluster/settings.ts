@@ -3,8 +3,9 @@ import type { Step, StepOf } from "../../api/plan/plan";
 import { plan, type Path, type Problem } from "../../api/kinds/problem";
 import { isFar, movesIn } from "../../api/kinds/outside";
 import type { SpecChange } from "../../api/plan/state";
+import { formatCount } from "../../lib/formatCount";
 import { fieldsOf, writtenOptions } from "./reasons";
-import { countOf, listed, shown } from "./text";
+import { listed, shown } from "./text";
 
 /** Fields that are sent to the agent of every instance. */
 const ON_INSTANCES = /^failover\./;
@@ -15,7 +16,7 @@ const SETTINGS_MAX = 8;
 export function settingLines(steps: readonly Step[], specs: SpecChange): Problem[] {
   const options = steps.flatMap((step) => (step.do === "online" ? optionLine(step, specs) : []));
   const fields = steps.flatMap((step) => (step.do === "set" ? [fieldLine(step, specs)] : []));
-  const many = plan(["spec", "config"], `online: ${options.length} options, no restart for them`);
+  const many = plan(["spec", "config"], `online: ${options.length} options are applied without a restart`);
   return [...(options.length > SETTINGS_MAX ? [many] : options), ...fields, ...startLines(steps, specs)];
 }
 
@@ -30,24 +31,25 @@ function startLines(steps: readonly Step[], specs: SpecChange): Problem[] {
 }
 
 /** Admission cannot read the option files, so it does not know whether a restart is needed. */
-const FILES_LATER = "; options that need it: a rolling restart";
+const FILES_LATER = "; static options cause a rolling restart";
 
 function fieldLine(step: StepOf<"set">, specs: SpecChange): Problem {
   const { field, path, before, after: value } = step;
   const { instances, readReplicas = [] } = specs.after;
   const all = instances + readReplicas.reduce((sum, pool) => sum + (pool.instances ?? 1), 0);
-  const onAll = ON_INSTANCES.test(field) ? ` on ${countOf(all, "instance")}` : "";
-  const turn = instances === 1 ? "; its pod restarts for it" : "; the primary hands over for it";
-  const commits = value === "async" ? "; commits wait for no replica" : "; commits wait for replicas again";
+  const onAll = ON_INSTANCES.test(field) ? ` on ${formatCount(all, "instance")}` : "";
+  const turn = instances === 1 ? "; requires a pod restart" : "; requires a switchover";
+  const commits =
+    value === "async" ? "; commits no longer wait for replicas" : "; commits wait for replicas again";
   const gives = isFar(specs.after)
     ? "becomes a replica cluster when the other cluster is promoted"
     : "becomes a read-only replica cluster";
-  const writes = value === undefined ? "takes the writes when the other follows it" : gives;
+  const writes = value === undefined ? "becomes writable once the other cluster replicates from it" : gives;
   const site =
     movesIn(specs.before) || movesIn(specs.after)
-      ? "; only a promote changes who writes"
+      ? "; only a promote operation makes this cluster writable"
       : `; this cluster ${writes}`;
-  const others = { "group.multiPrimary": "; clients connect again", configFrom: FILES_LATER };
+  const others = { "group.multiPrimary": "; clients must reconnect", configFrom: FILES_LATER };
   const where = { ...others, readOnly: turn, topology: commits, replicaOf: site }[field] ?? onAll;
   return plan(["spec", ...path], `online: ${field} ${shown(before)} -> ${shown(value)}${where}`);
 }
@@ -58,7 +60,7 @@ function fieldLine(step: StepOf<"set">, specs: SpecChange): Problem {
  */
 function optionLine({ option, members }: StepOf<"online">, { before, after }: SpecChange): Problem[] {
   const path: Path = ["spec", "config", option];
-  const where = countOf(members, "instance");
+  const where = formatCount(members.length, "instance");
   const [from, to] = [before, after].map((spec) => shown(writtenOptions(spec).get(option)));
   return from === to ? [] : [plan(path, `online: config.${option} ${from} -> ${to} on ${where}`)];
 }

@@ -40,7 +40,7 @@ const rows: Row[] = [
     previous: size("200Gi"),
     next: size("100Gi"),
     says: [
-      "spec.storage.size: volumes cannot shrink; got 200Gi -> 100Gi. Put it back, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
+      "spec.storage.size: volumes cannot shrink; got 200Gi -> 100Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
     ],
   },
   {
@@ -54,26 +54,28 @@ const rows: Row[] = [
     previous: shop({ instances: 1, storage: { size: "200Gi" } }),
     next: allow({ instances: 1, storage: { size: "100Gi" } }, "shrink"),
     says: [
-      "spec.storage.size: no instance can be spared while it is rebuilt; got 200Gi -> 100Gi. Set spec.instances: 3 first, or make a new cluster.",
+      "spec.storage.size: requires rebuilding instances, but the cluster cannot tolerate an instance being down; got 200Gi -> 100Gi. Set spec.instances: 3 first, or create a new cluster.",
     ],
   },
   {
     name: "rejects a size that is too small for the data even with the override",
     previous: holding(having(size("200Gi"), "200Gi", "200Gi", "200Gi"), "110Gi"),
     next: allow({ storage: { size: "100Gi" } }, "shrink"),
-    says: ["spec.storage.size: the data take 90Gi; got 200Gi -> 100Gi. Set 120Gi or more."],
+    says: ["spec.storage.size: is too small for 90Gi of data; got 200Gi -> 100Gi. Set 120Gi or more."],
   },
   {
     name: "rejects an instance with a smaller volume than the others",
     next: shop({ overrides: [{ ordinals: [2], storage: { size: "5Gi" } }] }),
-    says: ["spec.overrides[0].storage.size: each instance has all data; got 5Gi. Set 10Gi or more."],
+    says: [
+      "spec.overrides[0].storage.size: must not be below spec.storage.size, because every instance holds all the data; got 5Gi. Set 10Gi or more.",
+    ],
   },
   {
     name: "rejects removing a size override if the volume would shrink",
     previous: shop({ overrides: [{ ordinals: [2], storage: { size: "20Gi" } }] }),
     next: shop({}),
     says: [
-      "spec.overrides: volumes cannot shrink; got shop-2 20Gi -> 10Gi. Put it back, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
+      "spec.overrides: volumes cannot shrink; got shop-2 20Gi -> 10Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
     ],
   },
   {
@@ -87,7 +89,9 @@ const rows: Row[] = [
     previous: size("200Gi", "fast"),
     next: size("300Gi", "fast"),
     facts: fixedClass,
-    says: ["spec.storage.size: StorageClass fast cannot expand; got 300Gi. Name one that can."],
+    says: [
+      "spec.storage.size: StorageClass fast does not allow volume expansion; got 300Gi. Switch to a StorageClass that does.",
+    ],
   },
   {
     name: "accepts expansion if the class is unknown",
@@ -113,7 +117,7 @@ const rows: Row[] = [
     previous: having(size("300Gi"), "200Gi", "200Gi", "200Gi"),
     next: size("150Gi"),
     says: [
-      "spec.storage.size: volumes cannot shrink (they have 200Gi); got 300Gi -> 150Gi. Put it back, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
+      "spec.storage.size: volumes cannot shrink (their actual size is 200Gi); got 300Gi -> 150Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
     ],
   },
   {
@@ -126,13 +130,13 @@ const rows: Row[] = [
   {
     name: "rejects an autoGrow limit below the size",
     next: shop({ storage: { size: "20Gi", autoGrow: { max: "10Gi" } } }),
-    says: ["spec.storage.autoGrow.max: below the size 20Gi; got 10Gi. Set 20Gi or more."],
+    says: ["spec.storage.autoGrow.max: is below the volume size of 20Gi; got 10Gi. Set 20Gi or more."],
   },
   {
     name: "warns about autoGrow on a non-expandable class",
     next: shop({ storage: { autoGrow: { max: "20Gi" } } }),
     facts: fixedClass,
-    says: ["advice: StorageClass fast cannot expand: autoGrow can do nothing."],
+    says: ["advice: StorageClass fast does not allow volume expansion, so autoGrow has no effect."],
   },
   {
     name: "accepts the same size in another notation",
@@ -171,7 +175,7 @@ const rows: Row[] = [
     previous: shop({ instances: 1, storage: { storageClass: "slow" } }),
     next: shop({ instances: 1, storage: { storageClass: "fast" } }),
     says: [
-      "spec.storage.storageClass: no instance can be spared while it is rebuilt; got slow -> fast. Set spec.instances: 3 first, or make a new cluster.",
+      "spec.storage.storageClass: requires rebuilding instances, but the cluster cannot tolerate an instance being down; got slow -> fast. Set spec.instances: 3 first, or create a new cluster.",
     ],
   },
   {
@@ -188,12 +192,12 @@ test.each(rows)("$name", ({ next, previous, facts, says }) => {
 });
 
 test.each<[string, MySQLCluster, MySQLCluster, string[]]>([
-  ["all volumes", size("10Gi"), size("20Gi"), ["plan: grow: 3 volumes 10Gi -> 20Gi, online"]],
+  ["all volumes", size("10Gi"), size("20Gi"), ["plan: expand: 3 volumes 10Gi -> 20Gi, online"]],
   [
     "volumes of different sizes",
     having(size("10Gi"), "10Gi", "12Gi", "50Gi"),
     size("20Gi"),
-    ["plan: grow: 1 volume 10Gi -> 20Gi, online", "plan: grow: 1 volume 12Gi -> 20Gi, online"],
+    ["plan: expand: 1 volume 10Gi -> 20Gi, online", "plan: expand: 1 volume 12Gi -> 20Gi, online"],
   ],
   [
     "none if they are already large enough",
@@ -205,8 +209,8 @@ test.each<[string, MySQLCluster, MySQLCluster, string[]]>([
     "the volumes of a pool",
     shop({ readReplicas: [{ name: "eu", storage: { size: "10Gi" } }] }),
     shop({ readReplicas: [{ name: "eu", storage: { size: "30Gi" } }] }),
-    ["plan: grow: 1 volume 10Gi -> 30Gi, online"],
+    ["plan: expand: 1 volume 10Gi -> 30Gi, online"],
   ],
-])("the plan names the volumes that grow: %s", (_, before, after, lines) => {
+])("the plan names the volumes that expand: %s", (_, before, after, lines) => {
   expect(reviewChange(after, before).map(formatProblem)).toEqual(lines);
 });

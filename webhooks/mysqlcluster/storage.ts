@@ -37,7 +37,10 @@ function growthProblems({ next, previous, facts: { storageClass } }: Change, pat
   if (storageClass?.expandable !== false || !isSameClass) return [];
   const got = String(withDefaults(next.spec).storage.size);
   return [
-    refuse(path, `StorageClass ${storageClass.name} cannot expand`, { got, remedy: "Name one that can." }),
+    refuse(path, `StorageClass ${storageClass.name} does not allow volume expansion`, {
+      got,
+      remedy: "Switch to a StorageClass that does.",
+    }),
   ];
 }
 
@@ -47,13 +50,18 @@ export function validateAutoGrow({ next, facts }: Change): Problem[] {
   const path = ["spec", "storage", "autoGrow"];
   if (parseQuantity(autoGrow.max) < parseQuantity(size))
     return [
-      refuse([...path, "max"], `below the size ${size}`, {
+      refuse([...path, "max"], `is below the volume size of ${size}`, {
         got: autoGrow.max,
         remedy: `Set ${size} or more.`,
       }),
     ];
   if (facts.storageClass?.expandable !== false) return [];
-  return [advise(path, `StorageClass ${facts.storageClass.name} cannot expand: autoGrow can do nothing.`)];
+  return [
+    advise(
+      path,
+      `StorageClass ${facts.storageClass.name} does not allow volume expansion, so autoGrow has no effect.`,
+    ),
+  ];
 }
 
 /**
@@ -65,7 +73,7 @@ export function validateDeletedVolumes({ next, previous }: Change): Problem[] {
   const deleted = previous === undefined ? [] : deletedVolumesOf(previous);
   if (previous === undefined || deleted.length === 0) return [];
   const of = (path: Path, got: unknown): Problem =>
-    refuse(path, `deleted volumes go with their pods: ${deleted.join(", ")}`, {
+    refuse(path, `PVCs that were deleted while in use would be lost with their pods: ${deleted.join(", ")}`, {
       got,
       remedy: "Wait until StorageHealthy is True.",
     });
@@ -97,8 +105,13 @@ export function validateStorageClass(change: Change): Problem[] {
   if (after === undefined) return [adviseClassRemoved(path)];
   if (votersOf(next).every(({ name }) => hasVolumeOfClass(change, name, after))) return [];
   if (toleratedLosses(votersOf(next).length) > 0) return [];
-  const remedy = "Set spec.instances: 3 first, or make a new cluster.";
-  return [refuse(path, "no instance can be spared while it is rebuilt", { got, remedy })];
+  const remedy = "Set spec.instances: 3 first, or create a new cluster.";
+  return [
+    refuse(path, "requires rebuilding instances, but the cluster cannot tolerate an instance being down", {
+      got,
+      remedy,
+    }),
+  ];
 }
 
 /** Validates the size and class of each existing pool's volumes. */

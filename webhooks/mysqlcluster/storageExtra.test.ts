@@ -17,31 +17,35 @@ const said = (next: MySQLClusterSpec, previous?: MySQLClusterSpec): string[] =>
 
 describe("rejects an extra volume with", () => {
   test.each<[string, Partial<Extra>, string]>([
-    ["a reserved name", { name: "data" }, "spec.storage.extra[0].name: reserved; got data. Choose another."],
+    [
+      "a reserved name",
+      { name: "data" },
+      "spec.storage.extra[0].name: is reserved; got data. Choose a different value.",
+    ],
     [
       "a reserved mount path",
       { mountPath: "/data/logs" },
-      "spec.storage.extra[0].mountPath: reserved; got /data/logs. Choose another.",
+      "spec.storage.extra[0].mountPath: is reserved; got /data/logs. Choose a different value.",
     ],
     [
       "a mount path that is already in use",
       { mountPath: "/own" },
-      "spec.storage.extra[0].mountPath: is used by another mount; got /own. Choose another.",
+      "spec.storage.extra[0].mountPath: is used by another mount; got /own. Choose a different value.",
     ],
     [
       "the name of a pod volume",
       { name: "own" },
-      "spec.storage.extra[0].name: is in pod.volumes; got own. Choose another.",
+      "spec.storage.extra[0].name: is already used in pod.volumes; got own. Choose a different value.",
     ],
     [
       "a smaller size",
       { size: "10Gi" },
-      "spec.storage.extra[0].size: cannot shrink; got 20Gi -> 10Gi. Put it back, or add a volume of another name.",
+      "spec.storage.extra[0].size: cannot shrink; got 20Gi -> 10Gi. Revert the change, or add a volume with a different name.",
     ],
     [
       "another class",
       { storageClass: "fast" },
-      "spec.storage.extra[0].storageClass: cannot be changed; got default -> fast. Put it back, or add a volume of another name.",
+      "spec.storage.extra[0].storageClass: cannot be changed; got default -> fast. Revert the change, or add a volume with a different name.",
     ],
   ])("%s", (_, changed, says) => {
     const own = { volumes: [{ name: "own" }], volumeMounts: [{ name: "own", mountPath: "/own" }] };
@@ -58,19 +62,19 @@ describe("plan for extra volumes", () => {
     expect(planned([], [LOGS])).toEqual([
       "plan: add: volume logs of 20Gi for each instance",
       expect.stringMatching(/^plan: restart: shop-2, shop-1, .*\(storage\.extra\)$/),
-      expect.stringMatching(/^plan: write gap: /),
+      expect.stringMatching(/^plan: write downtime: /),
     ]);
   });
 
   test("expands a volume online", () => {
     expect(planned([LOGS], [{ ...LOGS, size: "40Gi" }])).toEqual([
-      "plan: grow: volume logs of shop-0, shop-1, shop-2 20Gi -> 40Gi, online",
+      "plan: expand: volume logs of shop-0, shop-1, shop-2 20Gi -> 40Gi, online",
     ]);
   });
 
   test("warns that a removed volume is kept", () => {
     expect(planned([LOGS], [])[0]).toBe(
-      "advice: volume logs is mounted no more and stays: kubectl delete pvc logs-<instance>-0.",
+      "advice: volume logs is unmounted, but its PVCs are kept. Remove them with kubectl delete pvc logs-<instance>-0.",
     );
   });
 });

@@ -27,7 +27,7 @@ export function validateExtraStorage({ next, previous }: Change): Problem[] {
 function lasting(one: ExtraVolume, former: readonly ExtraVolume[] = [], at: Path): Problem[] {
   const before = former.find(({ name }) => name === one.name);
   if (before === undefined) return [];
-  const remedy = "Put it back, or add a volume of another name.";
+  const remedy = "Revert the change, or add a volume with a different name.";
   const isSmaller = parseQuantity(one.size) < parseQuantity(before.size);
   const [was, is] = [before, one].map(({ storageClass = "default" }) => storageClass);
   return [
@@ -45,11 +45,13 @@ function twice({ spec }: Change["next"], extra: readonly ExtraVolume[]): Problem
   const pods = writtenPods(spec).filter(({ isJob }) => !isJob);
   const names = new Set(pods.flatMap(({ whole }) => (whole.volumes ?? []).map(({ name }) => name)));
   const mounts = pods.flatMap(({ whole }) => (whole.volumeMounts ?? []).map(({ mountPath }) => mountPath));
-  const remedy = "Choose another.";
+  const remedy = "Choose a different value.";
   return extra.flatMap(({ name, mountPath }, i) => {
     const others = [...mounts, ...extra.slice(0, i).map((one) => one.mountPath)];
     return [
-      ...(names.has(name) ? [refuse([...PATH, i, "name"], "is in pod.volumes", { got: name, remedy })] : []),
+      ...(names.has(name)
+        ? [refuse([...PATH, i, "name"], "is already used in pod.volumes", { got: name, remedy })]
+        : []),
       ...(others.includes(mountPath)
         ? [refuse([...PATH, i, "mountPath"], "is used by another mount", { got: mountPath, remedy })]
         : []),
@@ -67,7 +69,10 @@ export function extraLines({ before, after }: SpecChange): Problem[] {
       plan(PATH, `add: volume ${name} of ${size} for each instance`),
     ),
     ...lacking(was, is).map(({ name }) =>
-      advise(PATH, `volume ${name} is mounted no more and stays: kubectl delete pvc ${name}-<instance>-0.`),
+      advise(
+        PATH,
+        `volume ${name} is unmounted, but its PVCs are kept. Remove them with kubectl delete pvc ${name}-<instance>-0.`,
+      ),
     ),
   ];
 }

@@ -18,7 +18,12 @@ export function validateOverriddenStorage(change: Change): Problem[] {
     if (storage?.size === undefined || parseQuantity(storage.size) >= parseQuantity(whole)) return [];
     const path: Path = ["spec", "overrides", i, "storage", "size"];
     const remedy = `Set ${whole} or more.`;
-    return [refuse(path, "each instance has all data", { got: String(storage.size), remedy })];
+    return [
+      refuse(path, "must not be below spec.storage.size, because every instance holds all the data", {
+        got: String(storage.size),
+        remedy,
+      }),
+    ];
   });
   return small.length > 0 ? small : changes(change);
 }
@@ -58,8 +63,13 @@ function changesOf(change: Change, ordinal: number): Problem[] {
   if (is.storageClass === undefined) return [adviseClassRemoved(path)];
   if (hasVolumeOfClass(change, name, is.storageClass)) return [];
   if (toleratedLosses(votersOf(next).length) > 0) return [];
-  const remedy = "Set spec.instances: 3 first, or make a new cluster.";
-  return [refuse(path, "no instance can be spared while it is rebuilt", { got: moves, remedy })];
+  const remedy = "Set spec.instances: 3 first, or create a new cluster.";
+  return [
+    refuse(path, "requires rebuilding instances, but the cluster cannot tolerate an instance being down", {
+      got: moves,
+      remedy,
+    }),
+  ];
 }
 
 type Storage = ReturnType<typeof withDefaults>["storage"];

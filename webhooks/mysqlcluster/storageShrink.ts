@@ -28,19 +28,25 @@ export function shrinkProblems(
   { next, previous }: Change,
   { path, got, group, bytes, least }: Shrinking,
 ): Problem[] {
-  const size = least === undefined ? "" : ` (they have ${formatQuantity(least)})`;
+  const size = least === undefined ? "" : ` (their actual size is ${formatQuantity(least)})`;
   if (!isAllowed(next, "shrink")) {
-    const remedy = "Put it back, or set annotation porpoise.dev/allow: shrink to rebuild the instances.";
+    const remedy =
+      "Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.";
     return [refuse(path, `volumes cannot shrink${size}`, { got, remedy })];
   }
   if (group === VOTERS && toleratedLosses(votersOf(next).length) === 0) {
-    const remedy = "Set spec.instances: 3 first, or make a new cluster.";
-    return [refuse(path, "no instance can be spared while it is rebuilt", { got, remedy })];
+    const remedy = "Set spec.instances: 3 first, or create a new cluster.";
+    return [
+      refuse(path, "requires rebuilding instances, but the cluster cannot tolerate an instance being down", {
+        got,
+        remedy,
+      }),
+    ];
   }
   const data = dataBytes((previous ?? next).status);
   if (data === undefined || data <= SHRUNK_FILL * bytes) return [];
   const remedy = `Set ${formatQuantity(Math.ceil(data / SHRUNK_FILL / 2 ** 30) * 2 ** 30)} or more.`;
-  return [refuse(path, `the data take ${formatQuantity(data)}`, { got, remedy })];
+  return [refuse(path, `is too small for ${formatQuantity(data)} of data`, { got, remedy })];
 }
 
 /** Returns the used space on the primary's volume, or undefined if it is unknown or the disk is shared. */

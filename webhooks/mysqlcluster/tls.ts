@@ -13,7 +13,7 @@ import type { Change } from "./rule";
 export function validateTls({ next }: Change): Problem[] {
   const { duration, renewBefore } = withDefaults(next.spec).tls;
   if (parseDurationMs(renewBefore) < parseDurationMs(duration)) return [];
-  const remedy = "Set a third of it.";
+  const remedy = "Use about a third of the duration.";
   return [
     refuse(["spec", "tls", "renewBefore"], `must be shorter than duration ${duration}`, {
       got: renewBefore,
@@ -36,6 +36,6 @@ export function adviseNames({ next, previous }: Change): Problem[] {
   );
   if (tls.sans.some((one) => [host, ...others].some((known) => one.startsWith(known)))) return [];
   const secret = names.appSecret(name);
-  const message = `tls.sans lacks ${host}, the host in Secret ${secret}: clients that check it are refused.`;
+  const message = `tls.sans does not include ${host}, the host in Secret ${secret}. Clients that verify the host name cannot connect.`;
   return [advise(["spec", "tls", "sans"], message)];
 }

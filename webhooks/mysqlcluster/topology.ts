@@ -2,12 +2,13 @@
 import { toleratedLosses } from "../../api/plan/quorum";
 import { withDefaults } from "../../api/kinds/mysqlcluster";
 import { advise, type Problem } from "../../api/kinds/problem";
+import { formatCount } from "../../lib/formatCount";
 import type { Change } from "./rule";
 
 /** Asynchronous replicas acknowledge nothing, so commits that only the primary has are lost with it. */
 export function adviseAsync({ next }: Change): Problem[] {
   if (withDefaults(next.spec).topology !== "async") return [];
-  return [advise(["spec", "topology"], "async can lose the last commits at a failover.")];
+  return [advise(["spec", "topology"], "with topology async, a failover can lose the most recent commits.")];
 }
 
 /** An even number of voters tolerates no more failures than one voter fewer, because I1 needs a majority. */
@@ -19,8 +20,8 @@ export function adviseVoters({ next }: Change): Problem[] {
   if (instances === 2)
     return [
       isGroup
-        ? advise(path, "2 instances: the loss of either stops writes. Use 3.")
-        : advise(path, "2 instances, no witness: no automatic failover. Add witness: {}."),
+        ? advise(path, "with 2 instances, writes stop if either fails. Use 3 instances.")
+        : advise(path, "2 instances without a witness cannot fail over automatically. Add witness: {}."),
     ];
   const losses = toleratedLosses(instances);
   const others = isGroup

@@ -28,7 +28,7 @@ const userOf = ({ securityContext }: Pick<Pod, "securityContext">): unknown =>
 
 const ofRoot = ({ securityContext }: Pod, path: Path): Problem[] =>
   securityContext?.["runAsUser"] === 0
-    ? [refuse(path, "MySQL does not run as root", { got: 0, remedy: "Remove it, or name another user." })]
+    ? [refuse(path, "MySQL does not run as root", { got: 0, remedy: "Remove it, or use a non-root UID." })]
     : [];
 
 /** The init container and the volume's group ownership follow the pod-level settings. */
@@ -37,7 +37,7 @@ const ofContainer = ({ containerSecurityContext: own = {} }: Pod, at: Path): Pro
     own[field] === undefined || own[field] === null
       ? []
       : [
-          refuse([...at, "containerSecurityContext", field], "is the pod's to say", {
+          refuse([...at, "containerSecurityContext", field], "must be set at the pod level", {
             got: own[field],
             remedy: "Set it in securityContext.",
           }),
@@ -46,6 +46,6 @@ const ofContainer = ({ containerSecurityContext: own = {} }: Pod, at: Path): Pro
 
 function changed(now: unknown, was: unknown, path: Path): Problem[] {
   if (was === undefined || now === was) return [];
-  const what = "fixed at creation: the files on the volumes belong to this user";
-  return [refuse(path, what, { got: `${String(was)} -> ${String(now)}`, remedy: "Put it back." })];
+  const what = "cannot be changed after creation, because this user owns the files on the volumes";
+  return [refuse(path, what, { got: `${String(was)} -> ${String(now)}`, remedy: "Revert the change." })];
 }

@@ -52,7 +52,7 @@ const rows: Row[] = [
   {
     name: "warns that Group Replication needs primary keys",
     next: shop({ topology: "group" }),
-    says: ["advice: a group takes no writes to tables without a primary key."],
+    says: ["advice: Group Replication rejects writes to tables without a primary key."],
   },
   {
     name: "reports every problem of a restored two-member group on an unsupported series",
@@ -61,51 +61,51 @@ const rows: Row[] = [
       bootstrap: { restore: { backup: "nightly" } },
     }),
     says: [
-      'spec.version: no group of this series yet; got 8.4. Set "9.7", or topology raft.',
-      "advice: a group takes no writes to tables without a primary key.",
-      "advice: 2 instances: the loss of either stops writes. Use 3.",
-      "plan: shop begins with backup nightly, unless its volumes were kept",
+      'spec.version: Group Replication is not yet supported on this MySQL series; got 8.4. Set "9.7", or use topology raft.',
+      "advice: Group Replication rejects writes to tables without a primary key.",
+      "advice: with 2 instances, writes stop if either fails. Use 3 instances.",
+      "plan: shop is restored from backup nightly, unless it has retained volumes",
     ],
   },
   {
     name: "rejects writers: all in single-primary mode",
     next: shop({ topology: "group", group: { writers: "all" } }),
     says: [
-      "advice: a group takes no writes to tables without a primary key.",
-      "spec.group.writers: needs multiPrimary; got all. Set multiPrimary: true, or remove it.",
+      "advice: Group Replication rejects writes to tables without a primary key.",
+      "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
     ],
   },
   {
     name: "rejects auto-increment settings in multi-primary mode",
     next: shop({ topology: "group", group: { multiPrimary: true }, config: { auto_increment_offset: 2 } }),
     says: [
-      "advice: a group takes no writes to tables without a primary key.",
-      "spec.config.auto_increment_offset: each of several writers has its own; got 2. Remove it.",
-      "advice: MySQL then refuses SERIALIZABLE, and cascading foreign keys.",
+      "advice: Group Replication rejects writes to tables without a primary key.",
+      "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
+      "advice: in multi-primary mode, MySQL rejects SERIALIZABLE transactions and cascading foreign keys.",
     ],
   },
   {
     name: "accepts Group Replication in a replica cluster",
     next: shop({ topology: "group", replicaOf: { cluster: "west" } }),
     says: [
-      "advice: a group takes no writes to tables without a primary key.",
-      "plan: shop begins with a copy of west and follows it",
+      "advice: Group Replication rejects writes to tables without a primary key.",
+      "plan: shop is initialised from a copy of west and then replicates from it",
     ],
   },
   {
     name: "warns about data loss with asynchronous replication",
     next: shop({ topology: "async" }),
-    says: ["advice: async can lose the last commits at a failover."],
+    says: ["advice: with topology async, a failover can lose the most recent commits."],
   },
   {
     name: "warns about two instances",
     next: shop({ instances: 2 }),
-    says: ["advice: 2 instances, no witness: no automatic failover. Add witness: {}."],
+    says: ["advice: 2 instances without a witness cannot fail over automatically. Add witness: {}."],
   },
   {
     name: "warns about four instances",
     next: shop({ instances: 4 }),
-    says: ["advice: 4 voters survive one loss, as 3 do. Use 3, 5, or a witness."],
+    says: ["advice: 4 voters tolerate only 1 failure, the same as 3. Use 3, 5, or a witness."],
   },
   {
     name: "warns about six instances",
@@ -115,13 +115,13 @@ const rows: Row[] = [
   {
     name: "rejects an unknown series",
     next: shop({ version: "9.8" }),
-    says: ["spec.version: not known; got 9.8. Known: 8.0, 8.4, 9.7."],
+    says: ["spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7."],
   },
   { name: "accepts the patch release that Porpoise ships", next: shop({ version: "9.7.4" }), says: [] },
   {
     name: "rejects a patch release that is not shipped",
     next: shop({ version: "9.7.99" }),
-    says: ["spec.version: not known; got 9.7.99. Known: 9.7, 9.7.4."],
+    says: ["spec.version: is not a supported MySQL version; got 9.7.99. Supported versions: 9.7, 9.7.4."],
   },
   {
     name: "accepts any patch release with a custom image",
@@ -131,7 +131,7 @@ const rows: Row[] = [
   {
     name: "rejects an unknown series even with a custom image",
     next: shop({ version: "9.8", image: OWN }),
-    says: ["spec.version: not known; got 9.8. Known: 8.0, 8.4, 9.7."],
+    says: ["spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7."],
   },
   {
     name: "accepts a running patch release that an earlier Porpoise shipped",
@@ -143,30 +143,30 @@ const rows: Row[] = [
     name: "rejects a running patch release if its custom image is removed",
     previous: running({ image: OWN }, "9.7.3"),
     next: running({ version: "9.7.3" }, "9.7.3"),
-    says: ["spec.version: not known; got 9.7.3. Known: 9.7, 9.7.4."],
+    says: ["spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4."],
   },
   {
     name: "rejects a malformed version",
     next: shop({ version: "latest" }),
-    says: ["spec.version: not known; got latest. Known: 8.0, 8.4, 9.7."],
+    says: ["spec.version: is not a supported MySQL version; got latest. Supported versions: 8.0, 8.4, 9.7."],
   },
   {
     name: "rejects a series downgrade",
     previous: shop(),
     next: shop({ version: "8.4" }),
-    says: ["spec.version: cannot go back; got 9.7 -> 8.4. Restore an 8.4 backup."],
+    says: ["spec.version: cannot be downgraded; got 9.7 -> 8.4. Restore an 8.4 backup."],
   },
   {
     name: "rejects a series downgrade even with the override",
     previous: shop(),
     next: allow({ version: "8.4" }, "downgrade"),
-    says: ["spec.version: cannot go back; got 9.7 -> 8.4. Restore an 8.4 backup."],
+    says: ["spec.version: cannot be downgraded; got 9.7 -> 8.4. Restore an 8.4 backup."],
   },
   {
     name: "rejects a patch downgrade",
     previous: shop({ version: "9.7.4", image: OWN }),
     next: shop({ version: "9.7.3", image: OWN }),
-    says: ["spec.version: cannot go back; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup."],
+    says: ["spec.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup."],
   },
   {
     name: "accepts a patch downgrade with the override",
@@ -179,8 +179,8 @@ const rows: Row[] = [
     previous: running({}, "9.7.4-2"),
     next: shop({ version: "9.7.3" }),
     says: [
-      "spec.version: cannot go back; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
-      "spec.version: not known; got 9.7.3. Known: 9.7, 9.7.4.",
+      "spec.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
+      "spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.",
     ],
   },
   {
@@ -193,8 +193,8 @@ const rows: Row[] = [
     name: "rejects a limit below the request",
     next: shop({ resources: { limits: { memory: "512Mi", cpu: "250m" } } }),
     says: [
-      "spec.resources.limits.cpu: below the request 500m; got 250m. Set 500m or more, or request less.",
-      "spec.resources.limits.memory: below the request 1Gi; got 512Mi. Set 1Gi or more, or request less.",
+      "spec.resources.limits.cpu: is below the request of 500m; got 250m. Set 500m or more, or lower the request.",
+      "spec.resources.limits.memory: is below the request of 1Gi; got 512Mi. Set 1Gi or more, or lower the request.",
     ],
   },
   {
@@ -216,22 +216,24 @@ const rows: Row[] = [
       ],
     }),
     says: [
-      "spec.readReplicas[0].resources.limits.memory: below the request 1Gi; got 512Mi. Set 1Gi or more, or request less.",
-      "spec.readReplicas[0].pod.env[0].name: reserved; got NODE_OPTIONS. Choose another.",
+      "spec.readReplicas[0].resources.limits.memory: is below the request of 1Gi; got 512Mi. Set 1Gi or more, or lower the request.",
+      "spec.readReplicas[0].pod.env[0].name: is reserved; got NODE_OPTIONS. Choose a different value.",
     ],
   },
   {
     name: "rejects scaling in while the quorum needs every reachable voter",
     previous: living({ instances: 5 }, "shop-0", "shop-1"),
     next: shop({ instances: 3 }),
-    says: ["spec.instances: 3 of 5 voters live, all needed; got 5 -> 3. Repair shop-0, shop-1 first."],
+    says: [
+      "spec.instances: 3 of 5 voters are reachable, and the quorum needs all of them; got 5 -> 3. Repair shop-0, shop-1 first.",
+    ],
   },
   {
     name: "rejects a stop that would lose deleted volumes",
     previous: losing("shop-0", "shop-2"),
     next: shop({ stopped: true }),
     says: [
-      "spec.stopped: deleted volumes go with their pods: data-shop-0-0, data-shop-2-0; got true. Wait until StorageHealthy is True.",
+      "spec.stopped: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0, data-shop-2-0; got true. Wait until StorageHealthy is True.",
     ],
   },
   {
@@ -239,7 +241,7 @@ const rows: Row[] = [
     previous: losing("shop-0"),
     next: shop({ instances: 1 }),
     says: [
-      "spec.instances: deleted volumes go with their pods: data-shop-0-0; got 3 -> 1. Wait until StorageHealthy is True.",
+      "spec.instances: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got 3 -> 1. Wait until StorageHealthy is True.",
     ],
   },
   {
@@ -273,8 +275,8 @@ const rows: Row[] = [
     previous: living({ instances: 2, witness: {} }, "shop-1"),
     next: shop({ instances: 2 }),
     says: [
-      "advice: 2 instances, no witness: no automatic failover. Add witness: {}.",
-      "spec.witness: 2 of 3 voters live, all needed; got 3 -> 2. Repair shop-1 first.",
+      "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
+      "spec.witness: 2 of 3 voters are reachable, and the quorum needs all of them; got 3 -> 2. Repair shop-1 first.",
     ],
   },
   {
@@ -286,7 +288,9 @@ const rows: Row[] = [
   {
     name: "rejects a reserved label",
     next: shop({ pod: { labels: { "porpoise.dev/role": "primary", team: "shop" } } }),
-    says: ["spec.pod.labels[porpoise.dev/role]: reserved; got porpoise.dev/role. Choose another."],
+    says: [
+      "spec.pod.labels[porpoise.dev/role]: is reserved; got porpoise.dev/role. Choose a different value.",
+    ],
   },
   {
     name: "rejects reserved environment variables",
@@ -301,16 +305,16 @@ const rows: Row[] = [
       },
     }),
     says: [
-      "spec.pod.env[1].name: reserved; got NODE_OPTIONS. Choose another.",
-      "spec.pod.env[2].name: reserved; got PORPOISE_TERM. Choose another.",
+      "spec.pod.env[1].name: is reserved; got NODE_OPTIONS. Choose a different value.",
+      "spec.pod.env[2].name: is reserved; got PORPOISE_TERM. Choose a different value.",
     ],
   },
   {
     name: "reports several errors together",
     next: shop({ version: "9.8", config: { log_bin: false } }),
     says: [
-      "spec.version: not known; got 9.8. Known: 8.0, 8.4, 9.7.",
-      "spec.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
+      "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
+      "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
     ],
   },
 ];
@@ -345,9 +349,11 @@ describe("an existing invalid cluster", () => {
   test("is validated when an empty witness block is added or removed", () => {
     const before = living({ instances: 2, witness: {} }, "shop-1");
     const says = reviewChange(shop({ instances: 2 }), before).map(formatProblem);
-    expect(says).toContain("spec.witness: 2 of 3 voters live, all needed; got 3 -> 2. Repair shop-1 first.");
+    expect(says).toContain(
+      "spec.witness: 2 of 3 voters are reachable, and the quorum needs all of them; got 3 -> 2. Repair shop-1 first.",
+    );
     expect(reviewChange(shop({ ...bad, witness: {} }), shop(bad)).map(formatProblem)).toContain(
-      "spec.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
+      "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
     );
   });
   test("can have its finalizer removed during deletion", () => {
@@ -365,9 +371,9 @@ test.each<[string, MySQLClusterSpec, string]>([
   [
     "is rejected for a protected cluster",
     { deletion: { protect: true } },
-    "shop is protected: not deleted. Set spec.deletion.protect: false first.",
+    "shop has deletion protection enabled. Set spec.deletion.protect: false first.",
   ],
-  ["keeps volumes by default", {}, "plan: delete: 3 instances; volumes stay"],
+  ["keeps volumes by default", {}, "plan: delete: 3 instances; volumes are kept"],
   [
     "deletes volumes if requested",
     { instances: 1, deletion: { volumes: "delete" } },

@@ -43,7 +43,12 @@ export function validateRange(
   }
   if (seconds === undefined) return [];
   const taken = parseMysqlSize(String(value)) ?? 0;
-  return [advise(path, `config.${key} counts seconds, and ${value} of them are ${taken}. Set ${seconds}.`)];
+  return [
+    advise(
+      path,
+      `config.${key} is in seconds, and MySQL reads ${value} as ${taken} seconds. Set ${seconds}.`,
+    ),
+  ];
 }
 
 /** Converts a duration such as 10m or 7d to seconds. mysqld reads 10m as a size, and rejects 7d. */
@@ -59,7 +64,7 @@ function secondsIn(key: string, value: Written["value"]): number | undefined {
  */
 function judgeFlush(text: string): Wrong | undefined {
   const isUnsafe = /^(littlesync|nosync|2|3)$/i.test(text);
-  return isUnsafe ? { what: "loses commits at a power cut", remedy: "Set O_DIRECT." } : undefined;
+  return isUnsafe ? { what: "can lose commits in a power failure", remedy: "Set O_DIRECT." } : undefined;
 }
 
 interface Wrong {

@@ -8,24 +8,29 @@ test.each<[string, string | undefined, string, readonly string[]]>([
   ["accepts a new 8.4 cluster", undefined, "8.4", []],
   ["accepts an upgrade to the next series", "8.0", "8.4", []],
   ["accepts an upgrade to the newest series", "8.4", "9.7", []],
-  ["rejects skipping a series", "8.0", "9.7", ["spec.version: skips 8.4; got 8.0 -> 9.7. Go to 8.4 first."]],
+  [
+    "rejects skipping a series",
+    "8.0",
+    "9.7",
+    ["spec.version: an upgrade cannot skip 8.4; got 8.0 -> 9.7. Upgrade to 8.4 first."],
+  ],
   [
     "rejects a downgrade",
     "8.4",
     "8.0",
-    ["spec.version: cannot go back; got 8.4 -> 8.0. Restore an 8.0 backup."],
+    ["spec.version: cannot be downgraded; got 8.4 -> 8.0. Restore an 8.0 backup."],
   ],
   [
     "rejects an unquoted 8.0",
     undefined,
     "8",
-    ['spec.version: not known; got 8. Write "8.0", with the quotes.'],
+    ['spec.version: is not a supported MySQL version; got 8. Write "8.0", with the quotes.'],
   ],
   [
     "rejects a patch release that needs a custom image",
     undefined,
     "8.0.46",
-    ["spec.version: not known; got 8.0.46. Known: 8.0."],
+    ["spec.version: is not a supported MySQL version; got 8.0.46. Supported versions: 8.0."],
   ],
 ])("%s: %s to %s", (_, before, version, says) => {
   const previous = before === undefined ? {} : { previous: shop({ version: before }) };

@@ -35,18 +35,19 @@ function validateStep(before: string, version: string, downgradeAllowed: boolean
   const got = `${before} -> ${version}`;
   if (goesBack(before, version, downgradeAllowed)) {
     const remedy = `Restore ${article(version)} ${version} backup.`;
-    return [refuse(PATH, "cannot go back", { got, remedy })];
+    return [refuse(PATH, "cannot be downgraded", { got, remedy })];
   }
   const between = seriesBetween(seriesOf(before), seriesOf(version));
   if (between.length === 0) return [];
-  const remedy = `Go to ${between.join(", then to ")} first.`;
-  return [refuse(PATH, `skips ${between.join(", ")}`, { got, remedy })];
+  const remedy = `Upgrade to ${between.join(", then to ")} first.`;
+  return [refuse(PATH, `an upgrade cannot skip ${between.join(", ")}`, { got, remedy })];
 }
 
 /** YAML parses an unquoted 8.0 as 8, which gets its own remedy. */
 function unknown(got: string, known: readonly string[]): Problem {
   const meant = known.find((series) => series === `${got}.0`);
-  const remedy = meant === undefined ? `Known: ${known.join(", ")}.` : `Write "${meant}", with the quotes.`;
+  const remedy =
+    meant === undefined ? `Supported versions: ${known.join(", ")}.` : `Write "${meant}", with the quotes.`;
   return refuse(PATH, "is not a supported MySQL version", { got, remedy });
 }
 

@@ -28,20 +28,23 @@ test.each([
 test.each([
   [
     { resources: { limits: { cpu: 0.25 } } },
-    "spec.resources.limits.cpu: below the request 500m; got 0.25. Set 500m or more, or request less.",
+    "spec.resources.limits.cpu: is below the request of 500m; got 0.25. Set 500m or more, or lower the request.",
   ],
   [
     { resources: { requests: { cpu: {} } } },
     "spec.resources.requests.cpu: must be a number of cores; got {}. Write it as 4 or 500m.",
   ],
-  [{ version: 9.1 }, "spec.version: not known; got 9.1. Known: 8.0, 8.4, 9.7."],
+  [
+    { version: 9.1 },
+    "spec.version: is not a supported MySQL version; got 9.1. Supported versions: 8.0, 8.4, 9.7.",
+  ],
   [
     { readReplicas: [{ name: "late", delay: "99999d" }] },
     "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 99999d. Write it as 1h.",
   ],
   [
     config({ innodb_buffer_pool_size: "2Gi" }),
-    "spec.config.innodb_buffer_pool_size: exceeds memory 1Gi; got 2Gi. Set 768M or less.",
+    "spec.config.innodb_buffer_pool_size: needs more than the container's memory of 1Gi; got 2Gi. Set 768M or less.",
   ],
   [
     config({ binlog_expire_logs_seconds: "7d" }),
@@ -49,7 +52,7 @@ test.each([
   ],
   [
     config({ wait_timeout: "10m" }),
-    "advice: config.wait_timeout counts seconds, and 10m of them are 10485760. Set 600.",
+    "advice: config.wait_timeout is in seconds, and MySQL reads 10m as 10485760 seconds. Set 600.",
   ],
 ])("reports exactly one problem for %j", (spec, sentence) => expect(said(spec)).toEqual([sentence]));
 

@@ -45,7 +45,7 @@ function validateEncrypted({ next: { spec }, facts }: Change<MySQLDatabase, Data
   if (spec.encrypted !== true || !cluster || cluster.spec?.encryption !== undefined) return [];
   const what = `cluster ${cluster.metadata.name} has no spec.encryption`;
   return [
-    refuse(["spec", "encrypted"], what, { got: true, remedy: "Remove it, or take an encrypted cluster." }),
+    refuse(["spec", "encrypted"], what, { got: true, remedy: "Remove it, or use an encrypted cluster." }),
   ];
 }
 
@@ -56,7 +56,7 @@ function validateName({ next }: Change<MySQLDatabase, DatabaseFacts>): Problem[]
   const got = databaseName(next);
   if (!isReservedDatabase(got)) return [];
   const remedy = "Avoid mysql, sys, information_schema, performance_schema and porpoise*.";
-  return [refuse(["spec", "name"], "reserved", { got, remedy })];
+  return [refuse(["spec", "name"], "is reserved", { got, remedy })];
 }
 
 function validateDatabaseOwner({ next, previous, facts }: Change<MySQLDatabase, DatabaseFacts>): Problem[] {
@@ -70,7 +70,7 @@ function isReady({ status }: MySQLDatabase): boolean {
 
 export function planDeletion(database: MySQLDatabase): Problem[] {
   if (database.spec.deletionPolicy === "delete") return dropped(database);
-  return [plan([], `delete: no data; database ${databaseName(database)} stays in MySQL`)];
+  return [plan([], `delete: only this resource; database ${databaseName(database)} is kept in MySQL`)];
 }
 
 function planChange({ next, previous }: Change<MySQLDatabase, DatabaseFacts>): Problem[] {
@@ -80,7 +80,7 @@ function planChange({ next, previous }: Change<MySQLDatabase, DatabaseFacts>): P
 
 /** A failed resource may not own its database: it may have failed because the database already existed. */
 function dropped(database: MySQLDatabase): Problem[] {
-  const whose = database.status?.phase === "Failed" ? ", if this object made it" : "";
+  const whose = database.status?.phase === "Failed" ? ", if this resource created it" : "";
   return [plan([], `delete: database ${databaseName(database)} with all its tables${whose}`)];
 }
 

@@ -9,10 +9,10 @@ const database = (spec: Omit<MySQLDatabaseSpec, "cluster"> = {}, name = "orders"
 const AVOID = "Avoid mysql, sys, information_schema, performance_schema and porpoise*.";
 
 test.each([
-  { name: "mysql", says: `spec.name: reserved; got mysql. ${AVOID}` },
-  { name: "SYS", says: `spec.name: reserved; got SYS. ${AVOID}` },
-  { name: "information_schema", says: `spec.name: reserved; got information_schema. ${AVOID}` },
-  { name: "porpoise_state", says: `spec.name: reserved; got porpoise_state. ${AVOID}` },
+  { name: "mysql", says: `spec.name: is reserved; got mysql. ${AVOID}` },
+  { name: "SYS", says: `spec.name: is reserved; got SYS. ${AVOID}` },
+  { name: "information_schema", says: `spec.name: is reserved; got information_schema. ${AVOID}` },
+  { name: "porpoise_state", says: `spec.name: is reserved; got porpoise_state. ${AVOID}` },
 ])("$says", async ({ name, says }) => {
   expect(await said(admission, database({ name }))).toEqual([says]);
 });
@@ -24,14 +24,14 @@ test("accepts a name that only starts with a reserved name", async () => {
 test("rejects a second resource for the same database", async () => {
   const reader = world(shopCluster(), database());
   expect(await said(admission, database({ name: "orders" }, "mine"), { reader })).toEqual([
-    "spec.name: orders on shop belongs to MySQLDatabase retail/orders. Edit that.",
+    "spec.name: orders in cluster shop is already managed by MySQLDatabase retail/orders. Edit that resource instead.",
   ]);
   expect(await said(admission, database({ readOnly: true }), { previous: database(), reader })).toEqual([]);
 });
 
 test("reports whether a deletion drops the database", async () => {
   expect(await saidToDeletion(admission, database())).toEqual([
-    "plan: delete: no data; database orders stays in MySQL",
+    "plan: delete: only this resource; database orders is kept in MySQL",
   ]);
   expect(await saidToDeletion(admission, database({ deletionPolicy: "delete" }))).toEqual([
     "plan: delete: database orders with all its tables",
@@ -44,12 +44,12 @@ test("reports that ensure: absent drops the database", async () => {
   expect(await said(admission, next, { previous: database() })).toEqual([says]);
   expect(await said(admission, next, { previous: next })).toEqual([]);
   const failed = { ...database({ deletionPolicy: "delete" }), status: { phase: "Failed" } };
-  expect(await saidToDeletion(admission, failed)).toEqual([`${says}, if this object made it`]);
+  expect(await saidToDeletion(admission, failed)).toEqual([`${says}, if this resource created it`]);
 });
 
 test("requires an encrypted cluster for an encrypted database", async () => {
   expect(await said(admission, database({ encrypted: true }))).toEqual([
-    "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or take an encrypted cluster.",
+    "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or use an encrypted cluster.",
   ]);
   const reader = world(shopCluster({ encryption: { keyring: { secretName: "vault" } } }));
   expect(await said(admission, database({ encrypted: true }), { reader })).toEqual([]);

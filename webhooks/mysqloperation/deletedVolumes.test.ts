@@ -33,14 +33,16 @@ const rows: readonly Row[] = [
     spec: { type: "stop" },
     members: TWO,
     says: [
-      `spec.type: deleted volumes go with their pods: data-shop-0-0, data-shop-1-0; got stop. ${REMEDY}`,
+      `spec.type: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0, data-shop-1-0; got stop. ${REMEDY}`,
     ],
   },
   {
     name: "rejects a restart that would lose the only volume",
     spec: { type: "restart" },
     members: ONLY,
-    says: [`spec.type: deleted volumes go with their pods: data-shop-0-0; got restart. ${REMEDY}`],
+    says: [
+      `spec.type: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got restart. ${REMEDY}`,
+    ],
   },
   {
     name: "accepts a restart of three instances, which replaces deleted volumes",

@@ -6,7 +6,7 @@ export const failover: TypeRules = {
   /** A working primary can be switched over instead. A hung primary does not count as a primary. */
   ofCluster: (cluster, act) =>
     hasMajority(cluster.status) && cluster.status?.primary !== undefined
-      ? [refuseType(act, `${cluster.metadata.name} has a quorum`, "Use switchover.")]
+      ? [refuseType(act, `${cluster.metadata.name} still has a primary and a quorum`, "Use switchover.")]
       : refuseStopped(cluster, act),
   ofBlock: refuseUnfit,
   plan: ({ spec: { failover: asked } }, { status, cluster }) => {
@@ -14,14 +14,14 @@ export const failover: TypeRules = {
     const { name } = cluster.metadata;
     if (hasMajority(status))
       return [
-        `failover: the members of ${name} elect a primary; nothing is lost, and it may be another than ${to}`,
+        `failover: the members of ${name} elect a primary; no data is lost, but they may not choose ${to}`,
       ];
     return asked?.acceptDataLoss === true
       ? [
-          `failover: ${to} goes on alone as a new cluster; the others copy its data`,
-          "for good: commits that only the missing members hold",
+          `failover: ${to} becomes the only member of a new cluster; the other members clone its data`,
+          "irreversible: commits that exist only on the unreachable members are lost",
         ]
-      : [`failover: ${to} is asked what may be lost, and nothing is done`];
+      : [`failover: ${to} only reports the possible data loss; nothing changes without acceptDataLoss: true`];
   },
 };
 
@@ -41,5 +41,5 @@ function refuseUnfit({ next, facts }: OperationChange): readonly Problem[] {
   const remedy = `Choose ${anyOf(voters)}.`;
   return voters.includes(to)
     ? []
-    : [refuse(["spec", "failover", "to"], "not a voter with data", { got: to, remedy })];
+    : [refuse(["spec", "failover", "to"], "is not a voting instance that holds data", { got: to, remedy })];
 }

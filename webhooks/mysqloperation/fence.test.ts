@@ -11,19 +11,19 @@ test.each<[string, string[], World | undefined, string]>([
     "a witness",
     ["shop-witness"],
     POOLED,
-    "a witness, which has no mysqld; got shop-witness. Delete its pod to restart it.",
+    "is a witness, which runs no mysqld; got shop-witness. Delete its pod to restart it.",
   ],
   [
     "a voter that the quorum needs",
     ["shop-2"],
     ILL,
-    "2 of 3 voters live, and 2 are needed; got shop-2. Fence fewer, or set force: true if writes may stop.",
+    "2 of 3 voters are reachable, and the quorum needs 2; got shop-2. Fence fewer instances, or set force: true if writes may stop.",
   ],
   [
     "two of three voters",
     ["shop-0", "shop-2"],
     undefined,
-    "3 of 3 voters live, and 2 are needed; got shop-0, shop-2. Fence fewer, or set force: true if writes may stop.",
+    "3 of 3 voters are reachable, and the quorum needs 2; got shop-0, shop-2. Fence fewer instances, or set force: true if writes may stop.",
   ],
 ])("rejects fencing %s", async (_, instances, cluster, text) => {
   expect(await asked(fence(...instances), cluster)).toEqual([`spec.fence.instances: ${text}`]);
@@ -31,8 +31,8 @@ test.each<[string, string[], World | undefined, string]>([
 
 test("accepts fencing a replica and lists what is postponed", async () => {
   const lines = [
-    "plan: fence: mysqld of shop-2 stops; its pod and volume stay",
-    "plan: restarts, upgrades and rebuilds of the others wait until it is unfenced",
+    "plan: fence: mysqld on shop-2 stops; its pod and volume are kept",
+    "plan: restarts, upgrades and rebuilds of other instances are postponed while an instance is fenced",
   ];
   expect(await asked(fence("shop-2"))).toEqual(lines);
   expect(await asked({ ...fence("shop-2"), force: true }, ILL)).toEqual(lines);
@@ -46,7 +46,7 @@ test("allows unfencing a fenced instance, but not rebuilding it", async () => {
   const answer = (spec: object): Promise<string[]> =>
     said(admission, sample({ kind: "MySQLOperation", spec: { cluster: "shop", ...spec } }), { reader });
   const unfence = (...instances: string[]) => answer({ type: "unfence", unfence: { instances } });
-  expect(await unfence("shop-2")).toEqual(["plan: unfence: mysqld of shop-2 starts and catches up"]);
+  expect(await unfence("shop-2")).toEqual(["plan: unfence: mysqld on shop-2 starts and catches up"]);
   expect(await unfence("shop-0")).toEqual([
     "spec.unfence.instances: is not fenced; got shop-0. Choose shop-2.",
   ]);

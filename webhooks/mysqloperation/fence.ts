@@ -13,8 +13,10 @@ export const fence: TypeRules = {
     ...refuseNeeded(change),
   ],
   plan: ({ spec }) => [
-    ...(spec.fence?.instances ?? []).map((name) => `fence: mysqld of ${name} stops; its pod and volume stay`),
-    "restarts, upgrades and rebuilds of the others wait until it is unfenced",
+    ...(spec.fence?.instances ?? []).map(
+      (name) => `fence: mysqld on ${name} stops; its pod and volume are kept`,
+    ),
+    "restarts, upgrades and rebuilds of other instances are postponed while an instance is fenced",
   ],
 };
 
@@ -30,7 +32,7 @@ function refuseOne({ wanted, status }: KnownCluster, name: string): readonly Pro
   const refused = (what: string, remedy: string): Problem[] => [refuse(FENCE, what, { got: name, remedy })];
   if (status.primary === name) return refused("is the primary", "Switch over first.");
   const isWitness = wanted.some((one) => one.name === name && one.kind === "witness");
-  return isWitness ? refused("a witness, which has no mysqld", "Delete its pod to restart it.") : [];
+  return isWitness ? refused("is a witness, which runs no mysqld", "Delete its pod to restart it.") : [];
 }
 
 /** Checks the instances together, because fencing them one at a time has the same result. */
@@ -42,8 +44,8 @@ function refuseMajority(
   const voting = names.filter((name) => wanted.some((one) => one.name === name && one.kind === "voter"));
   const counted = voting.filter((name) => members.some((one) => one.name === name && one.role !== "unknown"));
   if (counted.length === 0 || alive - counted.length >= needed) return [];
-  const what = `${alive} of ${voters} voters live, and ${needed} are needed`;
-  const remedy = "Fence fewer, or set force: true if writes may stop.";
+  const what = `${alive} of ${voters} voters are reachable, and the quorum needs ${needed}`;
+  const remedy = "Fence fewer instances, or set force: true if writes may stop.";
   return [refuse(FENCE, what, { got: counted.join(", "), remedy })];
 }
 
@@ -52,11 +54,12 @@ export const unfence: TypeRules = {
     if (!cluster) return [];
     const fenced = fencesOf(cluster);
     const names = Object.keys(fenced);
-    const remedy = names.length === 0 ? "Nobody is." : `Choose ${names.join(" or ")}.`;
+    const remedy =
+      names.length === 0 ? "The cluster has no fenced instances." : `Choose ${names.join(" or ")}.`;
     return (next.spec.unfence?.instances ?? [])
       .filter((name) => fenced[name] === undefined)
       .map((got) => refuse(["spec", "unfence", "instances"], "is not fenced", { got, remedy }));
   },
   plan: ({ spec }) =>
-    (spec.unfence?.instances ?? []).map((name) => `unfence: mysqld of ${name} starts and catches up`),
+    (spec.unfence?.instances ?? []).map((name) => `unfence: mysqld on ${name} starts and catches up`),
 };

@@ -16,13 +16,13 @@ export function refuseEnd(
   remedy: string,
 ): readonly Problem[] {
   if (!isInPods(spec)) return [];
-  const what = `the data of ${metadata.name} are in its pods (storage.emptyDir) and would be lost`;
+  const what = `${metadata.name} uses storage.emptyDir, so this operation would lose its data`;
   return [refuseType(act, what, remedy)];
 }
 
 /** `lost` lists the deleted volumes of the pods that the operation would terminate. */
 export function refuseLoss(act: MySQLOperation, lost: readonly string[]): readonly Problem[] {
   if (lost.length === 0) return [];
-  const what = `deleted volumes go with their pods: ${lost.join(", ")}`;
+  const what = `PVCs that were deleted while in use would be lost with their pods: ${lost.join(", ")}`;
   return [refuseType(act, what, "Wait until StorageHealthy is True.")];
 }

@@ -14,25 +14,25 @@ describe("rejects", () => {
       "a switchover to an unhealthy replica",
       { type: "switchover", switchover: { to: "shop-3" } },
       OF_FOUR,
-      "spec.switchover.to: not a healthy voter; got shop-3. Choose shop-0 or shop-2.",
+      "spec.switchover.to: is not a healthy voting replica; got shop-3. Choose shop-0 or shop-2.",
     ],
     [
       "a switchover to the primary",
       { type: "switchover", switchover: { to: "shop-1" } },
       undefined,
-      "spec.switchover.to: is the primary already; got shop-1. Choose shop-0 or shop-2.",
+      "spec.switchover.to: is already the primary; got shop-1. Choose shop-0 or shop-2.",
     ],
     [
       "a switchover to a read replica",
       { type: "switchover", switchover: { to: "shop-bi-0" } },
       POOLED,
-      "spec.switchover.to: not a healthy voter; got shop-bi-0. Choose shop-0.",
+      "spec.switchover.to: is not a healthy voting replica; got shop-bi-0. Choose shop-0.",
     ],
     [
       "a switchover with a single instance",
       { type: "switchover" },
       { spec: { instances: 1 }, status: { members: [member("shop-0", "primary")], primary: "shop-0" } },
-      "spec.type: shop has no healthy voter to hand over to; got switchover. Repair a replica of shop first.",
+      "spec.type: shop has no healthy voting replica to switch over to; got switchover. Repair a replica of shop first.",
     ],
     [
       "rebuild of the primary",
@@ -44,13 +44,13 @@ describe("rejects", () => {
       "rebuild of the last healthy instance",
       rebuild("shop-2"),
       HEADLESS,
-      "spec.rebuild.instances: is the last good copy; got shop-2. Repair another first.",
+      "spec.rebuild.instances: has the last healthy copy of the data; got shop-2. Repair another instance first.",
     ],
     [
       "rebuild of a voter that the quorum needs",
       rebuild("shop-2"),
       ILL,
-      "spec.rebuild.instances: 2 of 3 voters live, all needed; got shop-2. Repair shop-0 first.",
+      "spec.rebuild.instances: 2 of 3 voters are reachable, and the quorum needs all of them; got shop-2. Repair shop-0 first.",
     ],
     [
       "rebuild of one of two instances",
@@ -59,19 +59,19 @@ describe("rejects", () => {
         spec: { instances: 2 },
         status: { members: MEMBERS.slice(0, 2), quorum: { voters: 2, needed: 2, alive: 2 } },
       },
-      "spec.rebuild.instances: 2 of 2 voters live, all needed; got shop-0. Set spec.instances: 3 first.",
+      "spec.rebuild.instances: 2 of 2 voters are reachable, and the quorum needs all of them; got shop-0. Set spec.instances: 3 first.",
     ],
     [
       "rebuild of a witness",
       rebuild("shop-witness"),
       POOLED,
-      "spec.rebuild.instances: a witness, which holds no data; got shop-witness. Remove it.",
+      "spec.rebuild.instances: is a witness, which holds no data; got shop-witness. Remove it.",
     ],
     [
       "rebuild of an instance with errant transactions",
       rebuild("shop-2"),
       { status: { members: [MEMBERS[0], MEMBERS[1], member("shop-2", "replica", { errant: "u:7" })] } },
-      "spec.rebuild.acceptLoss: shop-2 holds transactions that nobody else has (u:7); got false. Save them, or set it to true.",
+      "spec.rebuild.acceptLoss: shop-2 has errant transactions that a rebuild would discard (u:7); got false. Save them first, or set acceptLoss: true.",
     ],
     [
       "restart of an unknown instance",
@@ -83,13 +83,13 @@ describe("rejects", () => {
       "promotion of a cluster that is not a replica",
       { type: "promote" },
       undefined,
-      "spec.type: shop follows nobody; got promote. Name one with replicaOf.",
+      "spec.type: shop is not a replica cluster; got promote. Choose a cluster that has spec.replicaOf.",
     ],
     [
       "manual discarding in a CA rotation",
       { type: "rotate", rotate: { what: "ca", discard: "manual" } },
       undefined,
-      "spec.rotate.discard: belongs to passwords, not to ca; got manual. Remove it.",
+      "spec.rotate.discard: applies only to passwords, not to ca; got manual. Remove it.",
     ],
     [
       "at: window without maintenance windows",
@@ -101,7 +101,7 @@ describe("rejects", () => {
       "force on a type that does not support it",
       { type: "stop", force: true },
       undefined,
-      "spec.force: belongs to types restart, rebuild and fence; got stop. Remove it.",
+      "spec.force: applies only to types restart, rebuild and fence; got stop. Remove it.",
     ],
     [
       "a switchover of a stopped cluster",
@@ -113,7 +113,7 @@ describe("rejects", () => {
       "stopping a stopped cluster",
       { type: "stop" },
       { spec: { stopped: true } },
-      "spec.type: shop is stopped already; got stop. Use start to start it.",
+      "spec.type: shop is already stopped; got stop. Use start to start it.",
     ],
     [
       "starting a running cluster",
@@ -129,7 +129,7 @@ describe("rejects", () => {
     const spec = { cluster: "shop", clusterNamespace: "platform", type: "restart" };
     const next = sample({ kind: "MySQLOperation", spec });
     const refusal =
-      "spec.clusterNamespace: platform/shop does not admit retail. Add it to its allowedNamespaces.";
+      "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.";
     const reader = world({
       ...platformCluster([]),
       status: { primary: "shop-1", members: MEMBERS },
@@ -153,19 +153,22 @@ describe("accepts and describes", () => {
       "switchover",
       { type: "switchover", switchover: { to: "shop-0" } },
       undefined,
-      ["plan: switchover: shop-1 -> shop-0, write gap about 0.1 s"],
+      ["plan: switchover: shop-1 -> shop-0, write downtime about 0.1 s"],
     ],
     [
       "switchover without a target",
       { type: "switchover" },
       undefined,
-      ["plan: switchover: shop-1 -> the replica furthest ahead, write gap about 0.1 s"],
+      ["plan: switchover: shop-1 -> the most up-to-date replica, write downtime about 0.1 s"],
     ],
     [
       "restart",
       { type: "restart" },
       undefined,
-      ["plan: restart: shop-2, shop-0, switchover, shop-1", "plan: write gap: about 0.1 s at the switchover"],
+      [
+        "plan: restart: shop-2, shop-0, switchover, shop-1",
+        "plan: write downtime: about 0.1 s at the switchover",
+      ],
     ],
     [
       "restart of one instance",
@@ -178,8 +181,8 @@ describe("accepts and describes", () => {
       rebuild("shop-2"),
       undefined,
       [
-        "plan: rebuild: shop-2 is emptied and cloned from a replica",
-        "plan: for good: data-shop-2-0 emptied with all data on it",
+        "plan: rebuild: shop-2 is wiped and cloned from a replica",
+        "plan: irreversible: data-shop-2-0 is wiped and all its data is lost",
       ],
     ],
     [
@@ -187,8 +190,8 @@ describe("accepts and describes", () => {
       { type: "rebuild", rebuild: { instances: ["shop-2"], from: "backup" } },
       undefined,
       [
-        "plan: rebuild: shop-2 is emptied, filled from the newest backup, and gets the rest from the primary",
-        "plan: for good: data-shop-2-0 emptied with all data on it",
+        "plan: rebuild: shop-2 is wiped and restored from the newest backup, then catches up with the primary",
+        "plan: irreversible: data-shop-2-0 is wiped and all its data is lost",
       ],
     ],
     [
@@ -196,11 +199,11 @@ describe("accepts and describes", () => {
       rebuild("shop-2", "shop-0"),
       SIZED,
       [
-        "plan: rebuild: shop-2 is emptied and cloned from a replica",
-        "plan: rebuild: shop-0 is emptied and cloned from a replica",
-        "plan: copy: up to 6Gi each, about 2 min each at 64 MiB/s, one after the other",
-        "plan: for good: data-shop-2-0 emptied with all data on it",
-        "plan: for good: data-shop-0-0 emptied with all data on it",
+        "plan: rebuild: shop-2 is wiped and cloned from a replica",
+        "plan: rebuild: shop-0 is wiped and cloned from a replica",
+        "plan: clone: up to 6Gi each, about 2 min each at 64 MiB/s, one at a time",
+        "plan: irreversible: data-shop-2-0 is wiped and all its data is lost",
+        "plan: irreversible: data-shop-0-0 is wiped and all its data is lost",
       ],
     ],
     [
@@ -208,8 +211,8 @@ describe("accepts and describes", () => {
       rebuild("shop-bi-0"),
       POOLED,
       [
-        "plan: rebuild: shop-bi-0 is emptied and cloned from a replica",
-        "plan: for good: data-shop-bi-0-0 emptied with all data on it",
+        "plan: rebuild: shop-bi-0 is wiped and cloned from a replica",
+        "plan: irreversible: data-shop-bi-0-0 is wiped and all its data is lost",
       ],
     ],
     [
@@ -217,24 +220,29 @@ describe("accepts and describes", () => {
       { type: "rebuild", rebuild: { instances: ["shop-2"], acceptLoss: true } },
       withAllErrant,
       [
-        "plan: rebuild: shop-2 is emptied and cloned from a replica",
-        "plan: for good: data-shop-2-0 emptied with all data on it",
+        "plan: rebuild: shop-2 is wiped and cloned from a replica",
+        "plan: irreversible: data-shop-2-0 is wiped and all its data is lost",
       ],
     ],
-    ["stop", { type: "stop" }, undefined, ["plan: stop: 3 instances; nothing is served until started"]],
+    [
+      "stop",
+      { type: "stop" },
+      undefined,
+      ["plan: stop: 3 instances; MySQL is unavailable until the cluster is started"],
+    ],
     [
       "start",
       { type: "start" },
       start,
-      ["plan: start: 3 instances; the one that holds most becomes primary"],
+      ["plan: start: 3 instances; the most up-to-date instance becomes the primary"],
     ],
     [
       "an operation on a paused cluster",
       { type: "stop" },
       { spec: { paused: true } },
       [
-        "advice: shop is paused: this waits for paused: false.",
-        "plan: stop: 3 instances; nothing is served until started",
+        "advice: shop is paused, so this request is postponed until you set spec.paused: false.",
+        "plan: stop: 3 instances; MySQL is unavailable until the cluster is started",
       ],
     ],
     [
@@ -261,15 +269,15 @@ describe("accepts and describes", () => {
       spec: { cluster: "shop", type: "stop" },
     });
     expect(await said(admission, next, { reader: world(shop, first, done) })).toEqual([
-      "plan: queue: MySQLOperation first comes first",
-      "plan: stop: 3 instances; nothing is served until started",
+      "plan: queue: this operation waits for MySQLOperation first to finish",
+      "plan: stop: 3 instances; MySQL is unavailable until the cluster is started",
     ]);
   });
 
   test("an operation on a cluster that does not exist yet", async () => {
     const next = sample({ kind: "MySQLOperation", spec: { cluster: "shop", type: "stop" } });
     expect(await said(admission, next, { reader: world() })).toEqual([
-      "advice: cluster shop does not exist; this waits for it.",
+      "advice: cluster shop does not exist. Porpoise will wait until it is created.",
     ]);
   });
 
@@ -277,7 +285,9 @@ describe("accepts and describes", () => {
     const previous = sample({ kind: "MySQLOperation", spec: { cluster: "shop", type: "stop" } });
     const next = { ...previous, spec: { ...previous.spec, cancel: true } };
     const reader = world(shopCluster({ stopped: true }));
-    expect(await said(admission, next, { previous, reader })).toEqual(["plan: cancel: it is not begun"]);
+    expect(await said(admission, next, { previous, reader })).toEqual([
+      "plan: cancel: the operation will not start",
+    ]);
   });
 });
 
@@ -294,13 +304,13 @@ describe("an operation on a cluster in another namespace", () => {
   test("is accepted only if the cluster exists and allows the namespace", async () => {
     const answer = (reader: Reader) => said(admission, act, { reader });
     expect(await answer(world())).toEqual([
-      "spec.clusterNamespace: cluster platform/web does not exist. Make it first, with retail in its allowedNamespaces.",
+      "spec.clusterNamespace: cluster platform/web does not exist. Create it first, with retail in spec.allowedNamespaces.",
     ]);
     expect(await answer(deaf)).toEqual([
       "spec.clusterNamespace: cluster platform/web cannot be read now, so nobody knows whether it admits retail. Try again.",
     ]);
     expect(await answer(world(web(["sales"])))).toEqual([
-      "spec.clusterNamespace: platform/web does not admit retail. Add it to its allowedNamespaces.",
+      "spec.clusterNamespace: platform/web does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/web.",
     ]);
     expect(await answer(world(web(["retail"])))).toEqual([]);
   });
@@ -308,7 +318,7 @@ describe("an operation on a cluster in another namespace", () => {
   test("can be cancelled even if the cluster no longer exists", async () => {
     const next = { ...act, spec: { ...act.spec, cancel: true } };
     expect(await said(admission, next, { previous: act, reader: world() })).toEqual([
-      "plan: cancel: it is not begun",
+      "plan: cancel: the operation will not start",
     ]);
   });
 });
@@ -316,7 +326,7 @@ describe("an operation on a cluster in another namespace", () => {
 test("accepts an excessive timeout and warns that it is capped", async () => {
   const timeout = "999999d";
   expect(await asked({ type: "stop", timeout })).toEqual([
-    "advice: timeout 999999d counts as 7d, the longest there is.",
-    "plan: stop: 3 instances; nothing is served until started",
+    "advice: timeout 999999d is capped at the maximum of 7d.",
+    "plan: stop: 3 instances; MySQL is unavailable until the cluster is started",
   ]);
 });

@@ -14,10 +14,13 @@ export function planOperation({ next, previous, facts }: OperationChange): Probl
   const known = knownOf(facts);
   const lines = (known && TYPES[type]?.plan?.(next, known)) ?? [];
   const [first] = facts.open ?? [];
-  const turn = first === undefined ? [] : [`queue: MySQLOperation ${first} comes first`];
+  const turn =
+    first === undefined ? [] : [`queue: this operation waits for MySQLOperation ${first} to finish`];
   return [...turn, ...lines].map((line) => plan(path, line));
 }
 
 function cancellation(phase: string): string {
-  return phase === "Queued" ? "cancel: it is not begun" : "cancel: it ends where nothing is left half done";
+  return phase === "Queued"
+    ? "cancel: the operation will not start"
+    : "cancel: the operation stops at the next safe point";
 }

@@ -15,10 +15,10 @@ export const promote: TypeRules = {
     const isAboutTo =
       mode === "forced" && status?.replicaOf !== undefined && !isOutsideName(status.replicaOf.source);
     if (siteDelayMs(spec) > 0)
-      return [refuseType(act, `${metadata.name} follows with a delay`, "Set replicaOf.delay: 0s first.")];
+      return [refuseType(act, `${metadata.name} uses delayed replication`, "Set replicaOf.delay: 0s first.")];
     if (checkOnly === true && !movesIn(spec))
       return [
-        refuse(["spec", "promote", "checkOnly"], "belongs to a cluster with replicaOf.endpoints", {
+        refuse(["spec", "promote", "checkOnly"], "applies only to a migration from an external server", {
           remedy: "Remove it.",
         }),
       ];
@@ -26,19 +26,30 @@ export const promote: TypeRules = {
       return [
         refuseType(
           act,
-          `${metadata.name} follows by the archive alone`,
-          "Name endpoints, or use mode forced.",
+          `${metadata.name} replicates only from the binary log archive`,
+          "Set replicaOf.endpoints, or use mode forced.",
         ),
       ];
     return spec.replicaOf === undefined && !isAboutTo
-      ? [refuseType(act, `${metadata.name} follows nobody`, "Name one with replicaOf.")]
+      ? [
+          refuseType(
+            act,
+            `${metadata.name} is not a replica cluster`,
+            "Choose a cluster that has spec.replicaOf.",
+          ),
+        ]
       : refuseStopped(cluster, act);
   },
   ofBlock({ next }) {
     const { mode, acceptDataLoss } = next.spec.promote ?? {};
     const remedy = "Remove it.";
     return acceptDataLoss === true && mode !== "forced"
-      ? [refuse(["spec", "promote", "acceptDataLoss"], "belongs to mode forced", { got: "planned", remedy })]
+      ? [
+          refuse(["spec", "promote", "acceptDataLoss"], "applies only to mode forced", {
+            got: "planned",
+            remedy,
+          }),
+        ]
       : [];
   },
   plan({ spec }, { status, cluster }) {
@@ -47,23 +58,25 @@ export const promote: TypeRules = {
     if (spec.promote?.mode === "forced")
       return spec.promote.acceptDataLoss === true
         ? [
-            `promote: ${spec.cluster} takes the writes without ${source}, unless that takes writes`,
-            `for good: commits that have not arrived; ${source} keeps them in a file when it returns`,
+            `promote: ${spec.cluster} becomes writable without waiting for ${source}, unless that cluster still accepts writes`,
+            `irreversible: unreplicated commits are lost; ${source} saves them to a file when it returns`,
           ]
-        : [`promote: ${spec.cluster} is asked what may be lost, and nothing is done`];
+        : [
+            `promote: ${spec.cluster} only reports the possible data loss; nothing changes without acceptDataLoss: true`,
+          ];
     const behind = [lag === undefined ? "" : `${lag} behind`, message ?? ""].filter((word) => word !== "");
     return [
-      `promote: ${spec.cluster} takes the writes, ${source} follows it; write gap about ${GAP_S} s`,
-      ...(behind.length > 0 ? [`${spec.cluster} now: ${behind.join(". ")}`] : []),
+      `promote: ${spec.cluster} becomes writable and ${source} becomes its replica; write downtime about ${GAP_S} s`,
+      ...(behind.length > 0 ? [`replication status of ${spec.cluster}: ${behind.join(". ")}`] : []),
     ];
   },
 };
 
 function planCutOver({ cluster, promote: how = {} }: MySQLOperation["spec"], source: string): string {
-  if (how.checkOnly === true) return `promote: ${source} is checked, and nothing is done`;
+  if (how.checkOnly === true) return `promote: ${source} is only checked for the cutover; nothing changes`;
   if (how.mode !== "forced")
-    return `promote: ${cluster} takes the writes as soon as you make ${source} read-only`;
+    return `promote: ${cluster} becomes writable as soon as you make ${source} read-only`;
   return how.acceptDataLoss === true
-    ? `promote: ${cluster} takes the writes; for good: commits of ${source} that have not arrived`
-    : `promote: ${cluster} is asked what may be lost, and nothing is done`;
+    ? `promote: ${cluster} becomes writable; irreversible: unreplicated commits on ${source} are lost`
+    : `promote: ${cluster} only reports the possible data loss; nothing changes without acceptDataLoss: true`;
 }

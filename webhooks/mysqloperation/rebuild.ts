@@ -24,7 +24,7 @@ export const rebuild: TypeRules = {
 function refuseBackup({ next, facts: { cluster } }: OperationChange): readonly Problem[] {
   const from = next.spec.rebuild?.from;
   if (from !== "backup" || !cluster || !isInPods(cluster.spec)) return [];
-  const what = `${cluster.metadata.name} has no volumes (storage.emptyDir) to restore to`;
+  const what = `${cluster.metadata.name} uses storage.emptyDir, but restoring a backup requires persistent volumes`;
   return [refuse(["spec", "rebuild", "from"], what, { got: from, remedy: "Remove it." })];
 }
 
@@ -43,11 +43,12 @@ function rebuildOne(known: KnownCluster, name: string, acceptLoss: boolean): Pro
   const { wanted, members, status } = known;
   const refused = (what: string, remedy: string): Problem => refuse(REBUILD, what, { got: name, remedy });
   const kind = wanted.find((one) => one.name === name)?.kind;
-  if (kind === "witness") return [refused("a witness, which holds no data", "Remove it.")];
+  if (kind === "witness") return [refused("is a witness, which holds no data", "Remove it.")];
   if (fencesOf(known.cluster)[name]) return [refused("is fenced", "Unfence it first.")];
   if (status.primary === name) return [refused("is the primary", "Switch over first.")];
   const copies = members.filter((one) => one.ready && one.role !== "witness" && one.name !== name);
-  if (copies.length === 0) return [refused("is the last good copy", "Repair another first.")];
+  if (copies.length === 0)
+    return [refused("has the last healthy copy of the data", "Repair another instance first.")];
   const own = members.find((one) => one.name === name);
   // The other volumes disappear with their pods, so losing those pods during the clone would lose all data.
   if (own?.volumeDeleted !== true && copies.every((one) => one.volumeDeleted === true))
@@ -66,14 +67,22 @@ function noneToSpare({ status, members, wanted }: KnownCluster, name: string, is
     )
     .map((one) => one.name);
   const remedy = ill.length > 0 ? `Repair ${ill.join(", ")} first.` : "Set spec.instances: 3 first.";
-  return [refuse(REBUILD, `${alive} of ${voters} voters live, all needed`, { got: name, remedy })];
+  return [
+    refuse(REBUILD, `${alive} of ${voters} voters are reachable, and the quorum needs all of them`, {
+      got: name,
+      remedy,
+    }),
+  ];
 }
 
 function loss(errant: string, name: string, acceptLoss: boolean): Problem[] {
   if (errant === "" || acceptLoss) return [];
-  const what = `${name} holds transactions that nobody else has (${errant})`;
+  const what = `${name} has errant transactions that a rebuild would discard (${errant})`;
   return [
-    refuse(["spec", "rebuild", "acceptLoss"], what, { got: false, remedy: "Save them, or set it to true." }),
+    refuse(["spec", "rebuild", "acceptLoss"], what, {
+      got: false,
+      remedy: "Save them first, or set acceptLoss: true.",
+    }),
   ];
 }
 
@@ -85,14 +94,14 @@ function rebuildLines(
   const { cluster, status } = known;
   const hasDonor = (name: string): boolean => successors(known).some((one) => one !== name);
   const each = names.map(
-    (name) => `rebuild: ${name} is emptied and cloned from ${hasDonor(name) ? "a replica" : "the primary"}`,
+    (name) => `rebuild: ${name} is wiped and cloned from ${hasDonor(name) ? "a replica" : "the primary"}`,
   );
   const { storage, config } = withDefaults(cluster.spec);
   const donor = names.every(hasDonor) ? "replica" : "primary";
   const copy = copyText({ copies: names.length, size: storage.size, status, donor, config });
-  const turns = names.length > 1 ? ", one after the other" : "";
+  const turns = names.length > 1 ? ", one at a time" : "";
   const gone = isInPods(cluster.spec) ? [] : emptied(names);
-  return [...each, ...(copy === undefined ? [] : [`copy: ${copy}${turns}`]), ...gone];
+  return [...each, ...(copy === undefined ? [] : [`clone: ${copy}${turns}`]), ...gone];
 }
 
 /** The controller selects the backup and checks binary log coverage when the operation starts. */
@@ -100,11 +109,11 @@ function refillLines(names: readonly string[]): string[] {
   return [
     ...names.map(
       (name) =>
-        `rebuild: ${name} is emptied, filled from the newest backup, and gets the rest from the primary`,
+        `rebuild: ${name} is wiped and restored from the newest backup, then catches up with the primary`,
     ),
     ...emptied(names),
   ];
 }
 
 const emptied = (names: readonly string[]): string[] =>
-  names.map((name) => `for good: ${objects.dataVolume(name)} emptied with all data on it`);
+  names.map((name) => `irreversible: ${objects.dataVolume(name)} is wiped and all its data is lost`);

@@ -10,7 +10,7 @@ const setting = (config: Readonly<Record<string, string | number>>) =>
 
 test("reports invalid options at their path in the operation", async () => {
   expect(await asked(setting({ log_bin: "OFF", max_connection: 3 }), CONFIG)).toEqual([
-    "spec.reconfigure.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
+    "spec.reconfigure.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
     "spec.reconfigure.config.max_connection: unknown to MySQL 9.7.4. Use max_connections.",
   ]);
 });
@@ -18,7 +18,7 @@ test("reports invalid options at their path in the operation", async () => {
 test("rejects an option whose current value is too long to roll back", async () => {
   const long = { spec: { config: { init_connect: `SET @a='${"x".repeat(4_000)}'` } } };
   expect(await asked(setting({ init_connect: "SET @a=1" }), long)).toEqual([
-    "spec.reconfigure.config.init_connect: has a former value that is too long to be put back. Change spec.config of shop itself.",
+    "spec.reconfigure.config.init_connect: its current value is too long to be saved for rollback. Edit spec.config of shop directly.",
   ]);
 });
 
@@ -26,7 +26,7 @@ test("plans the change regardless of how options are spelled", async () => {
   expect(await asked(setting({ "max-connections": 300, innodb_page_cleaners: 2 }), CONFIG)).toEqual([
     "plan: online: config.max_connections 200 -> 300 on 3 instances",
     "plan: restart: shop-2, shop-0, switchover, shop-1 (config.innodb_page_cleaners)",
-    "plan: write gap: about 0.1 s at the switchover, seldom over 0.3 s",
+    "plan: write downtime: about 0.1 s at the switchover, rarely over 0.3 s",
   ]);
 });
 
@@ -37,7 +37,7 @@ test("warns that a GitOps tool will revert the option", async () => {
   const spec = { cluster: "shop", ...setting({ max_connections: 300 }) };
   const reader = world({ ...shop, metadata: { ...shop.metadata, managedFields } } as typeof shop);
   expect(await said(admission, sample({ kind: "MySQLOperation", spec }), { reader })).toEqual([
-    "advice: argocd manages spec.config.max_connections and will undo this. Change it there.",
+    "advice: argocd manages spec.config.max_connections and will revert this change. Change the source manifest instead.",
     "plan: online: config.max_connections 200 -> 300 on 3 instances",
   ]);
 });

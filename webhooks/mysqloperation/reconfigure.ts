@@ -41,7 +41,7 @@ function atOption(problem: Problem, { metadata }: MySQLCluster): Problem {
   const [, field, ...below] = problem.path;
   if (problem.severity !== "error") return problem;
   if (field === "config") return { ...problem, path: [...CONFIG, ...below] };
-  const message = `${metadata.name} would be refused: ${formatPath(problem.path)}: ${problem.message}`;
+  const message = `the resulting spec of ${metadata.name} would be invalid: ${formatPath(problem.path)}: ${problem.message}`;
   return { ...problem, path: CONFIG, message };
 }
 
@@ -51,8 +51,8 @@ function refuseLong(act: MySQLOperation, cluster: MySQLCluster): readonly Proble
   const long = Object.keys(changesOf(act, cluster)).filter(
     (key) => formatValue(config[key]).length > FORMER_VALUE_MAX,
   );
-  const what = "has a former value that is too long to be put back";
-  const remedy = `Change spec.config of ${cluster.metadata.name} itself.`;
+  const what = "its current value is too long to be saved for rollback";
+  const remedy = `Edit spec.config of ${cluster.metadata.name} directly.`;
   return long.map((key) => refuse([...CONFIG, key], what, { remedy }));
 }
 

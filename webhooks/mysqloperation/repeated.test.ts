@@ -15,8 +15,8 @@ test.each([
   const metadata = { name: "weekly", managedFields } as { name: string };
   const next = sample({ kind: "MySQLOperation", metadata, spec });
   const answer = await said(admission, next, { reader: world(shopCluster()) });
-  const advice = `advice: ${tool} makes it again when its record is deleted, 7d after its end, and it is carried out again. Take it out of git; use kubectl create.`;
-  expect(answer.filter((line) => line.includes("makes it again"))).toEqual(
+  const advice = `advice: ${tool} will recreate this operation when it is deleted 7d after finishing, so it will run again. Remove it from Git and use kubectl create.`;
+  expect(answer.filter((line) => line.includes("will recreate this operation"))).toEqual(
     tool === undefined ? [] : [advice],
   );
 });

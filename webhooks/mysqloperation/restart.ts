@@ -39,10 +39,14 @@ function linesOf(
   const steps = restartSteps(targets, { all: wanted, ...(status.primary && { primary: status.primary }) });
   const shown = steps.map((step) => (step.do === "switchover" ? "switchover" : step.member.name)).join(", ");
   const gap = steps.some((step) => step.do === "switchover")
-    ? [`write gap: about ${SWITCHOVER_GAP_MS.usual / 1_000} s at the switchover`]
+    ? [`write downtime: about ${SWITCHOVER_GAP_MS.usual / 1_000} s at the switchover`]
     : [];
   const alone =
     wanted.filter(({ kind }) => kind === "voter").length === 1 &&
     targets.some(({ kind }) => kind === "voter");
-  return [`restart: ${shown}`, ...gap, ...(alone ? ["write gap: until the only instance is up again"] : [])];
+  return [
+    `restart: ${shown}`,
+    ...gap,
+    ...(alone ? ["write downtime: until the only instance has restarted"] : []),
+  ];
 }

@@ -10,7 +10,12 @@ export const rotate: TypeRules = {
 function refuseKeyring({ next, facts: { cluster } }: OperationChange): readonly Problem[] {
   if (next.spec.rotate?.what !== "keyring" || !cluster || cluster.spec.encryption !== undefined) return [];
   const what = `${cluster.metadata.name} has no spec.encryption`;
-  return [refuse(["spec", "rotate", "what"], what, { got: "keyring", remedy: "Use passwords." })];
+  return [
+    refuse(["spec", "rotate", "what"], what, {
+      got: "keyring",
+      remedy: "Only an encrypted cluster has a keyring to rotate.",
+    }),
+  ];
 }
 
 /** Only passwords can be discarded manually. Previous certificates and keys expire on their own. */
@@ -18,5 +23,5 @@ function refuseDiscard({ next }: OperationChange): readonly Problem[] {
   const { what, discard } = next.spec.rotate ?? {};
   if (discard !== "manual" || what === "passwords") return [];
   const path = ["spec", "rotate", "discard"];
-  return [refuse(path, `belongs to passwords, not to ${what}`, { got: discard, remedy: "Remove it." })];
+  return [refuse(path, `applies only to passwords, not to ${what}`, { got: discard, remedy: "Remove it." })];
 }

@@ -7,8 +7,8 @@ export const switchover: TypeRules = {
   ofBlock: refuseUnfit,
   plan({ spec }, { status }) {
     const from = status.primary ?? "the primary";
-    const to = spec.switchover?.to ?? "the replica furthest ahead";
-    return [`switchover: ${from} -> ${to}, write gap about ${SWITCHOVER_GAP_MS.usual / 1_000} s`];
+    const to = spec.switchover?.to ?? "the most up-to-date replica";
+    return [`switchover: ${from} -> ${to}, write downtime about ${SWITCHOVER_GAP_MS.usual / 1_000} s`];
   },
 };
 
@@ -21,8 +21,10 @@ function refuseUnfit({ next, facts }: OperationChange): readonly Problem[] {
   const remedy = fit.length > 0 ? `Choose ${anyOf(fit)}.` : `Repair a replica of ${name} first.`;
   const { to } = next.spec.switchover ?? {};
   if (to === undefined)
-    return fit.length > 0 ? [] : [refuseType(next, `${name} has no healthy voter to hand over to`, remedy)];
+    return fit.length > 0
+      ? []
+      : [refuseType(next, `${name} has no healthy voting replica to switch over to`, remedy)];
   if (fit.includes(to)) return [];
-  const what = to === known.status.primary ? "is the primary already" : "not a healthy voter";
+  const what = to === known.status.primary ? "is already the primary" : "is not a healthy voting replica";
   return [refuse(["spec", "switchover", "to"], what, { got: to, remedy })];
 }

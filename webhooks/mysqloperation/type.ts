@@ -19,7 +19,7 @@ export function validateForce(change: OperationChange): Problem[] {
   const { force = false, type } = change.next.spec;
   if (!isNew(change) || !force || TYPES[type]?.takesForce) return [];
   const takers = Object.entries(TYPES).flatMap(([name, { takesForce }]) => (takesForce ? [name] : []));
-  const what = `belongs to types ${listOf(takers)}`;
+  const what = `applies only to types ${listOf(takers)}`;
   return [refuse(["spec", "force"], what, { got: type, remedy: "Remove it." })];
 }
 
@@ -53,7 +53,7 @@ export function validateWindow(change: OperationChange): Problem[] {
 export function adviseTimeout(change: OperationChange): Problem[] {
   const { timeout } = withOperationDefaults(change.next.spec);
   if (!isNew(change) || timeoutOf({ timeout }) === String(timeout)) return [];
-  return [advise(["spec", "timeout"], `timeout ${timeout} counts as ${TIMEOUT_MAX}, the longest there is.`)];
+  return [advise(["spec", "timeout"], `timeout ${timeout} is capped at the maximum of ${TIMEOUT_MAX}.`)];
 }
 
 /**
@@ -64,13 +64,18 @@ export function adviseRepeated(change: OperationChange): Problem[] {
   const tool = isNew(change) ? toolOf(change.next) : undefined;
   if (tool === undefined) return [];
   const { ttl } = withOperationDefaults(change.next.spec);
-  const what = `${tool} makes it again when its record is deleted, ${ttl} after its end, and it is carried out again.`;
-  return [advise(["metadata"], `${what} Take it out of git; use kubectl create.`)];
+  const what = `${tool} will recreate this operation when it is deleted ${ttl} after finishing, so it will run again.`;
+  return [advise(["metadata"], `${what} Remove it from Git and use kubectl create.`)];
 }
 
 /** An operation on a paused cluster is accepted, but does not start. */
 export function advisePaused(change: OperationChange): Problem[] {
   const { cluster } = change.facts;
   if (!isNew(change) || cluster?.spec.paused !== true) return [];
-  return [advise(["spec", "cluster"], `${cluster.metadata.name} is paused: this waits for paused: false.`)];
+  return [
+    advise(
+      ["spec", "cluster"],
+      `${cluster.metadata.name} is paused, so this request is postponed until you set spec.paused: false.`,
+    ),
+  ];
 }

@@ -8,21 +8,23 @@ const OWN = { spec: { image: "corp/mysql:9.7.4", version: "9.7.4" } };
 
 test("rejects an upgrade to an unknown version", async () => {
   const [refusal] = await asked(to({ version: "9.9" }));
-  expect(refusal).toMatch(/^spec\.upgrade\.version: not known; got 9\.9\. Known: /);
+  expect(refusal).toMatch(
+    /^spec\.upgrade\.version: is not a supported MySQL version; got 9\.9\. Supported versions: /,
+  );
 });
 
 test("allows a rollback only until the primary runs the newer version", async () => {
   const back = to({ version: "9.7.3", image: "corp/mysql:9.7.3" });
   const runs = (version: string) => ({ ...OWN, status: { version, primary: "shop-1", members: MEMBERS } });
   expect(await asked(back, runs("9.7.4"))).toEqual([
-    "spec.upgrade.version: cannot go back; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
+    "spec.upgrade.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
   ]);
   expect((await asked(back, runs("9.7.3")))[0]).toMatch(/^plan: restart/);
 });
 
 test("requires a new image if the cluster uses a custom image", async () => {
   expect(await asked(to({ version: "9.7.5" }), OWN)).toEqual([
-    "spec.upgrade.image: shop names its own image, corp/mysql:9.7.4. Name the image of 9.7.5.",
+    "spec.upgrade.image: is required, because shop uses the custom image corp/mysql:9.7.4. Set it to an image of MySQL 9.7.5.",
   ]);
 });
 
@@ -31,7 +33,10 @@ test("shows the plan of the upgrade, with a notice for checkOnly", async () => {
   const restart = "plan: restart: shop-2, shop-0, switchover, shop-1 (image)";
   expect((await asked(to(next), OWN))[0]).toBe(restart);
   const look = await asked(to({ ...next, checkOnly: true }), OWN);
-  expect(look.slice(0, 2)).toEqual(["plan: only looks; the upgrade itself would be:", restart]);
+  expect(look.slice(0, 2)).toEqual([
+    "plan: check only: nothing changes now; the upgrade would do the following:",
+    restart,
+  ]);
 });
 
 test("reports every option that the new series has removed, and rejects skipping a series", async () => {
@@ -41,7 +46,11 @@ test("reports every option that the new series has removed, and rejects skipping
   });
   const said = await asked(to({ version: "9.7", checkOnly: true }), old("8.4"));
   const refused = (option: string) =>
-    expect.stringContaining(`shop would be refused: spec.config.${option}: unknown to MySQL 9.7.4. `);
+    expect.stringContaining(
+      `the resulting spec of shop would be invalid: spec.config.${option}: unknown to MySQL 9.7.4. `,
+    );
   expect(said).toEqual([refused("innodb_log_file_size"), refused("temptable_use_mmap")]);
-  expect((await asked(to({ version: "9.7" }), old("8.0")))[0]).toMatch(/skips 8\.4; got 8\.0/);
+  expect((await asked(to({ version: "9.7" }), old("8.0")))[0]).toMatch(
+    /an upgrade cannot skip 8\.4; got 8\.0/,
+  );
 });

@@ -19,7 +19,7 @@ export const upgrade: TypeRules = {
     const lines = reviewed(act, cluster).filter(({ severity }) => severity === "plan");
     const isLook = act.spec.upgrade?.checkOnly === true;
     return [
-      ...(isLook ? ["only looks; the upgrade itself would be:"] : []),
+      ...(isLook ? ["check only: nothing changes now; the upgrade would do the following:"] : []),
       ...lines.map(({ message }) => message),
     ];
   },
@@ -39,8 +39,8 @@ function reviewed({ spec }: MySQLOperation, cluster: MySQLCluster): readonly Pro
 function refuseImage({ next, facts: { cluster } }: OperationChange): readonly Problem[] {
   const { version, image } = next.spec.upgrade ?? {};
   if (cluster?.spec.image === undefined || image !== undefined) return [];
-  const what = `${cluster.metadata.name} names its own image, ${cluster.spec.image}`;
-  return [refuse([...BLOCK, "image"], what, { remedy: `Name the image of ${version}.` })];
+  const what = `is required, because ${cluster.metadata.name} uses the custom image ${cluster.spec.image}`;
+  return [refuse([...BLOCK, "image"], what, { remedy: `Set it to an image of MySQL ${version}.` })];
 }
 
 function refuseVersion({ next, facts: { cluster } }: OperationChange): readonly Problem[] {
@@ -55,7 +55,7 @@ function atBlock(problem: Problem, { metadata }: MySQLCluster): Problem {
   const [, field = ""] = problem.path;
   if (problem.severity !== "error") return problem;
   if (field === "version" || field === "image") return { ...problem, path: [...BLOCK, field] };
-  const message = `${metadata.name} would be refused: ${formatPath(problem.path)}: ${problem.message}`;
+  const message = `the resulting spec of ${metadata.name} would be invalid: ${formatPath(problem.path)}: ${problem.message}`;
   return { ...problem, path: [...BLOCK, "version"], message };
 }
 

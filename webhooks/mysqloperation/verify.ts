@@ -9,14 +9,14 @@ export const verify: TypeRules = {
       ? [
           refuseType(
             act,
-            `${cluster.metadata.name} has one instance with data`,
+            `${cluster.metadata.name} has only one instance with data, so there is nothing to compare`,
             "Set spec.instances: 3 first.",
           ),
         ]
       : refuseStopped(cluster, act);
   },
   plan: ({ spec }, { cluster }) => [
-    `verify: ${spec.verify?.databases?.join(", ") ?? "all databases"} ${movesIn(cluster.spec) ? "here and on the old server" : "on every instance"}, at half speed`,
-    "rows that clients keep changing are locked while they are compared, for a second or so",
+    `verify: ${spec.verify?.databases?.join(", ") ?? "all databases"} ${movesIn(cluster.spec) ? "on this cluster and on the migration source" : "on every instance"}, reading at most half of the time to limit the load`,
+    "frequently updated rows are locked for about a second while they are compared",
   ],
 };

@@ -1,6 +1,7 @@
 /** Admission rules for MySQLReadPool. The schema checks everything that depends on the object alone. */
 import type { MySQLReadPool } from "../../api/kinds/mysqlreadpool";
 import { plan, type Problem } from "../../api/kinds/problem";
+import { formatCount } from "../../lib/formatCount";
 import { admissionOf, type Change } from "../common/admission";
 import { adviseCluster, readCluster, waitsFor, type ClusterFacts, type ClusterView } from "../common/cluster";
 

@@ -23,13 +23,13 @@ test.each([
     "warns if the pool does not exist",
     pool("us", 3),
     shop,
-    ["advice: pool us of cluster shop does not exist; this waits for it."],
+    ["advice: pool us of cluster shop does not exist. Porpoise will wait until it is created."],
   ],
   [
     "warns if the cluster does not exist",
     pool("eu", 3),
     null,
-    ["advice: cluster shop does not exist; this waits for it."],
+    ["advice: cluster shop does not exist. Porpoise will wait until it is created."],
   ],
 ])("%s", async (_, next, cluster, said) => {
   expect((await admission.review(next, undefined, readerOf(cluster))).map(formatProblem)).toEqual(said);

@@ -11,10 +11,10 @@ const restore = (spec: Omit<MySQLRestoreSpec, "cluster"> = {}, status?: object) 
   });
 const nightly = (status: object = {}) =>
   sample({ kind: "MySQLBackup", spec: { cluster: "shop" }, metadata: { name: "nightly" }, status });
-const AS_PLANNED = "what was written since is set aside until the conclusion; clients wait for seconds";
-const PLANNED = `plan: exchange: shop goes on with backup nightly; ${AS_PLANNED}`;
-const plannedUntil = (time: string) =>
-  PLANNED.replace("nightly", `nightly and what was committed until ${time}`);
+const AS_PLANNED =
+  "the current data is set aside until you accept or revert; clients are interrupted for a few seconds";
+const PLANNED = `plan: restore: the data of shop is replaced with backup nightly; ${AS_PLANNED}`;
+const plannedUntil = (time: string) => PLANNED.replace("nightly", `nightly plus transactions up to ${time}`);
 const archived = shopCluster(
   {},
   { backup: { restorableFrom: "2026-11-13T02:30:00Z", restorableTo: "2026-11-21T20:00:30Z" } },
@@ -26,13 +26,13 @@ describe("confirm", () => {
 
   test("rejects a restore without confirmation", async () => {
     expect(await answer({ confirm: undefined })).toEqual([
-      'spec.confirm: replaces the data of running cluster shop; got "". Set confirm: shop.',
+      'spec.confirm: confirmation is required to replace the data of running cluster shop; got "". Set confirm: shop.',
     ]);
   });
 
   test("requires the cluster's own name, even if the cluster is stopped", async () => {
     expect(await answer({ confirm: "shop2" }, shopCluster({ stopped: true }))).toEqual([
-      "spec.confirm: replaces the data of stopped cluster shop; got shop2. Set confirm: shop.",
+      "spec.confirm: confirmation is required to replace the data of stopped cluster shop; got shop2. Set confirm: shop.",
     ]);
     expect(await answer({ confirm: "shop" })).toEqual([PLANNED]);
   });
@@ -45,13 +45,15 @@ describe("restoring a replica cluster", () => {
   const copy = { backup: undefined, followed: true };
 
   test("accepts its source cluster but rejects a backup", async () => {
-    expect(await answer({})).toEqual(["spec.cluster: shop follows retail/west. Restore the writer."]);
+    expect(await answer({})).toEqual([
+      "spec.cluster: shop is a replica of retail/west. Restore the source cluster instead.",
+    ]);
     expect(await answer(copy)).toEqual([expect.stringMatching(/^plan: /)]);
   });
 
   test("rejects followed on a cluster without a source", async () => {
     expect(await answer(copy, shopCluster())).toEqual([
-      "spec.followed: shop follows no cluster. Name a backup.",
+      "spec.followed: shop is not a replica of another MySQLCluster. Restore from a backup instead.",
     ]);
   });
 });
@@ -62,18 +64,18 @@ describe("to.time", () => {
 
   test("rejects a time before the recovery window", async () => {
     expect(await answer("2026-11-01T00:00Z")).toEqual([
-      "spec.to.time: not restorable; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.",
+      "spec.to.time: is outside the recovery window; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.",
     ]);
   });
 
   test.each([
     {
       time: "2026-11-21T20:00:31Z",
-      says: "spec.to.time: not restorable; got 2026-11-21T20:00:31Z. Choose 2026-11-21T20:00:30Z or earlier.",
+      says: "spec.to.time: is outside the recovery window; got 2026-11-21T20:00:31Z. Choose 2026-11-21T20:00:30Z or earlier.",
     },
     {
       time: "2026-02-30T00:00Z",
-      says: "spec.to.time: is not a valid date; got 2026-02-30T00:00Z. There is no such day; choose another.",
+      says: "spec.to.time: is not a valid date; got 2026-02-30T00:00Z. Check the day and month.",
     },
   ])("$says", async ({ time, says }) => {
     expect(await answer(time)).toEqual([says]);
@@ -86,14 +88,14 @@ describe("to.time", () => {
       said(admission, restore({ to: { time } }), { reader: world(alive, nightly()) });
     expect(await asked("2026-11-21T20:05:00Z")).toEqual([plannedUntil("2026-11-21T20:05:00Z")]);
     expect(await asked("2026-11-21T20:07:00Z")).toEqual([
-      "spec.to.time: not restorable; got 2026-11-21T20:07:00Z. Choose 2026-11-21T20:00:30Z or earlier.",
+      "spec.to.time: is outside the recovery window; got 2026-11-21T20:07:00Z. Choose 2026-11-21T20:00:30Z or earlier.",
     ]);
   });
 
   test("rejects a time before the end of the named backup", async () => {
     const later = nightly({ endTime: "2026-11-20T03:00:00Z" });
     expect(await answer("2026-11-15T00:00Z", later)).toEqual([
-      "spec.to.time: not restorable; got 2026-11-15T00:00Z. Choose 2026-11-20T03:00Z or later.",
+      "spec.to.time: is outside the recovery window; got 2026-11-15T00:00Z. Choose 2026-11-20T03:00Z or later.",
     ]);
   });
 
@@ -119,7 +121,7 @@ describe("conclude", () => {
 
   test("is rejected before phase AwaitingConclusion", async () => {
     expect(await answer("Replaying")).toEqual([
-      "spec.conclude: nothing to conclude yet; got accept. Wait for phase AwaitingConclusion.",
+      "spec.conclude: the restore is not ready to be accepted or reverted; got accept. Wait for phase AwaitingConclusion.",
     ]);
   });
 
@@ -128,14 +130,14 @@ describe("conclude", () => {
       "plan: delete: the data from before the restore, on shop-1",
     ]);
     expect(await answer("AwaitingConclusion", "revert")).toEqual([
-      "plan: exchange: the data from before come back; what was written to shop since the restore is lost",
+      "plan: revert: the data from before the restore is reinstated; everything written to shop since the restore is lost",
     ]);
   });
 
   test("reports which data is kept if an unconcluded restore is deleted", async () => {
     const status = { phase: "AwaitingConclusion", instance: "shop-1" };
     expect(await saidToDeletion(admission, restore({}, status), deaf)).toEqual([
-      "plan: delete: shop-api; the restored data stay in use, and those from before on shop-1",
+      "plan: delete: shop-api; the restored data stays in use, and the previous data remains on shop-1",
     ]);
     expect(await saidToDeletion(admission, restore({}, { phase: "Accepted" }), deaf)).toEqual([]);
   });
@@ -143,7 +145,7 @@ describe("conclude", () => {
 
 test("warns if the backup does not exist", async () => {
   expect(await said(admission, restore())).toEqual([
-    "advice: MySQLBackup nightly does not exist; this waits for it.",
+    "advice: MySQLBackup nightly does not exist. Porpoise will wait until it is created.",
     PLANNED,
   ]);
 });
@@ -151,7 +153,7 @@ test("warns if the backup does not exist", async () => {
 test("warns if the store does not exist", async () => {
   const bare = { backup: undefined, store: "main", path: "retail/shop/nightly" };
   expect(await said(admission, restore(bare))).toEqual([
-    "advice: store main of cluster shop does not exist; this waits for it.",
+    "advice: store main of cluster shop does not exist. Porpoise will wait until it is created.",
     PLANNED.replace("backup nightly", "the backup at retail/shop/nightly"),
   ]);
 });
@@ -193,7 +195,7 @@ describe("restoring selected databases", () => {
 
   test("rejects system databases", async () => {
     expect(await said(admission, restore({ databases: ["shop", "mysql", "porpoise"] }), { reader })).toEqual([
-      "spec.databases: reserved; got mysql, porpoise. Name databases of applications alone.",
+      "spec.databases: is reserved; got mysql, porpoise. List only application databases.",
     ]);
   });
 
@@ -208,7 +210,7 @@ describe("restoring selected databases", () => {
       "plan: delete: the data from before the restore of shop, orders",
     ]);
     expect(await answer("revert")).toEqual([
-      "plan: exchange: the data from before come back; what was written to shop, orders since the restore is lost",
+      "plan: revert: the data from before the restore is reinstated; everything written to shop, orders since the restore is lost",
     ]);
   });
 });

@@ -22,11 +22,19 @@ function planWhole(next: MySQLRestore, { backup }: RestoreFacts): Problem[] {
   const name = clusterName(next);
   if (next.spec.followed === true)
     return [
-      plan(["spec"], `exchange: ${name} goes on with a copy of what it follows; readers wait for seconds`),
+      plan(
+        ["spec"],
+        `restore: the data of ${name} is replaced with a copy of its source cluster; reads pause for a few seconds`,
+      ),
     ];
   const { what } = firstData({ name, restore: next.spec, backups: backup ? [backup] : [] });
-  const aside = "what was written since is set aside until the conclusion";
-  return [plan(["spec"], `exchange: ${name} goes on with ${what}; ${aside}; clients wait for seconds`)];
+  const aside = "the current data is set aside until you accept or revert";
+  return [
+    plan(
+      ["spec"],
+      `restore: the data of ${name} is replaced with ${what}; ${aside}; clients are interrupted for a few seconds`,
+    ),
+  ];
 }
 
 /** Clusters often have similarly named backups, so a typo can select another cluster's. */
@@ -44,12 +52,12 @@ export function planRestore({ next, previous }: Change<MySQLRestore, RestoreFact
   if (conclude === previous?.spec.conclude) return [];
   const { databases } = next.spec;
   const whole = databases === undefined ? clusterName(next) : databases.join(", ");
-  const since = `what was written to ${whole} since the restore is lost`;
+  const since = `everything written to ${whole} since the restore is lost`;
   const where = databases === undefined ? `, on ${instance}` : ` of ${whole}`;
   const what =
     conclude === "accept"
       ? `delete: the data from before the restore${where}`
-      : `exchange: the data from before come back; ${since}`;
+      : `revert: the data from before the restore is reinstated; ${since}`;
   return [plan(["spec", "conclude"], what)];
 }
 
@@ -57,8 +65,11 @@ export function planRestore({ next, previous }: Change<MySQLRestore, RestoreFact
 export function planDeletion({ metadata, spec, status }: MySQLRestore): Problem[] {
   if (status?.phase !== "AwaitingConclusion") return [];
   const { instance = "" } = status;
-  const where = spec.databases === undefined ? `on ${instance}` : "in databases of their own";
+  const where = spec.databases === undefined ? `on ${instance}` : "in separate databases";
   return [
-    plan([], `delete: ${metadata.name}; the restored data stay in use, and those from before ${where}`),
+    plan(
+      [],
+      `delete: ${metadata.name}; the restored data stays in use, and the previous data remains ${where}`,
+    ),
   ];
 }

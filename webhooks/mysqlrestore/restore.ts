@@ -17,7 +17,7 @@ export function validateConfirm({ next, facts }: Restore): Problem[] {
   const state = facts.cluster.spec?.stopped === true ? "stopped" : "running";
   const { databases } = next.spec;
   const data = databases === undefined ? "the data" : databases.join(", ");
-  const what = `replaces ${data} of ${state} cluster ${cluster}`;
+  const what = `confirmation is required to replace ${data} of ${state} cluster ${cluster}`;
   return [refuse(["spec", "confirm"], what, { got: confirm, remedy: `Set confirm: ${cluster}.` })];
 }
 
@@ -25,7 +25,9 @@ export function validateConfirm({ next, facts }: Restore): Problem[] {
 export function validateTime({ next, facts }: Restore): Problem[] {
   const got = next.spec.to?.time;
   if (got === undefined) return [];
-  const say = (remedy: string) => [refuse(["spec", "to", "time"], "not restorable", { got, remedy })];
+  const say = (remedy: string) => [
+    refuse(["spec", "to", "time"], "is outside the recovery window", { got, remedy }),
+  ];
   if (!isTime(got))
     return [
       refuse(["spec", "to", "time"], "is not a valid date", { got, remedy: "Check the day and month." }),
@@ -64,7 +66,12 @@ export function validateConclude({ next, previous }: Restore): Problem[] {
   if (conclude === undefined || conclude === previous?.spec.conclude) return [];
   if (next.status?.phase === "AwaitingConclusion") return [];
   const remedy = "Wait for phase AwaitingConclusion.";
-  return [refuse(["spec", "conclude"], "nothing to conclude yet", { got: conclude, remedy })];
+  return [
+    refuse(["spec", "conclude"], "the restore is not ready to be accepted or reverted", {
+      got: conclude,
+      remedy,
+    }),
+  ];
 }
 
 /**
@@ -73,15 +80,16 @@ export function validateConclude({ next, previous }: Restore): Problem[] {
 export function validateVolumes({ next, facts }: Restore): Problem[] {
   const { cluster, databases } = next.spec;
   if (databases !== undefined || !isInPods(facts.cluster?.spec ?? {})) return [];
-  const what = `${cluster} has no volumes (storage.emptyDir) to exchange all data on`;
-  return [refuse(["spec", "databases"], what, { remedy: "Name the databases to restore." })];
+  const what = `${cluster} uses storage.emptyDir, but a full restore requires persistent volumes`;
+  return [refuse(["spec", "databases"], what, { remedy: "List the databases to restore." })];
 }
 
 /** A replica cluster's data must match its source, so it can be restored only from that source. */
 export function validateFollowed({ next, previous, facts: { cluster } }: Restore): Problem[] {
   const { followed, conclude, cluster: name } = next.spec;
   if (followed === true && conclude === "revert") {
-    const what = "the data from before cannot follow";
+    const what =
+      "the restore cannot be reverted, because the previous data cannot replicate from the source cluster";
     return [refuse(["spec", "conclude"], what, { got: conclude, remedy: "Use accept." })];
   }
   if (!cluster || previous !== undefined) return [];
@@ -89,16 +97,24 @@ export function validateFollowed({ next, previous, facts: { cluster } }: Restore
   const follows = state !== undefined && state !== "Writing";
   if (followed !== true)
     return follows
-      ? [refuse(["spec", "cluster"], `${name} follows ${source}`, { remedy: "Restore the writer." })]
+      ? [
+          refuse(["spec", "cluster"], `${name} is a replica of ${source}`, {
+            remedy: "Restore the source cluster instead.",
+          }),
+        ]
       : [];
   return follows && !isOutsideName(source)
     ? []
-    : [refuse(["spec", "followed"], `${name} follows no cluster`, { remedy: "Name a backup." })];
+    : [
+        refuse(["spec", "followed"], `${name} is not a replica of another MySQLCluster`, {
+          remedy: "Restore from a backup instead.",
+        }),
+      ];
 }
 
 export function validateDatabases({ next }: Restore): Problem[] {
   const reserved = (next.spec.databases ?? []).filter(isReservedDatabase);
   if (reserved.length === 0) return [];
-  const remedy = "Name databases of applications alone.";
-  return [refuse(["spec", "databases"], "reserved", { got: reserved.join(", "), remedy })];
+  const remedy = "List only application databases.";
+  return [refuse(["spec", "databases"], "is reserved", { got: reserved.join(", "), remedy })];
 }

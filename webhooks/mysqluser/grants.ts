@@ -43,10 +43,14 @@ function validatePrivileges({ scope, privileges = [] }: Grant, at: Path): Proble
   return privileges
     .filter((privilege) => isRefused(privilege, scope))
     .map((got) =>
-      refuse([...at, "privileges"], "can defeat fencing", {
-        got: ALL.test(canonical(got)) ? `${got} on ${scope}` : got,
-        remedy: "Use preset: admin.",
-      }),
+      refuse(
+        [...at, "privileges"],
+        "is not allowed, because it can bypass the fencing that prevents split brain",
+        {
+          got: ALL.test(canonical(got)) ? `${got} on ${scope}` : got,
+          remedy: "Use preset: admin.",
+        },
+      ),
     );
 }
 
@@ -60,7 +64,10 @@ function validateScope({ scope, privileges, preset }: Grant, at: Path): Problem[
   if (scope === EVERYTHING || harmless === true || !OF_ACCOUNTS.some((name) => reaches(scope, name)))
     return [];
   return [
-    refuse([...at, "scope"], "reserved", { got: scope, remedy: "Set preset: readOnly, or name another." }),
+    refuse([...at, "scope"], "is reserved", {
+      got: scope,
+      remedy: "Set preset: readOnly, or choose a different scope.",
+    }),
   ];
 }
 

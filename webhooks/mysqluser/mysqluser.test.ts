@@ -17,28 +17,28 @@ interface Case {
 const DENIED: Case[] = [
   {
     spec: { name: "root" },
-    says: "spec.name: reserved; got root. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: { name: "mysql.session" },
-    says: "spec.name: reserved; got mysql.session. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: is reserved; got mysql.session. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: { name: "Porpoise_agent" },
-    says: "spec.name: reserved; got Porpoise_agent. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: is reserved; got Porpoise_agent. Avoid root, mysql.* and porpoise*.",
   },
   {
     name: "root",
     spec: {},
-    says: "spec.name: reserved; got root. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: { roles: ["reader", "root"] },
-    says: "spec.roles[1]: reserved; got root. Avoid root, mysql.* and porpoise*.",
+    says: "spec.roles[1]: is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: grant("shop.*", "SUPER"),
-    says: "spec.grants[0].privileges: can defeat fencing; got SUPER. Use preset: admin.",
+    says: "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got SUPER. Use preset: admin.",
   },
   {
     spec: {
@@ -47,27 +47,27 @@ const DENIED: Case[] = [
         { scope: "*.*", privileges: ["clone_admin"] },
       ],
     },
-    says: "spec.grants[1].privileges: can defeat fencing; got clone_admin. Use preset: admin.",
+    says: "spec.grants[1].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got clone_admin. Use preset: admin.",
   },
   {
     spec: grant("*.*", "ALL"),
-    says: "spec.grants[0].privileges: can defeat fencing; got ALL on *.*. Use preset: admin.",
+    says: "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got ALL on *.*. Use preset: admin.",
   },
   {
     spec: grant("*.*", "all  privileges"),
-    says: "spec.grants[0].privileges: can defeat fencing; got all privileges on *.*. Use preset: admin.",
+    says: "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got all privileges on *.*. Use preset: admin.",
   },
   {
     spec: grant("mysql.*", "UPDATE"),
-    says: "spec.grants[0].scope: reserved; got mysql.*. Set preset: readOnly, or name another.",
+    says: "spec.grants[0].scope: is reserved; got mysql.*. Set preset: readOnly, or choose a different scope.",
   },
   {
     spec: grant("m%.*", "SELECT", "INSERT"),
-    says: "spec.grants[0].scope: reserved; got m%.*. Set preset: readOnly, or name another.",
+    says: "spec.grants[0].scope: is reserved; got m%.*. Set preset: readOnly, or choose a different scope.",
   },
   {
     spec: { grants: [{ scope: "mysql.user", preset: "readWrite" }] },
-    says: "spec.grants[0].scope: reserved; got mysql.user. Set preset: readOnly, or name another.",
+    says: "spec.grants[0].scope: is reserved; got mysql.user. Set preset: readOnly, or choose a different scope.",
   },
 ];
 
@@ -90,7 +90,7 @@ describe("MySQLUser validation", () => {
     "INNODB_REDO_LOG_ENABLE",
     "FILE",
   ])("rejects the privilege %s", async (privilege) => {
-    const says = `spec.grants[0].privileges: can defeat fencing; got ${privilege}. Use preset: admin.`;
+    const says = `spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got ${privilege}. Use preset: admin.`;
     expect(await said(admission, user(grant("*.*", privilege)))).toEqual([says]);
   });
 
@@ -126,7 +126,8 @@ test.each<{ what: string; spec: Spec }>([
 
 describe("account ownership", () => {
   const api = user({ name: "api" }, { name: "api" });
-  const text = "spec.name: api@% on shop belongs to MySQLUser retail/api. Edit that.";
+  const text =
+    "spec.name: api@% in cluster shop is already managed by MySQLUser retail/api. Edit that resource instead.";
   const withApi = world(shopCluster(), api);
 
   test("rejects a second MySQLUser for the same account", async () => {
@@ -198,13 +199,13 @@ test.each<{ what: string; before: Spec; after: Spec; says: string[] }>([
     what: "removing a database grant",
     before: { grants: [{ scope: "shop_eu.*", preset: "readOnly" }] },
     after: { grants: [] },
-    says: ["plan: revoke: on shop_eu.* SELECT, SHOW VIEW"],
+    says: ["plan: revoke: SELECT, SHOW VIEW on shop_eu.*"],
   },
   {
     what: "narrowing a grant to one table",
     before: { grants: [{ scope: "shop.*", preset: "readOnly" }] },
     after: { grants: [{ scope: "shop.orders", preset: "readOnly" }] },
-    says: ["plan: revoke: on shop.* SELECT, SHOW VIEW"],
+    says: ["plan: revoke: SELECT, SHOW VIEW on shop.*"],
   },
   {
     what: "widening a grant",
@@ -218,7 +219,7 @@ test.each<{ what: string; before: Spec; after: Spec; says: string[] }>([
     after: grant("*.*", "PROCESS"),
     says: [
       "plan: delete: account shop-api@10.1.% in MySQL",
-      "plan: revoke: on *.* BACKUP_ADMIN",
+      "plan: revoke: BACKUP_ADMIN on *.*",
       "plan: revoke: role reader",
     ],
   },
@@ -235,7 +236,7 @@ test.each<{ what: string; before: Spec; after: Spec; says: string[] }>([
 test("deleting a failed MySQLUser drops only the accounts that it created", async () => {
   const refused = { ...user({ name: "app" }), status: { phase: "Failed", hosts: [] } };
   expect(await saidToDeletion(admission, refused)).toEqual([
-    "plan: delete: no account in MySQL; this object has made none",
+    "plan: delete: only this resource, which has not created an account in MySQL",
   ]);
   const half = { ...user({ hosts: ["%", "10.1.%"] }), status: { phase: "Failed", hosts: ["%"] } };
   expect(await saidToDeletion(admission, half)).toEqual(["plan: delete: account shop-api@% in MySQL"]);
@@ -247,6 +248,6 @@ test("reports whether a deletion drops the accounts", async () => {
     "plan: delete: account api@10.1.%, api@10.2.% in MySQL",
   ]);
   expect(await saidToDeletion(admission, user({ deletionPolicy: "retain" }))).toEqual([
-    "plan: delete: no account; shop-api@% stays in MySQL",
+    "plan: delete: only this resource; MySQL keeps shop-api@%",
   ]);
 });

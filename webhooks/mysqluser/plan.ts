@@ -14,14 +14,14 @@ export function planChange({ next, previous }: Change<MySQLUser, UserFacts>): Pr
   const lost = lostBy(previous.spec.grants ?? [], next.spec.grants ?? []);
   return [
     ...(hosts.length > 0 ? [`delete: account ${hosts.join(", ")} in MySQL`] : []),
-    ...lost.map(({ place, names }) => `revoke: on ${place} ${names.join(", ")}`),
+    ...lost.map(({ place, names }) => `revoke: ${names.join(", ")} on ${place}`),
     ...(roles.length > 0 ? [`revoke: role ${roles.join(", ")}`] : []),
   ].map((text) => plan([], text));
 }
 
 export function planDeletion(user: MySQLUser): Problem[] {
   if (user.spec.deletionPolicy !== "retain") return dropped(user);
-  return [plan([], `delete: no account; ${accountsOf(user).join(", ")} stays in MySQL`)];
+  return [plan([], `delete: only this resource; MySQL keeps ${accountsOf(user).join(", ")}`)];
 }
 
 function dropped(user: MySQLUser): Problem[] {
@@ -29,7 +29,7 @@ function dropped(user: MySQLUser): Problem[] {
   // Without a phase, the controller may be creating the accounts right now.
   const isKnown = status?.phase !== undefined;
   if (isKnown && !isInMysql(user))
-    return [plan([], "delete: no account in MySQL; this object has made none")];
+    return [plan([], "delete: only this resource, which has not created an account in MySQL")];
   const accounts = isKnown
     ? (status.hosts ?? []).map((host) => `${accountName(user)}@${host}`)
     : accountsOf(user);

@@ -14,7 +14,7 @@ export const OF_ACCOUNTS = [
   },
   {
     what: "an account that another MySQLUser manages",
-    says: "spec.name: api@% on shop belongs to MySQLUser retail/api. Edit that.",
+    says: "spec.name: api@% in cluster shop is already managed by MySQLUser retail/api. Edit that resource instead.",
   },
   {
     what: "a host that is not valid",
@@ -22,7 +22,7 @@ export const OF_ACCOUNTS = [
   },
   {
     what: "a privilege that can bypass fencing",
-    says: "spec.grants[0].privileges: can defeat fencing; got SUPER. Use preset: admin.",
+    says: "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got SUPER. Use preset: admin.",
   },
   {
     what: "a preset together with privileges",
@@ -54,7 +54,7 @@ export const OF_ACCOUNTS = [
   },
   {
     what: "an encrypted database in a cluster without encryption",
-    says: "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or take an encrypted cluster.",
+    says: "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or use an encrypted cluster.",
   },
   {
     what: "renaming a database",
@@ -62,6 +62,6 @@ export const OF_ACCOUNTS = [
   },
   {
     what: "global privileges, roles or `adopt`, from [another namespace](security.md#cross-namespace-access)",
-    says: "spec.grants[0].scope: not for other namespaces; got *.*. Name databases of applications, or add retail to trustedNamespaces of platform/open.",
+    says: "spec.grants[0].scope: requires a namespace that the cluster trusts; got *.*. Limit the scope to application databases, or add retail to trustedNamespaces of platform/open.",
   },
 ];

@@ -6,35 +6,35 @@ export const OF_BACKUPS = [
   },
   {
     what: "a MySQLBackupStore that does not allow the namespace",
-    says: "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not admit retail. Add it to its allowedNamespaces.",
+    says: "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shared.",
   },
   {
     what: "a recovery target in the future",
-    says: "spec.bootstrap.restore.to.time: has not come yet; got 2126-11-13T02:30:00Z. Name a moment in the past, or latest: true.",
+    says: "spec.bootstrap.restore.to.time: is in the future; got 2126-11-13T02:30:00Z. Use a time in the past, or set latest: true.",
   },
   {
     what: "a `gtid` target that is not a GTID set",
-    says: "spec.bootstrap.restore.to.gtid: must be a set of transactions; got 23. Write it as uuid:23.",
+    says: "spec.bootstrap.restore.to.gtid: must be a GTID set; got 23. Write it as uuid:23.",
   },
   {
     what: "a `beforeGtid` target that is not a single GTID",
-    says: "spec.bootstrap.restore.to.beforeGtid: must be one transaction; got 23. Write it as uuid:23.",
+    says: "spec.bootstrap.restore.to.beforeGtid: must be a single GTID; got 23. Write it as uuid:23.",
   },
   {
     what: "skipping transactions without a recovery target",
-    says: "spec.bootstrap.restore.skipGtids: needs to: a backup alone is taken as it is. Add to.",
+    says: "spec.bootstrap.restore.skipGtids: requires a recovery target, because transactions can be skipped only during binary log replay. Set spec.bootstrap.restore.to.",
   },
   {
     what: "changing the backup while a new cluster is being restored",
-    says: "spec.bootstrap.restore: fixed until the cluster has its data. Wait until shop is Ready, or delete it and make it anew.",
+    says: "spec.bootstrap.restore: cannot be changed until the cluster is initialised. Wait until shop is Ready, or delete and recreate it.",
   },
   {
     what: "a reserved name for the initial database or its owner",
-    says: "spec.bootstrap.init.database: belongs to MySQL or Porpoise; got mysql. Choose another name.",
+    says: "spec.bootstrap.init.database: is reserved for MySQL or Porpoise; got mysql. Choose another name.",
   },
   {
     what: "a collation that belongs to another character set",
-    says: "spec.bootstrap.init.collation: is none of latin1; got utf8mb4_bin. Leave out one of the two.",
+    says: "spec.bootstrap.init.collation: does not match character set latin1; got utf8mb4_bin. Remove the charset or the collation.",
   },
   {
     what: "a custom path in the store",
@@ -62,7 +62,7 @@ export const OF_BACKUPS = [
   },
   {
     what: "an unknown time zone",
-    says: "spec.timeZone: not known; got Europe/Berlim. Write it as Europe/Berlin.",
+    says: "spec.timeZone: unknown time zone; got Europe/Berlim. Write it as Europe/Berlin.",
   },
   {
     what: "an empty `keep`",
@@ -73,7 +73,7 @@ export const OF_BACKUPS = [
 export const OF_RESTORES = [
   {
     what: "replacing a cluster's data without confirmation",
-    says: 'spec.confirm: replaces the data of running cluster shop; got "". Set confirm: shop.',
+    says: 'spec.confirm: confirmation is required to replace the data of running cluster shop; got "". Set confirm: shop.',
   },
   {
     what: "two backups, or none",
@@ -93,11 +93,11 @@ export const OF_RESTORES = [
   },
   {
     what: "a time outside the recovery window",
-    says: "spec.to.time: not restorable; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.",
+    says: "spec.to.time: is outside the recovery window; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.",
   },
   {
     what: "system databases",
-    says: "spec.databases: reserved; got mysql. Name databases of applications alone.",
+    says: "spec.databases: is reserved; got mysql. List only application databases.",
   },
   {
     what: "changing `conclude` after it is set",

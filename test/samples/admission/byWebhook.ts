@@ -27,44 +27,44 @@ export const BY_WEBHOOK: readonly Case[] = [
   ...OUTSIDE,
   {
     create: cluster({ logs: { slow: {} }, config: { long_query_time: 2 } }),
-    says: "spec.config.long_query_time: spec.logs decides it; got 2. Remove one of the two.",
+    says: "spec.config.long_query_time: is already controlled by spec.logs; got 2. Remove one of the two.",
   },
   {
     there: [cluster()],
     create: cluster({}, { name: "shop-primary" }),
-    says: "metadata.name: Service shop-primary belongs to cluster shop; got shop-primary. Choose another.",
+    says: "metadata.name: Service shop-primary belongs to cluster shop; got shop-primary. Choose a different value.",
   },
   {
     there: [cluster({}, { name: "shop-eu" })],
     create: cluster({ readReplicas: [{ name: "eu" }] }),
-    says: "spec.readReplicas[0].name: Service shop-eu belongs to cluster shop-eu; got eu. Choose another.",
+    says: "spec.readReplicas[0].name: Service shop-eu belongs to cluster shop-eu; got eu. Choose a different value.",
   },
   {
     there: [cluster({ storage: { size: "200Gi" } })],
     patch: { spec: { storage: { size: "100Gi" } } },
-    says: "spec.storage.size: volumes cannot shrink; got 200Gi -> 100Gi. Put it back, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
+    says: "spec.storage.size: volumes cannot shrink; got 200Gi -> 100Gi. Revert the change, or set annotation porpoise.dev/allow: shrink to rebuild the instances.",
   },
   {
     there: [cluster({ storage: { size: "200Gi", storageClass: "fast" } }), NO_GROWTH],
     patch: { spec: { storage: { size: "300Gi" } } },
-    says: "spec.storage.size: StorageClass fast cannot expand; got 300Gi. Name one that can.",
+    says: "spec.storage.size: StorageClass fast does not allow volume expansion; got 300Gi. Switch to a StorageClass that does.",
   },
   {
     create: cluster({ storage: { autoGrow: { max: "5Gi" } } }),
-    says: "spec.storage.autoGrow.max: below the size 10Gi; got 5Gi. Set 10Gi or more.",
+    says: "spec.storage.autoGrow.max: is below the volume size of 10Gi; got 5Gi. Set 10Gi or more.",
   },
   {
     create: cluster({ storage: { emptyDir: {}, storageClass: "fast" } }),
-    says: "spec.storage.storageClass: needs volumes, and storage.emptyDir has none; got fast. Remove one of the two.",
+    says: "spec.storage.storageClass: requires persistent volumes and cannot be combined with storage.emptyDir; got fast. Remove one of the two.",
   },
   {
     there: [cluster({ storage: { emptyDir: {} } })],
     patch: { spec: { stopped: true } },
-    says: "spec.stopped: all data are in the pods (storage.emptyDir) and would be lost; got true. Remove it, or delete the cluster.",
+    says: "spec.stopped: stopping a cluster that uses storage.emptyDir would lose all data; got true. Remove it, or delete the cluster.",
   },
   {
     create: cluster({ storage: { emptyDir: { sizeLimit: "10Gi" } } }),
-    says: "spec.storage.emptyDir.sizeLimit: Kubernetes would end all instances at about the same time, as each reaches it; got 10Gi. Remove it, or set emptyDir.medium: Memory.",
+    says: "spec.storage.emptyDir.sizeLimit: Kubernetes would evict all instances at about the same time when they reach this limit; got 10Gi. Remove it, or set emptyDir.medium: Memory.",
   },
   // Fields without a type in the schema.
   {
@@ -94,17 +94,17 @@ export const BY_WEBHOOK: readonly Case[] = [
   {
     there: [cluster({ instances: 5 }, { status: TWO_DEAD })],
     patch: { spec: { instances: 3 } },
-    says: "spec.instances: 3 of 5 voters live, all needed; got 5 -> 3. Repair shop-0, shop-1 first.",
+    says: "spec.instances: 3 of 5 voters are reachable, and the quorum needs all of them; got 5 -> 3. Repair shop-0, shop-1 first.",
   },
   {
     there: [cluster({}, { status: ONE_DELETED })],
     patch: { spec: { stopped: true } },
-    says: "spec.stopped: deleted volumes go with their pods: data-shop-0-0; got true. Wait until StorageHealthy is True.",
+    says: "spec.stopped: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got true. Wait until StorageHealthy is True.",
   },
   {
     there: [cluster({}, { status: ONE_DELETED })],
     create: of("MySQLOperation", { type: "stop" }),
-    says: "spec.type: deleted volumes go with their pods: data-shop-0-0; got stop. Wait until StorageHealthy is True.",
+    says: "spec.type: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got stop. Wait until StorageHealthy is True.",
   },
   {
     there: [cluster({}, { status: MOST_DELETED })],
@@ -113,11 +113,11 @@ export const BY_WEBHOOK: readonly Case[] = [
   },
   {
     create: cluster({ config: { log_bin: "OFF" } }),
-    says: "spec.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
+    says: "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
   },
   {
     create: cluster({ config: { "rpl-semi-sync-source-enabled": false } }),
-    says: "spec.config.rpl-semi-sync-source-enabled: belongs to Porpoise; got OFF. Remove it.",
+    says: "spec.config.rpl-semi-sync-source-enabled: is managed by Porpoise; got OFF. Remove it.",
   },
   {
     create: cluster({ config: { innodb_log_file_size: "1G" } }),
@@ -128,7 +128,7 @@ export const BY_WEBHOOK: readonly Case[] = [
       resources: { requests: { memory: "16Gi" }, limits: { memory: "16Gi" } },
       config: { innodb_buffer_pool_size: "20G" },
     }),
-    says: "spec.config.innodb_buffer_pool_size: exceeds memory 16Gi; got 20G. Set 12G or less.",
+    says: "spec.config.innodb_buffer_pool_size: needs more than the container's memory of 16Gi; got 20G. Set 12G or less.",
   },
   {
     create: cluster({ config: { max_connections: 0 } }),
@@ -136,69 +136,69 @@ export const BY_WEBHOOK: readonly Case[] = [
   },
   {
     create: cluster({ config: { sql_mode: "70%" } }),
-    says: "spec.config.sql_mode: is not a size: no share of the memory; got 70%. Write the value itself.",
+    says: "spec.config.sql_mode: is not a size, so it cannot be a percentage of memory; got 70%. Use a literal value.",
   },
   {
     create: cluster({ config: { innodb_redo_log_capacity: "16G" } }),
-    says: "spec.config.innodb_redo_log_capacity: leaves no room on the volume of 10Gi; got 16G. Set 2560M or less.",
+    says: "spec.config.innodb_redo_log_capacity: leaves no space for data on the 10Gi volume; got 16G. Set 2560M or less.",
   },
   {
     create: cluster({ config: { innodb_flush_method: "nosync" } }),
-    says: "spec.config.innodb_flush_method: loses commits at a power cut; got nosync. Set O_DIRECT.",
+    says: "spec.config.innodb_flush_method: can lose commits in a power failure; got nosync. Set O_DIRECT.",
   },
   {
     create: cluster({ config: { max_connections: 100, "max-connections": 200 } }),
-    says: "spec.config.max_connections: stands there twice; got max-connections too. Remove one.",
+    says: "spec.config.max_connections: is set twice with different spellings; got max-connections too. Remove one.",
   },
   {
     create: cluster({ resources: { limits: { cpu: "250m" } } }),
-    says: "spec.resources.limits.cpu: below the request 500m; got 250m. Set 500m or more, or request less.",
+    says: "spec.resources.limits.cpu: is below the request of 500m; got 250m. Set 500m or more, or lower the request.",
   },
   {
     create: cluster({ pod: { env: [{ name: "NODE_OPTIONS", value: "--inspect" }] } }),
-    says: "spec.pod.env[0].name: reserved; got NODE_OPTIONS. Choose another.",
+    says: "spec.pod.env[0].name: is reserved; got NODE_OPTIONS. Choose a different value.",
   },
   {
     create: cluster({ pod: { sidecars: [{ name: "mysql" }] } }),
-    says: "spec.pod.sidecars[0].name: reserved; got mysql. Choose another.",
+    says: "spec.pod.sidecars[0].name: is reserved; got mysql. Choose a different value.",
   },
   {
     create: cluster({ pod: { sidecars: [{ name: "x", ports: [{ containerPort: 3306 }] }] } }),
-    says: "spec.pod.sidecars[0].ports[0].containerPort: reserved; got 3306. Choose another.",
+    says: "spec.pod.sidecars[0].ports[0].containerPort: is reserved; got 3306. Choose a different value.",
   },
   {
     create: cluster({ readReplicas: [{ name: "r", pod: { volumes: [{ name: "data" }] } }] }),
-    says: "spec.readReplicas[0].pod.volumes[0].name: reserved; got data. Choose another.",
+    says: "spec.readReplicas[0].pod.volumes[0].name: is reserved; got data. Choose a different value.",
   },
   {
     create: cluster({ pod: { labels: { "porpoise.dev/role": "primary" } } }),
-    says: "spec.pod.labels[porpoise.dev/role]: reserved; got porpoise.dev/role. Choose another.",
+    says: "spec.pod.labels[porpoise.dev/role]: is reserved; got porpoise.dev/role. Choose a different value.",
   },
   {
     there: [cluster({ deletion: { protect: true } })],
     remove: true,
-    says: "shop is protected: not deleted. Set spec.deletion.protect: false first.",
+    says: "shop has deletion protection enabled. Set spec.deletion.protect: false first.",
   },
   {
     there: [cluster()],
     create: of("MySQLDatabase", { encrypted: true }),
-    says: "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or take an encrypted cluster.",
+    says: "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or use an encrypted cluster.",
   },
   {
     create: of("MySQLUser", { grants: [{ scope: "*.*", privileges: ["SUPER"] }] }),
-    says: "spec.grants[0].privileges: can defeat fencing; got SUPER. Use preset: admin.",
+    says: "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got SUPER. Use preset: admin.",
   },
   {
     namespace: "retail",
     there: [of("MySQLUser", {}, "api"), cluster()],
     create: of("MySQLUser", { name: "api" }),
-    says: "spec.name: api@% on shop belongs to MySQLUser retail/api. Edit that.",
+    says: "spec.name: api@% in cluster shop is already managed by MySQLUser retail/api. Edit that resource instead.",
   },
   {
     namespace: "retail",
     there: [cluster({}, { namespace: "platform" })],
     create: of("MySQLUser", { clusterNamespace: "platform" }),
-    says: "spec.clusterNamespace: platform/shop does not admit retail. Add it to its allowedNamespaces.",
+    says: "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.",
   },
   {
     namespace: "retail",
@@ -207,32 +207,32 @@ export const BY_WEBHOOK: readonly Case[] = [
       ...{ cluster: "open", clusterNamespace: "platform" },
       grants: [{ scope: "*.*", preset: "cdc" }],
     }),
-    says: "spec.grants[0].scope: not for other namespaces; got *.*. Name databases of applications, or add retail to trustedNamespaces of platform/open.",
+    says: "spec.grants[0].scope: requires a namespace that the cluster trusts; got *.*. Limit the scope to application databases, or add retail to trustedNamespaces of platform/open.",
   },
   {
     namespace: "retail",
     create: of("MySQLOperation", { type: "stop", cluster: "web", clusterNamespace: "platform" }),
-    says: "spec.clusterNamespace: cluster platform/web does not exist. Make it first, with retail in its allowedNamespaces.",
+    says: "spec.clusterNamespace: cluster platform/web does not exist. Create it first, with retail in spec.allowedNamespaces.",
   },
   {
     there: [well()],
     create: of("MySQLRestore", { backup: "nightly" }),
-    says: 'spec.confirm: replaces the data of running cluster shop; got "". Set confirm: shop.',
+    says: 'spec.confirm: confirmation is required to replace the data of running cluster shop; got "". Set confirm: shop.',
   },
   {
     there: [cluster({}, { status: ARCHIVED })],
     create: of("MySQLRestore", { backup: "nightly", confirm: "shop", to: { time: "2026-11-01T00:00Z" } }),
-    says: "spec.to.time: not restorable; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.",
+    says: "spec.to.time: is outside the recovery window; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.",
   },
   {
     there: [cluster({ instances: 4 }, { status: { ...WELL, members: [...WELL.members, dead("shop-3")] } })],
     create: of("MySQLOperation", { type: "switchover", switchover: { to: "shop-3" } }),
-    says: "spec.switchover.to: not a healthy voter; got shop-3. Choose shop-0 or shop-2.",
+    says: "spec.switchover.to: is not a healthy voting replica; got shop-3. Choose shop-0 or shop-2.",
   },
   {
     there: [well()],
     create: of("MySQLOperation", { type: "switchover", switchover: { to: "shop-1" } }),
-    says: "spec.switchover.to: is the primary already; got shop-1. Choose shop-0 or shop-2.",
+    says: "spec.switchover.to: is already the primary; got shop-1. Choose shop-0 or shop-2.",
   },
   {
     there: [well()],
@@ -247,17 +247,17 @@ export const BY_WEBHOOK: readonly Case[] = [
   {
     there: [well({ stopped: true })],
     create: of("MySQLOperation", { type: "stop" }),
-    says: "spec.type: shop is stopped already; got stop. Use start to start it.",
+    says: "spec.type: shop is already stopped; got stop. Use start to start it.",
   },
   {
     there: [well()],
     create: of("MySQLOperation", { type: "promote", promote: { acceptDataLoss: true } }),
-    says: "spec.promote.acceptDataLoss: belongs to mode forced; got planned. Remove it.",
+    says: "spec.promote.acceptDataLoss: applies only to mode forced; got planned. Remove it.",
   },
   {
     there: [cluster({}, { status: ONE_DEAD })],
     create: of("MySQLOperation", { type: "rebuild", rebuild: { instances: ["shop-2"] } }),
-    says: "spec.rebuild.instances: 2 of 3 voters live, all needed; got shop-2. Repair shop-0 first.",
+    says: "spec.rebuild.instances: 2 of 3 voters are reachable, and the quorum needs all of them; got shop-2. Repair shop-0 first.",
   },
   {
     there: [well()],
@@ -277,12 +277,12 @@ export const BY_WEBHOOK: readonly Case[] = [
       ),
     ],
     create: of("MySQLOperation", { type: "rebuild", rebuild: { instances: ["shop-2"] } }),
-    says: "spec.rebuild.instances: is the last good copy; got shop-2. Repair another first.",
+    says: "spec.rebuild.instances: has the last healthy copy of the data; got shop-2. Repair another instance first.",
   },
   {
     there: [well()],
     create: of("MySQLOperation", { type: "failover", failover: { to: "shop-0" } }),
-    says: "spec.type: shop has a quorum; got failover. Use switchover.",
+    says: "spec.type: shop still has a primary and a quorum; got failover. Use switchover.",
   },
   {
     there: [well()],
@@ -292,22 +292,22 @@ export const BY_WEBHOOK: readonly Case[] = [
   {
     there: [well()],
     create: of("MySQLOperation", { type: "reconfigure", reconfigure: { config: { log_bin: "OFF" } } }),
-    says: "spec.reconfigure.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
+    says: "spec.reconfigure.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
   },
   {
     there: [well()],
     create: of("MySQLOperation", { type: "promote" }),
-    says: "spec.type: shop follows nobody; got promote. Name one with replicaOf.",
+    says: "spec.type: shop is not a replica cluster; got promote. Choose a cluster that has spec.replicaOf.",
   },
   {
     there: [cluster({ config: { lower_case_table_names: 1 } })],
     patch: { spec: { config: { lower_case_table_names: 0 } } },
-    says: "spec.config.lower_case_table_names: fixed at creation. Make a new cluster from a dump with replicaOf, promote it.",
+    says: "spec.config.lower_case_table_names: cannot be changed after creation. Migrate to a new cluster with replicaOf.endpoints, then promote it.",
   },
   // A field that this release does not implement.
   {
     create: cluster({ logs: { resources: { limits: { cpu: "1" } } } }),
-    says: 'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',
+    says: 'spec.logs.resources: has no effect, because there is no logging sidecar; got {"limits":{"cpu":"1"}}. Remove it.',
   },
   {
     create: cluster({ monitoring: { exporter: { collectors: ["info_schema.table"] } } }),
@@ -315,47 +315,47 @@ export const BY_WEBHOOK: readonly Case[] = [
   },
   {
     create: cluster({ monitoring: { exporter: { args: ["--web.listen-address=:80"] } } }),
-    says: "spec.monitoring.exporter.args: belongs to Porpoise; got --web.listen-address=:80. Remove it.",
+    says: "spec.monitoring.exporter.args: is managed by Porpoise; got --web.listen-address=:80. Remove it.",
   },
   {
     there: [cluster({ instances: 1 })],
     patch: { spec: { storage: { storageClass: "fast" } } },
-    says: "spec.storage.storageClass: no instance can be spared while it is rebuilt; got default -> fast. Set spec.instances: 3 first, or make a new cluster.",
+    says: "spec.storage.storageClass: requires rebuilding instances, but the cluster cannot tolerate an instance being down; got default -> fast. Set spec.instances: 3 first, or create a new cluster.",
   },
   {
     create: cluster({ bootstrap: { restore: { backup: "nightly", to: { time: "2126-11-13T02:30:00Z" } } } }),
-    says: "spec.bootstrap.restore.to.time: has not come yet; got 2126-11-13T02:30:00Z. Name a moment in the past, or latest: true.",
+    says: "spec.bootstrap.restore.to.time: is in the future; got 2126-11-13T02:30:00Z. Use a time in the past, or set latest: true.",
   },
   {
     create: cluster({ bootstrap: { restore: { backup: "nightly", to: { gtid: "23" } } } }),
-    says: "spec.bootstrap.restore.to.gtid: must be a set of transactions; got 23. Write it as uuid:23.",
+    says: "spec.bootstrap.restore.to.gtid: must be a GTID set; got 23. Write it as uuid:23.",
   },
   {
     create: cluster({ bootstrap: { restore: { backup: "nightly", to: { beforeGtid: "23" } } } }),
-    says: "spec.bootstrap.restore.to.beforeGtid: must be one transaction; got 23. Write it as uuid:23.",
+    says: "spec.bootstrap.restore.to.beforeGtid: must be a single GTID; got 23. Write it as uuid:23.",
   },
   {
     create: cluster({
       bootstrap: { restore: { backup: "nightly", skipGtids: "3e11fa47-71ca-11e1-9e33-c80aa9429562:23" } },
     }),
-    says: "spec.bootstrap.restore.skipGtids: needs to: a backup alone is taken as it is. Add to.",
+    says: "spec.bootstrap.restore.skipGtids: requires a recovery target, because transactions can be skipped only during binary log replay. Set spec.bootstrap.restore.to.",
   },
   {
     there: [cluster({ bootstrap: { restore: { backup: "nightly" } } })],
     patch: { spec: { bootstrap: { restore: { backup: "other" } } } },
-    says: "spec.bootstrap.restore: fixed until the cluster has its data. Wait until shop is Ready, or delete it and make it anew.",
+    says: "spec.bootstrap.restore: cannot be changed until the cluster is initialised. Wait until shop is Ready, or delete and recreate it.",
   },
   {
     create: cluster({ bootstrap: { init: { database: "mysql" } } }),
-    says: "spec.bootstrap.init.database: belongs to MySQL or Porpoise; got mysql. Choose another name.",
+    says: "spec.bootstrap.init.database: is reserved for MySQL or Porpoise; got mysql. Choose another name.",
   },
   {
     create: cluster({ bootstrap: { init: { owner: "root" } } }),
-    says: "spec.bootstrap.init.owner: belongs to MySQL or Porpoise; got root. Choose another name.",
+    says: "spec.bootstrap.init.owner: is reserved for MySQL or Porpoise; got root. Choose another name.",
   },
   {
     create: cluster({ bootstrap: { init: { charset: "latin1", collation: "utf8mb4_bin" } } }),
-    says: "spec.bootstrap.init.collation: is none of latin1; got utf8mb4_bin. Leave out one of the two.",
+    says: "spec.bootstrap.init.collation: does not match character set latin1; got utf8mb4_bin. Remove the charset or the collation.",
   },
   {
     create: of("MySQLBackup", { path: "shop/monday" }),
@@ -372,7 +372,7 @@ export const BY_WEBHOOK: readonly Case[] = [
       backup: { stores: [{ name: "main", ref: { name: "shared", namespace: "platform" } }] },
     }),
     namespace: "retail",
-    says: "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not admit retail. Add it to its allowedNamespaces.",
+    says: "spec.backup.stores[0].ref: MySQLBackupStore platform/shared does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shared.",
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "*/90 * * * *" }),
@@ -380,11 +380,11 @@ export const BY_WEBHOOK: readonly Case[] = [
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "30 2 * * *", timeZone: "Europe/Berlim" }),
-    says: "spec.timeZone: not known; got Europe/Berlim. Write it as Europe/Berlin.",
+    says: "spec.timeZone: unknown time zone; got Europe/Berlim. Write it as Europe/Berlin.",
   },
   {
     there: [well()],
     create: of("MySQLRestore", { backup: "nightly", confirm: "shop", databases: ["mysql"] }),
-    says: "spec.databases: reserved; got mysql. Name databases of applications alone.",
+    says: "spec.databases: is reserved; got mysql. List only application databases.",
   },
 ];

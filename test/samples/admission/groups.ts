@@ -5,11 +5,11 @@ import { cluster, type Case } from "./things";
 export const GROUPS: readonly Case[] = [
   {
     create: cluster({ topology: "group", version: "8.4" }),
-    says: 'spec.version: no group of this series yet; got 8.4. Set "9.7", or topology raft.',
+    says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.4. Set "9.7", or use topology raft.',
   },
   {
     create: cluster({ topology: "group", group: { writers: "all" } }),
-    says: "spec.group.writers: needs multiPrimary; got all. Set multiPrimary: true, or remove it.",
+    says: "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
   },
   {
     create: cluster({
@@ -17,7 +17,7 @@ export const GROUPS: readonly Case[] = [
       group: { multiPrimary: true },
       config: { auto_increment_offset: 2 },
     }),
-    says: "spec.config.auto_increment_offset: each of several writers has its own; got 2. Remove it.",
+    says: "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
   },
 ];
 
@@ -37,15 +37,15 @@ export const OF_GROUPS = [
   },
   {
     what: "Group Replication on a series other than 9.7",
-    says: 'spec.version: no group of this series yet; got 8.4. Set "9.7", or topology raft.',
+    says: 'spec.version: Group Replication is not yet supported on this MySQL series; got 8.4. Set "9.7", or use topology raft.',
   },
   {
     what: "`writers: all` in single-primary mode",
-    says: "spec.group.writers: needs multiPrimary; got all. Set multiPrimary: true, or remove it.",
+    says: "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
   },
   {
     what: "custom auto-increment settings in multi-primary mode",
-    says: "spec.config.auto_increment_offset: each of several writers has its own; got 2. Remove it.",
+    says: "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
   },
   {
     what: "read replicas with Group Replication",

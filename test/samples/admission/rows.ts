@@ -24,11 +24,11 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "a name that collides with another cluster's Service",
-    says: "metadata.name: Service shop-primary belongs to cluster shop; got shop-primary. Choose another.",
+    says: "metadata.name: Service shop-primary belongs to cluster shop; got shop-primary. Choose a different value.",
   },
   {
     what: "a pool name that collides with another cluster's Service",
-    says: "spec.readReplicas[0].name: Service shop-eu belongs to cluster shop-eu; got eu. Choose another.",
+    says: "spec.readReplicas[0].name: Service shop-eu belongs to cluster shop-eu; got eu. Choose a different value.",
   },
   {
     what: "no instance, or more than 9",
@@ -36,12 +36,12 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "removing voters while the quorum needs every reachable one",
-    says: "spec.instances: 3 of 5 voters live, all needed; got 5 -> 3. Repair shop-0, shop-1 first.",
+    says: "spec.instances: 3 of 5 voters are reachable, and the quorum needs all of them; got 5 -> 3. Repair shop-0, shop-1 first.",
     waiver: "quorum-loss",
   },
   {
     what: "stopping or scaling in while a volume in use is [deleted](members.md#accidental-pvc-deletion)",
-    says: "spec.stopped: deleted volumes go with their pods: data-shop-0-0; got true. Wait until StorageHealthy is True.",
+    says: "spec.stopped: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got true. Wait until StorageHealthy is True.",
   },
   {
     what: "a witness with an odd number of instances",
@@ -84,7 +84,7 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "an option that `logs` also sets",
-    says: "spec.config.long_query_time: spec.logs decides it; got 2. Remove one of the two.",
+    says: "spec.config.long_query_time: is already controlled by spec.logs; got 2. Remove one of the two.",
   },
   {
     what: "a malformed scrape interval",
@@ -96,7 +96,7 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "an exporter argument that Porpoise sets",
-    says: "spec.monitoring.exporter.args: belongs to Porpoise; got --web.listen-address=:80. Remove it.",
+    says: "spec.monitoring.exporter.args: is managed by Porpoise; got --web.listen-address=:80. Remove it.",
   },
   {
     what: "an invalid threshold for automatic volume expansion",
@@ -116,37 +116,40 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "changing the StorageClass of a single instance, which has no clone donor",
-    says: "spec.storage.storageClass: no instance can be spared while it is rebuilt; got default -> fast. Set spec.instances: 3 first, or make a new cluster.",
+    says: "spec.storage.storageClass: requires rebuilding instances, but the cluster cannot tolerate an instance being down; got default -> fast. Set spec.instances: 3 first, or create a new cluster.",
   },
   {
     what: "a downgrade to an older MySQL series",
-    says: "spec.version: cannot go back; got 9.7 -> 8.4. Restore an 8.4 backup.",
+    says: "spec.version: cannot be downgraded; got 9.7 -> 8.4. Restore an 8.4 backup.",
   },
   {
     what: "a downgrade to an older patch release",
-    says: "spec.version: cannot go back; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
+    says: "spec.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
     waiver: "downgrade",
   },
   {
     what: "an upgrade that skips a series",
-    says: "spec.version: skips 8.4; got 8.0 -> 9.7. Go to 8.4 first.",
+    says: "spec.version: an upgrade cannot skip 8.4; got 8.0 -> 9.7. Upgrade to 8.4 first.",
   },
-  { what: "an unknown series", says: "spec.version: not known; got 9.8. Known: 8.0, 8.4, 9.7." },
+  {
+    what: "an unknown series",
+    says: "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
+  },
   {
     what: "an unknown patch release without `spec.image`",
-    says: "spec.version: not known; got 9.7.99. Known: 9.7, 9.7.4.",
+    says: "spec.version: is not a supported MySQL version; got 9.7.99. Supported versions: 9.7, 9.7.4.",
   },
   {
     what: "a limit below the request",
-    says: "spec.resources.limits.cpu: below the request 500m; got 250m. Set 500m or more, or request less.",
+    says: "spec.resources.limits.cpu: is below the request of 500m; got 250m. Set 500m or more, or lower the request.",
   },
   {
     what: "a label that belongs to Porpoise",
-    says: "spec.pod.labels[porpoise.dev/role]: reserved; got porpoise.dev/role. Choose another.",
+    says: "spec.pod.labels[porpoise.dev/role]: is reserved; got porpoise.dev/role. Choose a different value.",
   },
   {
     what: "an environment variable that controls the agent or mysqld",
-    says: "spec.pod.env[0].name: reserved; got NODE_OPTIONS. Choose another.",
+    says: "spec.pod.env[0].name: is reserved; got NODE_OPTIONS. Choose a different value.",
   },
   {
     what: "a change to an immutable field",
@@ -154,11 +157,11 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "the deletion of a protected cluster",
-    says: "shop is protected: not deleted. Set spec.deletion.protect: false first.",
+    says: "shop has deletion protection enabled. Set spec.deletion.protect: false first.",
   },
   {
     what: "a field that would have no effect",
-    says: 'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',
+    says: 'spec.logs.resources: has no effect, because there is no logging sidecar; got {"limits":{"cpu":"1"}}. Remove it.',
   },
 ];
 
@@ -209,7 +212,7 @@ export const OF_VALUES: readonly Row[] = [
 export const OF_OPTIONS: readonly Row[] = [
   {
     what: "an option that Porpoise sets",
-    says: "spec.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
+    says: "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
   },
   {
     what: "an option that MySQL does not have",
@@ -225,46 +228,46 @@ export const OF_OPTIONS: readonly Row[] = [
   },
   {
     what: "a percentage for an option that is not in bytes",
-    says: "spec.config.sql_mode: is not a size: no share of the memory; got 70%. Write the value itself.",
+    says: "spec.config.sql_mode: is not a size, so it cannot be a percentage of memory; got 70%. Use a literal value.",
   },
   {
     what: "a value that exceeds the container's memory",
-    says: "spec.config.innodb_buffer_pool_size: exceeds memory 16Gi; got 20G. Set 12G or less.",
+    says: "spec.config.innodb_buffer_pool_size: needs more than the container's memory of 16Gi; got 20G. Set 12G or less.",
   },
   {
     what: "a value that exceeds the volume's size",
-    says: "spec.config.innodb_redo_log_capacity: leaves no room on the volume of 10Gi; got 16G. Set 2560M or less.",
+    says: "spec.config.innodb_redo_log_capacity: leaves no space for data on the 10Gi volume; got 16G. Set 2560M or less.",
   },
   {
     what: "a value that loses commits, or locks out members or clients",
-    says: "spec.config.innodb_flush_method: loses commits at a power cut; got nosync. Set O_DIRECT.",
+    says: "spec.config.innodb_flush_method: can lose commits in a power failure; got nosync. Set O_DIRECT.",
   },
   {
     what: "the same option twice",
-    says: "spec.config.max_connections: stands there twice; got max-connections too. Remove one.",
+    says: "spec.config.max_connections: is set twice with different spellings; got max-connections too. Remove one.",
   },
   {
     what: "a change to `lower_case_table_names`",
-    says: "spec.config.lower_case_table_names: fixed at creation. Make a new cluster from a dump with replicaOf, promote it.",
+    says: "spec.config.lower_case_table_names: cannot be changed after creation. Migrate to a new cluster with replicaOf.endpoints, then promote it.",
   },
 ];
 
 export const OF_OPERATIONS: readonly Row[] = [
   {
     what: "an operation from a namespace that the cluster does not allow",
-    says: "spec.clusterNamespace: platform/shop does not admit retail. Add it to its allowedNamespaces.",
+    says: "spec.clusterNamespace: platform/shop does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/shop.",
   },
   {
     what: "an operation on a missing cluster in another namespace",
-    says: "spec.clusterNamespace: cluster platform/web does not exist. Make it first, with retail in its allowedNamespaces.",
+    says: "spec.clusterNamespace: cluster platform/web does not exist. Create it first, with retail in spec.allowedNamespaces.",
   },
   {
     what: "a switchover to a member that cannot become the primary",
-    says: "spec.switchover.to: not a healthy voter; got shop-3. Choose shop-0 or shop-2.",
+    says: "spec.switchover.to: is not a healthy voting replica; got shop-3. Choose shop-0 or shop-2.",
   },
   {
     what: "a switchover to the primary",
-    says: "spec.switchover.to: is the primary already; got shop-1. Choose shop-0 or shop-2.",
+    says: "spec.switchover.to: is already the primary; got shop-1. Choose shop-0 or shop-2.",
   },
   {
     what: "a restart or rebuild of an unknown instance",
@@ -276,11 +279,11 @@ export const OF_OPERATIONS: readonly Row[] = [
   },
   {
     what: "a rebuild of the last healthy instance",
-    says: "spec.rebuild.instances: is the last good copy; got shop-2. Repair another first.",
+    says: "spec.rebuild.instances: has the last healthy copy of the data; got shop-2. Repair another instance first.",
   },
   {
     what: "a rebuild of a voter that the quorum needs",
-    says: "spec.rebuild.instances: 2 of 3 voters live, all needed; got shop-2. Repair shop-0 first.",
+    says: "spec.rebuild.instances: 2 of 3 voters are reachable, and the quorum needs all of them; got shop-2. Repair shop-0 first.",
   },
   {
     what: "a rebuild of the only instance whose volume is not [deleted](members.md#accidental-pvc-deletion)",
@@ -288,7 +291,7 @@ export const OF_OPERATIONS: readonly Row[] = [
   },
   {
     what: "stopping while a volume in use is being deleted",
-    says: "spec.type: deleted volumes go with their pods: data-shop-0-0; got stop. Wait until StorageHealthy is True.",
+    says: "spec.type: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got stop. Wait until StorageHealthy is True.",
   },
   {
     what: "starting a running cluster",
@@ -296,7 +299,7 @@ export const OF_OPERATIONS: readonly Row[] = [
   },
   {
     what: "stopping a stopped cluster",
-    says: "spec.type: shop is stopped already; got stop. Use start to start it.",
+    says: "spec.type: shop is already stopped; got stop. Use start to start it.",
   },
   {
     what: "a block that belongs to another type",
@@ -316,7 +319,7 @@ export const OF_OPERATIONS: readonly Row[] = [
   },
   {
     what: "a failover while the cluster has a primary and a quorum",
-    says: "spec.type: shop has a quorum; got failover. Use switchover.",
+    says: "spec.type: shop still has a primary and a quorum; got failover. Use switchover.",
   },
   {
     what: "fencing the primary",
@@ -324,42 +327,42 @@ export const OF_OPERATIONS: readonly Row[] = [
   },
   {
     what: "an option that Porpoise sets",
-    says: "spec.reconfigure.config.log_bin: belongs to Porpoise; got OFF. Remove it.",
+    says: "spec.reconfigure.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
   },
   {
     what: "accepting data loss in a planned promotion",
-    says: "spec.promote.acceptDataLoss: belongs to mode forced; got planned. Remove it.",
+    says: "spec.promote.acceptDataLoss: applies only to mode forced; got planned. Remove it.",
   },
 ];
 
 export const ADVICE: readonly Row[] = [
   {
     what: "two instances",
-    says: "advice: 2 instances, no witness: no automatic failover. Add witness: {}.",
+    says: "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
   },
   {
     what: "automatic expansion on a StorageClass that does not support it",
-    says: "advice: StorageClass fast cannot expand: autoGrow can do nothing.",
+    says: "advice: StorageClass fast does not allow volume expansion, so autoGrow has no effect.",
   },
   {
     what: "ephemeral storage",
-    says: "advice: data are lost when 2 pods end at once.",
+    says: "advice: with storage.emptyDir, data is lost if 2 pods are deleted at the same time.",
   },
   {
     what: "an even number of instances",
-    says: "advice: 4 voters survive one loss, as 3 do. Use 3, 5, or a witness.",
+    says: "advice: 4 voters tolerate only 1 failure, the same as 3. Use 3, 5, or a witness.",
   },
   {
     what: "a short termination grace period",
-    says: "advice: MySQL may be killed after 30 s, and has to recover then. Set terminationGracePeriodSeconds: 60 or more.",
+    says: "advice: MySQL may be killed after 30 s and need crash recovery. Set terminationGracePeriodSeconds: 60 or more.",
   },
   {
     what: "seconds written as minutes",
-    says: "advice: config.wait_timeout counts seconds, and 10m of them are 10485760. Set 600.",
+    says: "advice: config.wait_timeout is in seconds, and MySQL reads 10m as 10485760 seconds. Set 600.",
   },
   {
     what: "a value that Porpoise limits",
-    says: "advice: config.replica_parallel_workers stays 64: more hold up each failover.",
+    says: "advice: Porpoise overrides config.replica_parallel_workers with 64: more workers delay every failover.",
   },
   {
     what: "an archive interval that is too long for the binary log expiry",
@@ -367,19 +370,19 @@ export const ADVICE: readonly Row[] = [
   },
   {
     what: "a reference to an object that does not exist yet",
-    says: "advice: StorageClass slow does not exist; this waits for it.",
+    says: "advice: StorageClass slow does not exist. Porpoise will wait until it is created.",
   },
   {
     what: "a field that another tool manages",
-    says: "advice: argocd manages spec.version and will undo this. Change it there.",
+    says: "advice: argocd manages spec.version and will revert this change. Change the source manifest instead.",
   },
   {
     what: "an operation on a cluster that may be created later",
-    says: "advice: cluster shop does not exist; this waits for it.",
+    says: "advice: cluster shop does not exist. Porpoise will wait until it is created.",
   },
   {
     what: "an operation timeout above the maximum",
-    says: "advice: timeout 999999d counts as 7d, the longest there is.",
+    says: "advice: timeout 999999d is capped at the maximum of 7d.",
   },
 ];
 

@@ -8,23 +8,23 @@ const GONE = { phase: "Succeeded", location: "s3://shop-mysql/nightly" };
 export const WARNED: readonly Case[] = [
   {
     create: cluster({ instances: 2 }),
-    says: "advice: 2 instances, no witness: no automatic failover. Add witness: {}.",
+    says: "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
   },
   {
     create: cluster({ instances: 4 }),
-    says: "advice: 4 voters survive one loss, as 3 do. Use 3, 5, or a witness.",
+    says: "advice: 4 voters tolerate only 1 failure, the same as 3. Use 3, 5, or a witness.",
   },
   {
     create: cluster({ pod: { terminationGracePeriodSeconds: 30 } }),
-    says: "advice: MySQL may be killed after 30 s, and has to recover then. Set terminationGracePeriodSeconds: 60 or more.",
+    says: "advice: MySQL may be killed after 30 s and need crash recovery. Set terminationGracePeriodSeconds: 60 or more.",
   },
   {
     create: cluster({ config: { wait_timeout: "10m" } }),
-    says: "advice: config.wait_timeout counts seconds, and 10m of them are 10485760. Set 600.",
+    says: "advice: config.wait_timeout is in seconds, and MySQL reads 10m as 10485760 seconds. Set 600.",
   },
   {
     create: cluster({ config: { replica_parallel_workers: 128 } }),
-    says: "advice: config.replica_parallel_workers stays 64: more hold up each failover.",
+    says: "advice: Porpoise overrides config.replica_parallel_workers with 64: more workers delay every failover.",
   },
   {
     create: cluster({
@@ -35,44 +35,47 @@ export const WARNED: readonly Case[] = [
   },
   {
     create: cluster({ logs: { audit: true } }),
-    says: "advice: MySQL writes every statement to the volume for this: measure what it costs.",
+    says: "advice: the general and audit logs write every statement to the data volume. Measure the overhead.",
   },
   {
     create: cluster({ logs: { slow: {}, values: true } }),
-    says: "advice: printed statements have their values, whoever may read the logs.",
+    says: "advice: logged statements include literal values, which anyone who can read the pod logs will see.",
   },
   {
     create: cluster({ storage: { storageClass: "slow" } }),
-    says: "advice: StorageClass slow does not exist; this waits for it.",
+    says: "advice: StorageClass slow does not exist. Porpoise will wait until it is created.",
   },
   {
     there: [NO_GROWTH],
     create: cluster({ storage: { storageClass: "fast", autoGrow: { max: "2Ti" } } }),
-    says: "advice: StorageClass fast cannot expand: autoGrow can do nothing.",
+    says: "advice: StorageClass fast does not allow volume expansion, so autoGrow has no effect.",
   },
   {
     create: cluster({ storage: { emptyDir: {} } }),
-    says: "advice: data are lost when 2 pods end at once.",
+    says: "advice: with storage.emptyDir, data is lost if 2 pods are deleted at the same time.",
   },
   {
     there: [well()],
     patch: { spec: { backup: { stores: [{ name: "main", gcs: { bucket: "mysql" } }] } } },
-    says: "plan: archives binary logs to main every 30s; any moment of the last 7d can be restored",
+    says: "plan: binary logs are archived to main every 30s; point-in-time recovery covers the last 7d",
   },
   {
     create: cluster({ bootstrap: { restore: { backup: "nightly" } } }),
-    says: "plan: shop begins with backup nightly, unless its volumes were kept",
+    says: "plan: shop is restored from backup nightly, unless it has retained volumes",
   },
   {
     there: [well()],
     create: of("MySQLOperation", { type: "restart", timeout: "999999d" }),
-    says: "advice: timeout 999999d counts as 7d, the longest there is.",
+    says: "advice: timeout 999999d is capped at the maximum of 7d.",
   },
-  { create: of("MySQLUser"), says: "advice: cluster shop does not exist; this waits for it." },
+  {
+    create: of("MySQLUser"),
+    says: "advice: cluster shop does not exist. Porpoise will wait until it is created.",
+  },
   {
     there: [well()],
     create: of("MySQLBackup", { store: "main" }),
-    says: "advice: store main of cluster shop does not exist; this waits for it.",
+    says: "advice: store main of cluster shop does not exist. Porpoise will wait until it is created.",
   },
   {
     there: [
@@ -85,7 +88,7 @@ export const WARNED: readonly Case[] = [
       well(),
     ],
     remove: true,
-    says: "advice: nightly is the last backup of shop: nothing can be restored.",
+    says: "advice: nightly is the last backup of shop. After this deletion, the cluster cannot be restored.",
   },
   {
     there: [well({ config: { max_connections: 500 } })],
@@ -105,21 +108,21 @@ export const WARNED: readonly Case[] = [
   {
     there: [{ ...well({ version: "9.7" }), manager: "argocd-controller" }],
     patch: { spec: { version: "9.7.4" } },
-    says: "advice: argocd manages spec.version and will undo this. Change it there.",
+    says: "advice: argocd manages spec.version and will revert this change. Change the source manifest instead.",
   },
   { there: [well()], patch: { metadata: { labels: { team: "shop" } } }, says: "plan: nothing changes" },
-  { there: [well()], remove: true, says: "plan: delete: 3 instances; volumes stay" },
+  { there: [well()], remove: true, says: "plan: delete: 3 instances; volumes are kept" },
   {
     there: [well(), ...Array.from({ length: 12 }, (_, i) => of("MySQLBackup", {}, `nightly-${i}`))],
     remove: true,
-    says: "plan: delete: 3 instances; volumes and 12 backups stay",
+    says: "plan: delete: 3 instances; volumes and 12 backups are kept",
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "0 2 30 2 *" }),
-    says: "advice: 0 2 30 2 * never comes. Write it as 30 2 * * *.",
+    says: "advice: 0 2 30 2 * never matches a date, so no backups will be taken. Write it as 30 2 * * *.",
   },
   {
     create: cluster({ topology: "async" }),
-    says: "advice: async can lose the last commits at a failover.",
+    says: "advice: with topology async, a failover can lose the most recent commits.",
   },
 ];
