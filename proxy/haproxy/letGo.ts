@@ -55,6 +55,6 @@ export async function letGo(ports: {
       await sleep(STEP_MS);
     }
   } catch (error) {
-    log("the proxy does not answer", { reason: String(error) });
+    log("stopped draining because HAProxy is not responding", { reason: String(error) });
   }
 }

@@ -11,7 +11,9 @@ export function order(run: string, commands: readonly string[]): Promise<string>
   return new Promise((resolve, reject) => {
     const parts: Buffer[] = [];
     const connection = connect(join(run, ORDERS), () => connection.write(`${commands.join("; ")}\n`));
-    connection.setTimeout(LIMIT_MS, () => connection.destroy(new Error("HAProxy: no answer")));
+    connection.setTimeout(LIMIT_MS, () =>
+      connection.destroy(new Error("timed out waiting for HAProxy to respond")),
+    );
     connection.on("data", (part) => parts.push(part));
     connection.on("end", () => resolve(Buffer.concat(parts).toString()));
     connection.on("error", reject);

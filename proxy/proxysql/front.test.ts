@@ -37,18 +37,20 @@ afterEach(async () => {
 });
 
 test("ProxySQL is ready once it has the accounts, even without a primary", async () => {
-  await waitUntil("ProxySQL answers", async () => logged.some((line) => line.includes("answers")));
+  await waitUntil("the connection to ProxySQL", async () =>
+    logged.some((line) => line.includes("connected")),
+  );
   expect(front.isUp()).toBe(false);
   write([{ name: "app", passwords: ["one"] }]);
-  await waitUntil("it is up", async () => front.isUp());
+  await waitUntil("ProxySQL to become ready", async () => front.isUp());
   expect(proxysql.runtime.SERVERS).toEqual([]);
 });
 
 test("applies a rotated password before the previous one is removed, and never logs either", async () => {
   write([{ name: "app", passwords: ["first-password", "next-password"] }]);
-  await waitUntil("the first", async () => users().includes("first-password"));
+  await waitUntil("the first password", async () => users().includes("first-password"));
   write([{ name: "app", passwords: ["next-password", "first-password"] }]);
-  await waitUntil("the next", async () => users().includes("next-password"));
+  await waitUntil("the next password", async () => users().includes("next-password"));
   expect(logged.join()).not.toContain("-password");
 });
 
@@ -57,7 +59,7 @@ test("reapplies the servers and accounts after ProxySQL restarts", async () => {
   void front.set({ write: [{ instance: "s-0", ip: "10.0.0.1" }], read: [] }, 3);
   await waitUntil("the primary", async () => writers().includes("10.0.0.1"));
   await proxysql.end();
-  await waitUntil("it is not up", async () => !front.isUp());
+  await waitUntil("ProxySQL to become unready", async () => !front.isUp());
   proxysql = new FakeProxysql(folder);
   await waitUntil("the primary again", async () => writers().includes("10.0.0.1"));
   await waitUntil("the accounts again", async () => users().includes("one"));
@@ -74,17 +76,23 @@ test("requires TLS of every account when the cluster does", async () => {
 
 test("reloads TLS when the certificate changes", async () => {
   write([]);
-  await waitUntil("the first", async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 1);
+  await waitUntil(
+    "the first TLS reload",
+    async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 1,
+  );
   writeFileSync(join(folder, "tls.crt"), "second");
-  await waitUntil("the second", async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 2);
+  await waitUntil(
+    "the second TLS reload",
+    async () => proxysql.orders.filter((one) => /TLS/.test(one)).length === 2,
+  );
 });
 
 test("draining stops new connections and waits for existing clients", async () => {
   write([]);
-  await waitUntil("it is up", async () => front.isUp());
+  await waitUntil("ProxySQL to become ready", async () => front.isUp());
   proxysql.sql("UPDATE stats_mysql_global SET Variable_Value='3'");
   const ended = front.letGo();
-  await waitUntil("it lets nobody in", async () => proxysql.orders.includes("PROXYSQL PAUSE"));
+  await waitUntil("ProxySQL to pause", async () => proxysql.orders.includes("PROXYSQL PAUSE"));
   proxysql.sql("UPDATE stats_mysql_global SET Variable_Value='0'");
   await ended;
 }, 20_000);

@@ -67,10 +67,10 @@ export class ProxysqlFront implements Front {
         this.told.clear();
         await this.checkVariables(admin);
         this.admin = admin;
-        this.log("ProxySQL answers");
+        this.log("connected to ProxySQL");
         await this.keep(admin);
       } catch (error) {
-        if (this.admin) this.log("ProxySQL does not answer", { reason: reasonOf(error) });
+        if (this.admin) this.log("lost the connection to ProxySQL", { reason: reasonOf(error) });
         this.admin?.close();
         this.admin = undefined;
         await sleep(AGAIN_MS);
@@ -80,7 +80,7 @@ export class ProxysqlFront implements Front {
 
   /** @throws Error when the connection closes. */
   private async keep(admin: Admin): Promise<never> {
-    const gone = admin.gone.then(() => Promise.reject(new Error("it has ended")));
+    const gone = admin.gone.then(() => Promise.reject(new Error("the ProxySQL admin connection closed")));
     gone.catch(() => undefined);
     for (;;) {
       const news = new Promise<void>((resolve) => (this.wake = resolve));
@@ -129,7 +129,7 @@ export class ProxysqlFront implements Front {
     if (this.told.get(part) === digest) return;
     await admin.tell(statements);
     this.told.set(part, digest);
-    this.log(`told ProxySQL its ${part}`, about);
+    this.log(`updated ProxySQL's ${part}`, about);
   }
 
   /**
@@ -140,7 +140,7 @@ export class ProxysqlFront implements Front {
     const known = new Set(rows.map(({ name }) => name));
     const unknown = this.config.variables.find((name) => !known.has(`mysql-${name}`));
     if (unknown === undefined) return;
-    this.log("ends: ProxySQL has no such variable", { variable: unknown });
+    this.log("exiting because the configuration sets an unknown ProxySQL variable", { variable: unknown });
     process.exit(1);
   }
 }

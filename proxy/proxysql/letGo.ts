@@ -22,6 +22,6 @@ export async function letGo(admin: Admin | undefined, log: Log): Promise<void> {
     while (performance.now() < endMs && Number((await admin.ask(CONNECTED))[0]?.["n"] ?? 0) > 0)
       await sleep(LOOK_MS);
   } catch {
-    log("the proxy does not answer");
+    log("stopped draining because ProxySQL is not responding");
   }
 }
