@@ -5,7 +5,7 @@ import { duration, whole } from "./figures";
 
 /** Long enough to identify a query with --digest. */
 const NAME = 8;
-const HEAD = ["SHARE", "TIME", "CALLS", "EACH", "ROWS EACH", "ERRORS", "DIGEST", "STATEMENT"];
+const HEAD = ["SHARE", "TIME", "CALLS", "AVG", "ROWS/CALL", "ERRORS", "DIGEST", "STATEMENT"];
 
 export interface Shown {
   readonly statements: readonly StatementCost[];
@@ -17,7 +17,7 @@ export interface Shown {
 }
 
 export function tableOf({ statements, seconds, columns, paint }: Shown): string[] {
-  if (statements.length === 0) return ["None."];
+  if (statements.length === 0) return ["No queries found."];
   const rows = statements.map((one) => [
     `${Math.round((100 * one.seconds) / Math.max(seconds, one.seconds, 1e-9))} %`,
     duration(one.seconds),
@@ -37,13 +37,13 @@ export function tableOf({ statements, seconds, columns, paint }: Shown): string[
 export function aboutOne(cost: StatementCost, { example, plan, noPlan }: StatementExample): string[] {
   const figures = [
     ["Digest", cost.digest],
-    ["Database", cost.database ?? "none chosen"],
+    ["Database", cost.database ?? "none selected"],
     ["Calls", whole(cost.count)],
     [
       "Time",
-      `${duration(cost.seconds)}, each ${duration(cost.seconds / cost.count)}, longest ${duration(cost.longestSeconds)}`,
+      `${duration(cost.seconds)} total, ${duration(cost.seconds / cost.count)} average, ${duration(cost.longestSeconds)} maximum`,
     ],
-    ["Rows", `${whole(cost.rowsExamined)} read, ${whole(cost.rowsSent)} sent`],
+    ["Rows", `${whole(cost.rowsExamined)} examined, ${whole(cost.rowsSent)} sent`],
     ["Errors", whole(cost.errors)],
   ];
   const indented = (text: string): string[] =>
@@ -53,7 +53,7 @@ export function aboutOne(cost: StatementCost, { example, plan, noPlan }: Stateme
   return [
     ...table(figures),
     ...["", "Statement", ...indented(cost.text)],
-    ...["", "The slowest that MySQL remembers", ...indented(example ?? "none: it has forgotten it")],
+    ...["", "Slowest recorded sample", ...indented(example ?? "MySQL no longer has a sample of this query")],
     ...(example === undefined ? [] : ["", "Plan", ...indented(plan ?? noPlan ?? "none")]),
   ];
 }

@@ -32,9 +32,9 @@ export function userOf(
 ): MySQLUser {
   const ofData = presets.filter((preset) => !OF_SERVER.includes(preset));
   if (ofData.length === 0 && databases.length > 0)
-    throw misused(`--preset=${presets.join(", ")} is for the whole server: leave --database out`);
+    throw misused(`--preset=${presets.join(", ")} applies to the whole server; omit --database`);
   if (ofData.length > 0 && databases.length === 0)
-    throw misused(`--preset=${ofData.join(", ")} needs --database; "*" is all of them`);
+    throw misused(`--preset=${ofData.join(", ")} requires --database; use "*" for all databases`);
   const onData = databases.flatMap((database) =>
     ofData.map((preset): Grant => ({ scope: `${database}.*`, preset })),
   );
@@ -59,14 +59,20 @@ export const secretOf = ({ metadata, status }: MySQLUser): string =>
 export function userProgress({ metadata, status = {} }: MySQLUser): Progress {
   const { phase, observedGeneration = 0 } = status;
   if (observedGeneration < (metadata.generation ?? 1)) return goesOn("Pending");
-  if (phase === "Ready") return good(`${metadata.name} can log in`);
+  if (phase === "Ready") return good(`MySQLUser ${metadata.name} is ready`);
   const why = said(status, "Ready");
-  return phase === "Failed" ? bad(why ?? "MySQL refuses it") : goesOn(phase, why);
+  return phase === "Failed"
+    ? bad(why ?? `MySQL rejected the account of MySQLUser ${metadata.name}`)
+    : goesOn(phase, why);
 }
 
 /** Includes the Ready message only if it reports a problem. Otherwise it predates the deletion. */
 export function removalProgress({ metadata, status }: MySQLUser): Progress {
-  return goesOn("Deleting", metadata.deletionTimestamp === undefined ? undefined : said(status, "Ready"));
+  const problem = status?.conditions?.find(({ type, status }) => type === "Ready" && status !== "True");
+  return goesOn(
+    `Deleting MySQLUser ${metadata.name}`,
+    metadata.deletionTimestamp === undefined ? undefined : problem?.message,
+  );
 }
 
 export function listOf(users: readonly MySQLUser[]): string[] {
@@ -79,5 +85,5 @@ export function listOf(users: readonly MySQLUser[]): string[] {
     const phase = user.status?.phase ?? "Pending";
     return [name, accountName(user), cluster, phase, secretOf(user), grants.join(", ")];
   });
-  return table([["NAME", "ACCOUNT", "CLUSTER", "PHASE", "SECRET", "MAY"], ...rows]);
+  return table([["NAME", "ACCOUNT", "CLUSTER", "PHASE", "SECRET", "GRANTS"], ...rows]);
 }

@@ -7,28 +7,43 @@ import { verb } from "../frame/verb";
 
 export const backup = verb({
   name: "backup",
-  help: "Back a cluster up now",
+  help: "Take a backup of a cluster",
   words: [{ name: "CLUSTER", optional: true }],
   switches: {
-    store: { type: "string", value: "NAME", help: "one of spec.backup.stores; the first if absent" },
-    dump: { type: "boolean", help: "SQL statements, by database, instead of a copy of the files" },
-    snapshot: { type: "boolean", help: "a VolumeSnapshot instead of a copy of the files" },
-    database: { type: "string", value: "NAME", multiple: true, help: "only this one; a dump" },
+    store: {
+      type: "string",
+      value: "NAME",
+      help: "Backup store to use. Defaults to the first in spec.backup.stores.",
+    },
+    dump: { type: "boolean", help: "Take a logical backup (SQL dump) instead of a physical backup." },
+    snapshot: { type: "boolean", help: "Take a VolumeSnapshot instead of copying the data files." },
+    database: {
+      type: "string",
+      value: "NAME",
+      multiple: true,
+      help: "Back up only this database. Implies --dump.",
+    },
     expires: {
       type: "string",
-      value: "TIME",
-      help: "deleted so long after its end, as 30d; never if absent",
+      value: "DURATION",
+      help: "Delete the backup this long after it completes, for example 30d. By default it never expires.",
     },
-    wait: { type: "boolean", help: "follow it to its end, which it does unless --no-wait is given" },
+    wait: {
+      type: "boolean",
+      help: "Wait for the backup to finish. This is the default unless --no-wait is given.",
+    },
     ...ACT,
   },
-  more: `
+  examples: `
+# Take a physical backup of the cluster shop
 kubectl porpoise backup shop
+# Take a volume snapshot
 kubectl porpoise backup shop --snapshot
+# Dump one database and keep the dump for 30 days
 kubectl porpoise backup shop --database=orders --expires=30d`,
   async run(call) {
     const { store, dump, snapshot, database, expires, wait, "no-wait": noWait } = call.switches;
-    if (wait && noWait) throw misused("--wait and --no-wait exclude each other");
+    if (wait && noWait) throw misused("--wait and --no-wait cannot be used together");
     const isDump = dump || database.length > 0;
     if (snapshot && isDump)
       throw misused("--snapshot covers the whole volume, and excludes --dump and --database");

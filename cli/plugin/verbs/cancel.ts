@@ -16,11 +16,12 @@ export const cancel = verb({
   help: "Cancel a queued or running operation",
   words: [{ name: "OPERATION" }],
   switches: ACT,
-  more: `
-kubectl porpoise status shop                            lists the operations in progress
-kubectl porpoise cancel shop-restart-20261121120000
-
-A running operation stops at the next point at which nothing is left half done.`,
+  description: ["A running operation stops at the next point at which no step is left incomplete."],
+  examples: `
+# List the operations in progress
+kubectl porpoise status shop
+# Cancel one of them
+kubectl porpoise cancel shop-restart-20261121120000`,
   async run(call) {
     const { output, switches } = call;
     const { api, namespace } = await call.connect();
@@ -33,11 +34,8 @@ A running operation stops at the next point at which nothing is left half done.`
       name,
     });
     if (!operation) {
-      const remedy = `kubectl get mysqloperations -n ${namespace} lists them`;
-      throw new Failure(
-        `there is no MySQLOperation ${name} in namespace ${namespace}; ${remedy}`,
-        EXIT.absent,
-      );
+      const remedy = `list the operations with kubectl get mysqloperations -n ${namespace}`;
+      throw new Failure(`MySQLOperation ${name} not found in namespace ${namespace}; ${remedy}`, EXIT.absent);
     }
     const { end } = cancellationProgress(operation);
     if (end?.isGood) return output.show(operation, () => [end.result]);
@@ -50,10 +48,7 @@ A running operation stops at the next point at which nothing is left half done.`
     await announceContext(call);
     const patched = await api.patch<MySQLOperation>(refOf(operation), CHANGE);
     if (switches["no-wait"]) return output.show(patched, () => [`Requested the cancellation of ${name}.`]);
-    const ended = await follow(call, patched, {
-      progressOf: cancellationProgress,
-      cancel: "wait, as its cancellation is already requested",
-    });
+    const ended = await follow(call, patched, { progressOf: cancellationProgress });
     if (ended) output.show(ended.last ?? patched, () => [ended.result]);
   },
 });

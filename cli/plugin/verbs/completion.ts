@@ -5,12 +5,17 @@ import { verb } from "../frame/verb";
 
 export const completion = verb({
   name: "completion",
-  help: "Print what a shell reads to complete words with the tabulator key",
+  help: "Generate a shell completion script",
   words: [{ name: "SHELL", choices: SHELLS }],
   switches: {},
-  more: `
-source <(kubectl porpoise completion bash)     completes kubectl-porpoise
-For kubectl porpoise, kubectl's own completion asks ${FOR_KUBECTL}, which has to be on the PATH.`,
+  description: [
+    `The script enables Tab completion for kubectl-porpoise. To complete "kubectl porpoise", kubectl's own completion runs ${FOR_KUBECTL}, which must be on your PATH.`,
+  ],
+  examples: `
+# Enable completion in the current bash session
+source <(kubectl porpoise completion bash)
+# Enable completion in the current fish session
+kubectl porpoise completion fish | source`,
   async run({ words: [shell], output, world }) {
     if (output.format === undefined) world.out.write(SCRIPTS[shell as Shell]);
     else output.show({ shell, script: SCRIPTS[shell as Shell] }, () => []);
@@ -22,9 +27,9 @@ const NO_FILES = ":4";
 
 export const complete = verb({
   name: ASK,
-  help: "Say what could follow",
+  help: "Print completion candidates for a partial command line",
   switches: {},
-  rest: "the words so far",
+  rest: "ARGS...",
   hidden: true,
   async run(call) {
     const line = call.rest;

@@ -13,7 +13,7 @@ test("console prints its URL, opens a browser and stops on Ctrl-C", async () => 
   person.meanwhile = () => person.stop();
   const { out, err, code } = await person.types("console");
   expect(out).toMatch(ADDRESS);
-  expect([err, code]).toEqual(["Ctrl-C ends the console.\n", 130]);
+  expect([err, code]).toEqual(["Press Ctrl-C to stop the console.\n", 130]);
   // The browser gets a different token, because other local users can read its arguments.
   expect(`${address}\n`).toMatch(ADDRESS);
   expect(`${address}\n`).not.toBe(out);
@@ -40,5 +40,5 @@ test("console with a cluster name links to that cluster's page", async () => {
 
 test("console rejects an invalid port", async () => {
   const { err, code } = await new Person().types("console", "--port=http");
-  expect([err, code]).toEqual(["error: --port is a number up to 65535; got http\n", 2]);
+  expect([err, code]).toEqual(["error: --port must be an integer from 0 to 65535; got http\n", 2]);
 });

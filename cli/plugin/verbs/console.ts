@@ -7,26 +7,30 @@ import { sessionOf } from "../sql/session";
 import { statementsOf } from "../top/ask";
 
 const SWITCHES = {
-  port: { type: "string", value: "PORT", help: "port on this machine; any that is free when absent" },
-  "no-open": { type: "boolean", help: "print the address, and open no browser" },
+  port: { type: "string", value: "PORT", help: "Local port to listen on. Defaults to a free port." },
+  "no-open": { type: "boolean", help: "Print the URL without opening a browser." },
 } as const satisfies Switches;
 
 export const console = verb({
   name: "console",
-  help: "Open a page that shows your clusters, and what you can do with them",
+  help: "Open the web console",
   words: [{ name: "CLUSTER", optional: true }],
   switches: SWITCHES,
-  more: `
-kubectl porpoise console         all clusters that you may see
-kubectl porpoise console shop    that cluster's page
-
-The page is served on 127.0.0.1 until Ctrl-C. It has your rights, and no others.
-On a machine without a browser: ssh -t -L 8090:127.0.0.1:8090 HOST kubectl porpoise console --port=8090`,
+  description: [
+    "The console listens on 127.0.0.1 until you press Ctrl-C. It uses your kubeconfig and has no permissions of its own.",
+  ],
+  examples: `
+# Show all clusters that you can access
+kubectl porpoise console
+# Open the page of the cluster shop
+kubectl porpoise console shop
+# Run the console on a remote machine and forward its port
+ssh -t -L 8090:127.0.0.1:8090 HOST kubectl porpoise console --no-open --port=8090`,
   async run(call) {
     const { world, output, common, switches } = call;
     const port = Number(switches.port ?? 0);
     if (!Number.isInteger(port) || port < 0 || port > 65_535)
-      throw misused(`--port is a number up to 65535; got ${switches.port}`);
+      throw misused(`--port must be an integer from 0 to 65535; got ${switches.port}`);
     const warnings = new Warnings();
     const connection = await world.connect(common, warnings.heard);
     // Loaded on demand, because no other command needs it.
@@ -43,7 +47,7 @@ On a machine without a browser: ssh -t -L 8090:127.0.0.1:8090 HOST kubectl porpo
     const [name] = call.words;
     const place = name === undefined ? "" : `#/cluster/${connection.namespace}/${encodeURIComponent(name)}`;
     output.lines([`${serving.address}${place}`]);
-    output.note("Ctrl-C ends the console.");
+    output.note("Press Ctrl-C to stop the console.");
     if (!switches["no-open"]) await open(world, `${serving.opening}${place}`);
     while (!world.signal.aborted) await world.pause(60_000);
     await serving.close();

@@ -15,9 +15,9 @@ test("create prompts for omitted flags and uses the default for an empty answer"
     spec: { instances: 5, storage: { size: "20Gi" }, resources: { requests: { memory: "4Gi" } } },
   });
   expect(out.split("\n").slice(0, 3)).toEqual([
-    "shop takes writes; 5/5 instances serve",
-    "Applications: shop.retail.svc:3306, with the login in Secret shop-app",
-    "You: kubectl porpoise sql shop -n retail",
+    "Cluster shop is accepting writes (5/5 instances ready)",
+    "Applications connect to shop.retail.svc:3306 with the credentials in Secret shop-app",
+    "To open a MySQL client, run: kubectl porpoise sql shop -n retail",
   ]);
   expect(code).toBe(0);
 });
@@ -29,15 +29,15 @@ test("create does not prompt without a terminal or with --yes, and rejects an ex
   expect((await person.types("create", "till", "--yes", "--no-wait")).code).toBe(0);
   expect(person.api.all("MySQLCluster").map(({ metadata }) => metadata.name)).toEqual(["shop", "till"]);
   const { err, code } = await person.types("create", "till", "--yes");
-  expect(err).toContain("there is MySQLCluster retail/till already; nothing was done");
+  expect(err).toContain("MySQLCluster retail/till already exists; nothing was changed");
   expect(code).toBe(1);
 });
 
 test("create --dry-run rejects invalid flags without contacting the API server", async () => {
   const person = new Person();
-  person.api.tryOut = () => Promise.reject(new Error("not asked"));
+  person.api.tryOut = () => Promise.reject(new Error("unexpected request"));
   const { err, code } = await person.types("create", "--instances=none", "--dry-run");
-  expect(err).toContain("--instances is a number; got none");
+  expect(err).toContain("--instances must be a positive integer; got none");
   expect(code).toBe(2);
   expect((await person.types("create", "--memory=much", "--dry-run")).code).toBe(2);
 });
@@ -46,7 +46,7 @@ test("create --timeout stops waiting and exits with 6", async () => {
   const person = new Person();
   const { err, code } = await person.types("create", "shop", "--timeout=1m");
   expect(err).toContain(
-    "the time is up: Pending. It goes on; to end it: kubectl delete mysqlcluster shop -n retail",
+    "timed out waiting for MySQLCluster retail/shop (Pending). It is still in progress. To cancel it, run: kubectl delete mysqlcluster shop -n retail",
   );
   expect(code).toBe(6);
 });

@@ -9,18 +9,47 @@ import { EXIT } from "../frame/failure";
 import { verb, type Call } from "../frame/verb";
 
 const SWITCHES = {
-  instances: { type: "string", value: "NUMBER", help: "each has all data; 3 survive the loss of one" },
-  storage: { type: "string", value: "SIZE", help: "volume of each instance, as 200Gi" },
-  "storage-class": { type: "string", value: "NAME", help: "of the volumes; the cluster's default if absent" },
-  memory: { type: "string", value: "SIZE", help: "memory of each instance, as 16Gi" },
-  cpu: { type: "string", value: "NUMBER", help: "processors that are set aside for each, as 4 or 500m" },
-  database: { type: "string", value: "NAME", help: "the first database; app if absent" },
+  instances: {
+    type: "string",
+    value: "NUMBER",
+    defaultText: QUESTIONS.instances.standard,
+    help: "Number of MySQL instances. Three tolerate the loss of one.",
+  },
+  storage: {
+    type: "string",
+    value: "SIZE",
+    defaultText: QUESTIONS.storage.standard,
+    help: "Volume size per instance.",
+  },
+  "storage-class": {
+    type: "string",
+    value: "NAME",
+    help: "StorageClass of the volumes. If omitted, the default StorageClass is used.",
+  },
+  memory: {
+    type: "string",
+    value: "SIZE",
+    defaultText: QUESTIONS.memory.standard,
+    help: "Memory per instance.",
+  },
+  cpu: {
+    type: "string",
+    value: "NUMBER",
+    defaultText: QUESTIONS.cpu.standard,
+    help: "CPU request per instance.",
+  },
+  database: {
+    type: "string",
+    value: "NAME",
+    defaultText: QUESTIONS.database.standard,
+    help: "Name of the initial database.",
+  },
   timeout: {
     type: "string",
-    value: "TIME",
-    help: "how long to wait until it takes writes; no limit if absent",
+    value: "DURATION",
+    help: "How long to wait for the cluster to accept writes. By default there is no limit.",
   },
-  ...YES,
+  yes: { ...YES.yes, help: "Do not prompt. Omitted flags use their defaults." },
   ...ACT,
 } as const;
 
@@ -28,15 +57,19 @@ type CreateCall = Call<typeof SWITCHES>;
 
 export const create = verb({
   name: "create",
-  help: "Make a cluster: asks a few questions, or prints its YAML",
+  help: "Create a MySQL cluster",
   words: [{ name: "CLUSTER", optional: true }],
   switches: SWITCHES,
-  more: `
-kubectl porpoise create                                  asks for all it needs
-kubectl porpoise create shop --yes                       with the defaults
-kubectl porpoise create shop --memory=16Gi --storage=200Gi --dry-run > shop.yaml
-
-Without a terminal, with --yes and with --dry-run nothing is asked: what no switch says is as by default.`,
+  description: [
+    "Prompts for the settings that are not on the command line. With --yes, with --dry-run or without a terminal, omitted flags use their defaults.",
+  ],
+  examples: `
+# Create a cluster interactively
+kubectl porpoise create
+# Create the cluster shop with the default settings
+kubectl porpoise create shop --yes
+# Write a manifest without creating the cluster
+kubectl porpoise create shop --memory=16Gi --storage=200Gi --dry-run > shop.yaml`,
   async run(call) {
     // Report a missing kubeconfig before the user has answered all the prompts.
     const where = await namespaceOf(call);
@@ -49,8 +82,8 @@ Without a terminal, with --yes and with --dry-run nothing is asked: what no swit
     return carryOut(call, {
       ...{ object, progressOf: clusterProgress, limitMs, cancel: deletion(object.kind, object.metadata) },
       next: () => [
-        `Applications: ${names.service(name)}.${namespace}.svc:3306, with the login in Secret ${names.appSecret(name)}`,
-        `You: kubectl porpoise sql ${name} -n ${namespace}`,
+        `Applications connect to ${names.service(name)}.${namespace}.svc:3306 with the credentials in Secret ${names.appSecret(name)}`,
+        `To open a MySQL client, run: kubectl porpoise sql ${name} -n ${namespace}`,
       ],
     });
   },

@@ -20,12 +20,17 @@ test("every described option exists in MySQL", () =>
   expect(Object.keys(MEANINGS).filter((name) => !OPTION_NAMES.includes(name))).toEqual([]));
 
 test.each([
-  ["max_connections", /made online/, /accepted/, /retail\/shop +has 800, from spec.config$/m],
-  ["max-connections", /whole number, 1 to 100000/, /how many clients/, /has 800/],
-  ["innodb_buffer_pool_size", /matters most/, /accepted/, /has 536870912, Porpoise's default/],
-  ["replica_parallel_workers", /apply|applies/, /accepted/, /has 64, not 100: more hold up each failover/],
-  ["innodb_buffer_pool_instances", /restarts the instances/, /accepted/, /has MySQL's own default/],
-  ["sync_binlog", /belongs to Porpoise: acknowledged commits depend on it/, /refused/, /retail/],
+  ["max_connections", /applied online/, /spec.config +allowed/, /retail\/shop +800 \(from spec.config\)$/m],
+  ["max-connections", /integer, 1 to 100000/, /concurrent client connections/, /shop +800/],
+  ["innodb_buffer_pool_size", /most important/, /spec.config +allowed/, /536870912 \(Porpoise default\)/],
+  [
+    "replica_parallel_workers",
+    /applier threads/,
+    /spec.config +allowed/,
+    /64 instead of 100: more hold up each failover/,
+  ],
+  ["innodb_buffer_pool_instances", /rolling restart/, /spec.config +allowed/, /shop +MySQL default/],
+  ["sync_binlog", /belongs to Porpoise: acknowledged commits depend on it/, /not allowed/, /retail/],
 ])("explain describes %s and its value on the cluster", async (option, ...said) => {
   const { out, err, code } = await person.types("explain", option);
   for (const pattern of said) expect(out).toMatch(pattern);
@@ -41,18 +46,18 @@ test("explain suggests a replacement for a removed option", async () => {
 test("explain with a value prints the change plan or the admission error", async () => {
   person.api.warnings = ["plan: online: config.max_connections 800 -> 900 on 3 instances"];
   const { out } = await person.types("explain", "max_connections=900", "shop");
-  expect(out).toContain("accepts the change:\n  plan: online: config.max_connections 800 -> 900");
+  expect(out).toContain("would be accepted:\n  plan: online: config.max_connections 800 -> 900");
   person.api.refusal =
     'admission webhook "x" denied the request: spec.config.max_connections: must be 1 or more';
   const refused = await person.types("explain", "max_connections=0", "shop");
-  expect(refused.out).toContain("refuses the change:\n  spec.config.max_connections: must be 1 or more");
+  expect(refused.out).toContain("would be rejected:\n  spec.config.max_connections: must be 1 or more");
   expect(refused.code).toBe(0);
 });
 
 test("explain works without a cluster", async () => {
   const { out, err, code } = await person.types("explain", "sql_mode", "-n", "empty");
-  expect(out).toContain("how strict MySQL is");
-  expect(err).toContain("No cluster is shown: there is no MySQLCluster in namespace empty");
+  expect(out).toContain("controls data validation");
+  expect(err).toContain("The current value is not shown: no MySQLCluster found in namespace empty");
   expect(code).toBe(0);
   expect((await person.types("explain", "sql_mode", "--offline")).err).toBe("");
 });

@@ -9,17 +9,22 @@ import { explained, linesOf } from "../options/explained";
 import { typed } from "../options/typed";
 
 const SWITCHES = {
-  offline: { type: "boolean", help: "ask no cluster" },
+  offline: { type: "boolean", help: "Do not look up a cluster when CLUSTER is omitted." },
 } as const satisfies Switches;
 
 export const explain = verb({
   name: "explain",
-  help: "Explain an option of MySQL: what it does, whether a change restarts, what a cluster has",
+  help: "Describe a MySQL option",
   words: [{ name: "OPTION" }, { name: "CLUSTER", optional: true }],
   switches: SWITCHES,
-  more: `
+  description: [
+    "Shows what the option does, whether changing it requires a restart, and its value on the cluster.",
+  ],
+  examples: `
+# Describe an option
 kubectl porpoise explain max_connections
-kubectl porpoise explain max_connections=800 shop    what the change would do; nothing is changed`,
+# Preview the effect of a change on the cluster shop without applying it
+kubectl porpoise explain max_connections=800 shop`,
   async run(call) {
     const [word = "", name] = call.words;
     const [option = "", value] = splitOnce(word);
@@ -48,7 +53,7 @@ async function clusterToShow(
   try {
     return await clusterNamed(call, undefined);
   } catch (error) {
-    call.output.note(`No cluster is shown: ${failureOf(error).message}`);
+    call.output.note(`The current value is not shown: ${failureOf(error).message}`);
     return undefined;
   }
 }
@@ -64,10 +69,10 @@ async function tried(
   const ref = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND, namespace, name };
   try {
     await api.tryPatch(ref, { spec: { config } });
-    return ["", "Admission accepts the change:", ...plan.map((line) => `  ${line}`)];
+    return ["", "The change would be accepted:", ...plan.map((line) => `  ${line}`)];
   } catch (error) {
     if (!(error instanceof KubeError) || ![400, 422].includes(error.status)) throw error;
     const said = error.reason.replace(/^admission webhook "[^"]*" denied the request: /, "");
-    return ["", "Admission refuses the change:", ...said.split("\n").map((line) => `  ${line}`)];
+    return ["", "The change would be rejected:", ...said.split("\n").map((line) => `  ${line}`)];
   }
 }

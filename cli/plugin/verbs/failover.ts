@@ -5,17 +5,24 @@ import { verb } from "../frame/verb";
 
 export const failover = verb({
   name: "failover",
-  help: "Get a primary where the members elect none",
+  help: "Fail over manually when no primary is elected",
   words: [{ name: "INSTANCE" }],
   switches: {
-    "accept-data-loss": { type: "boolean", help: "give up commits that only missing members hold" },
+    "accept-data-loss": {
+      type: "boolean",
+      help: "Proceed even if commits that exist only on unreachable members are lost.",
+    },
     ...TIMING,
     ...ACT,
   },
-  more: `
-kubectl porpoise failover shop-1                       says what may be lost, and does nothing if that is anything
-kubectl porpoise failover shop-1 --accept-data-loss
-"recover" asks all members, and proposes the best one.`,
+  description: [
+    'If commits could be lost, the command reports this and changes nothing unless you pass --accept-data-loss. To find the most up-to-date member after quorum loss, use "kubectl porpoise recover".',
+  ],
+  examples: `
+# Fail over only if no commits can be lost
+kubectl porpoise failover shop-1
+# Make shop-1 the primary even if commits are lost
+kubectl porpoise failover shop-1 --accept-data-loss`,
   async run(call) {
     const [to = ""] = call.words;
     const cluster = await clusterWith(call, [to]);

@@ -7,16 +7,19 @@ const INSTANCES = [{ name: "INSTANCE", many: true }] as const;
 
 export const fence = verb({
   name: "fence",
-  help: "Switch mysqld off on some instances; their pods keep running",
+  help: "Stop mysqld on instances while keeping their pods running",
   words: INSTANCES,
   switches: {
-    force: { type: "boolean", help: "also if no majority remains and writes stop" },
+    force: { type: "boolean", help: "Proceed even if the cluster loses quorum and stops accepting writes." },
     ...TIMING,
     ...ACT,
   },
-  more: `
+  examples: `
+# Stop mysqld on shop-2
 kubectl porpoise fence shop-2
-kubectl exec -it shop-2-0 -c mysql -- sh     its files are in /data/mysql
+# Inspect its data files in /data/mysql
+kubectl exec -it shop-2-0 -c mysql -- sh
+# Start mysqld again
 kubectl porpoise unfence shop-2`,
   async run(call) {
     const instances = [...call.words];
@@ -29,9 +32,12 @@ kubectl porpoise unfence shop-2`,
 
 export const unfence = verb({
   name: "unfence",
-  help: "Start mysqld again where it was fenced",
+  help: "Start mysqld on fenced instances",
   words: INSTANCES,
   switches: { ...TIMING, ...ACT },
+  examples: `
+# Return shop-2 to service
+kubectl porpoise unfence shop-2`,
   async run(call) {
     const instances = [...call.words];
     const cluster = await clusterWith(call, instances);

@@ -4,9 +4,12 @@ import { verb } from "../frame/verb";
 
 export const help = verb({
   name: "help",
-  help: "List the verbs, or explain one",
-  words: [{ name: "VERB", optional: true }],
+  help: "List the commands or show help for one",
+  words: [{ name: "COMMAND", optional: true }],
   switches: {},
+  examples: `
+# Show help for the upgrade command
+kubectl porpoise help upgrade`,
   async run({ words: [name], output, world }) {
     output.lines(
       name === undefined

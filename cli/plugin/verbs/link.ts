@@ -23,13 +23,17 @@ const SECRETS = { system: names.systemSecret, app: names.appSecret, root: names.
 
 export const link = verb({
   name: "link",
-  help: "Print the Secret by which a cluster in another Kubernetes follows this one",
+  help: "Print the Secret that a replica cluster in another Kubernetes cluster needs",
   words: [{ name: "CLUSTER", optional: true }],
   switches: {
-    name: { type: "string", value: "NAME", help: "of the Secret; CLUSTER-site if absent" },
-    restricted: { type: "boolean", help: "use the link account; both sites need Porpoise 0.4.0 or later" },
+    name: { type: "string", value: "NAME", defaultText: "CLUSTER-site", help: "Name of the Secret." },
+    restricted: {
+      type: "boolean",
+      help: "Use the restricted link account instead of the members' replication account. Both sites need Porpoise 0.4.0 or later.",
+    },
   },
-  more: `
+  examples: `
+# Copy the replication credentials of shop from the context east to the context west
 kubectl porpoise link shop --context=east --name=east | kubectl apply --context=west -f -`,
   async run(call) {
     const { metadata, status } = await clusterNamed(call, call.words[0]);
@@ -47,7 +51,10 @@ kubectl porpoise link shop --context=east --name=east | kubectl apply --context=
     const data = Object.entries(KEYS).map(([key, [whose, own]]) => {
       const value = found.get(whose)?.data?.[own];
       if (value === undefined)
-        throw new Failure(`Secret ${SECRETS[whose](c)} has no ${own} yet.`, EXIT.failed);
+        throw new Failure(
+          `Secret ${SECRETS[whose](c)} has no key ${own} yet. Try again when the cluster is ready.`,
+          EXIT.failed,
+        );
       if (!restricted || key !== "password") return [key, value] as const;
       // An earlier release waits for the missing key instead of replicating the members' own account.
       return ["link-password", btoa(linkLogin(Buffer.from(value, "base64").toString()).password)] as const;

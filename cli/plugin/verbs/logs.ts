@@ -8,33 +8,46 @@ import { COMPONENTS, isWanted, written, type Component, type LogLine } from "../
 import { followLogs, instancesOf, readLogs } from "../logs/read";
 
 const SWITCHES = {
-  follow: { type: "boolean", short: "f", help: "go on with what they say from now on" },
-  previous: { type: "boolean", short: "p", help: "of the containers before their last restart" },
-  since: { type: "string", value: "TIME", help: "no older than this, as 10m" },
-  tail: { type: "string", value: "LINES", help: "the last so many of each member" },
-  component: { type: "string", value: "LOG", choices: COMPONENTS, help: "which log to show; all if absent" },
-  instance: { type: "string", value: "INSTANCE", multiple: true, help: "only this one, as shop-2" },
+  follow: { type: "boolean", short: "f", help: "Stream new log lines, across pod restarts." },
+  previous: { type: "boolean", short: "p", help: "Show the logs from before each container's last restart." },
+  since: { type: "string", value: "DURATION", help: "Show only lines newer than this, for example 10m." },
+  tail: {
+    type: "string",
+    value: "LINES",
+    help: "Number of recent lines to read per member. By default all lines are read.",
+  },
+  component: { type: "string", value: "LOG", choices: COMPONENTS, defaultText: "all", help: "Log to show." },
+  instance: {
+    type: "string",
+    value: "INSTANCE",
+    multiple: true,
+    help: "Show only this instance, for example shop-2.",
+  },
 } as const satisfies Switches;
 
 export const logs = verb({
   name: "logs",
-  help: "Read the logs of all members as one",
+  help: "Print the merged logs of a cluster's members",
   words: [{ name: "CLUSTER", optional: true }],
   switches: SWITCHES,
-  more: `
+  examples: `
+# Follow the logs of the cluster shop
 kubectl porpoise logs shop -f
+# Show the last hour of the MySQL error log
 kubectl porpoise logs shop --since=1h --component=mysql
+# Show the slow query log
 kubectl porpoise logs shop --component=slow
+# Show the log of shop-2 from before its last restart
 kubectl porpoise logs shop --previous --instance=shop-2`,
   async run(call) {
     const { switches, output, world } = call;
     if (switches.follow && switches.previous)
-      throw misused("--previous has ended: there is nothing to follow");
+      throw misused("--follow and --previous cannot be used together");
     const { api } = await call.connect();
     const cluster = await clusterNamed(call, call.words[0]);
     const known = instancesOf(cluster);
     const unknown = switches.instance.find((one) => !known.includes(one));
-    if (unknown !== undefined) throw misused(`--instance is one of ${known.join(", ")}; got ${unknown}`);
+    if (unknown !== undefined) throw misused(`--instance must be one of ${known.join(", ")}; got ${unknown}`);
     const instances = switches.instance.length > 0 ? switches.instance : known;
     const width = Math.max(...instances.map(({ length }) => length));
     const component = (switches.component ?? "all") as Component;
@@ -60,7 +73,8 @@ const isStatementLog = (component: Component): component is "slow" | "general" |
   ["slow", "general", "audit"].includes(component);
 
 function queryOf({ previous, since, tail }: ValuesOf<typeof SWITCHES>): Record<string, string> {
-  if (tail !== undefined && !/^\d+$/.test(tail)) throw misused(`--tail is a number of lines; got ${tail}`);
+  if (tail !== undefined && !/^\d+$/.test(tail))
+    throw misused(`--tail must be a number of lines; got ${tail}`);
   const seconds = since === undefined ? undefined : Math.max(1, Math.ceil(readTime("since", since) / 1_000));
   return {
     ...(previous && { previous: "true" }),

@@ -5,18 +5,27 @@ import { verb } from "../frame/verb";
 
 export const promote = verb({
   name: "promote",
-  help: "Let a cluster with replicaOf take the writes",
+  help: "Promote a replica cluster so that it accepts writes",
   words: [{ name: "CLUSTER", optional: true }],
   switches: {
-    forced: { type: "boolean", help: "the cluster that it follows is lost" },
-    "accept-data-loss": { type: "boolean", help: "with --forced: give up commits that have not arrived" },
-    check: { type: "boolean", help: "of a server outside: say whether it could be done, and do nothing" },
+    forced: { type: "boolean", help: "Promote even though the source is unreachable." },
+    "accept-data-loss": {
+      type: "boolean",
+      help: "With --forced, accept the loss of commits that have not been replicated.",
+    },
+    check: {
+      type: "boolean",
+      help: "For a migration from an external server, only check whether the cutover is possible.",
+    },
     ...TIMING,
     ...ACT,
   },
-  more: `
-kubectl porpoise promote shop                                  the two change places; nothing is lost
-kubectl porpoise promote shop --forced                         says what may be lost, and does nothing
+  examples: `
+# Swap the roles of shop and its source cluster without losing data
+kubectl porpoise promote shop
+# After losing the source, report the possible data loss without changing anything
+kubectl porpoise promote shop --forced
+# Promote shop and accept that loss
 kubectl porpoise promote shop --forced --accept-data-loss`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);

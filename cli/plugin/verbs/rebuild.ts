@@ -5,23 +5,32 @@ import { verb } from "../frame/verb";
 
 export const rebuild = verb({
   name: "rebuild",
-  help: "Give an instance an empty volume, and the data anew",
+  help: "Delete an instance's volume and restore its data onto a new one",
   words: [{ name: "INSTANCE" }],
   switches: {
     from: {
       type: "string",
       value: "SOURCE",
       choices: ["clone", "backup"],
-      help: "another instance, or the last backup; clone if absent",
+      defaultText: "clone",
+      help: "Whether to clone another instance or restore the latest backup.",
     },
-    "accept-loss": { type: "boolean", help: "also if nobody else has all of its data" },
-    force: { type: "boolean", help: "also while others do not serve, as long as a majority remains" },
+    "accept-loss": {
+      type: "boolean",
+      help: "Proceed even if the instance has data that no other member has.",
+    },
+    force: {
+      type: "boolean",
+      help: "Proceed even if other instances are not ready, as long as quorum is kept.",
+    },
     ...TIMING,
     ...ACT,
   },
-  more: `
+  examples: `
+# Rebuild shop-2 by cloning another instance
 kubectl porpoise rebuild shop-2
-kubectl porpoise rebuild shop-2 --from=backup --timeout=12h    spares the others a large copy`,
+# Rebuild it from the latest backup, to avoid load on the other instances
+kubectl porpoise rebuild shop-2 --from=backup --timeout=12h`,
   async run(call) {
     const instances = [...call.words];
     const cluster = await clusterWith(call, instances);

@@ -8,12 +8,15 @@ import { typed } from "../options/typed";
 
 export const reconfigure = verb({
   name: "reconfigure",
-  help: "Set options of MySQL, and put them back if an instance refuses them",
+  help: "Change MySQL options",
   words: [{ name: "CLUSTER" }, { name: "OPTION", many: true }],
   switches: { ...TIMING, ...ACT },
-  more: `
+  description: ["Each OPTION has the form name=value. If an instance rejects the change, it is rolled back."],
+  examples: `
+# Raise the connection limit of the cluster shop
 kubectl porpoise reconfigure shop max_connections=800
-kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --dry-run    what it would do`,
+# Preview the effect of changing two options
+kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --dry-run`,
   async run(call) {
     const [name, ...options] = call.words;
     const config = Object.fromEntries(options.map(optionOf));
@@ -29,6 +32,9 @@ kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --d
  */
 function optionOf(word: string): [option: string, value: OptionValue] {
   const at = word.indexOf("=");
-  if (at < 1) throw misused(`an option is written as max_connections=800; got ${JSON.stringify(word)}`);
+  if (at < 1)
+    throw misused(
+      `an option must have the form name=value, for example max_connections=800; got ${JSON.stringify(word)}`,
+    );
   return [word.slice(0, at), typed(word.slice(at + 1))];
 }

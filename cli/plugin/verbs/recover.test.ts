@@ -51,12 +51,12 @@ test("recover shows the possible data loss, then promotes the member with the hi
   const { out, code } = await person.types("recover", "shop");
   expect(out.split("\n")).toEqual([
     "Members of shop:",
-    '  shop-0   does not answer: Error from server (NotFound): pods "shop-0-0" not found',
-    `  shop-1   can begin: has seen term 6, has ${UUID}:1-40`,
-    `  shop-2   can begin: has seen term 7, has ${UUID}:1-30`,
-    "shop-2 would lead alone, and all others copy its data. Missing: shop-0, shop-2.",
-    "What may be lost: Commits that only shop-0 holds.",
-    "shop-2 takes writes; the others copy its data",
+    '  shop-0   unreachable: Error from server (NotFound): pods "shop-0-0" not found',
+    `  shop-1   candidate: last term 6, GTID set ${UUID}:1-40`,
+    `  shop-2   candidate: last term 7, GTID set ${UUID}:1-30`,
+    "shop-2 would become the primary, and all other members would be cloned from it. Missing members: shop-0, shop-2.",
+    "Possible data loss: Commits that only shop-0 holds.",
+    "Recovered: shop-2 is the primary, and the other members are being cloned from it",
     "",
   ]);
   expect(told.at(-1)).toBe('{"step":"execute","token":"token-30","acceptDataLoss":true}');
@@ -75,8 +75,8 @@ test("recover fails if the cluster still has quorum", async () => {
   const reason = "a majority answers (shop-1, shop-2): nothing is lost";
   answers = { "shop-1-0": { reason }, "shop-2-0": { reason } };
   const { out, err, code } = await person.types("recover", "shop", "--yes");
-  expect(out).toContain(`shop-1   refuses: ${reason}`);
-  expect(err).toContain("nobody can begin");
+  expect(out).toContain(`shop-1   not a candidate: ${reason}`);
+  expect(err).toContain("cluster shop has quorum and does not need recovery");
   expect(code).toBe(1);
 });
 
@@ -88,13 +88,13 @@ test.each([
   answers["shop-0-0"] = { reason };
   person.meanwhile = () => void (answers["shop-0-0"] = plan(8, "50"));
   const { out } = await person.types("recover", "shop", "--dry-run");
-  expect(out).toContain("shop-0 would lead alone");
+  expect(out).toContain("shop-0 would become the primary");
 });
 
 test("recover retries a survivor that has not yet detected the loss of quorum", async () => {
   answers = { "shop-1-0": { reason: "shop-1 leads: nothing is lost" } };
   person.meanwhile = () => void (answers["shop-1-0"] = plan(7, "30"));
   const { out, err } = await person.types("recover", "shop", "--dry-run");
-  expect(err).toContain("most members are silent");
-  expect(out).toContain("shop-1 would lead alone");
+  expect(err).toContain("to detect the loss of quorum");
+  expect(out).toContain("shop-1 would become the primary");
 });

@@ -11,20 +11,29 @@ import type { Member } from "../frame/agent";
 import { execute, planOf } from "../recover/agent";
 import { bestOf, page, proposal, waitedFor, type Answer } from "../recover/plans";
 
-const SWITCHES = { ...YES, ...ACT } as const;
+const SWITCHES = {
+  ...YES,
+  ...ACT,
+  "dry-run": { ...ACT["dry-run"], help: "Print the recovery plan without changing anything." },
+} as const;
 type RecoverCall = Call<typeof SWITCHES>;
 
 const EVERY_MS = 3_000;
 
 export const recover = verb({
   name: "recover",
-  help: "After the loss of a majority: go on with one survivor",
+  help: "Recover a cluster from quorum loss",
   words: [{ name: "CLUSTER" }],
   switches: SWITCHES,
-  more: `
-First try to bring back one of the lost members: then nothing is lost. This asks every member what it has, says
-what may be lost, and asks before it does anything. --dry-run ends there. It needs the right to run programs in the pods
-(create pods/exec), for the agents decide this without the API server.`,
+  description: [
+    "Try to bring back one of the lost members first, because that loses no data. This command queries every member, selects the most up-to-date one, reports the possible data loss and asks for confirmation.",
+    "It contacts the agents directly, so it requires permission to create pods/exec.",
+  ],
+  examples: `
+# Show which member would become the primary and what could be lost
+kubectl porpoise recover shop --dry-run
+# Recover the cluster shop
+kubectl porpoise recover shop`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);
     const { name, namespace } = cluster.metadata;
@@ -40,10 +49,10 @@ what may be lost, and asks before it does anything. --dry-run ends there. It nee
     if (call.switches["dry-run"]) return EXIT.done;
     await confirm(call, name);
     const done = await execute(call, { cluster: name, namespace, instance: best.instance }, best.plan.token);
-    if ("refused" in done) throw new Failure(`${best.instance} refuses: ${done.refused}`);
+    if ("refused" in done) throw new Failure(`${best.instance} rejected the recovery: ${done.refused}`);
     if (call.switches["no-wait"]) return EXIT.done;
     const progressOf = (one: MySQLCluster): Progress => recoveredProgress(one, done.clusterId);
-    const ended = await follow(call, cluster, { progressOf, cancel: "nothing can: it is done" });
+    const ended = await follow(call, cluster, { progressOf });
     if (ended) call.output.lines([ended.result]);
     return EXIT.done;
   },
@@ -62,9 +71,10 @@ async function plansOf(call: RecoverCall, members: readonly Member[]): Promise<r
 }
 
 function recoveredProgress({ status }: MySQLCluster, clusterId: string): Progress {
-  if (status?.clusterId !== clusterId) return goesOn("the controller takes the new cluster id over");
+  if (status?.clusterId !== clusterId)
+    return goesOn("Waiting for the controller to adopt the new cluster ID");
   const isAvailable = status.conditions?.some((one) => one.type === "Available" && one.status === "True");
   return isAvailable
-    ? good(`${status.primary} takes writes; the others copy its data`)
-    : goesOn(said(status, "Available") ?? "no primary yet");
+    ? good(`Recovered: ${status.primary} is the primary, and the other members are being cloned from it`)
+    : goesOn(said(status, "Available") ?? "Waiting for a primary");
 }

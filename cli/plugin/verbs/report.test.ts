@@ -170,21 +170,21 @@ test("without access to Secrets, report misses only passwords that are not label
   const { text, out } = await written();
   const slipped = text.split("\n").filter((line) => line.includes(PLANTED));
   expect(slipped.filter((line) => !line.includes("cannot log in with unmarked-"))).toEqual([]);
-  expect(out).toContain("without Secrets, to look for their values in the report: you have no right");
+  expect(out).toContain("could not read Secrets (read only to redact their values): permission denied");
 });
 
 test("with a tenant's permissions, report lists what it could not read", async () => {
   person.api.mayDo = (_, resource) => resource.startsWith("porpoise.dev/");
   const { text, out } = await written();
   expect(text).toContain("objects/MySQLCluster.yaml");
-  expect(text).toMatch(/logs of shop-0: you have no right to them/);
-  expect(out).toContain("without Pods: ");
+  expect(text).toMatch(/logs of shop-0: permission denied/);
+  expect(out).toContain("could not read Pods: ");
 });
 
 test("report does not overwrite an existing file", async () => {
   expect((await person.types("report", "--file=a.tar.gz")).code).toBe(0);
   const { err, code } = await person.types("report", "--file=a.tar.gz");
-  expect(err).toContain("a.tar.gz exists");
+  expect(err).toContain("a.tar.gz already exists");
   expect(code).toBe(2);
 });
 

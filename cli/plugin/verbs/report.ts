@@ -6,8 +6,17 @@ import type { Switches } from "../frame/switches";
 import { verb } from "../frame/verb";
 
 const SWITCHES = {
-  file: { type: "string", value: "FILE", help: "where to write it" },
-  since: { type: "string", value: "TIME", help: "logs no older than this, as 2h" },
+  file: {
+    type: "string",
+    value: "FILE",
+    defaultText: "porpoise-CLUSTER-TIMESTAMP.tar.gz",
+    help: "Path of the archive to write.",
+  },
+  since: {
+    type: "string",
+    value: "DURATION",
+    help: "Include only log lines newer than this, for example 2h.",
+  },
 } as const satisfies Switches;
 
 /** Enough for several days of a quiet cluster. */
@@ -15,12 +24,17 @@ const LINES = "20000";
 
 export const report = verb({
   name: "report",
-  help: "Write an archive for a bug report, without passwords, statements and data",
+  help: "Collect diagnostics for a bug report",
   words: [{ name: "CLUSTER", optional: true }],
   switches: SWITCHES,
-  more: `
-It has the cluster's objects, events and logs, and versions. Passwords, keys, hashes, statements and what MySQL
-quotes are hidden. Look through it before you give it away: names of hosts, databases and accounts are in it.`,
+  description: [
+    "Writes an archive with the cluster's objects, events, logs and versions. Passwords, keys, hashes, SQL statements and text quoted by MySQL are redacted. Host, database and account names are not, so review the archive before you share it.",
+  ],
+  examples: `
+# Collect diagnostics for the cluster shop
+kubectl porpoise report shop
+# Include only the last two hours of logs
+kubectl porpoise report shop --since=2h --file=shop.tar.gz`,
   async run(call) {
     const { api } = await call.connect();
     const cluster = await clusterNamed(call, call.words[0]);
@@ -38,12 +52,13 @@ quotes are hidden. Look through it before you give it away: names of hosts, data
     const all = missing.length === 0 ? files : [...files, gaps];
     const path = file ?? `${name}.tar.gz`;
     const archive = await archiveOf(name, all, nowMs);
-    if (!(await call.world.save(path, archive))) throw misused(`${path} exists; name another with --file`);
+    if (!(await call.world.save(path, archive)))
+      throw misused(`${path} already exists; choose another path with --file`);
     const data = { file: path, files: all.map((one) => one.name), missing };
     call.output.show(data, () => [
-      `${path}: ${all.length} files, ${Math.ceil(archive.length / 1_024)} KB`,
-      ...missing.map((line) => `  without ${line}`),
-      "Look through it before you give it away.",
+      `${path}: ${all.length} files, ${Math.ceil(archive.length / 1_024)} KiB`,
+      ...missing.map((line) => `  could not read ${line}`),
+      "Review the archive before you share it.",
     ]);
   },
 });

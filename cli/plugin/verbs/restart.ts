@@ -6,22 +6,30 @@ import { verb, type Call } from "../frame/verb";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 
 const SWITCHES = {
-  force: { type: "boolean", help: "also while others do not serve, as long as a majority remains" },
+  force: {
+    type: "boolean",
+    help: "Proceed even if other instances are not ready, as long as quorum is kept.",
+  },
   ...TIMING,
   ...ACT,
 } as const;
 
 export const restart = verb({
   name: "restart",
-  help: "Restart a cluster or some of its instances, one by one",
+  help: "Perform a rolling restart of a cluster or selected instances",
   words: [
     { name: "CLUSTER", optional: true },
     { name: "INSTANCE", optional: true, many: true },
   ],
   switches: SWITCHES,
-  more: `
-kubectl porpoise restart shop             all pods, the primary's last, after a switchover
-kubectl porpoise restart shop-1 shop-2    these alone`,
+  description: ["Instances restart one at a time. The primary restarts last, after a switchover."],
+  examples: `
+# Restart all instances of the cluster shop
+kubectl porpoise restart shop
+# Restart two instances
+kubectl porpoise restart shop-1 shop-2
+# Schedule a restart for the next maintenance window
+kubectl porpoise restart shop --at=window --no-wait`,
   async run(call) {
     const { cluster, instances } = await meant(call);
     const { force } = call.switches;

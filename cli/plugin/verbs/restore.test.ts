@@ -31,17 +31,17 @@ describe("an in-place restore", () => {
     person.meanwhile = becomes({ phase: "AwaitingConclusion", restoredTo: "2026-11-21T08:41:00Z" });
     const { out, err, code } = await person.types("restore", "shop", "--to=9:41");
     expect(err).toContain(
-      "To: Saturday, 21 November 2026, 09:41:00 in Europe/Berlin (+01:00); 2026-11-21T08:41:00Z",
+      "Recovery target: Saturday, 21 November 2026, 09:41:00 in Europe/Berlin (+01:00); 2026-11-21T08:41:00Z",
     );
-    expect(err).toContain("This replaces all data of shop in retail.");
-    expect(out).toContain("the data of shop: as of 2026-11-21T08:41:00Z\n");
+    expect(err).toContain("This replaces all data of cluster shop in namespace retail.");
+    expect(out).toContain("Restored all databases of cluster shop to 2026-11-21T08:41:00Z\n");
     expect(out).toContain("kubectl porpoise restore shop -n retail --conclude=accept");
     expect(code).toBe(0);
   });
 
   test.each([
-    [["yes"], "nothing was done", 1],
-    [[], "there is nobody to ask: --yes says that it is meant", 2],
+    [["yes"], "not confirmed; nothing was changed", 1],
+    [[], "cannot ask for confirmation without a terminal; pass --yes to proceed", 2],
   ])("changes nothing after the answer %j", async (answers, said, exit) => {
     person.answers = answers;
     const { err, code } = await person.types("restore", "shop");
@@ -73,28 +73,28 @@ describe("restore --conclude", () => {
     person.answers = ["shop"];
     person.meanwhile = becomes({ phase: "Reverted" });
     const { out, err, code } = await person.types("restore", "shop", "--conclude=revert");
-    expect(err).toContain("what was written since is lost");
+    expect(err).toContain("Everything written since the restore is lost");
     expect(restores()[0]?.spec.conclude).toBe("revert");
-    expect([out, code]).toEqual(["reverted: the data from before are back in use\n", 0]);
+    expect([out, code]).toEqual(["Restore reverted: the previous data is in use again\n", 0]);
   });
 
   test("fails if no restore is waiting", async () => {
     becomes({ phase: "Accepted" })();
     const { err, code } = await person.types("restore", "shop", "--conclude=accept", "--yes");
-    expect(err).toContain("no restore of shop waits for its conclusion");
+    expect(err).toContain("cluster shop has no restore that is waiting to be accepted or reverted");
     expect(code).toBe(4);
   });
 });
 
 test.each([
-  [["--to=soon"], "is no time", 2],
+  [["--to=soon"], "is not a valid time", 2],
   [
     ["--to=20 Nov 9:00"],
-    "no backup of shop leads there; the first moment that can be restored is 2026-11-21T02:30:00Z",
+    "no backup of cluster shop can be restored to that target; the earliest restorable time is 2026-11-21T02:30:00Z",
     4,
   ],
-  [["--backup=weekly"], "there is no MySQLBackup weekly in namespace retail", 4],
-  [["--into=again", "--database=orders"], "leave --database out", 2],
+  [["--backup=weekly"], "MySQLBackup weekly not found in namespace retail", 4],
+  [["--into=again", "--database=orders"], "omit --database", 2],
 ])("restore rejects %j", async (switches, said, exit) => {
   const { err, code } = await person.types("restore", "shop", ...switches);
   expect(err).toContain(said);

@@ -16,28 +16,32 @@ import { conclusionProgress, restoredCluster, restoreOf, restoreProgress } from 
 import { readTarget, zoneOf } from "../restore/target";
 
 const SWITCHES = {
-  to: { type: "string", value: "TIME", help: "a moment; the backup as it is if absent" },
+  to: {
+    type: "string",
+    value: "TARGET",
+    help: "Point in time to restore to. By default only the backup is restored, without replaying binary logs.",
+  },
   backup: {
     type: "string",
     value: "BACKUP",
-    help: "begin with this one; the newest that leads there if absent",
+    help: "MySQLBackup to start from. Defaults to the newest one that can reach the target.",
   },
   into: {
     type: "string",
     value: "NAME",
-    help: "make a new cluster of this name, and leave the old one alone",
+    help: "Restore into a new cluster with this name, leaving the original unchanged.",
   },
   database: {
     type: "string",
     value: "NAME",
     multiple: true,
-    help: "only this one, while the others stay in use",
+    help: "Restore only this database, while the others stay available.",
   },
   conclude: {
     type: "string",
-    value: "HOW",
+    value: "ACTION",
     choices: ["accept", "revert"],
-    help: "after a restore in place: keep the restored data, or go back",
+    help: "Finish an in-place restore by keeping the restored data or returning to the previous data.",
   },
   ...YES,
   ...ACT,
@@ -47,29 +51,34 @@ type RestoreCall = Call<typeof SWITCHES>;
 
 export const restore = verb({
   name: "restore",
-  help: "Go back to a backup, or to any moment since",
+  help: "Restore a backup or recover to a point in time",
   words: [{ name: "CLUSTER", optional: true }],
   switches: SWITCHES,
-  more: `
-kubectl porpoise restore shop --to="yesterday 23:10" --into=shop-restored    a new cluster
-kubectl porpoise restore shop --to=14:05                      in place: replaces the data, and asks first
+  description: [
+    "Without --into, the restore replaces the cluster's data after asking for confirmation. You can revert it until you accept it with --conclude.",
+    'The target is a time, "latest", a GTID such as uuid:23, or "before uuid:23". Times are in your local time zone unless you specify one, as in "2026-11-21 09:41 +01:00" or "9:41 Europe/Berlin".',
+  ],
+  examples: `
+# Restore into a new cluster
+kubectl porpoise restore shop --to="yesterday 23:10" --into=shop-restored
+# Restore in place
+kubectl porpoise restore shop --to=14:05
+# Restore one database in place
 kubectl porpoise restore shop --to="10 min ago" --database=orders
-kubectl porpoise restore shop --conclude=accept               once you have looked at the data
-
-A time is one of your own time zone, unless it says another: "2026-11-21 09:41 +01:00", "9:41 Europe/Berlin".
---to also takes latest, a transaction (uuid:23), and "before uuid:23".`,
+# Accept an in-place restore after checking the data
+kubectl porpoise restore shop --conclude=accept`,
   async run(call) {
     const { conclude: how, into, to, database: databases } = call.switches;
     if (into !== undefined && databases.length > 0)
-      throw misused("--into takes the whole cluster: leave --database out");
+      throw misused("--into restores all databases; omit --database");
     const nowMs = call.world.nowMs();
     const meant = readTarget(to, { nowMs, zone: zoneOf(call.world.environment) });
     const cluster = await clusterNamed(call, call.words[0]);
     if (how !== undefined) return conclude(call, cluster, how as Conclusion);
     const backup = await backupFor(call, cluster, meant.to);
-    call.output.note(`To: ${meant.told}`);
+    call.output.note(`Recovery target: ${meant.description}`);
     call.output.note(
-      `From: backup ${backup.metadata.name}, of ${backup.status?.endTime ?? "a time not known"}`,
+      `Base backup: ${backup.metadata.name}, completed at ${backup.status?.endTime ?? "an unknown time"}`,
     );
     const origin = { backup: backup.metadata.name, to: meant.to };
     return into === undefined
@@ -86,14 +95,14 @@ async function backupFor(call: RestoreCall, cluster: MySQLCluster, to: Target): 
   if (name === undefined) return newestFor(to, cluster, await api.list<MySQLBackup>(kind));
   const named = await api.get<MySQLBackup>({ ...kind, name });
   if (named) return named;
-  throw new Failure(`there is no MySQLBackup ${name} in namespace ${namespace}`, EXIT.absent);
+  throw new Failure(`MySQLBackup ${name} not found in namespace ${namespace}`, EXIT.absent);
 }
 
 async function intoNew(call: RestoreCall, object: MySQLCluster): Promise<number> {
   const { name } = object.metadata;
   const cancel = deletion(object.kind, object.metadata);
   const next = (): string[] => [
-    `Check the data: kubectl porpoise sql ${name} -n ${object.metadata.namespace}`,
+    `To check the data, run: kubectl porpoise sql ${name} -n ${object.metadata.namespace}`,
   ];
   return carryOut(call, { object, progressOf: clusterProgress, cancel, next });
 }
@@ -103,7 +112,7 @@ async function inPlace(call: RestoreCall, cluster: MySQLCluster, object: MySQLRe
   if (!call.switches["dry-run"]) {
     const what = object.spec.databases?.join(", ") ?? "all data";
     call.output.note(
-      `This replaces ${what} of ${name} in ${namespace}. Until you conclude it, you can go back.`,
+      `This replaces ${what} of cluster ${name} in namespace ${namespace}. You can revert the restore until you accept it.`,
     );
     await confirm(call, name);
   }
@@ -112,7 +121,11 @@ async function inPlace(call: RestoreCall, cluster: MySQLCluster, object: MySQLRe
     object,
     progressOf: restoreProgress,
     cancel: deletion(object.kind, object.metadata),
-    next: () => [`Look at the data, then: ${conclusion}accept, or ${conclusion}revert`],
+    next: () => [
+      "Check the restored data, then run one of:",
+      `  ${conclusion}accept`,
+      `  ${conclusion}revert`,
+    ],
   });
 }
 
@@ -125,25 +138,28 @@ async function conclude(call: RestoreCall, cluster: MySQLCluster, how: Conclusio
   const waiting = all.find(
     ({ spec, status }) => spec.cluster === name && status?.phase === "AwaitingConclusion",
   );
-  if (!waiting) throw new Failure(`no restore of ${name} waits for its conclusion`, EXIT.absent);
+  if (!waiting)
+    throw new Failure(
+      `cluster ${name} has no restore that is waiting to be accepted or reverted`,
+      EXIT.absent,
+    );
   const change = { spec: { conclude: how } };
   if (call.switches["dry-run"]) {
     if (call.switches["dry-run"] === "server") await api.tryPatch(refOf(waiting), change);
     call.output.show({ ...waiting, spec: { ...waiting.spec, ...change.spec } }, () => [
-      `would set spec.conclude: ${how} of MySQLRestore ${waiting.metadata.name}`,
+      `would set spec.conclude to ${how} on MySQLRestore ${waiting.metadata.name}`,
     ]);
     return EXIT.done;
   }
   call.output.note(
     how === "accept"
-      ? `This deletes the data of ${name} from before the restore.`
-      : `This brings back the data of ${name} from before the restore; what was written since is lost.`,
+      ? `This permanently deletes the data that cluster ${name} had before the restore.`
+      : `This returns cluster ${name} to its data from before the restore. Everything written since the restore is lost.`,
   );
   await confirm(call, name);
   const told = await api.patch<MySQLRestore>(refOf(waiting), change);
   if (call.switches["no-wait"]) return EXIT.done;
-  const cancel = "nothing can, once it is told";
-  const ended = await follow(call, told, { progressOf: conclusionProgress, cancel });
+  const ended = await follow(call, told, { progressOf: conclusionProgress });
   if (ended) call.output.show(ended.last ?? told, () => [ended.result]);
   return EXIT.done;
 }

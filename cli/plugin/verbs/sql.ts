@@ -13,10 +13,11 @@ const SWITCHES = {
     short: "u",
     value: "ACCOUNT",
     choices: ACCOUNTS,
-    help: "whose login; app if absent",
+    defaultText: "app",
+    help: "MySQL account to log in as.",
   },
-  replica: { type: "boolean", help: "on a replica instead of the primary" },
-  instance: { type: "string", value: "INSTANCE", help: "on this one, as shop-2" },
+  replica: { type: "boolean", help: "Connect to a replica instead of the primary." },
+  instance: { type: "string", value: "INSTANCE", help: "Connect to this instance, for example shop-2." },
 } as const satisfies Switches;
 
 export const sql = verb({
@@ -24,15 +25,20 @@ export const sql = verb({
   help: "Open a mysql client in the cluster",
   words: [{ name: "CLUSTER", optional: true }],
   switches: SWITCHES,
-  rest: "words for mysql, as -e 'SELECT 1'",
-  more: `
-kubectl porpoise sql shop                          as the application, on the primary
-kubectl porpoise sql shop --as root                as MySQL's root
+  rest: "MYSQL_ARGS...",
+  description: [
+    "Arguments after -- are passed to mysql. With -o, the command prints the selected pod instead of connecting.",
+    "Unless --account is given, --as=root and --as=app select the MySQL account. Any other --as value impersonates a Kubernetes user.",
+  ],
+  examples: `
+# Connect to the primary of shop with the application account
+kubectl porpoise sql shop
+# Connect as root
+kubectl porpoise sql shop --as root
+# Run a query on a replica
 kubectl porpoise sql shop --replica -- -e 'SELECT count(*) FROM orders'
-kubectl porpoise sql shop < changes.sql
-
---as root and --as app mean MySQL's account, unless --account names that: any other --as is Kubernetes' user.
-With -o it prints the pod that it would use, and connects to nobody.`,
+# Run a script
+kubectl porpoise sql shop < changes.sql`,
   async run(call) {
     const { account, common } = whoIs(call);
     // Connect with the adjusted flags, so that a MySQL account in --as is not impersonated in Kubernetes.

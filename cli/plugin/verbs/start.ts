@@ -5,9 +5,12 @@ import { verb } from "../frame/verb";
 
 export const start = verb({
   name: "start",
-  help: "Bring a stopped cluster back",
+  help: "Start a stopped cluster",
   words: [{ name: "CLUSTER", optional: true }],
   switches: { ...TIMING, ...ACT },
+  examples: `
+# Start the cluster shop
+kubectl porpoise start shop`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);
     const details = { type: "start", ...readTiming(call.switches) } as const;

@@ -10,13 +10,16 @@ const CLEAR = "\u001b[H\u001b[2J\u001b[3J";
 
 export const status = verb({
   name: "status",
-  help: "Show a cluster at a glance, or all of the namespace",
+  help: "Show the status of one cluster, or list all clusters",
   words: [{ name: "CLUSTER", optional: true }],
-  switches: { watch: { type: "boolean", short: "w", help: "go on, and show each change" } },
-  more: `
-kubectl porpoise status            all clusters of the namespace, a line each
-kubectl porpoise status shop       one of them: what belongs into a bug report
-kubectl porpoise status shop -w    the same, every two seconds`,
+  switches: { watch: { type: "boolean", short: "w", help: "Keep running and show changes." } },
+  examples: `
+# List the clusters in the current namespace
+kubectl porpoise status
+# Show the members, problems, backups and events of the cluster shop
+kubectl porpoise status shop
+# Refresh every two seconds
+kubectl porpoise status shop -w`,
   async run(call) {
     let before = "";
     do {
@@ -55,8 +58,8 @@ async function look(call: Call<typeof status.switches>): Promise<Look> {
   };
   const { namespace } = await call.connect();
   const none = common["all-namespaces"]
-    ? "There is no MySQLCluster."
-    : `There is no MySQLCluster in ${namespace}.`;
+    ? "No MySQLClusters found."
+    : `No MySQLClusters found in namespace ${namespace}.`;
   const page = (): readonly string[] => (clusters.length === 0 ? [none] : overviewOf(clusters, shape));
   return { data: clusters, state: JSON.stringify(clusters), page };
 }
