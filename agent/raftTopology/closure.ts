@@ -1,4 +1,4 @@
-/** Whether a member's data can be exchanged, for a restore in place. Pure. */
+/** Determines whether a member's data directory can be swapped for an in-place restore. */
 import type { State } from "../raft/types";
 import type { Closure } from "../topology/topology";
 
@@ -11,8 +11,8 @@ function whyOpen(state: State): string | undefined {
   const { durable, role, intent, dataless, writable, fencing, shuttingDown } = state;
   if (dataless) return "is a witness: it holds no data";
   if (shuttingDown) return "is being stopped";
-  // Another member could be elected with the data that are to be replaced. There is none in a cluster that
-  // began on this volume a moment ago, and does not open.
+  // Unless the cluster is stopped, another member could be elected with the data that is being replaced.
+  // There is no other member in a cluster that was just formed on this volume and fails to open.
   const isAlone = durable.config?.voters.length === 1;
   if (intent?.stopped !== true && !isAlone) return "does not know that the cluster is closed";
   return role.role === "leader" || writable || fencing ? "has not closed yet" : undefined;

@@ -12,7 +12,7 @@ interface World {
   isWorthIt: boolean;
 }
 
-/** A pod that is told to end at 0; `later` becomes true after 3.2 s. */
+/** Simulates a pod that starts terminating at time 0. The conditions in `later` apply after 3.2 s. */
 async function ending(first: Partial<World>, later: Partial<World> = {}) {
   const world: World = { graceMs: 120_000, isWorthIt: true, ...first };
   const ends: number[] = [];
@@ -39,7 +39,7 @@ test.each([
   ["15 s by default", {}, 15_000],
   ["as long as the spec says", { askedMs: 40_000 }, 40_000],
   ["until a minute of its grace period is left", { graceMs: 70_000 }, 10_000],
-])("an evicted primary serves on: %s", async (_what, world, ms) => {
+])("an evicted primary keeps serving %s", async (_what, world, ms) => {
   expect(await ending(world)).toMatchObject({ ends: [ms], told: ms });
 });
 
@@ -49,7 +49,7 @@ test.each([
   ["the API server does not say", { graceMs: undefined }, 1],
   ["the spec says so", { askedMs: 0 }, 0],
   ["it does not lead, or nobody else could", { isWorthIt: false }, 0],
-])("it ends at once where %s", async (_what, world, reads) => {
+])("the shutdown starts immediately if %s", async (_what, world, reads) => {
   expect(await ending(world)).toEqual({ ends: [0], told: undefined, reads });
 });
 
@@ -58,6 +58,6 @@ test.each([
   ["it is deleted with less time", { graceMs: 1_000 }, 3_500],
   ["the spec is changed", { askedMs: 0 }, 3_500],
   ["the API server falls silent", { graceMs: undefined }, 15_000],
-])("meanwhile %s", async (_what, later, at) => {
+])("the drain delay %s", async (_what, later, at) => {
   expect((await ending({}, later)).ends).toEqual([at]);
 });

@@ -1,38 +1,39 @@
 /**
- * The primary of a drained node goes last. The other pods of that node end and start anew in the first
- * seconds: each of them holds up kube-proxy, and takes CPU where the successor runs (adr/0006).
+ * The primary is the last pod to leave a drained node. The node's other pods are replaced in the first
+ * seconds, and each of them delays kube-proxy and uses CPU where the new primary will run (adr/0006).
  */
 import type { Log } from "../log";
 import type { ClockPort } from "../ports";
 
-/** Where `spec.failover.drainDelay` says nothing. */
+/** The default for `spec.failover.drainDelay`. */
 const DEFAULT_MS = 15_000;
-/** So much of the grace period is always left for mysqld to stop. */
+/** This much of the grace period is always reserved for stopping mysqld. */
 const STOP_MS = 60_000;
-/** A second deletion can leave the pod a second or two, and brings no second signal. */
+/**
+ * The grace period is polled because a second deletion can cut it to a second or two without another signal.
+ */
 const LOOK_MS = 500;
 
 export interface DrainPorts {
-  /** `PublishTarget.drainGraceMs`. */
+  /** Returns the grace period of an evicted pod: 0 if it is not being evicted, or undefined if unknown. */
   readonly graceMs: () => Promise<number | undefined>;
   readonly askedMs: () => number | undefined;
-  /** It is open, and another member could take over. */
+  /** Checks that this member is the open primary and that another member could take over. */
   readonly isWorthIt: () => boolean;
-  /** Begins the member's end. */
+  /** Starts the member's shutdown. */
   readonly end: () => void;
   readonly clock: Pick<ClockPort, "now" | "after">;
   readonly log: Log;
 }
 
-/** Stands between the notice that the pod ends and the member's end. */
+/** Delays the member's shutdown after the notice that its pod is terminating. */
 export class DrainDelay {
-  /** For how long in all it serves on; undefined = it does not. */
+  /** The total delay, or undefined if the shutdown is not being delayed. */
   ms: number | undefined;
   private isWaiting = false;
 
   constructor(private readonly ports: DrainPorts) {}
 
-  /** The pod will end. */
   async begin(): Promise<void> {
     if (this.isWaiting) return;
     this.isWaiting = true;
@@ -40,7 +41,6 @@ export class DrainDelay {
     this.end();
   }
 
-  /** The member's state has changed. */
   follow(): void {
     if (this.isWaiting && !this.ports.isWorthIt()) this.end();
   }

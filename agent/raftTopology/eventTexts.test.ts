@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import type { Announcement } from "../raft/types";
 import { eventTextOf } from "./eventTexts";
 
-test("what only the log is told is no event; long sets are cut", () => {
+test("a failed mysqld action emits no event, and long GTID sets are truncated", () => {
   expect(eventTextOf({ what: "VerbFailed", verb: "clone", reason: "x" }, "shop-0")).toBeUndefined();
   const announcement: Announcement = { what: "TransactionsDiscarded", gtids: "u:1,".repeat(500), kept: "" };
   expect(eventTextOf(announcement, "shop-0")?.message.length).toBeLessThan(500);
 });
 
-test("what is discarded is named, with what became of it", () => {
+test("events list the discarded GTIDs and where they were saved", () => {
   const fate = { gtids: "u:1", kept: "kept in discarded/x.binlog" };
   expect(eventTextOf({ what: "TransactionsDiscarded", ...fate }, "shop-0")).toEqual({
     type: "Warning",

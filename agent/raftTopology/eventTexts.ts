@@ -1,10 +1,10 @@
-/** The core's announcements as Kubernetes events (reasons: api/kinds/events.ts). Pure. */
+/** Converts the core's announcements to Kubernetes events. The reasons are in api/kinds/events.ts. */
 import { EVENTS } from "../../api/kinds/events";
 import { instanceOfMember } from "../../api/kinds/names";
 import type { Announcement } from "../raft/types";
 import type { EventText } from "../topology/surroundings";
 
-/** GTID sets of a long history would not fit into an event (1024 characters); the log has them whole. */
+/** A long GTID set would not fit in an event's 1,024 characters. The log has the full set. */
 const GTIDS_MAX = 400;
 const REASON_MAX = 400;
 
@@ -36,10 +36,10 @@ const TEXTS: Texts = {
   WritesBlocked: ({ by }, instance) => `writes on ${instance} wait for ${by}`,
 };
 
-/** The event for an announcement of `instance`; undefined for what only the log gets. */
+/** Returns undefined for announcements that are only logged. */
 export function eventTextOf(announcement: Announcement, instance: string): EventText | undefined {
-  if (announcement.what === "VerbFailed") return undefined; // Tried again; the log says it, and the metrics count it.
-  // TypeScript cannot follow that the index and the announcement are of one kind.
+  if (announcement.what === "VerbFailed") return undefined; // It is retried, logged and counted in metrics.
+  // TypeScript cannot infer that the index and the announcement have the same kind.
   const text = TEXTS[announcement.what] as (announcement: Announcement, instance: string) => string;
   return {
     type: EVENTS[announcement.what],
@@ -51,7 +51,7 @@ export function eventTextOf(announcement: Announcement, instance: string): Event
 const tookOver = (instance: string, term: number, reason: string): string =>
   `${instance} took over as primary in term ${term} (${reason})`;
 
-/** Where a copy is on the volume of the member, or why there is none. */
+/** `kept` says where a copy is on the member's volume, or why there is none. */
 const fate = (kept: string): string => (kept === "" ? "" : `; ${kept}`);
 
 function short(gtids: string): string {

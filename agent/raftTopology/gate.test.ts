@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createGate } from "./gate";
 
-test("the gate is shut from the start and after each close", () => {
+test("the primary gate is closed initially and after each close", () => {
   const gate = createGate();
   const seen = [gate.isOpen()];
   gate.open(3);

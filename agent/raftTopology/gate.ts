@@ -1,11 +1,14 @@
-/** The gate of /primary: closed at once when the core says so, opened only when a leadership is published. */
+/**
+ * The gate behind /primary. It closes as soon as the core requests it, and opens only when a leadership is
+ * published.
+ */
 import type { GatePort } from "../ports";
 
 export interface Gate extends GatePort {
   isOpen(): boolean;
 }
 
-/** A gate that starts shut. */
+/** The gate starts closed. */
 export function createGate(): Gate {
   let open = false;
   return {

@@ -1,4 +1,4 @@
-/** This member as the agent knows it, from Raft's state. Pure. */
+/** Derives the topology-independent view of this member from the Raft state. */
 import { leaderOf } from "../raft";
 import type { Role, State } from "../raft/types";
 import type { Leadership, Member } from "../topology/member";
@@ -27,7 +27,7 @@ export function memberOf(state: State): Member {
   };
 }
 
-/** The member's state in one word: "follower", "candidate", "draining", ..., "open". */
+/** Returns the member's state in one word, such as "follower", "candidate", "draining" or "open". */
 export function stageOf({ role }: State): string {
   return role.role === "leader" ? role.phase : role.role;
 }

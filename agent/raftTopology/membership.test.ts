@@ -1,4 +1,4 @@
-/** Which member may take over, and what the leader reports of the others. */
+/** Tests the choice of a switchover target and the leader's report about its peers. */
 import { describe, expect, test } from "vitest";
 import { b, c, config, K, leader, member, NOW, peer } from "../../test/samples/raft";
 import type { State } from "../raft/types";
@@ -9,7 +9,7 @@ import { successorOf } from "./successor";
 const withB = (more: Parameters<typeof peer>[1]): State => leader({ peers: { [b]: peer(b, more) } });
 const health = (lagMs: number) => ({ serving: true, lagMs, address: "" });
 
-describe("to whom leadership may be handed over", () => {
+describe("selecting a switchover target", () => {
   const refusals: { name: string; state: State; to?: string; reason: string }[] = [
     {
       name: "lags",
@@ -68,11 +68,11 @@ describe("to whom leadership may be handed over", () => {
       reason: "x-1 does not replicate from the primary yet; x-2 has not answered in this term",
     },
   ];
-  test.each(refusals)("refused: $name", ({ state, to, reason }) => {
+  test.each(refusals)("fails when $name", ({ state, to, reason }) => {
     expect(successorOf(state, to, NOW)).toEqual({ reason });
   });
 
-  test("the one asked for, else the one that is least behind", () => {
+  test("returns the requested instance, or by default the one with the least lag", () => {
     const state = leader({ peers: { [b]: peer(b, { health: health(900) }), [c]: peer(c) } });
     expect(successorOf(state, "x-1", NOW)).toEqual({ to: "x-1" });
     expect(successorOf(state, undefined, NOW)).toEqual({ to: "x-2" });
@@ -83,7 +83,7 @@ function intentOf(members: NonNullable<State["intent"]>["members"]): State["inte
   return { ...member().intent, clusterId: K, former: [], members, initialised: true } as State["intent"];
 }
 
-test("the leader tells of everyone, also of who does not come back; another member does not guess", () => {
+test("only the leader reports its peers, including unresponsive ones", () => {
   const state = leader(
     { peers: { [b]: peer(b, { health: health(40) }) } },
     {
@@ -99,7 +99,7 @@ test("the leader tells of everyone, also of who does not come back; another memb
   expect(peersOf(member(), NOW)).toBeUndefined();
 });
 
-test("a change under way says since when and what it waits for", () => {
+test("a membership change reports when its stage started and what it is waiting for", () => {
   const change = { kind: "add", member: "x-3.d", stage: "holding", since: NOW - 2_000 } as const;
   expect(changeOf(leader({ change }), NOW, 10_000)).toEqual({
     kind: "add",
@@ -111,7 +111,7 @@ test("a change under way says since when and what it waits for", () => {
   expect(changeOf(leader(), NOW, 10_000)).toBeUndefined();
 });
 
-test("why no change has begun is in the leader's status, and in nobody else's", () => {
+test("only the leader reports why a membership change has not started", () => {
   const reasonIn = (state: State): string | undefined =>
     reportOf({ state, now: NOW, wall: 10_000, gateOpen: true, snapshot: {} }).waitsFor;
   const members = ["x-0", "x-1", "x-2", "x-3"].map((name) => ({ name, role: "voter" }) as const);

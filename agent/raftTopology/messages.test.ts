@@ -11,20 +11,20 @@ const refusal = (message: Message): unknown => {
   return "refused" in parsed ? parsed.refused : undefined;
 };
 
-describe("a cluster never becomes too old to be heard: each cut and each clone adds a server UUID for good", () => {
-  test.each([1_000, 1_001, 20_000])("%d of them", (count) => {
+describe("the list of server UUIDs, which grows with each rewind and clone,", () => {
+  test.each([1_000, 1_001, 20_000])("is accepted with %d entries", (count) => {
     const event = heartbeatReply("x-1.b", { serverUuids: uuids(count) });
     expect(refusal(heartbeat({ knownUuids: uuids(count) }))).toBeUndefined();
     expect("message" in event && refusal(event.message)).toBeUndefined();
   });
 
-  test("each must be a text all the same", () => {
+  test("is rejected if an entry is not a string", () => {
     const knownUuids = [...uuids(2_000), 1] as unknown as string[];
     expect(refusal(heartbeat({ knownUuids }))).toBe("heartbeat: knownUuids[2000] must be a text; got 1");
   });
 });
 
-test("transactions that are none are refused here: the core would stumble over them at its next timer", () => {
+test("invalid GTID sets are rejected before they reach the core", () => {
   const event = heartbeatReply("x-1.b", { received: "garbage" });
   expect("message" in event && refusal(event.message)).toBe(
     'heartbeatReply: received must be a set of GTIDs; got "garbage"',

@@ -1,18 +1,21 @@
-/** Raft's messages between agents: what is none, or of another cluster, never reaches the core. */
+/** Validates Raft messages, so that malformed ones and those from another cluster never reach the core. */
 import { RAFT_MESSAGES, type Message } from "../../api/wire/raft";
 import { messageIn } from "../../api/wire/schema";
 
-/** Only the newest counts: it has everything that the older ones had. */
+/** For these types, the newest message contains everything that older ones did. */
 const NEWEST_WINS: ReadonlySet<Message["type"]> = new Set(["heartbeat", "heartbeatReply", "hello"]);
 
-/** Of those that wait to be sent only one leaves (peers); undefined = each one counts. */
+/**
+ * Returns the kind by which the send queue replaces older messages (agent/peers), or undefined if each must
+ * be sent.
+ */
 export const kindOf = ({ type }: Message): string | undefined => (NEWEST_WINS.has(type) ? type : undefined);
 
 export type Parsed = { readonly message: Message } | { readonly refused: string; readonly status: 400 | 409 };
 
 /**
- * The message in `body`, or why it is refused (an HTTP status and a sentence).
- * `clusterId`: this member's own; "" = it belongs to none yet and hears everyone.
+ * Returns the message in `body`, or an HTTP status and the reason for rejecting it. `clusterId` is this
+ * member's cluster. If it is "", messages from any cluster are accepted.
  */
 export function parseMessage(body: unknown, clusterId: string): Parsed {
   const type = typeof body === "object" && body !== null ? (body as Partial<Message>).type : undefined;
@@ -20,7 +23,7 @@ export function parseMessage(body: unknown, clusterId: string): Parsed {
     return { refused: `unknown type of message: ${JSON.stringify(type)?.slice(0, 60)}`, status: 400 };
   const message = messageIn(RAFT_MESSAGES[type], body);
   if (typeof message === "string") return { refused: `${type}: ${message}`, status: 400 };
-  // Votes of another cluster are void.
+  // Votes from another cluster must not count.
   if (clusterId !== "" && message.clusterId !== "" && message.clusterId !== clusterId)
     return {
       refused: `${type} of cluster ${message.clusterId}; this is cluster ${clusterId}`,

@@ -1,13 +1,13 @@
 /**
- * How long commits may wait, so that writers keep half of their commits a second. That depends on them: 32
- * writers of different rows bear 20 ms, those of one row no more than a commit took anyway. So the delay
- * begins with what even these bear, and grows as far as the count of commits allows. Pure.
+ * Finds the commit delay that halves write throughput. That depends on the workload: 32 writers of different
+ * rows tolerate 20 ms, whereas writers of a single row tolerate only the duration of one commit. The delay
+ * therefore starts at the value for a single row and grows as far as the measured commit rate allows.
  */
 
-/** Over which the undisturbed rate is counted, and each delay tried. */
+/** How long the unthrottled rate is measured, and how long each delay is tried. */
 const [FREE_MS, STEP_MS] = [350, 150];
 const DELAY_MAX_MS = 50;
-/** Commits a millisecond. Fewer are not what keeps a replica behind, and too few to count. */
+/** A lower rate cannot be the cause of a replica's lag, and is too low to measure. */
 const RATE_MIN = 0.1;
 
 export interface Count {
@@ -16,9 +16,9 @@ export interface Count {
 }
 
 export interface Pace {
-  /** Since when it has this delay. */
+  /** The sample at which the current delay started. */
   readonly from: Count;
-  /** Commits a millisecond without one; undefined = being counted. */
+  /** The unthrottled commits per millisecond. Undefined while it is being measured. */
   readonly free?: number;
   readonly delayMs: number;
 }
@@ -30,7 +30,7 @@ export function paceAfter(pace: Pace | undefined, count: Count): Pace {
   const rate = (count.commits - from.commits) / (count.at - from.at);
   if (free === undefined)
     return rate < RATE_MIN ? { from: count, delayMs: 0 } : { from: count, free: rate, delayMs: 1 / rate };
-  // If the time lost for each commit grows as the delay does, this one leaves them half.
+  // If the time lost per commit is proportional to the delay, this factor halves the throughput.
   const growth = rate < free ? Math.min(2, rate / (free - rate)) : 2;
   return { from: count, free, delayMs: Math.min(DELAY_MAX_MS, Math.max(1 / free, delayMs * growth)) };
 }

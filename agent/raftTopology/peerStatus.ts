@@ -1,13 +1,13 @@
-/**
- * How the leader sees the others, and the change of the configuration under way, for people and the
- * controller. Pure.
- */
+/** Reports the leader's view of the other members and the configuration change in progress. */
 import { instanceOfMember } from "../../api/kinds/names";
 import type { MembershipChange, PeerStatus } from "../../api/wire/memberStatus";
 import { changeWaitsFor } from "../raft";
 import type { MemberId, State } from "../raft/types";
 
-/** Everyone the leader talks to, answering or not; undefined on another member. `now`: monotonic ms. */
+/**
+ * Lists all heartbeat recipients, responsive or not, or returns undefined if this member is not the leader.
+ * `now` is monotonic time in milliseconds.
+ */
 export function peersOf({ role, durable, observers }: State, now: number): readonly PeerStatus[] | undefined {
   if (role.role !== "leader" || durable.config === undefined) return undefined;
   const { voters, witnesses } = durable.config;
@@ -30,7 +30,7 @@ export function peersOf({ role, durable, observers }: State, now: number): reado
   ];
 }
 
-/** The change under way on the leader. `now`: monotonic ms; `wall`: the same moment in ms since 1970. */
+/** `now` is monotonic time, and `wall` is the same instant as Unix time, both in milliseconds. */
 export function changeOf({ role }: State, now: number, wall: number): MembershipChange | undefined {
   if (role.role !== "leader" || role.change === undefined || role.change.kind === "guard") return undefined;
   const { kind, member, stage, since } = role.change;

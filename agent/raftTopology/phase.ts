@@ -1,4 +1,4 @@
-/** What the member is doing or waiting for, in one sentence for people. Pure: every state has exactly one. */
+/** Describes to users what the member is doing or waiting for. Every state has exactly one description. */
 import { instanceOfMember } from "../../api/kinds/names";
 import { changeWaitsFor } from "../raft";
 import { lastTermOf } from "../raft/logComparison";
@@ -6,38 +6,37 @@ import type { Candidate, Follower, Leader, State } from "../raft/types";
 import type { Slowed } from "./catchUp";
 
 export interface Behind {
-  /** Told by mysqld's snapshot. */
+  /** The replication lag from mysqld's snapshot. */
   readonly lagMs?: number;
-  /** Why. */
+  /** The cause of the lag. */
   readonly lagsFor?: string;
-  /** A delayed learner's. */
+  /** The configured delay of a delayed replica. */
   readonly delayMs?: number;
-  /** Since its mysqld was started. */
+  /** mysqld has not caught up since it started. */
   readonly catchingUp?: boolean;
-  /** Its mysqld lets no client in. */
+  /** mysqld is rejecting clients. */
   readonly offline?: boolean;
-  /** Why its receiver or applier is not running, in MySQL's words. */
+  /** MySQL's error, if the receiver or applier is not running. */
   readonly broken?: string;
-  /** On a healthy primary: since when (RFC 3339) all writers wait, and for what. */
+  /** On a healthy primary: since when (RFC 3339) all writers have been waiting, and for what. */
   readonly blocked?: { readonly since: string; readonly by: string };
-  /** On a primary: for whom writers are slowed. */
+  /** On a primary: the replicas that writes are throttled for. */
   readonly catchUp?: Slowed;
-  /** On a primary whose pod is evicted: for how long it serves on. */
+  /** On a primary whose pod is being evicted: how long it keeps serving. */
   readonly drainDelayMs?: number;
-  /** Clients that it refuses because no connection is free. */
+  /** Describes the clients that are rejected because no connection is free. */
   readonly crowd?: string;
 }
 
-/** Length of MySQL's text that is shown. After it comes the statement, as written in the binary log. */
+/** MySQL's errors are truncated, because the rest quotes the statement from the binary log. */
 const BROKEN_MAX = 400;
 
-/** What keeps it from serving, in MySQL's words; undefined = MySQL reported nothing. */
+/** Returns the MySQL error that prevents the member from serving, if there is one. */
 export function startOrPromotionError({ mysqld, startError, promotionFailures }: State): string | undefined {
   if (startError !== undefined && mysqld !== "running") return startError.slice(0, BROKEN_MAX);
   return promotionFailures && `elected, it could not open: ${promotionFailures.reason.slice(0, BROKEN_MAX)}`;
 }
 
-/** The sentence of a state. */
 export function phaseSentence(state: State, behind: Behind = {}): string {
   const { durable, role } = state;
   if (role.role === "leader") return `${leaderSentence(state, role, behind)}${crowded(behind)}`;

@@ -1,10 +1,10 @@
-/** What a member could continue with alone (protocol.md, Quorum loss). Pure. */
+/** Describes what a member could continue with as the sole survivor (protocol.md, Quorum loss). */
 import { instanceOfMember } from "../../api/kinds/names";
 import { isVoter, logSummaryOf, recoveryRefusal, waitsForLeader } from "../raft";
 import type { State } from "../raft/types";
 import type { Remains } from "../topology/topology";
 
-/** `now`: monotonic ms. */
+/** `now` is monotonic time in milliseconds. */
 export function remainsOf(state: State, now: number): Remains {
   const { durable } = state;
   const { lastTerm, received } = logSummaryOf(durable, state.received);

@@ -20,7 +20,7 @@ const intent = {
   initialised: false,
 };
 
-/** A voter of a cluster of three in term 3 whose mysqld runs. */
+/** Returns one of three voters in term 3, with a running mysqld. */
 function voter(change: Partial<State> & { readonly on?: Partial<Durable> } = {}): State {
   const { on, ...rest } = change;
   const durable: Durable = { ...freshDurable("shop-0.a"), clusterId: "x", term: 3, config, ...on };
@@ -226,14 +226,14 @@ const phases: { name: string; state: State; lagMs?: number; says: string }[] = [
   },
 ];
 
-test("phase: why it does not replicate is said in MySQL's words", () => {
+test("the phase quotes MySQL's replication error", () => {
   const broken = "Error 'Table 't' already exists' on query. Default database: 'app'.";
   expect(phaseSentence(voter({ role: follower() }), { broken })).toBe(
     "does not replicate from shop-1, and tries again: Error 'Table 't' already exists' on query. Default database: 'app'.",
   );
 });
 
-test("phase: a primary says for whom all writers wait, and since when", () => {
+test("a primary's phase says what is blocking writes, and since when", () => {
   const by = "the global read lock of connection 99 (root from localhost)";
   const blocked = { since: "2026-12-21T14:02:07.000Z", by };
   expect(phaseSentence(voter({ role: leader("open") }), { blocked })).toBe(
@@ -241,7 +241,7 @@ test("phase: a primary says for whom all writers wait, and since when", () => {
   );
 });
 
-test("phase: a single instance without its data names the read replicas that may have them", () => {
+test("the phase of a single instance that lost its data names the read replicas that may have a copy", () => {
   const members = [
     { name: "shop-0", role: "voter" },
     { name: "shop-reports-0", role: "learner" },
@@ -250,18 +250,18 @@ test("phase: a single instance without its data names the read replicas that may
   expect(phaseSentence(state, {})).toContain("(a read replica may: save what shop-reports-0 has first)");
 });
 
-test("phase: why a replica is behind is told beside by how much", () => {
+test("a replica's phase gives the amount and the cause of its lag", () => {
   const behind = { lagMs: 12_340, lagsFor: "waits for table shop.orders" };
   expect(phaseSentence(voter({ role: follower() }), behind)).toBe(
     "replicates from shop-1, 12.3 s behind; waits for table shop.orders",
   );
 });
 
-test.each(phases)("phase: $name", ({ state, lagMs, says }) => {
+test.each(phases)("describes the member's phase: $name", ({ state, lagMs, says }) => {
   expect(phaseSentence(state, { lagMs })).toBe(says);
 });
 
-describe("who serves", () => {
+describe("serving state, readiness and role", () => {
   const cases: {
     name: string;
     state: State;
@@ -356,14 +356,14 @@ describe("who serves", () => {
   });
 });
 
-test("a replica that is back and still behind is not ready: the next one may not go yet", () => {
+test("a rejoined replica is not ready until it has caught up", () => {
   const back = { state: voter({ role: follower() }), now: 1000, gateOpen: true, catchingUp: true };
   expect([isReady(back), servesReplica(back.state)]).toEqual([false, true]);
   expect(isReady({ ...back, catchingUp: false })).toBe(true);
   expect(isReady({ ...back, state: voter({ role: leader("open") }) })).toBe(true);
 });
 
-test("the leader counts the voters it hears from; a follower does not guess", () => {
+test("only the leader reports the number of responsive voters", () => {
   const peer = (id: string, answeredAt: number): Peer => samplePeer(id, { answeredAt, receiving: 3 });
   const peers = { "shop-1.b": peer("shop-1.b", 900), "shop-2.c": peer("shop-2.c", 300) };
   const statusOf = (state: State): MemberStatus => {

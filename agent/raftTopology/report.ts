@@ -1,4 +1,7 @@
-/** What a member tells people and the controller of itself, from Raft's state and mysqld's snapshot. Pure. */
+/**
+ * Builds the status that a member reports to users and the controller, from the Raft state and mysqld's
+ * snapshot.
+ */
 import type { MemberStatus, MysqldState } from "../../api/wire/memberStatus";
 import { electionQuorum } from "../../api/plan/quorum";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
@@ -11,14 +14,13 @@ import { startOrPromotionError, phaseSentence } from "./phase";
 import type { ServingInput } from "./serving";
 
 export interface ReportInput extends ServingInput {
-  /** The same moment as `now`, in ms since 1970. */
+  /** The same instant as `now`, as Unix time in milliseconds. */
   readonly wall: number;
   readonly snapshot: MysqldSnapshot;
   readonly catchUp?: Slowed;
   readonly drainDelayMs?: number;
 }
 
-/** The report of this member at `input.now`. */
 export function reportOf(input: ReportInput): MemberReport {
   const { state, now, wall, snapshot, delayMs = 0, catchingUp } = input;
   const { lagMs, lagsFor, offline, crowd } = snapshot;
@@ -42,7 +44,7 @@ export function reportOf(input: ReportInput): MemberReport {
   };
 }
 
-/** MySQL keeps the last error even when the thread that it stopped runs again. */
+/** MySQL keeps the last error even after the failed thread is running again. */
 function brokenBy({ replication }: MysqldSnapshot): string | undefined {
   const { receiver, applier, error } = replication ?? {};
   return receiver === "Yes" && applier === "Yes" ? undefined : error;
@@ -57,7 +59,7 @@ function mysqldState(state: State): MysqldState {
   return first ? "initialising" : state.mysqld;
 }
 
-/** Only the leader hears from all; a follower does not guess. */
+/** Only the leader is in contact with all voters, so a follower reports nothing. */
 function quorumOf({ state, now }: ServingInput): MemberStatus["quorum"] {
   const { role, durable, tuning } = state;
   if (role.role !== "leader" || !durable.config) return undefined;

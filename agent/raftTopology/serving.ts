@@ -1,6 +1,6 @@
 /**
- * Whether this member serves, and as what. Pure; the probes, the proxies' checks and the status ask here (I7,
- * I9).
+ * Determines whether this member serves clients, and in which role. The probes, the proxies' checks and the
+ * status all use these functions (I7, I9).
  */
 import type { MemberRole } from "../../api/wire/memberStatus";
 import { isVoter } from "../raft";
@@ -8,13 +8,13 @@ import type { State } from "../raft/types";
 
 export interface ServingInput {
   readonly state: State;
-  /** Monotonic ms of the agent's clock. */
+  /** The agent's monotonic time in milliseconds. */
   readonly now: number;
   /** False from the core's `closeGate` until it publishes a new leadership. */
   readonly gateOpen: boolean;
-  /** A delayed learner applies so late on purpose; 0 or absent = it is none. */
+  /** The configured delay of a delayed replica. It is 0 or absent for other members. */
   readonly delayMs?: number;
-  /** Since its start, mysqld has not caught up yet. */
+  /** mysqld has not caught up since it started. */
   readonly catchingUp?: boolean;
 }
 
@@ -24,7 +24,9 @@ export function servesPrimary({ state, now, gateOpen }: ServingInput): boolean {
   return gateOpen && role.role === "leader" && role.phase === "open" && role.leaseUntil > now;
 }
 
-/** True when the member follows the leader it knows and its mysqld takes reads (I9: never when diverged). */
+/**
+ * True if the member is following its leader and mysqld accepts reads. Never true for a diverged member (I9).
+ */
 export function servesReplica(state: State): boolean {
   return follows(state) && state.health.serving;
 }
@@ -35,21 +37,21 @@ function follows({ role, durable }: State): boolean {
 }
 
 /**
- * True when the member does its part: another may now be taken away. If one that is still behind counted as
- * ready, the next drain would leave writers waiting until it has received and applied everything.
+ * True if the member is fulfilling its role, so that another member may be disrupted. If a lagging member
+ * counted as ready, the next drain would block writers until it had received and applied everything.
  */
 export function isReady(moment: ServingInput): boolean {
   const { state, catchingUp = false } = moment;
   if (memberRole(state) === "witness")
     return state.role.role === "follower" && state.role.leader !== undefined && isVoter(state);
-  // A delayed learner serves no Service, and does its part all the same.
+  // A delayed replica is in no Service but still fulfils its role.
   if ((moment.delayMs ?? 0) > 0 && follows(state)) return true;
   return servesPrimary(moment) || (servesReplica(state) && !catchingUp);
 }
 
 /**
- * The role the member has in the cluster; also the pod's label. A candidate, and a leader that is not open,
- * count as replicas: the label changes once in a failover.
+ * Returns the member's role, which is also the pod's label. A candidate and a leader that is not open count
+ * as replicas, so that the label changes only once in a failover.
  */
 export function memberRole(state: State): MemberRole {
   const { durable, role } = state;

@@ -1,11 +1,12 @@
-/** Which member can take over leadership without a long interruption, and why others cannot. Pure. */
+/** Determines which member can take over without a long interruption, and why others cannot. */
 import { instanceOfMember } from "../../api/kinds/names";
 import { LAG_MAX_MS, transferRefusal } from "../raft";
 import type { Peer, State } from "../raft/types";
 import type { Successor } from "../topology/topology";
 
 /**
- * The instance to hand over to: the one asked for, else the one that is least behind. `now`: monotonic ms.
+ * Selects the requested instance, or by default the one with the least lag. `now` is monotonic time in
+ * milliseconds.
  */
 export function successorOf(state: State, to: string | undefined, now: number): Successor {
   const { role, durable } = state;
@@ -30,7 +31,7 @@ export function successorOf(state: State, to: string | undefined, now: number): 
   return reason === undefined ? { to: best } : { reason };
 }
 
-/** What keeps an instance from taking over, in words for people. */
+/** Returns a message that explains why the instance cannot take over, or undefined if it can. */
 function problemOf(state: State, name: string, now: number): string | undefined {
   const { config, term } = state.durable;
   const id = config?.voters.find((voter) => instanceOfMember(voter) === name);

@@ -1,4 +1,4 @@
-/** The core's loop behind the answers: what comes in reaches it, and in what order. */
+/** Checks that inputs to the topology reach the core's event loop, and in the right order. */
 import { expect, test } from "vitest";
 import { K } from "../../test/samples/raft";
 import type { Intent } from "../../api/wire/intent";
@@ -10,7 +10,7 @@ import { createRaftTopology, type RaftOptions } from "./topology";
 const TIMING = { heartbeatMs: 150, electionTimeoutMs: 1_000 };
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** A member without a cluster whose mysqld answers nothing. */
+/** Creates a member without a cluster, whose mysqld never completes an action. */
 function member(intent?: Intent) {
   const seen: string[] = [];
   const delays: number[] = [];
@@ -60,7 +60,7 @@ function member(intent?: Intent) {
   return { topology, seen, delays };
 }
 
-test("mysqld is heard before it is looked at, and looked at before anything else happens", async () => {
+test("the topology subscribes to mysqld's events and inspects mysqld before anything else", async () => {
   const { topology, seen } = member();
   await topology.start();
   await turn();
@@ -68,7 +68,7 @@ test("mysqld is heard before it is looked at, and looked at before anything else
   expect(topology.report().phase).toBe("waits for the controller's first intent");
 });
 
-test("a delayed learner applies late; a message of another cluster is refused", async () => {
+test("the intent sets a read replica's delay, and a message from another cluster is rejected", async () => {
   const members = [
     { name: "x-1", role: "voter" },
     { name: "x-0", role: "learner", delayMs: 60_000 },

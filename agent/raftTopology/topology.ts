@@ -1,6 +1,6 @@
 /**
- * A cluster with one primary, which its members elect by Raft (protocol.md): the core in its loop, and the
- * answers that its state gives.
+ * The Raft topology, in which the members elect a single primary (protocol.md). It runs the core's event loop
+ * and responds to queries from its state.
  */
 import type { Intent } from "../../api/wire/intent";
 import type { Log } from "../log";
@@ -32,7 +32,7 @@ import { watchTraffic } from "./traffic";
 
 export interface RaftOptions {
   readonly instance: string;
-  /** A witness: no mysqld, no data. */
+  /** True for a witness, which has no mysqld and no data. */
   readonly dataless: boolean;
   readonly store: Pick<Store, "durable" | "restored" | "save">;
   readonly mysql: MysqlPort & DelayControl;
@@ -40,17 +40,17 @@ export interface RaftOptions {
   readonly publications: Publications;
   readonly drainGraceMs: DrainPorts["graceMs"];
   readonly traffic: Traffic;
-  /** As the controller sent it last. */
+  /** Returns the latest intent from the controller. */
   readonly intent: () => Intent | undefined;
   readonly clock: ClockPort;
   readonly log: Log;
-  /** Stops mysqld, then ends the process. */
+  /** Stops mysqld, then exits the process. */
   readonly exit: (clean: boolean) => Promise<void>;
-  /** A bug: log it and end the process. */
+  /** Logs an internal error and exits the process. */
   readonly fatal: (error: unknown) => void;
 }
 
-/** Until the first intent comes: the defaults of `spec.failover`. */
+/** The defaults of `spec.failover`, which apply until the first intent arrives. */
 const FIRST_TUNING = tuningOf({ heartbeatMs: 150, electionTimeoutMs: 1_000 }, true);
 
 const canBeSucceeded = ({ role, durable: { config } }: State): boolean =>
@@ -109,8 +109,8 @@ class RaftTopology implements Topology {
     mysql.listen((event) =>
       event.type === "shutdown" ? void this.drainDelay.begin() : this.runner.post(event),
     );
-    // The core's first event. Until then it takes mysqld for down, and a heartbeat would make a previous
-    // leader cut the tail of a mysqld that runs.
+    // This must be the core's first event. Until then the core assumes that mysqld is down, and a heartbeat
+    // would make a previous leader truncate the binary log of a running mysqld.
     this.runner.post({ type: "started", ...(await mysql.inspect()) });
   }
 
@@ -195,7 +195,7 @@ class RaftTopology implements Topology {
     return this.runner.busySince();
   }
 
-  /** The same moment for all answers. */
+  /** Captures all inputs at the same instant. */
   private serving(): ServingInput {
     const { clock, mysql } = this.options;
     const state = this.runner.snapshot();
@@ -208,7 +208,9 @@ class RaftTopology implements Topology {
     };
   }
 
-  /** How far behind this member should apply. A voter never should, even if the intent already says so. */
+  /**
+   * Returns the member's replication delay. A voter is never delayed, even if the intent already requests it.
+   */
   private delayOf(state: State): number {
     const { intent, instance } = this.options;
     const wanted = intent()?.members.find(({ name }) => name === instance);

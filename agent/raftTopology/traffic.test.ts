@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { watchTraffic } from "./traffic";
 
-test("a verb is counted when it ends, with the time it took; messages by their direction", () => {
+test("mysqld actions are recorded with their duration, and messages with their direction", () => {
   let now = 0;
   const seen: unknown[][] = [];
   const traffic = {
@@ -10,7 +10,7 @@ test("a verb is counted when it ends, with the time it took; messages by their d
   };
   const watch = watchTraffic(traffic, () => now);
   const message = { type: "timeoutNow", clusterId: "", from: "a", term: 3, cause: "transfer" } as const;
-  watch.event({ type: "fenced", term: 3, killed: false }); // Of no verb that was seen to begin.
+  watch.event({ type: "fenced", term: 3, killed: false }); // No matching action was started.
   watch.action({ do: "verb", term: 3, verb: { verb: "fence" } });
   now = 15;
   watch.event({ type: "fenced", term: 3, killed: false });

@@ -1,9 +1,8 @@
-/** Raft's messages and verbs, as the metrics count them. */
+/** Records Raft messages and mysqld actions in the metrics. */
 import type { Event, VerbEvent, VerbName } from "../raft/types";
 import type { RunnerWatch } from "../runner";
 import type { Traffic } from "../topology/surroundings";
 
-/** Which verb an event ends. */
 const ENDS: Readonly<Partial<Record<Exclude<VerbEvent["type"], "failed">, VerbName>>> = {
   mysqldReady: "startMysqld",
   receiverStopped: "stopReceiver",
@@ -22,13 +21,12 @@ const ENDS: Readonly<Partial<Record<Exclude<VerbEvent["type"], "failed">, VerbNa
   marked: "mark",
 };
 
-/** The verb an event ends, if any. */
 function verbEnded(event: Event): VerbName | undefined {
   if (event.type === "failed") return event.verb;
   return ENDS[event.type as keyof typeof ENDS];
 }
 
-/** `now`: monotonic ms. */
+/** `now` returns monotonic time in milliseconds. */
 export function watchTraffic(traffic: Traffic, now: () => number): RunnerWatch {
   const startedAt = new Map<VerbName, number>();
   return {

@@ -1,8 +1,8 @@
 /**
- * The content of `state.json`: what the core must not forget, and what is known of this volume's host.
+ * The contents of `state.json`: the core's persistent state, and what is known about the volume's host.
  *
- * Pure. A file that does not read as a record is never taken for an empty one: forgetting a vote or a term
- * would let a member vote twice (I3, I4), so the agent refuses to start and says why.
+ * An invalid file is never treated as empty. A member that forgets its vote or term could vote twice (I3,
+ * I4), so the agent refuses to start and reports why.
  */
 import { aloneAs } from "../raft/majorityLost";
 import { NO_TAIL } from "../raft/startWithTail";
@@ -10,15 +10,15 @@ import { freshDurable } from "../raft/state";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import type { Configuration, Durable, RemovedVoter } from "../raft/types";
 
-/** Of the volume's host; decides whether data survived a power cut (protocol.md, Power loss). */
+/** Determines whether the data can be trusted after a power loss (protocol.md, Power loss). */
 export interface HostRecord {
-  /** The kernel's boot id when mysqld was last started; "" = never. */
+  /** The kernel's boot ID when mysqld was last started, or "" if it never was. */
   readonly bootId: string;
-  /** mysqld may have acknowledged or executed what is not on disk yet. */
+  /** mysqld may have acknowledged or executed transactions that are not on disk yet. */
   readonly relaxed: boolean;
-  /** mysqld was started, and has not been seen to end with all that it wrote on disk. */
+  /** mysqld was started and has not been seen to exit with all its writes flushed. */
   readonly running: boolean;
-  /** The data came from another time by a restore: their accounts have the passwords of then. Absent = no. */
+  /** The data was restored, so its accounts still have the passwords from the time of the backup. */
   readonly oldAccounts?: true;
 }
 
@@ -30,15 +30,15 @@ export interface StateRecord {
 
 export const NEW_HOST: HostRecord = { bootId: "", relaxed: false, running: false };
 
-/** The record of an empty volume: a new member. `nonce` is 8 random hexadecimal digits. */
+/** Returns the record for an empty volume, which is a new member. `nonce` is 8 random hexadecimal digits. */
 export function newRecord(instance: string, nonce: string): StateRecord {
   return { format: 1, durable: freshDurable(`${instance}.${nonce}`), host: NEW_HOST };
 }
 
 /**
- * The record of a volume whose data were exchanged by a restore in place. The member goes on alone, as a new
- * cluster: the others hold what was undone, and must never replicate with it. What was known of the data
- * before is void.
+ * Returns the record for a volume whose data was swapped by an in-place restore. The member continues alone
+ * as a new cluster, because the others have the undone transactions and must never replicate with it. All
+ * flags about the previous data are cleared.
  */
 export function exchangedRecord({ durable, host }: StateRecord, clusterId: string): StateRecord {
   const clean = { ...NO_TAIL, cloning: false, quarantined: "" };
@@ -49,28 +49,28 @@ export function exchangedRecord({ durable, host }: StateRecord, clusterId: strin
   };
 }
 
-/** Whether a host may have lost data that the member promised to hold. */
+/** Checks whether a power loss may have destroyed transactions that the member acknowledged. */
 export function dataUnsafe(host: HostRecord, bootId: string): boolean {
   return host.running && host.relaxed && host.bootId !== "" && host.bootId !== bootId;
 }
 
 /**
- * Whether this volume must have data: mysqld has run on it, and others may count on what it acknowledged. Not
- * before the first data directory was complete, not for a member that never belonged to a cluster, and not
- * for one that will be cloned.
+ * A volume must have data if mysqld has run on it and others may rely on what it acknowledged. That excludes
+ * a member whose first data directory was never completed, one that never joined a cluster, and one that will
+ * be cloned.
  */
 export const mustHaveData = ({ durable, host }: StateRecord): boolean =>
   host.bootId !== "" && durable.config !== undefined && !durable.cloning;
 
-/** What a disk writes whole or not at all, in bytes. */
+/** A disk writes this many bytes atomically. */
 export const SECTOR = 512;
 
 /**
- * The text of `state.json`. The release before this one must read it, too: when a new bundle does not hold,
- * the old one continues with what the new one wrote.
+ * Serialises `state.json`. The previous release must be able to read the result, because the old bundle
+ * continues from it if a new bundle fails.
  *
- * What an election changes stands first, and blanks fill that sector: so the rest stays where it is
- * (stateFile.ts).
+ * The fields that an election changes come first and are padded with spaces to fill one sector, so that the
+ * rest of the file does not move (stateFile.ts).
  */
 export function formatRecord({ format, host, durable }: StateRecord): string {
   const { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs, config, ...steady } = durable;
@@ -82,7 +82,7 @@ export function formatRecord({ format, host, durable }: StateRecord): string {
   return end < 0 ? text : text.slice(0, end).padEnd(SECTOR) + text.slice(end);
 }
 
-/** @throws CorruptState naming the first field that is wrong. */
+/** @throws CorruptStateError naming the first invalid field. */
 export function parseRecord(text: string): StateRecord {
   let parsed: unknown;
   try {
@@ -96,10 +96,7 @@ export function parseRecord(text: string): StateRecord {
   return { format: 1, durable: durable(root["durable"]), host: host(root["host"]) };
 }
 
-/**
- * The volume's state cannot be trusted; the remedy is for a person (restore it, or make the volume a new
- * one).
- */
+/** The volume's state cannot be trusted. An administrator must restore the file or replace the volume. */
 export class CorruptState extends Error {
   readonly code = "CORRUPT_STATE";
   constructor(what: string, cause?: unknown) {
