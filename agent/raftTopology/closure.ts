@@ -9,11 +9,12 @@ export const closureOf = (state: State): Closure => ({
 
 function whyOpen(state: State): string | undefined {
   const { durable, role, intent, dataless, writable, fencing, shuttingDown } = state;
-  if (dataless) return "is a witness: it holds no data";
-  if (shuttingDown) return "is being stopped";
+  if (dataless) return "is a witness and has no data";
+  if (shuttingDown) return "is shutting down";
   // Unless the cluster is stopped, another member could be elected with the data that is being replaced.
   // There is no other member in a cluster that was just formed on this volume and fails to open.
   const isAlone = durable.config?.voters.length === 1;
-  if (intent?.stopped !== true && !isAlone) return "does not know that the cluster is closed";
-  return role.role === "leader" || writable || fencing ? "has not closed yet" : undefined;
+  if (intent?.stopped !== true && !isAlone)
+    return "has not been notified yet that the cluster is closed to clients";
+  return role.role === "leader" || writable || fencing ? "has not closed to clients yet" : undefined;
 }

@@ -36,28 +36,28 @@ async function ending(first: Partial<World>, later: Partial<World> = {}) {
 }
 
 test.each([
-  ["15 s by default", {}, 15_000],
-  ["as long as the spec says", { askedMs: 40_000 }, 40_000],
+  ["for 15 s by default", {}, 15_000],
+  ["for the configured delay", { askedMs: 40_000 }, 40_000],
   ["until a minute of its grace period is left", { graceMs: 70_000 }, 10_000],
 ])("an evicted primary keeps serving %s", async (_what, world, ms) => {
   expect(await ending(world)).toMatchObject({ ends: [ms], told: ms });
 });
 
 test.each([
-  ["it is not evicted", { graceMs: 0 }, 1],
-  ["it has a minute or less", { graceMs: 60_000 }, 1],
-  ["the API server does not say", { graceMs: undefined }, 1],
-  ["the spec says so", { askedMs: 0 }, 0],
-  ["it does not lead, or nobody else could", { isWorthIt: false }, 0],
+  ["the pod is not being evicted", { graceMs: 0 }, 1],
+  ["the grace period is a minute or less", { graceMs: 60_000 }, 1],
+  ["the API server does not respond", { graceMs: undefined }, 1],
+  ["the configured delay is 0", { askedMs: 0 }, 0],
+  ["no switchover is possible", { isWorthIt: false }, 0],
 ])("the shutdown starts immediately if %s", async (_what, world, reads) => {
   expect(await ending(world)).toEqual({ ends: [0], told: undefined, reads });
 });
 
 test.each([
-  ["it no longer leads", { isWorthIt: false }, 3_200],
-  ["it is deleted with less time", { graceMs: 1_000 }, 3_500],
-  ["the spec is changed", { askedMs: 0 }, 3_500],
-  ["the API server falls silent", { graceMs: undefined }, 15_000],
+  ["ends early if the member stops being the primary", { isWorthIt: false }, 3_200],
+  ["ends early if the grace period is shortened", { graceMs: 1_000 }, 3_500],
+  ["ends early if it is set to 0", { askedMs: 0 }, 3_500],
+  ["continues if the API server stops responding", { graceMs: undefined }, 15_000],
 ])("the drain delay %s", async (_what, later, at) => {
   expect((await ending({}, later)).ends).toEqual([at]);
 });

@@ -54,7 +54,10 @@ export class DrainDelay {
       const leftMs = began + ms - clock.now();
       if (leftMs <= 0) return;
       if (this.ms === undefined)
-        log.info({ ms }, "the pod is evicted: serves on until the others have moved");
+        log.info(
+          { ms },
+          "the pod is being evicted; delaying the switchover until the node's other pods have moved",
+        );
       this.ms = ms;
       await new Promise<void>((done) => clock.after(Math.min(leftMs, LOOK_MS), done));
       if (leftMs > LOOK_MS) grace = (await graceMs()) ?? grace;

@@ -13,7 +13,8 @@ test("events list the discarded GTIDs and where they were saved", () => {
   expect(eventTextOf({ what: "TransactionsDiscarded", ...fate }, "shop-0")).toEqual({
     type: "Warning",
     reason: "TransactionsDiscarded",
-    message: "shop-0 takes a clone and discards what the primary lacks: u:1; kept in discarded/x.binlog",
+    message:
+      "shop-0 is being cloned, which discards transactions that are not on the primary: u:1; kept in discarded/x.binlog",
   });
   expect(eventTextOf({ what: "Rewound", ...fate }, "shop-0")?.message).toMatch(/: u:1; kept in discarded/);
 });

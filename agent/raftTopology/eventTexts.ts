@@ -14,26 +14,30 @@ type Texts = {
 };
 
 const TEXTS: Texts = {
-  PrimaryElected: ({ term, reason }, instance) => `${instance} is the primary of term ${term} (${reason})`,
+  PrimaryElected: ({ term, reason }, instance) =>
+    `${instance} was elected primary in term ${term} (${reason})`,
   SwitchedOver: ({ term, reason }, instance) => tookOver(instance, term, reason),
   FailedOver: ({ term, reason }, instance) => tookOver(instance, term, reason),
-  SwitchoverDropped: ({ reason }, instance) => `${instance} had agreed to hand over, and cannot: ${reason}`,
+  SwitchoverDropped: ({ reason }, instance) =>
+    `${instance} accepted a switchover request but had to cancel it: ${reason}`,
   Fenced: ({ term, reason }, instance) =>
-    `${instance} no longer takes writes, term ${term}: ${reason.slice(0, REASON_MAX)}`,
+    `${instance} stopped accepting writes in term ${term}: ${reason.slice(0, REASON_MAX)}`,
   Rewound: ({ gtids, kept }, instance) =>
-    `${instance} cut off transactions nobody had acknowledged: ${short(gtids)}${fate(kept)}`,
+    `${instance} discarded unacknowledged transactions in order to rejoin: ${short(gtids)}${fate(kept)}`,
   TransactionsDiscarded: ({ gtids, kept }, instance) =>
-    `${instance} takes a clone and discards what the primary lacks: ${short(gtids)}${fate(kept)}`,
+    `${instance} is being cloned, which discards transactions that are not on the primary: ${short(gtids)}${fate(kept)}`,
   Diverged: ({ gtids }, instance) =>
-    `${instance} holds transactions the primary lacks and that no crash explains: ${short(gtids)}`,
-  Cloned: ({ donor }, instance) => `${instance} took a clone of ${instanceOfMember(donor)}'s data`,
+    `${instance} has errant transactions that are not on the primary and were not caused by a crash: ${short(gtids)}; see docs/recover.md`,
+  Cloned: ({ donor }, instance) => `${instance} was cloned from ${instanceOfMember(donor)}`,
   CloneFailed: ({ reason }, instance) =>
-    `${instance} needs a copy of the data, gets none and tries again: ${reason.slice(0, REASON_MAX)}`,
+    `Cloning data to ${instance} failed and will be retried: ${reason.slice(0, REASON_MAX)}`,
   MemberJoined: ({ member, term }) => `${instanceOfMember(member)} joined the cluster in term ${term}`,
-  MemberRemoved: ({ member, term }) => `${instanceOfMember(member)} left the configuration in term ${term}`,
+  MemberRemoved: ({ member, term }) =>
+    `${instanceOfMember(member)} was removed from the cluster's voters in term ${term}`,
   Recovered: ({ clusterId, former }, instance) =>
-    `${instance} goes on alone as cluster ${clusterId}: what only the lost members of ${former} held is given up`,
-  WritesBlocked: ({ by }, instance) => `writes on ${instance} wait for ${by}`,
+    `Recovered from quorum loss: ${instance} is now the only member of cluster ${clusterId}. ` +
+    `Transactions that existed only on the other members of cluster ${former} are lost.`,
+  WritesBlocked: ({ by }, instance) => `Writes on ${instance} are waiting for ${by}`,
 };
 
 /** Returns undefined for announcements that are only logged. */
@@ -55,6 +59,6 @@ const tookOver = (instance: string, term: number, reason: string): string =>
 const fate = (kept: string): string => (kept === "" ? "" : `; ${kept}`);
 
 function short(gtids: string): string {
-  if (gtids === "") return "not known";
+  if (gtids === "") return "GTIDs unknown";
   return gtids.length <= GTIDS_MAX ? gtids : `${gtids.slice(0, GTIDS_MAX)}...`;
 }

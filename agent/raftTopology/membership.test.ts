@@ -12,60 +12,66 @@ const health = (lagMs: number) => ({ serving: true, lagMs, address: "" });
 describe("selecting a switchover target", () => {
   const refusals: { name: string; state: State; to?: string; reason: string }[] = [
     {
-      name: "lags",
+      name: "the target is lagging",
       state: withB({ health: health(12_340) }),
       to: "x-1",
-      reason: "x-1 lags by 12.3 s; writers would wait for as long (limit 2.0 s)",
+      reason:
+        "x-1 has 12.3 s of replication lag, and writes would be blocked for as long (the limit is 2.0 s)",
     },
     {
-      name: "silent",
+      name: "the target is unresponsive",
       state: withB({ answeredAt: NOW - 5_000 }),
       to: "x-1",
-      reason: "x-1 has not answered for 5.0 s",
+      reason: "x-1 has not responded for 5.0 s",
     },
     {
-      name: "does not follow",
+      name: "the target is not following",
       state: withB({ receiving: 0 }),
       to: "x-1",
-      reason: "x-1 does not replicate from the primary yet",
+      reason: "x-1 is not replicating from the primary yet",
     },
     {
-      name: "abstains",
+      name: "the target is abstaining",
       state: withB({ abstain: true }),
       to: "x-1",
-      reason: "x-1 abstains from elections until it has caught up",
+      reason: "x-1 cannot be elected until it has caught up",
     },
-    { name: "never answered", state: withB({}), to: "x-2", reason: "x-2 has not answered in this term" },
     {
-      name: "witness",
+      name: "the target has never responded",
+      state: withB({}),
+      to: "x-2",
+      reason: "x-2 has not responded since the last election",
+    },
+    {
+      name: "the target is a witness",
       state: leader({}, { durable: { config: { ...config, witnesses: [c] } } }),
       to: "x-2",
-      reason: "x-2 is a witness: it holds no data",
+      reason: "x-2 is a witness and has no data",
     },
     {
-      name: "unknown",
+      name: "the target is unknown",
       state: leader(),
       to: "x-9",
       reason: "x-9 is not an instance of this cluster; its voters are x-0, x-1, x-2",
     },
     {
-      name: "learner",
+      name: "the target is a read replica",
       state: leader({}, { state: { intent: intentOf([{ name: "r-0", role: "learner" }]) } }),
       to: "r-0",
-      reason: "r-0 is a learner: it never becomes primary",
+      reason: "r-0 is a read replica and cannot become the primary",
     },
     {
-      name: "not in yet",
+      name: "the target is still joining",
       state: leader({}, { state: { observers: [{ id: "x-3.d", dataless: false }] } }),
       to: "x-3",
       reason: "x-3 is not a voter yet",
     },
-    { name: "itself", state: leader(), to: "x-0", reason: "x-0 is the primary already" },
-    { name: "no leader", state: member(), to: "x-1", reason: "x-0 is not the leader" },
+    { name: "the target is the leader", state: leader(), to: "x-0", reason: "x-0 is already the primary" },
+    { name: "this member is not the leader", state: member(), to: "x-1", reason: "x-0 is not the primary" },
     {
-      name: "nobody fits",
+      name: "no voter is eligible",
       state: withB({ receiving: 0 }),
-      reason: "x-1 does not replicate from the primary yet; x-2 has not answered in this term",
+      reason: "x-1 is not replicating from the primary yet; x-2 has not responded since the last election",
     },
   ];
   test.each(refusals)("fails when $name", ({ state, to, reason }) => {
@@ -106,7 +112,7 @@ test("a membership change reports when its stage started and what it is waiting 
     member: "x-3.d",
     stage: "holding",
     since: "1970-01-01T00:00:08.000Z",
-    waitsFor: "x-3 and the other voters to hold all that was committed",
+    waitsFor: "x-3 and the other voters to receive all committed transactions",
   });
   expect(changeOf(leader(), NOW, 10_000)).toBeUndefined();
 });
@@ -117,7 +123,7 @@ test("only the leader reports why a membership change has not started", () => {
   const members = ["x-0", "x-1", "x-2", "x-3"].map((name) => ({ name, role: "voter" }) as const);
   const wanted = { clusterId: K, members, initialised: true };
   const waiting = leader({}, { state: { intent: wanted } });
-  expect(reasonIn(waiting)).toBe("x-3 must follow first");
+  expect(reasonIn(waiting)).toBe("x-3 to connect to the primary");
   expect(reasonIn(leader())).toBeUndefined();
   expect(reasonIn(member({ state: { intent: wanted } }))).toBeUndefined();
 });

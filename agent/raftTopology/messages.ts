@@ -20,13 +20,13 @@ export type Parsed = { readonly message: Message } | { readonly refused: string;
 export function parseMessage(body: unknown, clusterId: string): Parsed {
   const type = typeof body === "object" && body !== null ? (body as Partial<Message>).type : undefined;
   if (typeof type !== "string" || !Object.hasOwn(RAFT_MESSAGES, type))
-    return { refused: `unknown type of message: ${JSON.stringify(type)?.slice(0, 60)}`, status: 400 };
+    return { refused: `unknown message type: ${JSON.stringify(type)?.slice(0, 60)}`, status: 400 };
   const message = messageIn(RAFT_MESSAGES[type], body);
   if (typeof message === "string") return { refused: `${type}: ${message}`, status: 400 };
   // Votes from another cluster must not count.
   if (clusterId !== "" && message.clusterId !== "" && message.clusterId !== clusterId)
     return {
-      refused: `${type} of cluster ${message.clusterId}; this is cluster ${clusterId}`,
+      refused: `the ${type} message is from cluster ${message.clusterId}, but this is cluster ${clusterId}`,
       status: 409,
     };
   return { message };

@@ -17,7 +17,7 @@ function steps(rateAt: (delayMs: number) => number) {
 
 test.each([
   ["writers of one row", (delayMs: number) => 1 / (2 + delayMs), 2],
-  ["the same on a fast machine", (delayMs: number) => 1 / (0.2 + delayMs), 0.2],
+  ["writers of one row on a fast machine", (delayMs: number) => 1 / (0.2 + delayMs), 0.2],
   ["32 writers of different rows", (delayMs: number) => 32 / (30 + delayMs), 30],
 ])("throttling halves the throughput of %s", (_who, rateAt, delayMs) => {
   const all = steps(rateAt);

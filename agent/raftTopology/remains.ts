@@ -21,5 +21,5 @@ function obstacleOf(state: State, now: number): string | undefined {
   const { config, memberId } = state.durable;
   const refusal = recoveryRefusal(state, now);
   if (refusal !== undefined || config?.voters.includes(memberId)) return refusal;
-  return `${instanceOfMember(memberId)} is no voter: it may hold less than one does; recover at a voter`;
+  return `${instanceOfMember(memberId)} is not a voter and may be missing transactions; choose a voting instance for the recovery`;
 }

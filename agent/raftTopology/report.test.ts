@@ -47,7 +47,7 @@ const phases: { name: string; state: State; lagMs?: number; says: string }[] = [
   {
     name: "no intent",
     state: voter({ on: { config: undefined } }),
-    says: "waits for the controller's first intent",
+    says: "waiting for the initial configuration from the controller",
   },
   {
     name: "bootstrap",
@@ -56,64 +56,64 @@ const phases: { name: string; state: State; lagMs?: number; says: string }[] = [
       intent,
       hellos: { "shop-1": { id: "shop-1.b", empty: true, dataless: false, at: 0 } },
     }),
-    says: "waits for shop-2 to form the new cluster",
+    says: "waiting for shop-2 to form the new cluster",
   },
   {
     name: "bootstrap, mysqld not up",
     state: voter({ on: { config: undefined }, intent, mysqld: "starting" }),
-    says: "initialises its data directory and starts mysqld",
+    says: "initialising the data directory and starting mysqld",
   },
   {
     name: "bootstrap from a backup",
     state: voter({ on: { config: undefined }, intent: { ...intent, restored: true }, restored: true }),
-    says: "forms the new cluster with the data of its backup",
+    says: "forming the new cluster from the restored backup",
   },
   {
-    name: "bootstrap from a backup that is not there",
+    name: "bootstrap from a missing backup",
     state: voter({ on: { config: undefined }, intent: { ...intent, restored: true } }),
-    says: "its volume lacks the data of the backup that the cluster begins with; waits for the restore",
+    says: "waiting for the cluster's initial backup to be restored onto this volume",
   },
   {
     name: "new member",
     state: voter({ on: { config: undefined }, intent: { ...intent, initialised: true } }),
-    says: "waits for the leader to take it into the cluster",
+    says: "waiting for the primary to add this member to the cluster",
   },
-  { name: "follows", state: voter({ role: follower() }), says: "replicates from shop-1" },
+  { name: "following", state: voter({ role: follower() }), says: "replicating from shop-1" },
   {
-    name: "lags",
+    name: "lagging",
     state: voter({ role: follower() }),
     lagMs: 12_340,
-    says: "replicates from shop-1, 12.3 s behind",
+    says: "replicating from shop-1, 12.3 s behind",
   },
   {
-    name: "turning",
+    name: "re-pointing",
     state: voter({ role: follower({ follow: "asked" }) }),
-    says: "turns its replication towards shop-1",
+    says: "pointing replication to shop-1",
   },
   {
-    name: "hears",
+    name: "not following yet",
     state: voter({ role: follower({ follow: "no" }) }),
-    says: "hears shop-1; waits to replicate from it",
+    says: "waiting to start replication from shop-1",
   },
   {
     name: "leaderless",
     state: voter({ role: follower({ leader: undefined }) }),
-    says: "hears no leader yet",
+    says: "no primary is reachable yet",
   },
   {
-    name: "without its data",
+    name: "data lost",
     state: voter({ mysqld: "starting", dataLost: true }),
-    says: "its data directory is gone or empty, and no other voter has a copy; serves nothing until you put the data back",
+    says: "the data directory is missing or empty, and no other voter has a copy; unavailable until you put the data back",
   },
   {
-    name: "abstains",
+    name: "abstaining",
     state: voter({ role: follower(), on: { abstain: true } }),
-    says: "replicates from shop-1; abstains from elections until it has caught up",
+    says: "replicating from shop-1; cannot be elected until it has caught up",
   },
   {
-    name: "votes",
+    name: "voting",
     state: voter({ role: follower(), ballot: { request: vote, stage: "stopping" } }),
-    says: "votes on shop-2 in term 4",
+    says: "handling a vote request from shop-2 in term 4",
   },
   {
     name: "witness",
@@ -122,7 +122,7 @@ const phases: { name: string; state: State; lagMs?: number; says: string }[] = [
       mysqld: "down",
       on: { config: { ...config, witnesses: ["shop-0.a"] } },
     }),
-    says: "witness; hears shop-1, primary of term 3",
+    says: "witness; connected to shop-1, the primary in term 3",
   },
   {
     name: "pre-candidate",
@@ -136,7 +136,7 @@ const phases: { name: string; state: State; lagMs?: number; says: string }[] = [
         since: 0,
       },
     }),
-    says: "hears no leader; asks who would elect it in term 4 (1 of 2 votes)",
+    says: "no primary is reachable; checking whether it could be elected in term 4 (1 of 2 votes)",
   },
   {
     name: "candidate",
@@ -150,86 +150,90 @@ const phases: { name: string; state: State; lagMs?: number; says: string }[] = [
         since: 0,
       },
     }),
-    says: "stands for election in term 4 (1 of 2 votes)",
+    says: "requesting votes to become primary in term 4 (1 of 2 votes)",
   },
   {
     name: "draining",
     state: voter({ role: leader("draining") }),
-    says: "elected in term 3; applies what it had received",
+    says: "elected in term 3; applying its relay log",
   },
   {
     name: "arming",
     state: voter({ role: leader("arming") }),
-    says: "elected in term 3; sets up semi-synchronous replication",
+    says: "elected in term 3; enabling semi-synchronous replication",
   },
   {
     name: "gathering",
     state: voter({ role: leader("gathering") }),
-    says: "elected in term 3; waits for 1 replica to replicate from it",
+    says: "elected in term 3; waiting for 1 replica to connect",
   },
   {
     name: "barrier",
     state: voter({ role: leader("barrier"), on: { config: { ...config, k: 2 } } }),
-    says: "elected in term 3; waits for 2 replicas to acknowledge its first transaction",
+    says: "elected in term 3; waiting for 2 replicas to acknowledge its first transaction",
   },
   {
     name: "leasing",
     state: voter({ role: leader("leasing") }),
-    says: "elected in term 3; waits for a majority to confirm its lease",
+    says: "elected in term 3; waiting for a majority to confirm its lease",
   },
-  { name: "opening", state: voter({ role: leader("opening") }), says: "elected in term 3; opens for writes" },
-  { name: "open", state: voter({ role: leader("open") }), says: "primary of term 3, open for writes" },
+  {
+    name: "opening",
+    state: voter({ role: leader("opening") }),
+    says: "elected in term 3; opening for writes",
+  },
+  { name: "open", state: voter({ role: leader("open") }), says: "primary in term 3, open for writes" },
   {
     name: "quiescing",
     state: voter({ role: leader("quiescing", { transferTo: "shop-2" }), shuttingDown: true }),
-    says: "hands over term 3 to shop-2; lets waiting commits end",
+    says: "switching over to shop-2 in term 3; waiting for pending commits to finish",
   },
-  { name: "stops", state: voter({ role: follower(), shuttingDown: true }), says: "stops mysqld and ends" },
+  { name: "shutting down", state: voter({ role: follower(), shuttingDown: true }), says: "shutting down" },
   {
     name: "diverged",
     state: voter({ role: follower(), on: { quarantined: "u:1-3" } }),
-    says: "diverged: holds u:1-3, which no leader has; serves nothing until it is rebuilt",
+    says: "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt",
   },
   {
-    name: "diverged, with a policy for it",
+    name: "diverged, with automatic rebuilds",
     state: {
       ...voter({ role: follower(), on: { quarantined: "u:1-3" } }),
       intent: { clusterId: "c", members: [], initialised: true, rebuildDiverged: true },
     },
-    says: "diverged: holds u:1-3, which no leader has; serves nothing until it is rebuilt, which its policy tries once an hour",
+    says: "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt, which is attempted once per hour (failover.onDivergence)",
   },
-  { name: "clones", state: voter({ mysqld: "cloning" }), says: "takes a clone of another member's data" },
+  { name: "cloning", state: voter({ mysqld: "cloning" }), says: "cloning data from another member" },
   {
-    name: "rewinds",
+    name: "rewinding",
     state: voter({ mysqld: "rewinding" }),
-    says: "cuts off the transactions that the new primary lacks, then starts mysqld",
+    says: "discarding transactions that are not on the new primary before starting mysqld",
   },
-  { name: "starts", state: voter({ mysqld: "starting" }), says: "starts mysqld" },
-  { name: "down", state: voter({ mysqld: "down" }), says: "mysqld is down; about to start it" },
+  { name: "starting", state: voter({ mysqld: "starting" }), says: "starting mysqld" },
+  { name: "down", state: voter({ mysqld: "down" }), says: "mysqld is down and about to be started" },
   {
-    name: "does not start",
+    name: "failed start",
     state: voter({ mysqld: "down", startError: "mysqld ended while starting: unknown variable 'x=1'" }),
-    says: "mysqld ended while starting: unknown variable 'x=1'; tries again",
+    says: "mysqld ended while starting: unknown variable 'x=1'; retrying",
   },
   {
-    name: "is elected and cannot open",
+    name: "failed promotion",
     state: voter({
       role: { ...follower(), leader: undefined },
       promotionFailures: { reason: "no", times: 3, until: 9 },
     }),
-    says: "hears no leader yet; elected, it could not open: no",
+    says: "no primary is reachable yet; was elected primary but failed to open for writes: no",
   },
   {
     name: "ex-primary",
     state: voter({ mysqld: "down", deadlines: { recover: 2000 } }),
-    says: "was primary when mysqld stopped; starts it when it hears a newer primary, or from a majority that there is none",
+    says: "was primary when mysqld stopped; mysqld will start once a new primary makes contact or a majority confirms that there is none",
   },
 ];
 
 test("the phase quotes MySQL's replication error", () => {
   const broken = "Error 'Table 't' already exists' on query. Default database: 'app'.";
   expect(phaseSentence(voter({ role: follower() }), { broken })).toBe(
-    "does not replicate from shop-1, and tries again: Error 'Table 't' already exists' on query. Default database: 'app'.",
+    "replication from shop-1 failed and is being retried: Error 'Table 't' already exists' on query. Default database: 'app'.",
   );
 });
 
@@ -237,7 +241,7 @@ test("a primary's phase says what is blocking writes, and since when", () => {
   const by = "the global read lock of connection 99 (root from localhost)";
   const blocked = { since: "2026-12-21T14:02:07.000Z", by };
   expect(phaseSentence(voter({ role: leader("open") }), { blocked })).toBe(
-    `primary of term 3, open for writes; since 2026-12-21T14:02:07.000Z writes wait for ${by}`,
+    `primary in term 3, open for writes; since 2026-12-21T14:02:07.000Z, writes have been waiting for ${by}`,
   );
 });
 
@@ -247,13 +251,13 @@ test("the phase of a single instance that lost its data names the read replicas 
     { name: "shop-reports-0", role: "learner" },
   ];
   const state = voter({ mysqld: "starting", dataLost: true, intent: { members } as unknown as Intent });
-  expect(phaseSentence(state, {})).toContain("(a read replica may: save what shop-reports-0 has first)");
+  expect(phaseSentence(state, {})).toContain("(a read replica may have one: back up shop-reports-0 first)");
 });
 
 test("a replica's phase gives the amount and the cause of its lag", () => {
   const behind = { lagMs: 12_340, lagsFor: "waits for table shop.orders" };
   expect(phaseSentence(voter({ role: follower() }), behind)).toBe(
-    "replicates from shop-1, 12.3 s behind; waits for table shop.orders",
+    "replicating from shop-1, 12.3 s behind; waits for table shop.orders",
   );
 });
 
@@ -279,7 +283,7 @@ describe("serving state, readiness and role", () => {
       role: "primary",
     },
     {
-      name: "I7: lease over",
+      name: "I7: lease expired",
       state: voter({ role: leader("open") }),
       now: 1500,
       primary: false,
@@ -287,7 +291,7 @@ describe("serving state, readiness and role", () => {
       role: "primary",
     },
     {
-      name: "I7: gate shut",
+      name: "I7: gate closed",
       state: voter({ role: leader("open") }),
       gateOpen: false,
       primary: false,
@@ -302,7 +306,7 @@ describe("serving state, readiness and role", () => {
       role: "replica",
     },
     {
-      name: "handing over",
+      name: "switching over",
       state: voter({ role: leader("quiescing") }),
       primary: false,
       replica: false,
@@ -310,7 +314,7 @@ describe("serving state, readiness and role", () => {
     },
     { name: "follower", state: voter({ role: follower() }), primary: false, replica: true, role: "replica" },
     {
-      name: "turning",
+      name: "re-pointing",
       state: voter({ role: follower({ follow: "asked" }) }),
       primary: false,
       replica: false,

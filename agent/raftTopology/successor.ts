@@ -12,7 +12,7 @@ export function successorOf(state: State, to: string | undefined, now: number): 
   const { role, durable } = state;
   if (role.role !== "leader" || role.phase !== "open" || to === instanceOfMember(durable.memberId))
     return {
-      reason: transferRefusal(state, to, now) ?? `${instanceOfMember(durable.memberId)} does not lead`,
+      reason: transferRefusal(state, to, now) ?? `${instanceOfMember(durable.memberId)} is not the primary`,
     };
   if (to !== undefined) {
     const reason = problemOf(state, to, now) ?? transferRefusal(state, to, now);
@@ -25,7 +25,7 @@ export function successorOf(state: State, to: string | undefined, now: number): 
   const best = fit.sort((a, b) => lagOf(state, a) - lagOf(state, b))[0];
   if (best === undefined) {
     const why = voters.map((name) => problemOf(state, name, now)).join("; ");
-    return { reason: why === "" ? "there is no other voter to hand over to" : why };
+    return { reason: why === "" ? "there is no other voter to switch over to" : why };
   }
   const reason = transferRefusal(state, best, now);
   return reason === undefined ? { to: best } : { reason };
@@ -36,22 +36,22 @@ function problemOf(state: State, name: string, now: number): string | undefined 
   const { config, term } = state.durable;
   const id = config?.voters.find((voter) => instanceOfMember(voter) === name);
   if (id === undefined) return notVoter(state, name);
-  if (config?.witnesses.includes(id)) return `${name} is a witness: it holds no data`;
+  if (config?.witnesses.includes(id)) return `${name} is a witness and has no data`;
   const peer = peerOf(state, name);
-  if (peer === undefined) return `${name} has not answered in this term`;
+  if (peer === undefined) return `${name} has not responded since the last election`;
   const silentMs = now - peer.answeredAt;
-  if (silentMs >= state.tuning.electionMinMs) return `${name} has not answered for ${seconds(silentMs)}`;
-  if (peer.receiving !== term) return `${name} does not replicate from the primary yet`;
-  if (peer.abstain) return `${name} abstains from elections until it has caught up`;
+  if (silentMs >= state.tuning.electionMinMs) return `${name} has not responded for ${seconds(silentMs)}`;
+  if (peer.receiving !== term) return `${name} is not replicating from the primary yet`;
+  if (peer.abstain) return `${name} cannot be elected until it has caught up`;
   const lagMs = peer.health?.lagMs ?? 0;
   if (lagMs > LAG_MAX_MS)
-    return `${name} lags by ${seconds(lagMs)}; writers would wait for as long (limit ${seconds(LAG_MAX_MS)})`;
+    return `${name} has ${Number.isFinite(lagMs) ? seconds(lagMs) : "an unknown amount"} of replication lag, and writes would be blocked for as long (the limit is ${seconds(LAG_MAX_MS)})`;
   return undefined;
 }
 
 function notVoter({ observers, intent, durable }: State, name: string): string {
   const wanted = intent?.members.find((member) => member.name === name);
-  if (wanted?.role === "learner") return `${name} is a learner: it never becomes primary`;
+  if (wanted?.role === "learner") return `${name} is a read replica and cannot become the primary`;
   if (wanted !== undefined || observers.some(({ id }) => instanceOfMember(id) === name))
     return `${name} is not a voter yet`;
   const voters = (durable.config?.voters ?? []).map(instanceOfMember).join(", ");

@@ -65,7 +65,7 @@ test("the topology subscribes to mysqld's events and inspects mysqld before anyt
   await topology.start();
   await turn();
   expect(seen.slice(0, 2)).toEqual(["hears mysqld", "inspects"]);
-  expect(topology.report().phase).toBe("waits for the controller's first intent");
+  expect(topology.report().phase).toBe("waiting for the initial configuration from the controller");
 });
 
 test("the intent sets a read replica's delay, and a message from another cluster is rejected", async () => {

@@ -92,7 +92,7 @@ export function parseRecord(text: string): StateRecord {
   }
   const root = object(parsed, "state");
   if (root["format"] !== 1)
-    throw new CorruptState(`has format ${JSON.stringify(root["format"])}, 1 is known`);
+    throw new CorruptState(`has format ${JSON.stringify(root["format"])}, but only format 1 is supported`);
   return { format: 1, durable: durable(root["durable"]), host: host(root["host"]) };
 }
 
@@ -100,9 +100,13 @@ export function parseRecord(text: string): StateRecord {
 export class CorruptState extends Error {
   readonly code = "CORRUPT_STATE";
   constructor(what: string, cause?: unknown) {
-    super(`state.json ${what}; refusing to start: an agent that forgets its term or vote could vote twice`, {
-      cause,
-    });
+    super(
+      `state.json ${what}. The agent cannot start, because without its term and vote it could vote twice. ` +
+        "Restore the file or rebuild the instance",
+      {
+        cause,
+      },
+    );
   }
 }
 
@@ -174,9 +178,9 @@ const isTexts = (value: unknown): value is readonly string[] => Array.isArray(va
 const isTerm = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 const isFlag = (value: unknown): value is boolean => typeof value === "boolean";
 
-const text = (of: Fields, name: string): string => field(of, name, "a text", isText);
-const texts = (of: Fields, name: string): readonly string[] => field(of, name, "a list of texts", isTexts);
-const term = (of: Fields, name: string): number => field(of, name, "a whole number from 0", isTerm);
+const text = (of: Fields, name: string): string => field(of, name, "a string", isText);
+const texts = (of: Fields, name: string): readonly string[] => field(of, name, "a list of strings", isTexts);
+const term = (of: Fields, name: string): number => field(of, name, "a non-negative integer", isTerm);
 const flag = (of: Fields, name: string): boolean => field(of, name, "true or false", isFlag);
 
 function nonEmpty(of: Fields, name: string): string {
@@ -190,7 +194,7 @@ function gtids(of: Fields, name: string): string {
   try {
     parseGtidSet(value);
   } catch (cause) {
-    throw new CorruptState(`has no GTID set in "${name}"`, cause);
+    throw new CorruptState(`has an invalid GTID set in "${name}"`, cause);
   }
   return value;
 }
