@@ -24,7 +24,9 @@ test("builds indexable range conditions for single-column and composite keys", (
   expect(endOf(BY_TWO, { after: ["o'x", "00FF"] }, 100)).toContain(
     "WHERE `a` >= 'o\\'x' AND (`a` > 'o\\'x' OR (`b` > X'00FF')) ORDER BY `a`, `b` LIMIT 99, 1",
   );
-  expect(() => sumOf(BY_ID, { after: ["1 OR 1"] })).toThrow("not of the column's type");
+  expect(() => sumOf(BY_ID, { after: ["1 OR 1"] })).toThrow(
+    "does not match the type of its primary key column",
+  );
 });
 
 test.each([
