@@ -1,8 +1,8 @@
-/** `porpoise` where there is no checkout. */
+/** Entry point of the packaged `porpoise` command. */
 import { packagedProduct } from "./packaged";
 import { runPorpoise } from "./run";
 
-// Of libraries that are not ours to mend.
+// Users cannot act on deprecation warnings from third-party libraries.
 process.noDeprecation = true;
 
 void runPorpoise(process.argv.slice(2), packagedProduct(__dirname)).then((code) => {

@@ -1,6 +1,6 @@
 /**
- * The release in a package: dist/porpoise.yaml, which anybody may apply as it is, and beside the program what
- * is needed to make it for other options. What is large stands in the manifest alone.
+ * Loads the release from the npm package. The package has dist/porpoise.yaml, which can be applied directly,
+ * and a parts file for generating manifests with other options. Large content is stored only in the manifest.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,16 +16,16 @@ export const PARTS_FILE = "parts.json";
 const isKind = ({ kind, metadata }: Manifest): boolean =>
   kind === "CustomResourceDefinition" && metadata.name.endsWith(".porpoise.dev");
 
-/** Without what the manifest has. Pure. */
+/** Removes the content that the packaged manifest already has. */
 export const slimmed = (parts: Parts): Parts => ({
   ...parts,
-  // Pepr's Secret is the module once more.
+  // Pepr's Secret is a second copy of the module.
   generated: parts.generated.filter(({ kind }) => kind !== "Secret"),
   crds: [],
   packages: parts.packages?.map((one) => ({ ...one, contents: [] })),
 });
 
-/** With it. Pure. */
+/** Puts that content back, from the packaged manifest. */
 export function completed(parts: Parts, manifests: readonly Manifest[]): Parts {
   const pieces = new Map(
     manifests
@@ -39,7 +39,7 @@ export function completed(parts: Parts, manifests: readonly Manifest[]): Parts {
   return { ...parts, crds: manifests.filter(isKind), packages };
 }
 
-/** @param folder that of the program */
+/** @param folder the directory of the executable */
 export function packagedProduct(folder: string): Product {
   const read = (...path: readonly string[]): string => readFileSync(join(folder, ...path), "utf8");
   let parts: Parts | undefined;

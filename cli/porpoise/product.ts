@@ -1,4 +1,4 @@
-/** What the verbs install: a checkout builds it, a package has it with it. */
+/** The release to install. A checkout builds it, and the npm package includes it. */
 import type { InstallOptions, Manifest } from "../../scripts/install/manifest";
 
 export interface Product {

@@ -1,4 +1,4 @@
-/** What one may decide about an installation: a switch here, a variable of the environment there. Pure. */
+/** Installation settings. Each can be given as a flag or as an environment variable. */
 import { misused } from "../plugin/frame/failure";
 import type { Switch, ValuesOf } from "../plugin/frame/switches";
 import type { InstallOptions } from "../../scripts/install/manifest";
@@ -8,7 +8,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 const text = (value: string, help: string) => ({ type: "string", value, help }) as const satisfies Switch;
 
-/** Each stands for the variable that `variableOf` names. */
+/** Each flag overrides the variable that `flagToEnvVariable` returns. */
 export const SETTINGS = {
   image: text("IMAGE", "image of Porpoise's own, in a registry of yours"),
   "node-image": text("IMAGE", "Node.js that runs Porpoise where it has no image of its own"),
@@ -30,7 +30,6 @@ export type Settings = ValuesOf<typeof SETTINGS>;
 /** "mysql-image" → PORPOISE_MYSQL_IMAGE */
 export const variableOf = (name: string): string => `PORPOISE_${name.toUpperCase().replaceAll("-", "_")}`;
 
-/** The environment with what the switches say in place of it. */
 export function environmentOf(settings: Settings, environment: Environment): Environment {
   const said = Object.entries(settings).filter(([, value]) => value !== undefined && value !== false);
   return {
@@ -39,7 +38,7 @@ export function environmentOf(settings: Settings, environment: Environment): Env
   };
 }
 
-/** @throws Failure in the words of whoever typed it */
+/** @throws Failure that names both the flag and the variable */
 export function optionsOf(environment: Environment): InstallOptions {
   try {
     return readOptions(environment);

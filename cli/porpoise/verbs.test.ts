@@ -16,7 +16,7 @@ const manifestsFor = (options: InstallOptions): Manifest[] =>
     rbac: { rbac: [], rbacAdmission: [] },
   });
 
-/** Its pods are up at once, and its controller trusts itself. */
+/** A fake API server in which Deployments are available and webhooks have a CA bundle immediately. */
 class Kubernetes extends PlayedApi {
   override async apply<T extends KubeObject>(object: T): Promise<T> {
     const status = { observedGeneration: 9, updatedReplicas: 2, availableReplicas: 2, replicas: 2 };
@@ -42,7 +42,7 @@ class Administrator extends Person {
   }
 }
 
-test("install says what it does, and does it; again it changes nothing; uninstall leaves nothing behind", async () => {
+test("install can be repeated, and uninstall removes everything except Pepr's CRD", async () => {
   const ann = new Administrator();
   const first = await ann.types("install");
   expect(first).toMatchObject({ code: 0, err: "" });
@@ -70,7 +70,7 @@ test("uninstall at a terminal names the context, and removes nothing until it is
   expect((await ann.types("uninstall")).out).toContain("Porpoise is not installed any more");
 });
 
-test("--dry-run asks no cluster, and prints what would be applied for the switches or the environment", async () => {
+test("install --dry-run prints the manifests for the flags and environment without contacting the API server", async () => {
   const ann = new Administrator();
   ann.environment["PORPOISE_IMAGE"] = "r/porpoise:1";
   const { out } = await ann.types("install", "--dry-run", "--namespaces=retail", "-o", "json");
@@ -87,13 +87,13 @@ test.each([
   [["install", "-n", "retail"], "install takes no namespace", 2],
   [["install", "--namespaces=nowhere"], "there is no namespace nowhere", 1],
   [["instal"], "did you mean install?", 2],
-])("%j", async (line, said, code) => {
+])("porpoise rejects %j", async (line, said, code) => {
   const answer = await new Administrator().types(...line);
   expect(answer.err).toContain(said);
   expect(answer.code).toBe(code);
 });
 
-test("who may not install learns it before anything is changed", async () => {
+test("install reports missing permissions before it changes anything", async () => {
   const ann = new Administrator();
   ann.api.create = async (object) => ({ ...object, status: { allowed: false } });
   const { err, code } = await ann.types("install");
@@ -103,7 +103,7 @@ test("who may not install learns it before anything is changed", async () => {
   expect([code, ann.api.calls]).toEqual([3, []]);
 });
 
-/** A Kubernetes in which a cluster is Ready at once, and whose writers write. */
+/** Simulates a cluster that is Ready immediately and whose client pods keep writing. */
 function play(ann: Administrator, memory = "4Gi"): void {
   const { api } = ann;
   const node = {
@@ -139,7 +139,7 @@ function play(ann: Administrator, memory = "4Gi"): void {
   ann.meanwhile = goesOn;
 }
 
-test("quickstart installs, makes a cluster, takes its primary away twice, and finds every row", async () => {
+test("quickstart installs Porpoise, creates a cluster, fails over twice and finds every row", async () => {
   const ann = new Administrator();
   play(ann);
   const { out, err, code } = await ann.types("quickstart");
@@ -160,7 +160,7 @@ test("quickstart installs, makes a cluster, takes its primary away twice, and fi
   expect(ann.api.find("Pod porpoise-quickstart/quickstart-writers")).toBeUndefined();
 });
 
-test("quickstart changes nothing where it cannot run", async () => {
+test("quickstart changes nothing if a preflight check fails", async () => {
   const ann = new Administrator();
   play(ann);
   ann.api.objects.delete("StorageClass fast");
@@ -189,7 +189,7 @@ test("quickstart refuses a node that is too small, unless --skip-capacity-check 
   expect((await ann.types("quickstart", "--skip-capacity-check")).code).toBe(0);
 });
 
-test("every image of an installation has its switch", () => {
+test("every image of an installation has a flag", () => {
   const variables = Object.keys(SETTINGS).map(variableOf);
   for (const { variable } of Object.values(PART_IMAGES)) expect(variables).toContain(variable);
 });

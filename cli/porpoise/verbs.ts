@@ -1,4 +1,4 @@
-/** Every verb of `porpoise`, in the order of its help. */
+/** The commands of `porpoise`, in the order in which the help lists them. */
 import { misused } from "../plugin/frame/failure";
 import type { Program } from "../plugin/frame/program";
 import { COMMON } from "../plugin/frame/switches";
@@ -11,13 +11,13 @@ import { quickstart } from "./verbs/quickstart";
 import { uninstall } from "./verbs/uninstall";
 import { version } from "./verbs/version";
 
-/** There is one installation in a Kubernetes cluster. */
+/** These flags do not apply, because a Kubernetes cluster has only one installation. */
 const NAMESPACES: readonly string[] = ["namespace", "all-namespaces"];
 
 export const PORPOISE: Program = {
   name: "porpoise",
   about: "Porpoise, MySQL on Kubernetes: bring it into a cluster, and look after the installation.",
-  // Of former releases, too: the API server knows by it which fields are ours.
+  // This must match earlier releases, because server-side apply tracks field ownership by this name.
   fieldManager: "porpoise-deploy",
   common: Object.fromEntries(Object.entries(COMMON).filter(([name]) => !NAMESPACES.includes(name))),
 };

@@ -17,7 +17,7 @@ interface Role extends KubeObject {
   }[];
 }
 
-/** Whether examples/policies/tenant.yaml lets a person do it. */
+/** Returns true if the role in examples/policies/tenant.yaml allows the request. */
 function tenantMay(verb: string, resource: string): boolean {
   const file = join(__dirname, "..", "..", "..", "examples", "policies", "tenant.yaml");
   const rules = (loadAll(readFileSync(file, "utf8")) as Role[]).flatMap((one) => one.rules ?? []);
@@ -36,7 +36,7 @@ beforeEach(() => {
   person.api.put(cluster);
 });
 
-test("a cluster by its name", async () => {
+test("status shows the named cluster with its backups and events", async () => {
   const { out, code } = await person.types("status", "shop");
   expect(out).toMatch(/Status +Ready, 3\/3 instances serve/);
   expect(out).toMatch(/Last backup .* nightly-20261121, 1.2Gi/);
@@ -45,7 +45,7 @@ test("a cluster by its name", async () => {
   expect(code).toBe(0);
 });
 
-test("with a tenant's rights the page is whole, but for a line that says what is not shown", async () => {
+test("status with a tenant's permissions omits only the events, and says so", async () => {
   const { out: all } = await person.types("status", "shop");
   person.api.mayDo = tenantMay;
   const { out, err, code } = await person.types("status", "shop");
@@ -54,7 +54,7 @@ test("with a tenant's rights the page is whole, but for a line that says what is
   expect(out).toBe(`${page}\nNot shown\n  events: you have no right to list Events\n`);
 });
 
-test("who may see nothing but the cluster sees it", async () => {
+test("status works with only get permission on the cluster", async () => {
   person.api.mayDo = (verb, resource) => verb === "get" && resource === "porpoise.dev/mysqlclusters";
   const { out, code } = await person.types("status", "shop");
   expect(out).toContain("shop-1, at shop-primary.retail.svc:3306");
@@ -62,21 +62,21 @@ test("who may see nothing but the cluster sees it", async () => {
   expect(code).toBe(0);
 });
 
-test("who may not see it is told so", async () => {
+test("status exits with 3 if the cluster cannot be read", async () => {
   person.api.mayDo = () => false;
   const { err, code } = await person.types("status", "shop");
   expect(err).toMatch(/^error: cannot get MySQLCluster.*forbidden/);
   expect(code).toBe(3);
 });
 
-describe("which cluster", () => {
-  test("one that is not there", async () => {
+describe("cluster selection", () => {
+  test("exits with 4 if the cluster does not exist", async () => {
     const { err, code } = await person.types("status", "web");
     expect(err).toContain("there is no MySQLCluster web in namespace retail; -n names another");
     expect(code).toBe(4);
   });
 
-  test("-A looks in all namespaces", async () => {
+  test("searches all namespaces with -A", async () => {
     expect((await person.types("status", "shop", "-n", "sales")).code).toBe(4);
     expect((await person.types("status", "shop", "-A")).out).toContain("retail/shop");
     person.api.put({ ...cluster, metadata: { ...cluster.metadata, namespace: "sales" } });
@@ -86,12 +86,12 @@ describe("which cluster", () => {
     expect((await person.types("status", "-A")).out).toMatch(/^NAMESPACE .*\nretail .*\nsales .*\n$/);
   });
 
-  test("none at all", async () => {
+  test("reports a namespace without clusters", async () => {
     expect((await person.types("status", "-n", "empty")).out).toBe("There is no MySQLCluster in empty.\n");
   });
 });
 
-test("-w tells a pipe each change once, until Ctrl-C", async () => {
+test("status -w prints each change once to a pipe, until Ctrl-C", async () => {
   let looks = 0;
   person.meanwhile = () => {
     looks += 1;

@@ -15,7 +15,7 @@ beforeEach(() => {
   person.meanwhile = ready;
 });
 
-test("a shell in a pod that is gone afterwards", async () => {
+test("toolbox opens a shell in a pod and deletes the pod afterwards", async () => {
   person.isAtTerminal = true;
   const { code } = await person.types("toolbox", "shop");
   const pod = "shop-toolbox-20261121120000";
@@ -32,13 +32,13 @@ test("a shell in a pod that is gone afterwards", async () => {
   expect([person.api.all("Pod"), code]).toEqual([[], 0]);
 });
 
-test("one command, for a pipe", async () => {
+test("toolbox runs a command without a TTY when piped", async () => {
   await person.types("toolbox", "shop", "--", "mysqldump", "app");
   expect(person.programs[0]?.slice(-3)).toEqual(["--", "mysqldump", "app"]);
   expect(person.programs[0]).not.toContain("--tty");
 });
 
-test("a pod that never starts is told, and goes, too", async () => {
+test("toolbox reports and deletes a pod that cannot start", async () => {
   const waiting = { reason: "CreateContainerConfigError", message: 'secret "dba-mysql" not found' };
   person.meanwhile = is({ phase: "Pending", containerStatuses: [{ state: { waiting } }] } as Pod["status"]);
   const { err, code } = await person.types("toolbox", "shop", "--account=dba");
@@ -46,7 +46,7 @@ test("a pod that never starts is told, and goes, too", async () => {
   expect([person.api.all("Pod"), person.programs, code]).toEqual([[], [], 1]);
 });
 
-test("Ctrl-C while it starts leaves no pod", async () => {
+test("toolbox deletes the pod after Ctrl-C during startup", async () => {
   person.meanwhile = () => person.stop();
   expect((await person.types("toolbox", "shop")).code).toBe(130);
   expect(person.api.all("Pod")).toEqual([]);

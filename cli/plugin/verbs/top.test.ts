@@ -29,7 +29,7 @@ beforeEach(() => {
   };
 });
 
-test("the dearest first, one line each", async () => {
+test("top prints one line per query, most expensive first", async () => {
   person.isAtTerminal = true;
   person.environment["NO_COLOR"] = "1";
   const { out, code } = await person.types("top", "shop");
@@ -43,14 +43,14 @@ test("the dearest first, one line each", async () => {
   expect(second).toBe("3 %     1.0 s   10      100 ms   500,000     3        abcdefab   SELECT abcdefab");
 });
 
-test("by another figure, on a replica, as JSON", async () => {
+test("top supports another sort key, a replica and JSON output", async () => {
   const { out } = await person.types("top", "shop", "--by=errors", "--replica", "-o", "json");
   const told = JSON.parse(out) as Statements;
   expect(told.statements.map(({ errors }) => errors)).toEqual([3]);
   expect(person.programs.flat()).toContain("shop-1-0");
 });
 
-test("one, with its example and plan", async () => {
+test("top --digest prints a sample and its execution plan", async () => {
   const { out } = await person.types("top", "shop", "--digest=abcd");
   expect(out).toContain("Rows       5,000,000 read, 10 sent\n");
   expect(out).toContain("  SELECT * FROM orders WHERE id = 7\n\nPlan\n  -> Rows fetched\n");
@@ -59,11 +59,11 @@ test("one, with its example and plan", async () => {
 test.each([
   [["--digest=99"], "no statement of the last hour begins with 99"],
   [["--limit=0"], "--limit is 1 to 50; got 0"],
-])("%j", async (switches, said) => {
+])("top rejects %j", async (switches, said) => {
   expect((await person.types("top", "shop", ...switches)).err).toContain(said);
 });
 
-test("an older agent, and a mysqld that does not count", async () => {
+test("top reports an outdated agent or a disabled performance_schema", async () => {
   answer = { reason: "no GET /v1/statements here" };
   expect((await person.types("top", "shop")).err).toContain("the agent of shop-0 is older");
   answer = { since: "2026-11-21T11:01:00Z", seconds: 0, statements: [], isOff: true };

@@ -24,7 +24,7 @@ beforeEach(() => {
   } as never);
 });
 
-test("each version says whose it is", async () => {
+test("version lists each component with its version", async () => {
   expect((await person.types("version")).out).toBe(`kubectl porpoise    ${version}
 Kubernetes          v1.34.2
 controller          porpoise:0.1.0
@@ -35,7 +35,7 @@ retail/shop
 `);
 });
 
-test("what one may not see is not known, and says why", async () => {
+test("version shows unreadable components as unknown, with the reason", async () => {
   person.api.mayDo = (_, resource) => resource.startsWith("porpoise.dev/");
   person.api.pages.clear();
   const { out, code } = await person.types("version", "shop");
@@ -45,7 +45,7 @@ test("what one may not see is not known, and says why", async () => {
   expect(code).toBe(0);
 });
 
-test("--client asks nobody", async () => {
+test("version --client does not contact the API server", async () => {
   expect((await person.types("version", "--client")).out).toBe(`kubectl porpoise   ${version}\n`);
   expect([person.common, person.api.asked]).toEqual([undefined, []]);
 });

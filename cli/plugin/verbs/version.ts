@@ -34,7 +34,7 @@ interface Asked {
   readonly clusters: readonly ClusterVersions[];
 }
 
-/** Whoever asks for a version often has no cluster that works: the plugin's own is told all the same. */
+/** A connection error is part of the result, so that the plugin's own version is always printed. */
 async function asked(call: Call<typeof SWITCHES>): Promise<Asked> {
   const { words } = call;
   let connection: Connection;

@@ -1,4 +1,6 @@
-/** Which release of what runs where. Of what one may not see it says so; nothing of it ends the page. */
+/**
+ * Reads the version of each component. A failed lookup is reported in its row and does not fail the command.
+ */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { membersOf } from "../../../api/kinds/members";
 import { CONTROLLER, names } from "../../../api/kinds/names";
@@ -9,10 +11,10 @@ import { table, UNKNOWN, type Paint } from "../frame/output";
 import type { Api } from "../frame/verb";
 
 export interface Version {
-  /** "agent of shop-0" */
+  /** The component, such as "agent of shop-0". */
   readonly of: string;
   readonly version?: string;
-  /** Why it is not known. */
+  /** The reason why the version is unknown. */
   readonly why?: string;
 }
 
@@ -21,7 +23,6 @@ export interface ClusterVersions {
   readonly versions: readonly Version[];
 }
 
-/** @param ask its answer, or undefined */
 async function known(of: string, ask: () => Promise<string | undefined>): Promise<Version> {
   try {
     return { of, version: await ask() };
@@ -42,7 +43,7 @@ interface Deployment extends KubeObject {
   };
 }
 
-/** The label of its release, else the tag of its image. */
+/** Returns the Deployment's version label, or its image if it has none. */
 export const controllerVersion = (api: Api): Promise<Version> =>
   known("controller", async () => {
     const { namespace, app: name } = CONTROLLER;
@@ -64,10 +65,10 @@ export async function clusterVersions(api: Api, cluster: MySQLCluster): Promise<
   };
 }
 
-/** A network policy may keep the API server out: then nobody answers. */
+/** Requests hang if a network policy blocks the API server. */
 const AGENT_MS = 3_000;
 
-/** The agent's own word, through the API server: it may be newer than its pod. Else the image of its pod. */
+/** Queries the agent, because it can be newer than its pod's image. Falls back to that image. */
 async function agentVersion(api: Api, namespace: string, name: string): Promise<string | undefined> {
   const path = `/api/v1/namespaces/${namespace}/pods/${name}:${HEALTH_PORT}/proxy/status`;
   const told = await api.read(path, AGENT_MS).then(

@@ -1,4 +1,4 @@
-/** Where pods reach the API server: a network policy lets Porpoise reach no other port. */
+/** Detects the API server's ports, because the network policies allow Porpoise to reach no others. */
 import type { KubeObject } from "../../../kube/objects";
 import type { Kube } from "../../../kube/port";
 import type { InstallOptions } from "../../../scripts/install/manifest";
@@ -7,7 +7,7 @@ interface Slice extends KubeObject {
   readonly ports?: readonly { readonly port?: number }[] | null;
 }
 
-/** The options with the ports that this API server has, as 8443 of minikube, unless somebody has `named` some. */
+/** Adds the detected ports, such as minikube's 8443, unless the user has specified ports. */
 export async function withApiPorts(
   kube: Pick<Kube, "get">,
   options: InstallOptions,

@@ -12,10 +12,7 @@ const webhook = (caBundle?: string): Manifest => ({
   webhooks: [{ name: "pepr-porpoise.pepr.dev", clientConfig: { service: { path: "/validate" }, caBundle } }],
 });
 
-/**
- * A stale resourceVersion is a conflict, as for the real server's apply. `meanwhile` happens before each
- * apply.
- */
+/** Like the real API server, rejects a stale resourceVersion with a conflict. */
 class Server extends FakeKube {
   meanwhile = (): void => undefined;
 
@@ -40,14 +37,14 @@ beforeEach(() => {
   kube = new Server();
 });
 
-test("the CA is the one of this moment, not of minutes ago when the deployment began", async () => {
+test("applying a webhook keeps the current CA bundle, not the one from the start of the installation", async () => {
   kube.put(webhook("OLD"));
   kube.put(webhook("NEW"));
   await applyAll(kube, [webhook()]);
   expect(kube.caBundle()).toBe("NEW");
 });
 
-test("a certificate that is renewed between the look and the apply is not taken back", async () => {
+test("applying a webhook keeps a CA bundle that is renewed between the read and the write", async () => {
   kube.put(webhook("OLD"));
   const renewals = ["NEW", "NEWER"];
   kube.meanwhile = () => {
@@ -58,12 +55,12 @@ test("a certificate that is renewed between the look and the apply is not taken 
   expect(kube.caBundle()).toBe("NEWER");
 });
 
-test("a first installation has none, and is given none", async () => {
+test("a first installation applies the webhook without a CA bundle", async () => {
   await applyAll(kube, [webhook()]);
   expect(kube.caBundle()).toBeUndefined();
 });
 
-test("what is refused for another reason is told at once", async () => {
+test("a permanent apply error is reported without retries", async () => {
   kube.refused.add("ValidatingWebhookConfiguration pepr-porpoise");
   await expect(applyAll(kube, [webhook()])).rejects.toThrow("refused by the test");
 });

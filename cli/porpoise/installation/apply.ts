@@ -1,4 +1,6 @@
-/** Applies the objects of an installation, patiently, and the namespace that it may share. */
+/**
+ * Applies the installation's objects with retries, including the namespace that other Pepr modules may share.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { refOf, type KubeObject } from "../../../kube/objects";
 import { KubeError, type Kube } from "../../../kube/port";
@@ -7,13 +9,15 @@ import { RELAX, enforced, isEnforced } from "../../../scripts/install/podSecurit
 import { keepTrust } from "./keep";
 import { POLL_MS } from "./waits";
 
-/** Hears what is done, line by line. */
 export type Say = (line: string) => void;
 
 /** A CRD or namespace may not be ready a moment after it was applied. */
 const TRIES = 20;
 
-/** Server-side apply in this order. @throws KubeError, after some tries where it may pass. */
+/**
+ * Uses server-side apply, in the given order.
+ * @throws KubeError, after retries if the error is transient
+ */
 export async function applyAll(
   kube: Pick<Kube, "get" | "apply">,
   manifests: readonly Manifest[],
@@ -36,13 +40,13 @@ async function applyPatiently(kube: Pick<Kube, "get" | "apply">, manifest: Manif
   }
 }
 
-/** Not there yet, changed by another a moment ago, or no answer. */
+/** Matches a connection error, a missing prerequisite, a conflict or a server error. */
 function mayPass(error: unknown): boolean {
   if (!(error instanceof KubeError)) return false;
   return [0, 404, 409].includes(error.status) || error.status >= 500;
 }
 
-/** Deployments of other modules of Pepr: all share one namespace. */
+/** All Pepr modules share one namespace. */
 async function otherModules(kube: Pick<Kube, "list">): Promise<string[]> {
   const query = { apiVersion: "apps/v1", kind: "Deployment", namespace: NAMESPACE };
   const names = (await kube.list<KubeObject>(query)).map(({ metadata }) => metadata.name);
@@ -50,9 +54,9 @@ async function otherModules(kube: Pick<Kube, "list">): Promise<string[]> {
 }
 
 /**
- * Applies the namespace, with the Pod Security Standard enforced where it is ours alone: pods of another
- * module would be refused the next time that they are made. What somebody else has set there stays, and is
- * told.
+ * Enforces the restricted Pod Security Standard only if Porpoise is alone in the namespace, because it could
+ * reject another module's pods when they are next created. Enforcement that someone else has enabled is kept
+ * and reported.
  */
 export async function applyNamespace(
   kube: Pick<Kube, "get" | "apply" | "list">,

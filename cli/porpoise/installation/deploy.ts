@@ -1,7 +1,7 @@
 /**
- * Installs Porpoise, or upgrades the installed release. Unlike Pepr's own deploy it keeps certificate and
- * URL, applies the webhooks when their pods answer, waits with a limit for the new pods alone, and removes
- * what only the last release or mode had.
+ * Installs or upgrades Porpoise. Unlike `pepr deploy`, it keeps the certificate and webhook URL, applies the
+ * webhooks only when their pods are ready, waits with a timeout for the new pods only, and prunes objects
+ * that the previous release or settings left behind.
  */
 import { PART_IMAGES } from "../../../api/mysql/images";
 import type { HttpKube } from "../../../kube/client";
@@ -29,7 +29,7 @@ const TRUST_TIMEOUT_MS = 60_000;
 
 export type Installer = Kube & Pick<HttpKube, "tryOut">;
 
-/** Installs or updates. @throws saying what Kubernetes refused or what it waited for in vain. */
+/** @throws if Kubernetes rejects an object or a wait times out */
 export async function deploy(kube: Installer, manifests: readonly Manifest[], say: Say): Promise<void> {
   await awaitRemovals(kube, manifests, { say });
   const kept = keepUrl(manifests, await readWebhooks(kube));
@@ -42,16 +42,16 @@ export async function deploy(kube: Installer, manifests: readonly Manifest[], sa
   await Promise.all(deployments.map((deployment) => rollout(kube, deployment, say)));
   await applyAll(kube, kept.filter(isWebhook));
   await awaitTrust(kube);
-  // Rights that only the old pods needed are removed last.
+  // Permissions that only the old pods needed are removed last.
   for (const ref of await prune(kube, kept)) say(`removed ${ref}, of the former release`);
   await requirePassage(kube, say);
 }
 
 /**
- * The options with what the installed release has, where `environment` names nothing else: the webhooks'
- * port, for which alone a firewall may be open, and an image that the nodes can pull. One of a former release
- * has a Node.js: where nobody names an image of this release, its programs come in ConfigMaps, and run on
- * that.
+ * Carries two settings over from the installed release unless `environment` overrides them. One is the
+ * webhook port, which may be the only port that a firewall allows. The other is the image, which the nodes
+ * are known to be able to pull. An earlier Porpoise image contains Node.js, so it can run this release's
+ * bundles from ConfigMaps.
  */
 export async function keepInstalled(
   kube: Pick<Kube, "get">,
@@ -71,7 +71,7 @@ export async function keepInstalled(
   };
 }
 
-/** @throws when a namespace that Porpoise is to look after does not exist. */
+/** @throws if a namespace that Porpoise should watch does not exist */
 export async function requireNamespaces(kube: Pick<Kube, "get">, names: readonly string[]): Promise<void> {
   for (const name of names) {
     if (!(await kube.get({ apiVersion: "v1", kind: "Namespace", name })))
@@ -79,7 +79,7 @@ export async function requireNamespaces(kube: Pick<Kube, "get">, names: readonly
   }
 }
 
-/** @throws when the API server does not reach the webhooks: then no MySQLCluster can be created. */
+/** @throws if the API server cannot reach the webhooks, in which case no MySQLCluster can be created */
 async function requirePassage(kube: Installer, say: Say): Promise<void> {
   const obstacle = await examine(kube, say);
   if (obstacle?.isOurs === true)
@@ -96,7 +96,9 @@ async function readWebhooks(kube: Pick<Kube, "get">): Promise<Manifest[]> {
   return found.flatMap((one) => one ?? []);
 }
 
-/** Of a first installation: the controller tells the API server who signed the certificate that it made. */
+/**
+ * On a first installation, waits for the controller to publish the CA of the certificate that it generated.
+ */
 const awaitTrust = (kube: Pick<Kube, "get">): Promise<void> =>
   waitUntil(
     TRUST_TIMEOUT_MS,

@@ -4,7 +4,7 @@ import { FakeKube } from "../../../testkit/controller/fakes";
 import { examine } from "./doctor";
 import { KubeError } from "../../../kube/port";
 
-/** Answers a cluster that is tried as the list says; the last answer is for ever. */
+/** Responds to dry runs with the given results in order, and then repeats the last one. */
 class Server extends FakeKube {
   readonly tried: string[] = [];
   constructor(private readonly answers: readonly ("passes" | "unasked" | KubeError)[]) {
@@ -35,7 +35,7 @@ const unreached = new KubeError(
   'failed calling webhook "pepr-porpoise.pepr.dev": context deadline exceeded',
 );
 
-test("waits until it passes, and says once for what", async () => {
+test("doctor retries until the dry run passes and prints each problem once", async () => {
   vi.useFakeTimers();
   const kube = new Server([unreached, unreached, "unasked", "passes"]);
   const said: string[] = [];
@@ -49,19 +49,19 @@ test("waits until it passes, and says once for what", async () => {
   ]);
 });
 
-test("gives up after its time with what is in the way", async () => {
+test("doctor returns the remaining problem after its timeout", async () => {
   const obstacle = await examine(new Server([unreached]), () => undefined, -1);
   expect(obstacle?.what).toContain("port 3000");
   expect(obstacle?.isOurs).toBe(true);
 });
 
-test("who may not make clusters is told at once, and Porpoise is not blamed", async () => {
+test("doctor reports a missing user permission immediately, and not as a Porpoise fault", async () => {
   const kube = new Server([new KubeError(403, "try", 'User "ann" cannot create resource "mysqlclusters"')]);
   expect(await examine(kube, () => undefined)).toMatchObject({ isOurs: false });
   expect(kube.tried).toEqual(["MySQLCluster default/porpoise-dry-run"]);
 });
 
-test("asks in a namespace that Porpoise looks after", async () => {
+test("doctor runs its dry run in a namespace that Porpoise watches", async () => {
   const kube = new Server(["passes"]);
   const matchExpressions = [{ operator: "In", values: ["retail", "shop"] }];
   kube.put({

@@ -1,6 +1,6 @@
 /**
- * The verb `doctor`, and the end of each installation: creates a MySQLCluster as a dry run, which passes the
- * webhooks as a real one does, and explains what is in the way when it does not.
+ * Tests the webhooks with a dry run of a MySQLCluster, and diagnoses any failure. Used by `porpoise doctor`
+ * and at the end of each installation.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { LABEL } from "../../../api/kinds/labels";
@@ -17,13 +17,13 @@ import {
 import { KubeError } from "../../../kube/port";
 import type { Say } from "./apply";
 
-/** A new Service may not lead to its pods yet, and the API server waits 10 s for a webhook. */
+/** A new Service may not route to its pods yet, and the API server waits 10 s for a webhook. */
 const LIMIT_MS = 60_000;
 const PAUSE_MS = 1_000;
 
 export type Patient = Pick<HttpKube, "get" | "list" | "tryOut">;
 
-/** Tries until it passes. @returns what is in the way after `limitMs`; undefined = nothing */
+/** Retries until the dry run passes. Returns the problem that remains after `limitMs`, if any. */
 export async function examine(kube: Patient, say: Say, limitMs = LIMIT_MS): Promise<Obstacle | undefined> {
   const untilMs = Date.now() + limitMs;
   const namespace = await watchedNamespace(kube);
@@ -38,7 +38,7 @@ export async function examine(kube: Patient, say: Say, limitMs = LIMIT_MS): Prom
   }
 }
 
-/** The smallest MySQLCluster there is. @returns why it did not pass */
+/** Submits a minimal MySQLCluster and returns the error, if any. */
 async function tryCluster(kube: Patient, namespace: string): Promise<Refusal | undefined> {
   const metadata = { name: "porpoise-dry-run", namespace };
   try {
@@ -47,7 +47,7 @@ async function tryCluster(kube: Patient, namespace: string): Promise<Refusal | u
       kind: "MySQLCluster",
       metadata,
     });
-    // The webhooks' own word: a schema cannot write it.
+    // Only the mutating webhook sets this label. A schema default could not.
     if (made.metadata.labels?.[LABEL.cluster] === metadata.name) return undefined;
     return { status: 0, reason: "the API server does not ask the webhooks: is Porpoise installed?" };
   } catch (error) {
@@ -101,7 +101,7 @@ async function look(kube: Patient): Promise<Sight> {
   };
 }
 
-/** Without the right to read something, the explanation says less. */
+/** An object that cannot be read only makes the diagnosis less specific. */
 function unread(error: unknown): undefined {
   if (!(error instanceof KubeError)) throw error;
 }

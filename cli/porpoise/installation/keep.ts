@@ -1,8 +1,8 @@
 /**
- * What a release takes over from the one that is installed. The manifests hold neither certificate nor key:
- * the controller makes both and tells the API server whom to trust (capabilities/installation). Applied as
- * they are by `kubectl apply` or Helm they leave alone what it wrote; a server-side apply by us owns what
- * former releases wrote, and would take it back: so it says again what is there. Pure.
+ * Carries the webhook URL and CA bundle over from the installed release. The manifests contain no certificate
+ * or key: the controller generates both and publishes the CA (capabilities/installation). `kubectl apply` and
+ * Helm leave that value alone. This installer's server-side apply owns the fields that earlier releases wrote
+ * and would remove them, so it repeats the current values.
  */
 import { API_PATH, isWebhook, type Manifest } from "../../../scripts/install/manifest";
 import { withApiPath } from "../../../scripts/install/workloads";
@@ -11,9 +11,7 @@ interface Webhook {
   readonly clientConfig: { readonly caBundle?: string; readonly service?: { readonly path?: string } };
 }
 
-/**
- * The manifests with the URL of the installed webhook configurations; a request finds its way all the time.
- */
+/** Keeps the installed webhook URL, so that admission requests succeed throughout an upgrade. */
 export function keepUrl(manifests: readonly Manifest[], installed: readonly Manifest[]): Manifest[] {
   const token = installed.flatMap(tokensOf)[0] ?? API_PATH;
   if (token === API_PATH) return [...manifests];
@@ -23,9 +21,9 @@ export function keepUrl(manifests: readonly Manifest[], installed: readonly Mani
 }
 
 /**
- * A webhook configuration with the CA of the installed one, to be applied at once: with its resourceVersion,
- * so that it is refused (409) when the controller has changed the CA since it was read. A CA that is out of
- * date would fail every write of our kinds until the controller looks again.
+ * Copies the installed CA bundle into a manifest that should be applied immediately. The resourceVersion
+ * causes a conflict (409) if the controller has changed the CA in the meantime. A stale CA would fail every
+ * write to a Porpoise resource until the controller next reconciles it.
  */
 export function keepTrust(manifest: Manifest, installed: Manifest | undefined): Manifest {
   if (installed === undefined) return manifest;
@@ -38,7 +36,6 @@ export function keepTrust(manifest: Manifest, installed: Manifest | undefined): 
   return { ...manifest, metadata: { ...manifest.metadata, resourceVersion }, webhooks };
 }
 
-/** True when the API server was told whom to trust, for every webhook. */
 export function isTrusted(manifest: Manifest): boolean {
   return webhooksOf(manifest).every(({ clientConfig }) => (clientConfig.caBundle ?? "") !== "");
 }

@@ -1,6 +1,6 @@
 /**
- * What a deployment leaves as it finds it. All modules of Pepr share one namespace: what ours asks of pods is
- * asked of theirs.
+ * Tests the existing settings that an installation preserves. All Pepr modules share one namespace, so its
+ * pod security labels also affect other modules.
  */
 import { beforeEach, expect, test } from "vitest";
 import type { KubeObject } from "../../../kube/objects";
@@ -34,14 +34,14 @@ const deployed = (name: string) =>
   kube.put({ apiVersion: "apps/v1", kind: "Deployment", metadata: { name, namespace: "pepr-system" } });
 const labels = () => kube.find<KubeObject>("Namespace pepr-system")?.metadata.labels ?? {};
 
-test("a namespace that is ours alone refuses pods that are not restricted", async () => {
+test("the restricted Pod Security Standard is enforced if Porpoise is alone in its namespace", async () => {
   deployed("pepr-porpoise");
   deployed("pepr-porpoise-watcher");
   await applyNamespace(kube, namespaces, say);
   expect(labels()[ENFORCE]).toBe("restricted");
 });
 
-test("with another module it warns only: that one's pods could not be made again", async () => {
+test("the restricted Pod Security Standard only warns if another Pepr module shares the namespace", async () => {
   deployed("pepr-uds-core");
   await applyNamespace(kube, namespaces, say);
   expect(labels()).not.toHaveProperty([ENFORCE]);
@@ -51,7 +51,7 @@ test("with another module it warns only: that one's pods could not be made again
   );
 });
 
-test("what somebody has set there stays, and is told with the command that takes it away", async () => {
+test("existing pod security enforcement is kept and reported with the command that removes it", async () => {
   deployed("pepr-uds-core");
   const [namespace] = namespaces;
   const set = { ...namespace, metadata: { name: "pepr-system", labels: { [ENFORCE]: "restricted" } } };
@@ -61,7 +61,7 @@ test("what somebody has set there stays, and is told with the command that takes
   expect(said.at(-1)).toContain(`kubectl label namespace pepr-system ${ENFORCE}-`);
 });
 
-test("the webhooks stay at the port that was chosen once: a firewall may be open for it alone", async () => {
+test("an upgrade keeps the installed webhook port unless another is specified", async () => {
   const wanted = readOptions({});
   expect(await keepInstalled(kube, wanted, {})).toEqual(wanted);
   release({ PORPOISE_WEBHOOK_PORT: "10250" }).forEach((manifest) => kube.put(manifest));
@@ -69,7 +69,7 @@ test("the webhooks stay at the port that was chosen once: a firewall may be open
   expect(await keepInstalled(kube, wanted, { PORPOISE_WEBHOOK_PORT: "3000" })).toEqual(wanted);
 });
 
-test("where nobody names an image, what was chosen once goes on: nodes may reach no other registry", async () => {
+test("an upgrade keeps the installed custom image unless another is specified", async () => {
   const wanted = readOptions({ PORPOISE_IMAGE: "" });
   for (const variable of ["PORPOISE_IMAGE", "PORPOISE_NODE_IMAGE"]) {
     const own = `registry.example/${variable.toLowerCase()}:7`;

@@ -14,7 +14,7 @@ const kind = {
   },
 } satisfies Manifest;
 
-test("a namespace that goes is waited for, with a limit", async () => {
+test("install waits for a terminating namespace, with a timeout", async () => {
   const kube = new FakeKube();
   kube.put({ apiVersion: "v1", kind: "Namespace", metadata: { name: "pepr-system", ...going } });
   const said: string[] = [];
@@ -28,7 +28,7 @@ test("a namespace that goes is waited for, with a limit", async () => {
   expect(said[0]).toBe("waiting for what is being deleted: namespace pepr-system");
 });
 
-test("a kind that goes would take along what is applied to it; who holds it is told, with the way out", async () => {
+test("install reports the finalizer that blocks a terminating CRD and how to remove it", async () => {
   const kube = new FakeKube();
   const said: string[] = [];
   const say = (line: string) => void said.push(line);

@@ -1,6 +1,6 @@
 /**
- * What an earlier removal has not finished. A namespace that goes takes no new objects; a kind that goes
- * takes along whatever is applied to it, and the installation would lack it a moment later.
+ * Waits for an earlier uninstallation to finish. A terminating namespace accepts no new objects, and a
+ * terminating CRD disappears even if it is applied again.
  */
 import { describeRef, refOf, type KubeObject } from "../../../kube/objects";
 import type { Kube } from "../../../kube/port";
@@ -18,7 +18,7 @@ interface Kind extends KubeObject {
   };
 }
 
-/** Waits until namespace and kinds that are being deleted are gone. @throws saying who holds them */
+/** @throws after the timeout, naming the objects that block the deletion */
 export async function awaitRemovals(
   kube: Pick<Kube, "get" | "list">,
   manifests: readonly Manifest[],
@@ -54,7 +54,7 @@ const nameOf = (object: KubeObject): string =>
 const commandOf = (object: KubeObject | undefined): string =>
   `${object?.kind === "Namespace" ? "namespace" : "crd"} ${object?.metadata.name ?? ""}`;
 
-/** Objects that hold their kind, and who can end it. */
+/** Describes the objects whose finalizers block a CRD's deletion, and how to release them. */
 async function holdersOf(kube: Pick<Kube, "list">, { metadata, spec }: Kind): Promise<string[]> {
   if (!spec?.names) return [];
   const version = spec.versions.find(({ storage }) => storage)?.name ?? "v1";

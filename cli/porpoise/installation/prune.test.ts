@@ -26,8 +26,8 @@ function installed(manifests: readonly Manifest[]): FakeKube {
 
 const keysIn = (kube: FakeKube) => [...kube.objects.keys()].sort();
 
-describe("what another release or mode had, and this has not", () => {
-  test("a namespace that is not in the list any more loses its rights, the others keep theirs", async () => {
+describe("pruning", () => {
+  test("removes the roles only in a namespace that is no longer watched", async () => {
     const kube = installed(release("retail,shop"));
     const removed = await prune(kube, release("shop"));
     expect(removed.sort()).toEqual([
@@ -39,7 +39,7 @@ describe("what another release or mode had, and this has not", () => {
     expect(keysIn(kube)).toEqual(keysIn(installed(release("shop"))));
   });
 
-  test("from all namespaces to two: the rights in all go", async () => {
+  test("removes the cluster-wide roles when the operator is limited to two namespaces", async () => {
     const removed = await prune(installed(release("")), release("retail,shop"));
     expect(removed.sort()).toEqual([
       "ClusterRole pepr-porpoise",
@@ -49,14 +49,12 @@ describe("what another release or mode had, and this has not", () => {
     ]);
   });
 
-  test("the same again removes nothing", async () => {
+  test("removes nothing if the settings are unchanged", async () => {
     expect(await prune(installed(release("retail")), release("retail"))).toEqual([]);
   });
 });
 
-/**
- * Somebody's application has our label; or our name, without the label; or both, in a namespace of its own.
- */
+/** Other owners' objects that have Porpoise's label, its name, or both in another namespace. */
 const foreign: readonly Manifest[] = [
   ["v1", "ServiceAccount", { name: "shop-ui", namespace: "retail", labels: PART_OF }],
   ["v1", "ServiceAccount", { name: "pepr-porpoise", namespace: "retail", labels: PART_OF }],
@@ -67,7 +65,7 @@ const foreign: readonly Manifest[] = [
   ["v1", "Secret", { name: "pepr-porpoise", namespace: "pepr-system", labels: PART_OF }],
 ].map(([apiVersion, kind, metadata]) => ({ apiVersion, kind, metadata }) as Manifest);
 
-test("nothing of somebody else's is removed, whatever label it has", async () => {
+test("pruning keeps other owners' objects regardless of their labels", async () => {
   const kube = installed([...release("shop"), ...foreign]);
   expect(await prune(kube, release("shop"))).toEqual([]);
   expect(kube.calls).toEqual([]);

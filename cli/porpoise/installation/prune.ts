@@ -1,9 +1,8 @@
-/** Removes what another release or mode had and this one has not, when the pods of this one are up. */
+/** Removes objects that the previous release or settings needed. Runs after the new pods are ready. */
 import { describeRef, refOf, type KubeObject } from "../../../kube/objects";
 import { PART_OF, isInstalled, type Manifest } from "../../../scripts/install/manifest";
 import type { Kube } from "../../../kube/port";
 
-/** The kinds of such objects. */
 const PRUNED: readonly (readonly [apiVersion: string, kind: string])[] = [
   ["rbac.authorization.k8s.io/v1", "ClusterRoleBinding"],
   ["rbac.authorization.k8s.io/v1", "ClusterRole"],
@@ -17,8 +16,8 @@ const PRUNED: readonly (readonly [apiVersion: string, kind: string])[] = [
 ];
 
 /**
- * Removes what is installed and not wanted. @returns what went; @throws KubeError at the first that cannot
- * go.
+ * @returns the names of the deleted objects
+ * @throws KubeError at the first deletion that fails
  */
 export async function prune(
   kube: Pick<Kube, "list" | "delete">,

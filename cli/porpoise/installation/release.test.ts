@@ -13,14 +13,16 @@ test.each([
   [now, old, "Porpoise goes BACK from 0.2.0 (build 2abc) to 0.1.0 (build 0abc)"],
   [{ version: "0.10.0" }, now, "Porpoise goes BACK from 0.10.0 to 0.2.0"],
   [{}, now, "Porpoise is upgraded from an unknown version to"],
-])("from %j to %j", (from, to, text) => expect(changeText(from, to)).toContain(text));
+])("describes the release change from %j to %j", (from, to, text) =>
+  expect(changeText(from, to)).toContain(text),
+);
 
 const controller = (image: string, labels = {}) => ({
   ...{ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "pepr-porpoise-watcher", labels } },
   spec: { template: { metadata: { annotations: {} }, spec: { containers: [{ image }] } } },
 });
 
-test("former releases tell their version by the tag alone, if at all", () => {
+test("the installed version comes from the version label, or from the image tag of earlier releases", () => {
   expect(releaseOf(controller("r:5000/porpoise:0.1.0")).version).toBe("0.1.0");
   expect(releaseOf(controller("r:5000/porpoise:f00d")).version).toBeUndefined();
   expect(releaseOf(controller("node:24-slim", { "app.kubernetes.io/version": "0.2.0" })).version).toBe(

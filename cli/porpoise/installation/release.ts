@@ -1,17 +1,18 @@
-/** Which release of Porpoise is installed, and what another one is to it. */
+/** Identifies the installed release and compares it with the one being installed. */
 import type { KubeObject } from "../../../kube/objects";
 import type { Kube } from "../../../kube/port";
 import { NAMESPACE, RELEASE, WATCHER, type Manifest } from "../../../scripts/install/manifest";
 import type { DeploymentSpec } from "../../../scripts/install/workloads";
 
 export interface Release {
-  /** "0.1.0"; absent = one that did not say it, whose image had any tag. */
+  /**
+   * For example "0.1.0". Absent if the release has neither a version label nor a version as its image tag.
+   */
   readonly version?: string;
-  /** Names the module: two builds of one version differ by it. */
+  /** Identifies the module, and distinguishes two builds of the same version. */
   readonly build?: string;
 }
 
-/** Of the controller's Deployment, wanted or installed. Pure. */
 export function releaseOf(controller: Manifest): Release {
   const { template } = controller["spec"] as DeploymentSpec;
   const [container] = template.spec.containers as readonly { readonly image?: string }[];
@@ -22,7 +23,7 @@ export function releaseOf(controller: Manifest): Release {
   };
 }
 
-/** undefined = Porpoise is not installed. */
+/** Returns undefined if Porpoise is not installed. */
 export async function installedRelease(kube: Pick<Kube, "get">): Promise<Release | undefined> {
   const ref = { apiVersion: "apps/v1", kind: "Deployment", namespace: NAMESPACE, name: WATCHER };
   const found = await kube.get<Manifest & KubeObject>(ref);
@@ -33,7 +34,6 @@ export async function installedRelease(kube: Pick<Kube, "get">): Promise<Release
 export const releaseText = ({ version, build }: Release): string =>
   `${version ?? "an unknown version"}${build === undefined ? "" : ` (build ${build.slice(0, 8)})`}`;
 
-/** What an installation will do, in a sentence. Pure. */
 export function changeText(from: Release | undefined, to: Release): string {
   if (!from) return `Porpoise ${releaseText(to)} is installed`;
   if (from.version === to.version && from.build === to.build)
