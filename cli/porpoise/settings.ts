@@ -6,23 +6,31 @@ import { readOptions } from "../../scripts/install/options";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const text = (value: string, help: string) => ({ type: "string", value, help }) as const satisfies Switch;
+const text = (value: string, help: string, defaultText?: string) =>
+  ({ type: "string", value, help, defaultText }) as const satisfies Switch;
 
 /** Each flag overrides the variable that `flagToEnvVariable` returns. */
 export const SETTINGS = {
-  image: text("IMAGE", "image of Porpoise's own, in a registry of yours"),
-  "node-image": text("IMAGE", "Node.js that runs Porpoise where it has no image of its own"),
-  "mysql-image": text("IMAGE", "repository of MySQL's images; their tag is the series"),
-  "exporter-image": text("IMAGE", "mysqld_exporter, for clusters with spec.monitoring"),
-  "haproxy-image": text("IMAGE", "HAProxy, for clusters with spec.proxy"),
-  "router-image": text("IMAGE", "MySQL Router, for clusters with spec.proxy.type router"),
-  "proxysql-image": text("IMAGE", "ProxySQL, for clusters with spec.proxy.type proxysql"),
-  namespaces: text("NAMES", "look after these namespaces alone, as retail,shop"),
-  "cluster-domain": text("DOMAIN", "DNS domain of this Kubernetes; default: cluster.local"),
-  "api-server-ports": text("PORTS", "ports of the API server, for the network policies; default: 443,6443"),
-  "api-server-addresses": text("NETWORKS", "networks that the API server calls from, as 10.0.0.0/28"),
-  "webhook-port": text("PORT", "where admission listens; default: 3000, or as it is installed"),
-  openshift: { type: "boolean", help: "add the rights that OpenShift asks for" },
+  image: text("IMAGE", "Porpoise image in your own registry. Without one, Porpoise runs on --node-image."),
+  "node-image": text("IMAGE", "Node.js image that runs Porpoise if --image is not set."),
+  "mysql-image": text("IMAGE", "Repository of the MySQL images. The release series is used as the tag."),
+  "exporter-image": text("IMAGE", "mysqld_exporter image, for clusters with spec.monitoring."),
+  "haproxy-image": text("IMAGE", "HAProxy image, for clusters with spec.proxy."),
+  "router-image": text("IMAGE", "MySQL Router image, for clusters whose spec.proxy.type is router."),
+  "proxysql-image": text("IMAGE", "ProxySQL image, for clusters whose spec.proxy.type is proxysql."),
+  namespaces: text("NAMES", "Comma-separated namespaces to watch. Defaults to all namespaces."),
+  "cluster-domain": text("DOMAIN", "DNS domain of the Kubernetes cluster.", "cluster.local"),
+  "api-server-ports": text(
+    "PORTS",
+    "API server ports to allow in the network policies.",
+    "443,6443 and any detected ports",
+  ),
+  "api-server-addresses": text(
+    "NETWORKS",
+    "CIDR ranges from which the API server calls the webhooks, for example 10.0.0.0/28.",
+  ),
+  "webhook-port": text("PORT", "Port of the admission webhooks.", "the installed port, otherwise 3000"),
+  openshift: { type: "boolean", help: "Add the permissions that OpenShift requires." },
 } as const satisfies Readonly<Record<string, Switch>>;
 
 export type Settings = ValuesOf<typeof SETTINGS>;

@@ -46,12 +46,16 @@ test("install can be repeated, and uninstall removes everything except Pepr's CR
   const ann = new Administrator();
   const first = await ann.types("install");
   expect(first).toMatchObject({ code: 0, err: "" });
-  expect(first.out).toMatch(/^context test: Porpoise .* is installed\n/);
-  expect(first.out.trimEnd().split("\n").at(-1)).toMatch(/^Porpoise is installed; apply a MySQLCluster/);
-  expect((await ann.types("install")).out).toContain("is there already");
-  expect((await ann.types("doctor")).out).toBe("a MySQLCluster passes the webhooks\n");
-  expect((await ann.types("uninstall", "--dry-run")).out).toContain("goes: the installation");
-  expect((await ann.types("uninstall")).out).toContain("Porpoise is not installed any more");
+  expect(first.out).toMatch(/^context test: installing Porpoise .*\n/);
+  expect(first.out.trimEnd().split("\n").at(-1)).toMatch(
+    /^Porpoise is installed. Next, apply a MySQLCluster/,
+  );
+  expect((await ann.types("install")).out).toContain("is already installed");
+  expect((await ann.types("doctor")).out).toBe(
+    "The admission webhooks are working: a test MySQLCluster passed a dry run\n",
+  );
+  expect((await ann.types("uninstall", "--dry-run")).out).toContain("To remove: the operator");
+  expect((await ann.types("uninstall")).out).toContain("Porpoise was uninstalled");
   const left = [...ann.api.objects.values()].filter(({ kind }) => kind !== "SelfSubjectAccessReview");
   expect(left.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([
     "CustomResourceDefinition peprstores.pepr.dev",
@@ -67,7 +71,7 @@ test("uninstall at a terminal names the context, and removes nothing until it is
   expect((await ann.types("uninstall", "--context=live")).code).toBe(1);
   expect(ann.prompts).toEqual([expect.stringMatching(/context live\nType uninstall/)]);
   expect(ann.api.objects.size).toBe(installed);
-  expect((await ann.types("uninstall")).out).toContain("Porpoise is not installed any more");
+  expect((await ann.types("uninstall")).out).toContain("Porpoise was uninstalled");
 });
 
 test("install --dry-run prints the manifests for the flags and environment without contacting the API server", async () => {
@@ -82,10 +86,10 @@ test("install --dry-run prints the manifests for the flags and environment witho
 });
 
 test.each([
-  [["upgrade"], "Porpoise is not installed here: porpoise install", 4],
+  [["upgrade"], 'Porpoise is not installed in this Kubernetes cluster; run "porpoise install"', 4],
   [["install", "--webhook-port=80"], "--webhook-port (PORPOISE_WEBHOOK_PORT): a port from 1024", 2],
-  [["install", "-n", "retail"], "install takes no namespace", 2],
-  [["install", "--namespaces=nowhere"], "there is no namespace nowhere", 1],
+  [["install", "-n", "retail"], "install does not accept -n or -A", 2],
+  [["install", "--namespaces=nowhere"], "namespace nowhere does not exist", 1],
   [["instal"], "did you mean install?", 2],
 ])("porpoise rejects %j", async (line, said, code) => {
   const answer = await new Administrator().types(...line);
@@ -98,7 +102,7 @@ test("install reports missing permissions before it changes anything", async () 
   ann.api.create = async (object) => ({ ...object, status: { allowed: false } });
   const { err, code } = await ann.types("install");
   expect(err).toContain(
-    "may not create customresourcedefinitions, mutatingwebhookconfigurations, clusterrolebindings",
+    "does not have permission to create customresourcedefinitions, mutatingwebhookconfigurations, clusterrolebindings",
   );
   expect([code, ann.api.calls]).toEqual([3, []]);
 });
@@ -144,11 +148,11 @@ test("quickstart installs Porpoise, creates a cluster, fails over twice and find
   play(ann);
   const { out, err, code } = await ann.types("quickstart");
   expect(out).toContain(
-    "context test: Kubernetes v1.33.1, 1 node, StorageClass fast. Porpoise goes to pepr-system",
+    "context test: Kubernetes v1.33.1, 1 node, StorageClass fast. Using namespace pepr-system",
   );
-  expect(out).toMatch(/the first write was acknowledged \d+ s after the start/);
-  expect(out).toMatch(/mysqld killed: shop-\d -> shop-\d, \d+ ms without an acknowledged write/);
-  expect(out).toMatch(/all \d+ acknowledged rows are on all 1 instances/);
+  expect(out).toMatch(/The first write was acknowledged \d+ s after the start/);
+  expect(out).toMatch(/Killed mysqld on the primary: shop-\d -> shop-\d, \d+ ms of write downtime/);
+  expect(out).toMatch(/No data was lost: all \d+ acknowledged rows were found on 1 of 1 instances/);
   expect([code, err]).toEqual([0, expect.not.stringContaining("error")]);
   expect(ann.programs.at(-1)?.slice(0, 5)).toEqual([
     "kubectl",

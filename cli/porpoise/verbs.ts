@@ -16,23 +16,29 @@ const NAMESPACES: readonly string[] = ["namespace", "all-namespaces"];
 
 export const PORPOISE: Program = {
   name: "porpoise",
-  about: "Porpoise, MySQL on Kubernetes: bring it into a cluster, and look after the installation.",
+  about: "Install and maintain Porpoise, a Kubernetes operator for highly available MySQL.",
   // This must match earlier releases, because server-side apply tracks field ownership by this name.
   fieldManager: "porpoise-deploy",
   common: Object.fromEntries(Object.entries(COMMON).filter(([name]) => !NAMESPACES.includes(name))),
 };
 
 export const verbsOf = (product: Product): readonly Verb[] =>
-  [quickstart(product), install(product), upgrade(product), uninstall, doctor, version(product), help].map(
-    withoutNamespace,
-  );
+  [
+    quickstart(product),
+    install(product),
+    upgrade(product),
+    uninstall,
+    doctor,
+    version(product),
+    { ...help, examples: help.examples?.replace("kubectl ", "") },
+  ].map(withoutNamespace);
 
 const withoutNamespace = (verb: Verb): Verb => ({
   ...verb,
   run: (call) => {
     if (call.common.namespace !== undefined || call.common["all-namespaces"])
       throw misused(
-        `${verb.name} takes no namespace: Porpoise has one of its own, and --namespaces names those that it looks after`,
+        `${verb.name} does not accept -n or -A, because Porpoise runs in its own namespace. To limit the namespaces that it watches, install it with --namespaces`,
       );
     return verb.run(call);
   },

@@ -38,7 +38,7 @@ beforeEach(() => {
 
 test("status shows the named cluster with its backups and events", async () => {
   const { out, code } = await person.types("status", "shop");
-  expect(out).toMatch(/Status +Ready, 3\/3 instances serve/);
+  expect(out).toMatch(/Status +Ready, 3\/3 instances ready/);
   expect(out).toMatch(/Last backup .* nightly-20261121, 1.2Gi/);
   expect(out).toMatch(/FailedOver +shop-1 took over/);
   expect(out).not.toContain("Not shown");
@@ -51,14 +51,14 @@ test("status with a tenant's permissions omits only the events, and says so", as
   const { out, err, code } = await person.types("status", "shop");
   expect([err, code]).toEqual(["", 0]);
   const [page] = all.split("\nEvents\n");
-  expect(out).toBe(`${page}\nNot shown\n  events: you have no right to list Events\n`);
+  expect(out).toBe(`${page}\nNot shown\n  events: you do not have permission to list Events\n`);
 });
 
 test("status works with only get permission on the cluster", async () => {
   person.api.mayDo = (verb, resource) => verb === "get" && resource === "porpoise.dev/mysqlclusters";
   const { out, code } = await person.types("status", "shop");
   expect(out).toContain("shop-1, at shop-primary.retail.svc:3306");
-  expect(out.match(/you have no right/g)).toHaveLength(6);
+  expect(out.match(/you do not have permission/g)).toHaveLength(6);
   expect(code).toBe(0);
 });
 
@@ -72,7 +72,7 @@ test("status exits with 3 if the cluster cannot be read", async () => {
 describe("cluster selection", () => {
   test("exits with 4 if the cluster does not exist", async () => {
     const { err, code } = await person.types("status", "web");
-    expect(err).toContain("there is no MySQLCluster web in namespace retail; -n names another");
+    expect(err).toContain("MySQLCluster web not found in namespace retail; use -n to choose another");
     expect(code).toBe(4);
   });
 
@@ -81,13 +81,15 @@ describe("cluster selection", () => {
     expect((await person.types("status", "shop", "-A")).out).toContain("retail/shop");
     person.api.put({ ...cluster, metadata: { ...cluster.metadata, namespace: "sales" } });
     const { err, code } = await person.types("status", "shop", "-A");
-    expect(err).toContain("there are several: retail/shop, sales/shop");
+    expect(err).toContain("found more than one MySQLCluster: retail/shop, sales/shop");
     expect(code).toBe(2);
     expect((await person.types("status", "-A")).out).toMatch(/^NAMESPACE .*\nretail .*\nsales .*\n$/);
   });
 
   test("reports a namespace without clusters", async () => {
-    expect((await person.types("status", "-n", "empty")).out).toBe("There is no MySQLCluster in empty.\n");
+    expect((await person.types("status", "-n", "empty")).out).toBe(
+      "No MySQLClusters found in namespace empty.\n",
+    );
   });
 });
 
@@ -101,8 +103,8 @@ test("status -w prints each change once to a pipe, until Ctrl-C", async () => {
   };
   const { out, code } = await person.types("status", "shop", "-w");
   expect(out.match(/^Status .*$/gm)).toEqual([
-    "Status          Ready, 3/3 instances serve, 3 of 3 voters answer",
-    "Status          FailingOver, 3/3 instances serve, 3 of 3 voters answer",
+    "Status            Ready, 3/3 instances ready, 3 of 3 voters reachable",
+    "Status            FailingOver, 3/3 instances ready, 3 of 3 voters reachable",
   ]);
   expect(code).toBe(130);
 });

@@ -5,9 +5,12 @@ import { verb } from "../frame/verb";
 
 export const stop = verb({
   name: "stop",
-  help: "Take a cluster's pods away; volumes, Secrets and Services stay",
+  help: "Stop a cluster, keeping its volumes, Secrets and Services",
   words: [{ name: "CLUSTER" }],
   switches: { ...TIMING, ...ACT },
+  examples: `
+# Stop all pods of the cluster shop
+kubectl porpoise stop shop`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);
     const details = { type: "stop", ...readTiming(call.switches) } as const;

@@ -5,15 +5,21 @@ import { verb } from "../frame/verb";
 
 export const switchover = verb({
   name: "switchover",
-  help: "Hand the primary over to another instance",
+  help: "Make another instance the primary without losing commits",
   words: [{ name: "CLUSTER", optional: true }],
   switches: {
-    to: { type: "string", value: "INSTANCE", help: "the next primary; the one furthest ahead if absent" },
+    to: {
+      type: "string",
+      value: "INSTANCE",
+      help: "Instance to promote. Defaults to the most up-to-date replica.",
+    },
     ...TIMING,
     ...ACT,
   },
-  more: `
+  examples: `
+# Switch over to the most up-to-date replica
 kubectl porpoise switchover shop
+# Make shop-2 the primary
 kubectl porpoise switchover shop --to=shop-2`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);

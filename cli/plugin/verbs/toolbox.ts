@@ -14,12 +14,12 @@ const SWITCHES = {
   account: {
     type: "string",
     value: "USER",
-    help: "log in as this MySQLUser; as the application if absent",
+    help: "MySQLUser to log in as. Defaults to the application account.",
   },
   image: {
     type: "string",
     value: "IMAGE",
-    help: `one with the tools in it; ${DEBIAN}, which installs them, if absent`,
+    help: `Image that already contains the tools. By default they are installed into ${DEBIAN} at startup.`,
   },
   ...DRY_RUN,
 } as const;
@@ -29,13 +29,18 @@ export const toolbox = verb({
   help: "Open a shell with mysqldump, mydumper, sysbench and Percona Toolkit",
   words: [{ name: "CLUSTER", optional: true }],
   switches: SWITCHES,
-  rest: "a command, as mysqldump app",
-  more: `
+  rest: "COMMAND [ARGS...]",
+  description: [
+    "Starts a pod and deletes it when you exit. The tools are configured to log in to the primary. Use -h $REPLICAS to connect to the replicas.",
+  ],
+  examples: `
+# Open a shell for the cluster shop
 kubectl porpoise toolbox shop
+# Dump a database to a local file
 kubectl porpoise toolbox shop -- mysqldump app > app.sql
-kubectl porpoise toolbox shop --account=admin -- pt-online-schema-change --alter "ADD COLUMN note text" D=app,t=orders --execute
-
-Each tool is logged in, on the primary; -h $REPLICAS leads to the replicas. The pod is gone when you leave.`,
+# Change a table online as the MySQLUser admin
+kubectl porpoise toolbox shop --account=admin -- \\
+  pt-online-schema-change --alter "ADD COLUMN note text" D=app,t=orders --execute`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);
     const { account, image } = call.switches;

@@ -34,8 +34,8 @@ test("top prints one line per query, most expensive first", async () => {
   person.environment["NO_COLOR"] = "1";
   const { out, code } = await person.types("top", "shop");
   const [title, head, first = "", second] = out.split("\n");
-  expect([title, code]).toEqual(["shop-0 (primary), the last 59 min", 0]);
-  expect(head).toBe("SHARE   TIME    CALLS   EACH     ROWS EACH   ERRORS   DIGEST     STATEMENT");
+  expect([title, code]).toEqual(["Top queries on shop-0 (primary) in the last 59 min", 0]);
+  expect(head).toBe("SHARE   TIME    CALLS   AVG      ROWS/CALL   ERRORS   DIGEST     STATEMENT");
   expect(first).toMatch(
     /^75 %    30 s    10      3\.0 s    10          0        12345678   SELECT \* FROM �\[2Jorders x+…$/,
   );
@@ -52,20 +52,20 @@ test("top supports another sort key, a replica and JSON output", async () => {
 
 test("top --digest prints a sample and its execution plan", async () => {
   const { out } = await person.types("top", "shop", "--digest=abcd");
-  expect(out).toContain("Rows       5,000,000 read, 10 sent\n");
+  expect(out).toContain("Rows       5,000,000 examined, 10 sent\n");
   expect(out).toContain("  SELECT * FROM orders WHERE id = 7\n\nPlan\n  -> Rows fetched\n");
 });
 
 test.each([
-  [["--digest=99"], "no statement of the last hour begins with 99"],
-  [["--limit=0"], "--limit is 1 to 50; got 0"],
+  [["--digest=99"], "no query of the last hour has a digest that starts with 99"],
+  [["--limit=0"], "--limit must be an integer from 1 to 50; got 0"],
 ])("top rejects %j", async (switches, said) => {
   expect((await person.types("top", "shop", ...switches)).err).toContain(said);
 });
 
 test("top reports an outdated agent or a disabled performance_schema", async () => {
   answer = { reason: "no GET /v1/statements here" };
-  expect((await person.types("top", "shop")).err).toContain("the agent of shop-0 is older");
+  expect((await person.types("top", "shop")).err).toContain("the agent of shop-0 is too old");
   answer = { since: "2026-11-21T11:01:00Z", seconds: 0, statements: [], isOff: true };
   expect((await person.types("top", "shop")).err).toContain("performance_schema is off");
 });

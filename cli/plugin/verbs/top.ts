@@ -11,22 +11,38 @@ import { ordered, ORDERS, span, type Order } from "../top/figures";
 import { aboutOne, tableOf } from "../top/page";
 
 const SWITCHES = {
-  by: { type: "string", value: "ORDER", choices: ORDERS, help: "what counts: time if absent" },
-  limit: { type: "string", value: "N", help: "how many; 10 if absent" },
-  digest: { type: "string", value: "DIGEST", help: "all about this one, with an example and its plan" },
-  replica: { type: "boolean", help: "on a replica instead of the primary" },
-  instance: { type: "string", value: "INSTANCE", help: "on this one, as shop-2" },
+  by: { type: "string", value: "KEY", choices: ORDERS, defaultText: "time", help: "Sort key." },
+  limit: {
+    type: "string",
+    value: "NUMBER",
+    defaultText: "10",
+    help: "Number of queries to show, from 1 to 50.",
+  },
+  digest: {
+    type: "string",
+    value: "DIGEST",
+    help: "Show the details of the query whose digest has this prefix.",
+  },
+  replica: { type: "boolean", help: "Read the statistics of a replica instead of the primary." },
+  instance: {
+    type: "string",
+    value: "INSTANCE",
+    help: "Read the statistics of this instance, for example shop-2.",
+  },
 } as const satisfies Switches;
 
 export const top = verb({
   name: "top",
-  help: "Show which statements cost most in the last hour",
+  help: "Show the most expensive queries of the last hour",
   words: [{ name: "CLUSTER", optional: true }],
   switches: SWITCHES,
-  more: `
+  examples: `
+# Show the queries with the highest total time on the primary
 kubectl porpoise top shop
+# Show the queries that examined the most rows on a replica
 kubectl porpoise top shop --by=rows --replica
-kubectl porpoise top shop --digest=8a2d3739     with the values of one statement, and how MySQL runs it`,
+# Show one query with sample values and its execution plan
+kubectl porpoise top shop --digest=8a2d3739`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);
     const { by = "time", digest, replica, instance: wish } = call.switches;
@@ -34,14 +50,13 @@ kubectl porpoise top shop --digest=8a2d3739     with the values of one statement
     const { name, namespace = "default" } = cluster.metadata;
     const member = { cluster: name, namespace, instance };
     const most = limitOf(call.switches.limit);
-    const told = await statementsOf(call, member);
-    if (told.isOff) throw new Failure(`MySQL counts no statements on ${instance}: performance_schema is off`);
-    if (digest !== undefined) return showOne(call, member, { told, digest });
-    const statements = ordered(told.statements, by as Order).slice(0, most);
+    const statistics = await statementsOf(call, member);
+    if (digest !== undefined) return showOne(call, member, { statistics, digest });
+    const statements = ordered(statistics.statements, by as Order).slice(0, most);
     const { paint } = call.output;
-    call.output.show({ instance, ...told, statements }, () => [
-      `${instance} (${role}), the last ${span(told.since, call.world.nowMs())}`,
-      ...tableOf({ statements, seconds: told.seconds, columns: call.world.out.columns, paint }),
+    call.output.show({ instance, ...statistics, statements }, () => [
+      `Top queries on ${instance} (${role}) in the last ${span(statistics.since, call.world.nowMs())}`,
+      ...tableOf({ statements, seconds: statistics.seconds, columns: call.world.out.columns, paint }),
     ]);
   },
 });
@@ -51,21 +66,21 @@ const MOST = 50;
 function limitOf(text = "10"): number {
   const limit = Number(text);
   if (!Number.isInteger(limit) || limit < 1 || limit > MOST)
-    throw misused(`--limit is 1 to ${MOST}; got ${text}`);
+    throw misused(`--limit must be an integer from 1 to ${MOST}; got ${text}`);
   return limit;
 }
 
 async function showOne(
   call: Call<typeof SWITCHES>,
   member: Member,
-  { told, digest }: { readonly told: Statements; readonly digest: string },
+  { statistics, digest }: { readonly statistics: Statements; readonly digest: string },
 ): Promise<void> {
-  const found = told.statements.filter((one) => one.digest.startsWith(digest));
+  const found = statistics.statements.filter((one) => one.digest.startsWith(digest));
   const [first] = found;
   if (first === undefined || digest === "")
-    throw new Failure(`no statement of the last hour begins with ${digest}`);
+    throw new Failure(`no query of the last hour has a digest that starts with ${digest}`);
   if (new Set(found.map((one) => one.digest)).size > 1)
-    throw misused(`${digest} is the beginning of several digests`);
+    throw misused(`--digest=${digest} matches more than one query; use a longer prefix`);
   const answer = messageIn(
     STATEMENT_EXAMPLE,
     await askAgent(call, member, { path: `/v1/statements/${first.digest}` }),

@@ -5,20 +5,28 @@ import { verb } from "../frame/verb";
 
 export const upgrade = verb({
   name: "upgrade",
-  help: "Go to another version of MySQL, and back if the first instance does not start with it",
+  help: "Upgrade a cluster to another MySQL version",
   words: [{ name: "CLUSTER" }, { name: "VERSION" }],
   switches: {
-    check: { type: "boolean", help: "only list what that version no longer has and the cluster uses" },
+    check: {
+      type: "boolean",
+      help: "Only check whether the cluster uses features that the new version has removed.",
+    },
     image: {
       type: "string",
       value: "IMAGE",
-      help: "of that version, for a cluster with an image of its own",
+      help: "Image of the new version, for a cluster that uses a custom image.",
     },
     ...TIMING,
     ...ACT,
   },
-  more: `
+  description: ["If the first instance does not start with the new version, the upgrade is rolled back."],
+  examples: `
+# Check whether the cluster shop can be upgraded to MySQL 9.7
 kubectl porpoise upgrade shop 9.7 --check
+# Upgrade it
+kubectl porpoise upgrade shop 9.7
+# Upgrade with a custom image
 kubectl porpoise upgrade shop 9.7.5 --image=registry.example.com/mysql:9.7.5`,
   async run(call) {
     const [name, version = ""] = call.words;

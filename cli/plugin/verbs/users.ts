@@ -20,17 +20,32 @@ import {
 } from "../users/account";
 
 const SWITCHES = {
-  on: { type: "string", value: "CLUSTER", help: "of this cluster; the only one if absent" },
-  database: { type: "string", value: "NAME", multiple: true, help: "create: where it has its rights" },
+  on: {
+    type: "string",
+    value: "CLUSTER",
+    help: "Cluster to create the user on, or to filter the list by. Optional if the namespace has only one.",
+  },
+  database: {
+    type: "string",
+    value: "NAME",
+    multiple: true,
+    help: 'For create: database to grant privileges on, or "*" for all.',
+  },
   preset: {
     type: "string",
-    value: "SET",
+    value: "PRESET",
     choices: PRESETS,
     multiple: true,
-    help: "create: what it may do; readWrite if absent",
+    defaultText: "readWrite",
+    help: "For create: privileges to grant.",
   },
-  host: { type: "string", value: "HOST", multiple: true, help: "create: where it may connect from" },
-  at: { ...TIMING.at, help: `rotate: ${TIMING.at.help}` },
+  host: {
+    type: "string",
+    value: "HOST",
+    multiple: true,
+    help: "For create: host that the user may connect from.",
+  },
+  at: { ...TIMING.at, help: "For rotate: start immediately, or in the next maintenance window." },
   ...YES,
   ...ACT,
 } as const;
@@ -46,7 +61,7 @@ const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promis
     const next = (user: MySQLUser): string[] => {
       const read = `kubectl get secret ${secretOf(user)} -n ${user.metadata.namespace}`;
       return [
-        `Secret ${secretOf(user)} has its name, password and addresses, as:`,
+        `Secret ${secretOf(user)} contains the username, password and endpoints. To print the connection URI, run:`,
         `  ${read} -o jsonpath='{.data.uri}' | base64 -d`,
       ];
     };
@@ -71,24 +86,21 @@ const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promis
     const { api } = await call.connect();
     if (call.switches["dry-run"]) {
       if (call.switches["dry-run"] === "server") await api.tryDelete(refTo(user.metadata));
-      call.output.lines([`would delete MySQLUser ${name}, and with it ${dropped(user)}`]);
+      call.output.lines([`would delete ${dropped(user)}`]);
       return EXIT.done;
     }
     await announceContext(call);
     if (isInteractive(call.world)) {
-      call.output.note(
-        `This deletes MySQLUser ${name} in ${user.metadata.namespace}, and with it ${dropped(user)}.`,
-      );
+      call.output.note(`This deletes ${dropped(user)}.`);
       await confirm(call, name);
     }
     await api.delete(refTo(user.metadata), user.metadata.uid);
     if (call.switches["no-wait"]) return EXIT.done;
-    const cancel = "nothing can; create it again";
     const ended = await follow<MySQLUser>(call, user, {
-      ...{ progressOf: removalProgress, cancel },
-      gone: good("the account is gone"),
+      progressOf: removalProgress,
+      gone: good(`Deleted ${dropped(user)}`),
     });
-    if (ended) call.output.lines([`MySQLUser ${name} is gone, and with it ${dropped(user)}`]);
+    if (ended) call.output.lines([ended.result]);
     return EXIT.done;
   },
   secret: async (call, name) => {
@@ -102,18 +114,24 @@ const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promis
 
 export const users = verb({
   name: "users",
-  help: "List, create, rotate or drop accounts, or name their Secret",
+  help: "Manage MySQL accounts and their passwords",
   words: [
     { name: "ACTION", optional: true, choices: ["list", ...Object.keys(ACTIONS)] },
     { name: "USER", optional: true },
   ],
   switches: SWITCHES,
-  more: `
+  examples: `
+# List the MySQLUsers in the current namespace
 kubectl porpoise users
+# Create a user that can read and write one database
 kubectl porpoise users create orders-api --on=shop --database=orders
+# Create a user that can read all databases
 kubectl porpoise users create reports --on=shop --database='*' --preset=readOnly
-kubectl porpoise users rotate orders-api      a new password; the old one works for the overlap
-kubectl porpoise users secret orders-api      where name, password and addresses are
+# Rotate a password. The old one stays valid during the overlap period
+kubectl porpoise users rotate orders-api
+# Print the name of the Secret with the user's credentials
+kubectl porpoise users secret orders-api
+# Delete a user
 kubectl porpoise users drop orders-api`,
   async run(call) {
     const [action = "list", name] = call.words;
@@ -122,8 +140,10 @@ kubectl porpoise users drop orders-api`,
     if (action === "list") return list(call);
     const act = ACTIONS[action];
     if (!act)
-      throw misused(`users can list, ${Object.keys(ACTIONS).join(", ")}; got ${JSON.stringify(action)}`);
-    if (name === undefined) throw misused(`users ${action} needs the name of a MySQLUser`);
+      throw misused(
+        `the action for users must be one of list, ${Object.keys(ACTIONS).join(", ")}; got ${JSON.stringify(action)}`,
+      );
+    if (name === undefined) throw misused(`users ${action} requires the name of a MySQLUser`);
     return act(call, name);
   },
 });
@@ -134,9 +154,11 @@ async function list(call: UsersCall): Promise<number> {
   const all = await api.list<MySQLUser>({ apiVersion: API_VERSION, kind: MYSQLUSER_KIND, ...where });
   const { on } = call.switches;
   const found = all.filter(({ spec }) => on === undefined || spec.cluster === on);
-  const own = `The application's own account is in Secret ${names.appSecret(on ?? "<cluster>")}.`;
+  const own = `The credentials of the built-in application account are in Secret ${names.appSecret(on ?? "<cluster>")}.`;
   const page =
-    found.length === 0 ? [`There is no MySQLUser${on === undefined ? "" : ` of ${on}`}.`] : listOf(found);
+    found.length === 0
+      ? [`No MySQLUsers found${on === undefined ? "" : ` for cluster ${on}`}.`]
+      : listOf(found);
   call.output.show(found, () => [...page, own]);
   return EXIT.done;
 }
@@ -148,8 +170,10 @@ async function userNamed(call: UsersCall, name: string): Promise<MySQLUser> {
   const { api, namespace } = await call.connect();
   const found = await api.get<MySQLUser>(refTo({ name, namespace }));
   if (found) return found;
-  throw new Failure(`there is no MySQLUser ${name} in namespace ${namespace}`, EXIT.absent);
+  throw new Failure(`MySQLUser ${name} not found in namespace ${namespace}`, EXIT.absent);
 }
 
-const dropped = ({ spec }: MySQLUser): string =>
-  spec.deletionPolicy === "retain" ? "nothing in MySQL (deletionPolicy: retain)" : "its account in MySQL";
+const dropped = ({ metadata: { namespace, name }, spec }: MySQLUser): string =>
+  spec.deletionPolicy === "retain"
+    ? `MySQLUser ${namespace}/${name}, but not its MySQL account (deletionPolicy: retain)`
+    : `MySQLUser ${namespace}/${name} and its MySQL account`;

@@ -5,15 +5,18 @@ import { verb } from "../frame/verb";
 
 export const verify = verb({
   name: "verify",
-  help: "Compare the data of all instances, while clients write",
+  help: "Check that all instances have the same data",
   words: [{ name: "CLUSTER", optional: true }],
   switches: {
-    database: { type: "string", value: "NAME", multiple: true, help: "only this one; may be repeated" },
+    database: { type: "string", value: "NAME", multiple: true, help: "Compare only this database." },
     ...TIMING,
     ...ACT,
   },
-  more: `
+  description: ["Applications can keep writing during the comparison."],
+  examples: `
+# Compare all databases of the cluster shop, allowing up to 12 hours
 kubectl porpoise verify shop --timeout=12h
+# Compare one database
 kubectl porpoise verify shop --database=orders`,
   async run(call) {
     const cluster = await clusterNamed(call, call.words[0]);

@@ -39,9 +39,9 @@ test("version shows unreadable components as unknown, with the reason", async ()
   person.api.mayDo = (_, resource) => resource.startsWith("porpoise.dev/");
   person.api.pages.clear();
   const { out, code } = await person.types("version", "shop");
-  expect(out).toMatch(/controller +not known: cannot get Deployment: .* is forbidden/);
+  expect(out).toMatch(/controller +unknown: cannot get Deployment: .* is forbidden/);
   expect(out).toMatch(/MySQL +9.7.4/);
-  expect(out).toMatch(/agent of shop-0 +not known: .* is forbidden/);
+  expect(out).toMatch(/agent of shop-0 +unknown: .* is forbidden/);
   expect(code).toBe(0);
 });
 

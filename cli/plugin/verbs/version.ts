@@ -13,14 +13,19 @@ import {
 } from "../versions/versions";
 
 const SWITCHES = {
-  client: { type: "boolean", help: "only that of the plugin; asks nobody" },
+  client: { type: "boolean", help: "Show only the plugin version, without contacting the API server." },
 } as const satisfies Switches;
 
 export const version = verb({
   name: "version",
-  help: "Tell the versions of plugin, controller, agents and MySQL",
+  help: "Show the plugin, controller, agent and MySQL versions",
   words: [{ name: "CLUSTER", optional: true }],
   switches: SWITCHES,
+  examples: `
+# Show the versions for all clusters in the current namespace
+kubectl porpoise version
+# Show only the plugin version
+kubectl porpoise version --client`,
   async run(call) {
     const plugin: Version = { of: "kubectl porpoise", version: OWN };
     const { general, clusters } = call.switches.client ? { general: [], clusters: [] } : await asked(call);

@@ -48,7 +48,7 @@ export const controllerVersion = (api: Api): Promise<Version> =>
   known("controller", async () => {
     const { namespace, app: name } = CONTROLLER;
     const found = await api.get<Deployment>({ apiVersion: "apps/v1", kind: "Deployment", namespace, name });
-    if (!found) throw new Error(`there is no Deployment ${namespace}/${name}`);
+    if (!found) throw new Error(`Deployment ${namespace}/${name} not found`);
     const [container] = found.spec?.template?.spec?.containers ?? [];
     return found.metadata.labels?.["app.kubernetes.io/version"] ?? container?.image;
   });
@@ -77,7 +77,7 @@ async function agentVersion(api: Api, namespace: string, name: string): Promise<
   );
   if (told !== undefined) return told;
   const pod = await api.get<Pod>({ apiVersion: "v1", kind: "Pod", namespace, name });
-  if (!pod) throw new Error("its pod is away");
+  if (!pod) throw new Error(`pod ${name} not found`);
   return pod.spec?.initContainers?.[0]?.image;
 }
 

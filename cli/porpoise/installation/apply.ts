@@ -66,13 +66,13 @@ export async function applyNamespace(
   const others = await otherModules(kube);
   await applyAll(kube, others.length === 0 ? namespaces.map(enforced) : namespaces);
   if (others.length === 0) return;
-  const who = `${NAMESPACE} has ${others.join(", ")}, too`;
+  const who = `namespace ${NAMESPACE} also contains ${others.join(", ")}`;
   const ref = { apiVersion: "v1", kind: "Namespace", name: NAMESPACE };
   const stored = await kube.get<Manifest & KubeObject>(ref);
   const isRefused = stored !== undefined && isEnforced(stored);
   say(
     isRefused
-      ? `${who}: pods that are not "restricted" are refused there, which somebody has set; ${RELAX}`
-      : `${who}: pods that are not "restricted" are warned of there, not refused`,
+      ? `${who} and already enforces the "restricted" Pod Security Standard, which may reject those pods; ${RELAX}`
+      : `${who}, so the "restricted" Pod Security Standard is set to warn instead of enforce`,
   );
 }

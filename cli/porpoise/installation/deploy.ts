@@ -43,7 +43,7 @@ export async function deploy(kube: Installer, manifests: readonly Manifest[], sa
   await applyAll(kube, kept.filter(isWebhook));
   await awaitTrust(kube);
   // Permissions that only the old pods needed are removed last.
-  for (const ref of await prune(kube, kept)) say(`removed ${ref}, of the former release`);
+  for (const ref of await prune(kube, kept)) say(`removed ${ref}, which is no longer needed`);
   await requirePassage(kube, say);
 }
 
@@ -75,7 +75,9 @@ export async function keepInstalled(
 export async function requireNamespaces(kube: Pick<Kube, "get">, names: readonly string[]): Promise<void> {
   for (const name of names) {
     if (!(await kube.get({ apiVersion: "v1", kind: "Namespace", name })))
-      throw new Error(`PORPOISE_NAMESPACES: there is no namespace ${name}; kubectl create namespace ${name}`);
+      throw new Error(
+        `--namespaces (PORPOISE_NAMESPACES): namespace ${name} does not exist; create it with kubectl create namespace ${name}`,
+      );
   }
 }
 
@@ -83,7 +85,7 @@ export async function requireNamespaces(kube: Pick<Kube, "get">, names: readonly
 async function requirePassage(kube: Installer, say: Say): Promise<void> {
   const obstacle = await examine(kube, say);
   if (obstacle?.isOurs === true)
-    throw new Error(`Porpoise is installed, but no MySQLCluster can be made: ${obstacle.what}`);
+    throw new Error(`Porpoise is installed, but MySQLClusters cannot be created: ${obstacle.what}`);
   if (obstacle) say(obstacle.what);
 }
 
@@ -104,5 +106,5 @@ const awaitTrust = (kube: Pick<Kube, "get">): Promise<void> =>
     TRUST_TIMEOUT_MS,
     async () => (await readWebhooks(kube)).every(isTrusted),
     () =>
-      `the controller has not set the webhooks' CA; see kubectl -n ${NAMESPACE} logs deployment/${WATCHER}`,
+      `the controller has not set the webhooks' CA bundle; see kubectl -n ${NAMESPACE} logs deployment/${WATCHER}`,
   );

@@ -45,7 +45,7 @@ test("doctor retries until the dry run passes and prints each problem once", asy
   vi.useRealTimers();
   expect(said).toEqual([
     expect.stringContaining("waiting for the webhooks: port 3000 of the admission pods is closed"),
-    "waiting for the webhooks: the API server does not ask the webhooks: is Porpoise installed?",
+    "waiting for the webhooks: the API server did not call the admission webhooks; check that Porpoise is installed",
   ]);
 });
 

@@ -49,7 +49,10 @@ async function tryCluster(kube: Patient, namespace: string): Promise<Refusal | u
     });
     // Only the mutating webhook sets this label. A schema default could not.
     if (made.metadata.labels?.[LABEL.cluster] === metadata.name) return undefined;
-    return { status: 0, reason: "the API server does not ask the webhooks: is Porpoise installed?" };
+    return {
+      status: 0,
+      reason: "the API server did not call the admission webhooks; check that Porpoise is installed",
+    };
   } catch (error) {
     if (error instanceof KubeError) return error;
     throw error;

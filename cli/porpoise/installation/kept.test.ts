@@ -47,7 +47,7 @@ test("the restricted Pod Security Standard only warns if another Pepr module sha
   expect(labels()).not.toHaveProperty([ENFORCE]);
   expect(labels()).toMatchObject({ "pod-security.kubernetes.io/warn": "restricted" });
   expect(said.at(-1)).toBe(
-    'pepr-system has pepr-uds-core, too: pods that are not "restricted" are warned of there, not refused',
+    'namespace pepr-system also contains pepr-uds-core, so the "restricted" Pod Security Standard is set to warn instead of enforce',
   );
 });
 

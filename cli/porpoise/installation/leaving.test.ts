@@ -20,12 +20,12 @@ test("install waits for a terminating namespace, with a timeout", async () => {
   const said: string[] = [];
   const say = (line: string) => void said.push(line);
   await expect(awaitRemovals(kube, [], { say, limitMs: 0 })).rejects.toThrow(
-    "after 0 s namespace pepr-system is still being deleted: see kubectl get namespace pepr-system -o yaml",
+    "timed out after 0 s: namespace pepr-system is still being deleted: see kubectl get namespace pepr-system -o yaml",
   );
   const waiting = awaitRemovals(kube, [], { say });
   kube.objects.clear();
   await expect(waiting).resolves.toBeUndefined();
-  expect(said[0]).toBe("waiting for what is being deleted: namespace pepr-system");
+  expect(said[0]).toBe("waiting for the deletion of namespace pepr-system");
 });
 
 test("install reports the finalizer that blocks a terminating CRD and how to remove it", async () => {
@@ -39,7 +39,7 @@ test("install reports the finalizer that blocks a terminating CRD and how to rem
   const metadata = { name: "shop", namespace: "retail", finalizers: ["porpoise.dev/cleanup"], ...going };
   kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata });
   await expect(awaitRemovals(kube, [kind], { say, limitMs: 0 })).rejects.toThrow(
-    "kind mysqlclusters.porpoise.dev is still being deleted: MySQLCluster retail/shop has the finalizer porpoise.dev/cleanup",
+    "CRD mysqlclusters.porpoise.dev is still being deleted: MySQLCluster retail/shop has the finalizer porpoise.dev/cleanup",
   );
   expect(said.at(-1)).toContain("kubectl -n retail patch mysqlclusters.porpoise.dev shop --type=merge");
 });

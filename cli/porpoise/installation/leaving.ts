@@ -33,7 +33,7 @@ export async function awaitRemovals(
     return left.length === 0;
   };
   if (await areGone()) return;
-  say(`waiting for what is being deleted: ${left.map(nameOf).join(", ")}`);
+  say(`waiting for the deletion of ${left.map(nameOf).join(", ")}`);
   let holders = "";
   const areGoneOrTold = async (): Promise<boolean> => {
     const done = await areGone();
@@ -49,7 +49,7 @@ export async function awaitRemovals(
 }
 
 const nameOf = (object: KubeObject): string =>
-  object.kind === "Namespace" ? `namespace ${object.metadata.name}` : `kind ${object.metadata.name}`;
+  object.kind === "Namespace" ? `namespace ${object.metadata.name}` : `CRD ${object.metadata.name}`;
 
 const commandOf = (object: KubeObject | undefined): string =>
   `${object?.kind === "Namespace" ? "namespace" : "crd"} ${object?.metadata.name ?? ""}`;
@@ -66,8 +66,8 @@ async function holdersOf(kube: Pick<Kube, "list">, { metadata, spec }: Kind): Pr
       const { namespace = "default", name, finalizers = [] } = one.metadata;
       const release = `kubectl -n ${namespace} patch ${metadata.name} ${name} --type=merge -p '{"metadata":{"finalizers":null}}'`;
       return (
-        `${describeRef(refOf(one))} has the finalizer ${finalizers.join(", ")}. A running controller takes that away, ` +
-        `unless the object is protected; where none runs, end it with ${release}: the pods go, retained volumes stay`
+        `${describeRef(refOf(one))} has the finalizer ${finalizers.join(", ")}. A running controller removes it unless deletion protection is on. ` +
+        `If no controller is running, this command removes it, which deletes the pods but keeps retained volumes: ${release}`
       );
     });
 }

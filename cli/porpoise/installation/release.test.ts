@@ -6,13 +6,13 @@ const same = { version: "0.2.0", build: "1abc" };
 const now = { version: "0.2.0", build: "2abc" };
 
 test.each([
-  [undefined, now, "Porpoise 0.2.0 (build 2abc) is installed"],
-  [old, now, "Porpoise is upgraded from 0.1.0 (build 0abc) to 0.2.0 (build 2abc)"],
-  [same, now, "Porpoise is upgraded from 0.2.0 (build 1abc) to 0.2.0 (build 2abc)"],
-  [now, now, "Porpoise 0.2.0 (build 2abc) is there already"],
-  [now, old, "Porpoise goes BACK from 0.2.0 (build 2abc) to 0.1.0 (build 0abc)"],
-  [{ version: "0.10.0" }, now, "Porpoise goes BACK from 0.10.0 to 0.2.0"],
-  [{}, now, "Porpoise is upgraded from an unknown version to"],
+  [undefined, now, "installing Porpoise 0.2.0 (build 2abc)"],
+  [old, now, "upgrading Porpoise from 0.1.0 (build 0abc) to 0.2.0 (build 2abc)"],
+  [same, now, "upgrading Porpoise from 0.2.0 (build 1abc) to 0.2.0 (build 2abc)"],
+  [now, now, "Porpoise 0.2.0 (build 2abc) is already installed"],
+  [now, old, "DOWNGRADING Porpoise from 0.2.0 (build 2abc) to 0.1.0 (build 0abc)"],
+  [{ version: "0.10.0" }, now, "DOWNGRADING Porpoise from 0.10.0 to 0.2.0"],
+  [{}, now, "upgrading Porpoise from an unknown version to"],
 ])("describes the release change from %j to %j", (from, to, text) =>
   expect(changeText(from, to)).toContain(text),
 );

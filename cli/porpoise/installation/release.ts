@@ -35,15 +35,15 @@ export const releaseText = ({ version, build }: Release): string =>
   `${version ?? "an unknown version"}${build === undefined ? "" : ` (build ${build.slice(0, 8)})`}`;
 
 export function changeText(from: Release | undefined, to: Release): string {
-  if (!from) return `Porpoise ${releaseText(to)} is installed`;
+  if (!from) return `installing Porpoise ${releaseText(to)}`;
   if (from.version === to.version && from.build === to.build)
-    return `Porpoise ${releaseText(to)} is there already; its objects are applied again`;
+    return `Porpoise ${releaseText(to)} is already installed; reapplying its manifests`;
   if (isOlder(to.version, from.version))
     return (
-      `Porpoise goes BACK from ${releaseText(from)} to ${releaseText(to)}: ` +
-      "what the later release has stored in fields that this one does not know is dropped"
+      `DOWNGRADING Porpoise from ${releaseText(from)} to ${releaseText(to)}: ` +
+      "values in fields that the older release does not support will be dropped"
     );
-  return `Porpoise is upgraded from ${releaseText(from)} to ${releaseText(to)}`;
+  return `upgrading Porpoise from ${releaseText(from)} to ${releaseText(to)}`;
 }
 
 const numbersOf = (version: string): number[] => version.split(/[.+-]/).slice(0, 3).map(Number);
