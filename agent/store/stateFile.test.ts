@@ -20,7 +20,7 @@ function record(change: Partial<Durable> = {}, relaxed = true): StateRecord {
   return { ...fresh, host: { ...host, relaxed }, durable: { ...fresh.durable, term: 9, config, ...change } };
 }
 
-/** Whether the second was written in place; it is read back as it was given. */
+/** Writes two records, checks that the second reads back, and returns whether it was written in place. */
 async function isInPlace(
   next: StateRecord,
   between = () => Promise.resolve(),
@@ -43,7 +43,7 @@ test.each([
   ["a vote", record({ term: 10, vote: voters[1] })],
   ["all of a victory", record({ ...won, patienceMs: 120_000, config: { ...config, term: 1e12 } })],
   ["a primary that flushes", record({}, false)],
-])("%s changes the first sector alone, in place", async (_what, next) => {
+])("%s changes only the first sector of state.json and is written in place", async (_what, next) => {
   expect(formatRecord(next).slice(SECTOR)).toBe(formatRecord(record()).slice(SECTOR));
   expect(await isInPlace(next)).toBe(true);
 });
@@ -52,17 +52,17 @@ test.each([
   ["of the same length", record({ term: 10, config: { ...config, version: 5 } })],
   ["of another", record({ term: 10, abstain: true })],
   ["with a first part that is too long", record({ vote: "v".repeat(SECTOR) })],
-])("a change of more than one sector could be torn, and is a new file: %s", async (_what, next) => {
+])("a change beyond the first sector replaces state.json to avoid a torn write: %s", async (_what, next) => {
   expect(await isInPlace(next)).toBe(false);
 });
 
 test.each([
   ["removed", () => rm(path())],
   ["made longer", () => writeFile(path(), "x".repeat(5_000))],
-])("a file that somebody has %s is made anew", async (_what, meddle) => {
+])("state.json is replaced if it was %s externally", async (_what, meddle) => {
   expect(await isInPlace(record({ term: 10 }), meddle)).toBe(false);
 });
 
-test("on a full disk a vote needs a new file, as its commits would need room", async () => {
+test("a vote is not written in place on a full disk, where the member could not commit either", async () => {
   expect(await isInPlace(record({ term: 10 }), undefined, 0)).toBe(false);
 });

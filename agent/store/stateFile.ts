@@ -1,9 +1,10 @@
 /**
- * Brings `state.json` to the disk, so that a power cut leaves the old text or the new one. Elections wait for
- * it, three times in a row.
+ * Writes `state.json` atomically, so that a power loss leaves either the old or the new contents. An election
+ * waits for three such writes in a row.
  *
- * A new file takes five calls, each of which waits for a thread on busy CPUs, and two commits of the file
- * system's journal. A change within the first sector is written in place: one wait, and no journal.
+ * Replacing the file takes five calls, each of which waits for a thread on busy CPUs, and two commits of the
+ * file system's journal. A change within the first sector is written in place, with one wait and no journal
+ * commit.
  */
 import { constants } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
@@ -17,7 +18,7 @@ interface Written {
 }
 
 export class StateFile {
-  /** Undefined: what the file holds is not known. */
+  /** Undefined if the file's contents are unknown. */
   private written: Written | undefined;
 
   constructor(
@@ -25,7 +26,7 @@ export class StateFile {
     private readonly freeBytes = freeOnDisk,
   ) {}
 
-  /** One at a time. @throws the error of the file system */
+  /** Calls must not overlap. @throws Error from the file system. */
   async write(text: string): Promise<void> {
     const bytes = Buffer.from(text);
     const { written } = this;
@@ -40,14 +41,14 @@ export class StateFile {
   }
 
   /**
-   * Whether that is enough. Not where somebody has removed or replaced the file. Nor on a full disk: its
-   * member must not get elected (diskFull.ts).
+   * Returns whether an in-place write was sufficient. It is not if the file was removed or replaced, or if
+   * the disk is full, because a member with a full disk must not be elected (diskFull.ts).
    */
   private async overwrite({ handle, bytes: before }: Written, bytes: Buffer): Promise<boolean> {
     if (bytes.length !== before.length || !bytes.subarray(SECTOR).equals(before.subarray(SECTOR)))
       return false;
     const [written, found, free] = await Promise.all([
-      handle.write(bytes, 0, bytes.length, 0).catch(() => undefined), // A new file says why.
+      handle.write(bytes, 0, bytes.length, 0).catch(() => undefined), // Replacing the file reports the error.
       handle.stat().catch(() => undefined),
       this.freeBytes(this.path).catch(() => 0),
     ]);

@@ -10,13 +10,13 @@ beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "store-"))
 afterEach(() => rm(directory, { recursive: true }));
 const file = (): string => join(directory, "state.json");
 
-test("an empty volume is a new member, and the same member ever after", async () => {
+test("an empty volume gets a new member ID and keeps it", async () => {
   const { durable } = await openStore(directory, "shop-0");
   expect(durable.memberId).toMatch(/^shop-0\.[0-9a-f]{8}$/);
   expect((await openStore(directory, "shop-0")).durable).toEqual(durable);
 });
 
-test("I3, I4: what save has promised is read back", async () => {
+test("I3, I4: saved state is read back after reopening the store", async () => {
   const store = await openStore(directory, "shop-0");
   const config = { term: 3, version: 1, voters: ["a", "b"], witnesses: [], k: 1 };
   const durable = { ...store.durable, term: 7, vote: "shop-1.00000000", config, tail: true };
@@ -26,7 +26,7 @@ test("I3, I4: what save has promised is read back", async () => {
   expect(await readdir(directory)).toEqual(["state.json"]);
 });
 
-test("the two parts do not overwrite each other", async () => {
+test("concurrent saves of the Raft state and the host record do not overwrite each other", async () => {
   const store = await openStore(directory, "shop-0");
   const host = { bootId: "b1", relaxed: true, running: true };
   await Promise.all([store.save({ ...store.durable, term: 4 }), store.saveHost(host)]);
@@ -34,7 +34,7 @@ test("the two parts do not overwrite each other", async () => {
   expect([again.durable.term, again.host]).toEqual([4, host]);
 });
 
-test("what a restore has left counts until the member is of a cluster, and never again", async () => {
+test("the restore marker applies only until the member first joins a cluster", async () => {
   const state = join(directory, "agent");
   await writeFile(join(directory, "restored.json"), "{}");
   const store = await openStore(state, "shop-0");
@@ -75,19 +75,22 @@ const damaged: { name: string; change: (text: string) => string; says: RegExp }[
   },
   { name: "a list", change: () => "[]", says: /no object "state"/ },
 ];
-test.each(damaged)("refuses to start on $name and leaves the file as it is", async ({ change, says }) => {
-  await openStore(directory, "shop-0");
-  const broken = change(await readFile(file(), "utf8"));
-  await writeFile(file(), broken);
-  await expect(openStore(directory, "shop-0")).rejects.toThrow(says);
-  expect(await readFile(file(), "utf8")).toBe(broken);
-});
+test.each(damaged)(
+  "a corrupt state.json ($name) prevents startup and is left unchanged",
+  async ({ change, says }) => {
+    await openStore(directory, "shop-0");
+    const broken = change(await readFile(file(), "utf8"));
+    await writeFile(file(), broken);
+    await expect(openStore(directory, "shop-0")).rejects.toThrow(says);
+    expect(await readFile(file(), "utf8")).toBe(broken);
+  },
+);
 
-test("what the first release stored is read whole, and stays so when it is written again", async () => {
+test("state.json from the first release is read and rewritten without loss", async () => {
   const text = await readFile(join(__dirname, "testdata/state-format1.json"), "utf8");
   await writeFile(file(), text);
   const store = await openStore(directory, "shop-0");
-  // Fields that nothing has read since.
+  // These fields are no longer used.
   const { openedTerm, relinquished, ...stored } = JSON.parse(text).durable;
   expect([openedTerm, relinquished]).toEqual([0, 0]);
   expect(store.durable).toEqual(stored);
@@ -100,7 +103,7 @@ test("what the first release stored is read whole, and stays so when it is writt
   expect(JSON.parse(await readFile(file(), "utf8")).durable).toEqual(stored);
 });
 
-test("a record survives the way to text and back", () => {
+test("a state record survives formatting and parsing", () => {
   const record = newRecord("shop-2", "0123abcd");
   expect(parseRecord(formatRecord(record))).toEqual(record);
 });
@@ -112,7 +115,7 @@ test.each([
   { name: "its first data directory was never whole", host: NEW_HOST, durable: { config }, answers: false },
   { name: "it was never of a cluster", host: ran, durable: {}, answers: false },
   { name: "it is to be cloned", host: ran, durable: { config, cloning: true }, answers: false },
-])("an empty data directory is a loss only to who answers for data: $name", ({ host, durable, answers }) => {
+])("an empty data directory counts as data loss when $name: $answers", ({ host, durable, answers }) => {
   const record = newRecord("shop-0", "0123abcd");
   expect(mustHaveData({ ...record, host, durable: { ...record.durable, ...durable } })).toBe(answers);
 });
@@ -131,6 +134,6 @@ test.each([
     host: { bootId: "old", relaxed: false, running: true },
     unsafe: false,
   },
-])("data is unsafe only after a power cut while relaxed: $name", ({ host, unsafe }) => {
+])("data is unsafe only after a power loss while relaxed: $name", ({ host, unsafe }) => {
   expect(dataUnsafe(host, "now")).toBe(unsafe);
 });

@@ -1,7 +1,7 @@
 /**
- * `state.json` on the data volume.
+ * Stores `state.json` on the data volume.
  *
- * Writes are queued: what a `save` promised is on disk when it resolves, also when another came in between.
+ * Writes are queued, so a saved state is on disk when `save` resolves, even if calls overlap.
  */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -24,20 +24,18 @@ import { StateFile } from "./stateFile";
 export interface Store {
   readonly durable: Durable;
   readonly host: HostRecord;
-  /** record.ts */
+  /** See `mustVolumeHaveData` in record.ts. */
   readonly mustHaveData: boolean;
   /** The data comes from a backup, and the member has not joined a cluster since. */
   readonly restored: boolean;
-  /**
-   * Resolves when the state is on disk (I3, I4). Rejects when it is not; the agent must not continue then.
-   */
+  /** Resolves once the state is on disk (I3, I4). If it rejects, the agent must not continue. */
   save(durable: Durable): Promise<void>;
   saveHost(host: HostRecord): Promise<void>;
 }
 
 /**
- * Reads the volume's state, or makes it a new member `<instance>.<8 hex>` when it has none.
- * @throws CorruptState when there is a file that is no record; an Error of the file system otherwise.
+ * Reads the volume's state. If there is none, the volume becomes the new member `<instance>.<8 hex>`.
+ * @throws CorruptStateError if the file is invalid, or an Error from the file system.
  */
 export async function openStore(directory: string, instance: string): Promise<Store> {
   await mkdir(directory, { recursive: true });
@@ -48,7 +46,8 @@ export async function openStore(directory: string, instance: string): Promise<St
 }
 
 /**
- * Changes the state that a volume has, before it is opened. @throws as `openStore`; Error when there is none
+ * Modifies a volume's state before the store is opened.
+ * @throws Error if there is no state, and in the same cases as `openAgentStateStore`.
  */
 export async function changeRecord(
   directory: string,
@@ -73,7 +72,7 @@ async function readRecord(directory: string): Promise<StateRecord | undefined> {
 class FileStore implements Store {
   private readonly file: StateFile;
   private last: Promise<void> = Promise.resolve();
-  /** What the restore has left (api/wire/backups.ts, RestoredData). */
+  /** The marker file that a restore leaves on the volume (api/wire/backups.ts). */
   private readonly note: string;
   private isNoted: boolean;
 
@@ -104,7 +103,8 @@ class FileStore implements Store {
   async save(durable: Durable): Promise<void> {
     await this.write({ ...this.record, durable });
     if (!this.isNoted || durable.config === undefined) return;
-    // It is of a cluster now. A later life of the volume must not begin with this word.
+    // The member now belongs to a cluster. Remove the marker so that the volume never bootstraps from it
+    // again.
     this.isNoted = false;
     await rm(this.note, { force: true });
   }
@@ -114,7 +114,7 @@ class FileStore implements Store {
 
   private write(record: StateRecord): Promise<void> {
     this.record = record;
-    // A failed write fails its own caller; the next one writes the whole record anyway.
+    // A failed write affects only its own caller, because the next write contains the whole record.
     const write = (): Promise<void> => this.file.write(formatRecord(record));
     const written = this.last.catch(() => undefined).then(() => retryWhileDiskFull(write));
     this.last = written;

@@ -1,11 +1,12 @@
 /**
- * What the member remembers for people: its last election phase by phase, its last failover, what it
- * discarded. Pure: looks at the member before and after an event. Nothing here decides anything.
+ * The history that a member reports to users: the phases of its last election, its last failover, and the
+ * transactions that it discarded. It is derived by comparing the member before and after each event, and the
+ * protocol does not depend on it.
  */
 import type { FailoverRecord, MemberStatus } from "../../api/wire/memberStatus";
 import { leads, type Member } from "./member";
 
-/** What the history reads of a member. */
+/** The fields of a member that the history uses. */
 export type Standing = Pick<
   Member,
   "id" | "epoch" | "leadership" | "stage" | "writers" | "answeredAt" | "cause"
@@ -14,9 +15,9 @@ export type Standing = Pick<
 export interface Transition {
   readonly before: Standing;
   readonly after: Standing;
-  /** Monotonic ms. */
+  /** Monotonic time in milliseconds. */
   readonly now: number;
-  /** RFC 3339. */
+  /** Wall-clock time in RFC 3339 format. */
   readonly wall: string;
 }
 
@@ -25,27 +26,26 @@ interface Election {
   readonly phase: string;
   readonly phaseSince: number;
   readonly phasesMs: Readonly<Record<string, number>>;
-  /** When the previous leader was last answered; undefined when there was none. */
+  /** When this member last replied to the previous leader, if there was one. */
   readonly lastAnsweredAt?: number;
 }
 
 export interface History {
   readonly race?: Election;
-  /** The last leader known that is not this member. */
+  /** The last known leader other than this member. */
   readonly previousLeader?: string;
   readonly lastFailover?: FailoverRecord;
-  /** From the last answer to the previous leader until open, in ms. */
+  /** The time from the last reply to the previous leader until this member opened. */
   readonly outageMs?: number;
   readonly electionsStarted: number;
   readonly electionsWon: number;
   readonly discarded?: MemberStatus["discarded"];
-  /** When it last stopped leading; monotonic ms. */
+  /** The monotonic time at which this member last stopped being the leader. */
   readonly ledUntil?: number;
 }
 
 export const emptyHistory: History = { electionsStarted: 0, electionsWon: 0 };
 
-/** The history after an event that changed how the member stands. */
 export function onTransition(history: History, moment: Transition): History {
   const { before, after, now } = moment;
   const known = rememberLeadership(rememberLeader(history, after), moment);
@@ -63,7 +63,7 @@ export function onTransition(history: History, moment: Transition): History {
   return after.leadership === "open" ? opened(counted, moment) : counted;
 }
 
-/** Notes the transactions that were taken away because no leader has them. */
+/** Records transactions that were removed because no leader has them. */
 export const onDiscarded = (history: History, discarded: NonNullable<MemberStatus["discarded"]>): History =>
   discarded.gtids === "" ? history : { ...history, discarded };
 
@@ -102,7 +102,9 @@ function opened(history: History, { after, now, wall }: Transition): History {
   return { ...history, race: undefined, lastFailover: record, outageMs };
 }
 
-/** A winner that knew no leader before won the cluster's first epoch, or all members had been down. */
+/**
+ * If the winner knew no previous leader, either this is the cluster's first epoch or all members were down.
+ */
 function reasonWord({ previousLeader }: History, { cause, epoch }: Standing): FailoverRecord["reason"] {
   if (cause !== undefined && cause !== "leader-silent") return cause;
   if (previousLeader !== undefined) return "leader-silent";

@@ -1,63 +1,63 @@
-/** A member of a cluster as the rest of the agent sees it, whatever the cluster's topology is. */
+/** The view of a member that the rest of the agent uses, independent of the cluster's topology. */
 import type { FailoverRecord, MemberRole, MemberStatus } from "../../api/wire/memberStatus";
 
-/** `<instance>.<nonce>`: a volume's identity. An emptied volume is a new member. */
+/** `<instance>.<nonce>`, which identifies a volume. An instance with a wiped volume is a new member. */
 export type MemberId = string;
 
 /**
- * Numbers the changes of who writes. It only grows: of two members that both claim to write, the one with the
- * higher number is right. 1 is a cluster's first. Messages, metrics and released agents call it the term.
+ * Numbers the changes of primary, starting at 1. It only increases, so if two members claim to be the
+ * primary, the one with the higher epoch is right. Messages, metrics and released agents call it the term.
  */
 export type Epoch = number;
 
 /**
- * none → asks whether it could lead → stands for election → won: its mysqld is being prepared → open for
- * writes → ending: a hand-over lets waiting commits end.
+ * The stages in order: none, asks (pre-vote), stands (candidate), won (mysqld is being promoted), open
+ * (accepting writes), and ending (a switchover is waiting for pending commits).
  */
 export type Leadership = "none" | "asks" | "stands" | "won" | "open" | "ending";
 
-/** How a member stands now. Cheap to ask for: some do so after each event. */
+/** A member's current state. It is cheap to compute, because some callers read it after every event. */
 export interface Member {
   readonly id: MemberId;
   /** "" until the member belongs to a cluster. */
   readonly clusterId: string;
-  /** Ids that cluster had before recoveries from the loss of a majority, oldest first. */
+  /** The cluster's IDs before quorum loss recoveries, oldest first. */
   readonly formerClusterIds: readonly string[];
   readonly role: MemberRole;
   readonly epoch: Epoch;
   readonly leadership: Leadership;
-  /** The same in the topology's own words, for the phases of a failover. */
+  /** The leadership stage in the topology's own terms, which name the phases of a failover. */
   readonly stage: string;
-  /** Who leads in this epoch, open or not yet, as far as this member knows. */
+  /** The leader of this epoch as far as this member knows, whether or not it is open yet. */
   readonly writers: readonly MemberId[];
   /**
-   * When it last answered the leader that it follows (monotonic ms); undefined = never, or it follows none.
+   * The monotonic time of the member's last reply to its leader. Undefined if it has no leader or has never
+   * replied.
    */
   readonly answeredAt?: number;
-  /** Of a leader: why it came to power. */
+  /** Why this member became the leader, if it is one. */
   readonly cause?: FailoverRecord["reason"];
-  /** It leads, or its mysqld is not closed yet. */
+  /** The member is the leader, or its mysqld has not been closed yet. */
   readonly mayWrite: boolean;
-  /** It is open, and has begun a planned hand-over. */
+  /** The member is open and has started a switchover. */
   readonly handsOver?: boolean;
-  /** The agent stays until mysqld has stopped, and ends with it. */
+  /** The member is shutting down. The agent exits once mysqld has stopped. */
   readonly isEnding: boolean;
   /** Absent until the member belongs to a cluster. */
   readonly configuration?: MemberStatus["configuration"];
-  /** It follows a leader, and its mysqld takes reads (I9). */
+  /** The member is following a leader and its mysqld accepts reads (I9). */
   readonly servesReads: boolean;
   readonly lagMs: number;
 }
 
-/** Whether it has come to power, open or not. */
+/** True whether or not the leader is open. */
 export const leads = ({ leadership }: Pick<Member, "leadership">): boolean =>
   leadership === "won" || leadership === "open" || leadership === "ending";
 
-/** Whether no other member could lead in its place. */
 export const isAlone = ({ id, configuration }: Pick<Member, "id" | "configuration">): boolean =>
   configuration?.voters.length === 1 && configuration.voters[0] === id;
 
-/** What else people and the controller are told of a member. Takes longer to put together. */
+/** The remaining status fields for users and the controller, which are more expensive to compute. */
 export type MemberReport = Pick<
   MemberStatus,
   | "closed"
@@ -77,16 +77,16 @@ export type MemberReport = Pick<
   | "delayMs"
 >;
 
-/** Another member that could serve reads, by its last answer. */
+/** Another member that could serve reads, according to its last reply. */
 export interface Reader {
   readonly instance: string;
-  /** Of its pod; "" = not known. */
+  /** The pod's IP address, or "" if unknown. */
   readonly ip: string;
-  /** Its mysqld follows and is open for clients. */
+  /** The member's mysqld is replicating and accepts clients. */
   readonly serving: boolean;
   readonly lagMs: number;
-  /** It replicates from this member, whether clients may come or not. */
+  /** The member replicates from this one, whether or not it accepts clients. */
   readonly follows: boolean;
-  /** Clients may write there, too. Absent = they may not. */
+  /** The member also accepts writes. Defaults to false. */
   readonly writes?: boolean;
 }

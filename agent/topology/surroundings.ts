@@ -1,30 +1,37 @@
-/** What a topology needs of the agent around it to make itself known. Nothing here waits or decides. */
+/**
+ * The interfaces through which a topology publishes its state. None of their methods blocks or makes
+ * decisions.
+ */
 import type { Epoch } from "./member";
 
-/** A Kubernetes event. */
 export interface EventText {
   readonly type: "Normal" | "Warning";
-  /** A reason of api/kinds/events.ts. */
+  /** One of the reasons in api/kinds/events.ts. */
   readonly reason: string;
   readonly message: string;
 }
 
-/** The Services' slices, the role label, events. */
+/** Publishes the Services' EndpointSlices, the role label and events. */
 export interface Publications {
-  /** This member opened as a leader of `epoch`, or is about to: start writing the primary's slice. */
+  /**
+   * Starts writing the primary's EndpointSlice. This member has opened as the leader of `epoch`, or is about
+   * to.
+   */
   publishPrimary(epoch: Epoch): void;
-  /** This member is closed, and about to succeed the leader of `epoch`: one try at the primary's slice. */
+  /**
+   * Tries once to write the primary's EndpointSlice. This member is closed and about to succeed the leader of
+   * `epoch`.
+   */
   publishAhead(epoch: Epoch): void;
   announce(event: EventText): void;
-  /** For how long, in ms, clients would now wait until the nodes' proxies apply a change of the Services. */
+  /** Returns how long clients would now wait for the node proxies to apply a change to the Services. */
   busyMs(): number;
-  /** `Topology.member` may have changed. Cheap when it has not. */
+  /** Called when `ReplicationTopology.member` may have changed. It is cheap if nothing has. */
   follow(): void;
 }
 
-/** What the metrics count. */
 export interface Traffic {
   message(type: string, direction: "in" | "out"): void;
-  /** An order to mysqld has ended. */
+  /** Records a finished mysqld action. */
   verb(name: string, result: "ok" | "failed", seconds: number): void;
 }

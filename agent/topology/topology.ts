@@ -1,48 +1,54 @@
 /**
- * The seam between how members agree on who writes, and everybody in the agent who needs to know: the two
- * servers, the Services' slices, metrics. raftTopology/ has the implementation there is; main.ts picks it.
+ * The interface between the mechanism that chooses the primary and the parts of the agent that depend on it:
+ * the two HTTP servers, the EndpointSlices and the metrics. raftTopology/ and groupTopology/ implement it,
+ * and memberTopology.ts chooses between them.
  */
 import type { GtidText } from "../../api/mysql/gtid";
 import type { Intent } from "../../api/wire/intent";
 import type { History } from "./history";
 import type { Epoch, Member, MemberReport, Reader } from "./member";
 
-/** The instance that would take over, or why none can now. */
+/** The instance that would take over, or the reason why none can. */
 export type Successor = { readonly to: string } | { readonly reason: string };
 
-/** For a restore in place: may the data directory be exchanged? */
+/** Whether the data directory may be swapped for an in-place restore. */
 export interface Closure {
-  /** As the end of a sentence; undefined = neither this member nor another can take writes. */
+  /** Why it may not, as text that follows the instance name. Undefined if no member can accept writes. */
   readonly whyOpen?: string;
-  /** No other member has led since: it lacks nothing that was ever committed. */
+  /** This member was the last leader, so it has every committed transaction. */
   readonly ledLast: boolean;
 }
 
-/** What this member could continue with if the others were lost for good. */
+/** What this member could continue with if the others were permanently lost. */
 export interface Remains {
-  /** Why it cannot continue, whichever members answer. */
+  /** Why this member cannot be the survivor, regardless of which other members respond. */
   readonly obstacle?: string;
-  /** The obstacle is only that it waits for the others: `begin` ends that. */
+  /** The only blocker is that mysqld is waiting for the other members, which `begin` resolves. */
   readonly waitsForOthers: boolean;
-  /** A majority that answers does not end its wait: those that are away may hold more. Absent = it does. */
+  /**
+   * Even a responsive majority would not end the wait, because the unavailable members may have more
+   * transactions. Defaults to false.
+   */
   readonly isStuck?: boolean;
   readonly received: GtidText;
-  /** The newest epoch that has left something in `received`. */
+  /** The latest epoch that has transactions in `received`. */
   readonly lastEpoch: Epoch;
-  /** The newest epoch in which it received from a leader. */
+  /** The latest epoch in which the member received from a leader. */
   readonly receivedEpoch: Epoch;
 }
 
-/** Recovery from the loss of the majority. A person decides on it (http/recovery.ts). */
+/** Recovery from quorum loss, which an administrator requests (http/recovery.ts). */
 export interface LoneRecovery {
   remains(): Remains;
-  /** Starts a mysqld that waits for the others, so that it says what it holds. */
+  /** Starts a mysqld that is waiting for the other members, so that it can report its GTIDs. */
   begin(): void;
-  /** Makes this member a cluster of its own: done when `member().clusterId` says so. */
+  /**
+   * Makes this the only member of a new cluster. That is complete when `member().clusterId` has the new ID.
+   */
   continueAs(clusterId: string): void;
 }
 
-/** Who sent a message, and what it says of its mysqld (peers: MEMBERS_PORT). */
+/** The sender of a message, and the mysqld port that it reported (MEMBERS_PORT_HEADER in agent/peers). */
 export interface Caller {
   readonly address: string;
   readonly membersPort?: string;
@@ -55,30 +61,31 @@ export interface Refusal {
 
 export interface Topology {
   /**
-   * Looks at mysqld and begins. No member may call before it resolves. @throws when the supervisor is silent
+   * Inspects mysqld and starts the topology. No peer message may be delivered before this resolves.
+   * @throws Error if the supervisor does not respond.
    */
   start(): Promise<void>;
   member(): Member;
   report(): MemberReport;
   history(): History;
-  /** Whether the member does its part: another may now be taken away. */
+  /** Checks whether the member is fulfilling its role, so that another member may be disrupted. */
   isReady(): boolean;
-  /** Whether a commit on this member counts at this moment (I7). */
+  /** Checks whether this member may commit as the primary right now (I7). */
   canCommit(): boolean;
-  /** On a leader: the other members that it has heard from lately. */
+  /** On a leader, lists the other members that responded recently. */
   readers(): readonly Reader[];
-  /** What the controller wants has changed. */
+  /** Applies a new intent from the controller. */
   take(intent: Intent): void;
-  /** A message of another member; undefined = taken. */
+  /** Handles a message from another member. Returns undefined if it was accepted. */
   hear(body: unknown, caller: Caller): Refusal | undefined;
-  /** Who can take over from this member without a long interruption: `to`, or else the best one. */
+  /** Selects the member that can take over without a long interruption: `to`, or by default the best one. */
   successor(to?: string): Successor;
-  /** Begins to hand over, when the Services can follow it. `member()` shows how far it is. */
+  /** Starts a switchover once the Services can be updated without delay. `member()` shows the progress. */
   transfer(order: { readonly to?: string; readonly reason: string }): void;
   closure(): Closure;
-  /** Hands over where it can, stops mysqld, and ends the agent. */
+  /** Switches over if possible, stops mysqld and exits the agent. */
   close(): void;
   readonly recovery: LoneRecovery;
-  /** Monotonic ms since which it works on one event; undefined when it is idle. */
+  /** Returns the monotonic time at which the current event started, or undefined if the topology is idle. */
   busySince(): number | undefined;
 }
