@@ -41,17 +41,17 @@ const won = { term: 1e12, vote: voters[0], ledTerm: 1e12, receivedTerm: 1e12, ta
 
 test.each([
   ["a vote", record({ term: 10, vote: voters[1] })],
-  ["all of a victory", record({ ...won, patienceMs: 120_000, config: { ...config, term: 1e12 } })],
-  ["a primary that flushes", record({}, false)],
+  ["winning an election", record({ ...won, patienceMs: 120_000, config: { ...config, term: 1e12 } })],
+  ["clearing the relaxed flag", record({}, false)],
 ])("%s changes only the first sector of state.json and is written in place", async (_what, next) => {
   expect(formatRecord(next).slice(SECTOR)).toBe(formatRecord(record()).slice(SECTOR));
   expect(await isInPlace(next)).toBe(true);
 });
 
 test.each([
-  ["of the same length", record({ term: 10, config: { ...config, version: 5 } })],
-  ["of another", record({ term: 10, abstain: true })],
-  ["with a first part that is too long", record({ vote: "v".repeat(SECTOR) })],
+  ["same length", record({ term: 10, config: { ...config, version: 5 } })],
+  ["different length", record({ term: 10, abstain: true })],
+  ["election fields exceed one sector", record({ vote: "v".repeat(SECTOR) })],
 ])("a change beyond the first sector replaces state.json to avoid a torn write: %s", async (_what, next) => {
   expect(await isInPlace(next)).toBe(false);
 });

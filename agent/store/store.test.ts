@@ -56,7 +56,7 @@ const damaged: { name: string; change: (text: string) => string; says: RegExp }[
   {
     name: "no term",
     change: (text) => text.replace('"term"', '"trem"'),
-    says: /"term", expected a whole number/,
+    says: /"term", expected a non-negative integer/,
   },
   {
     name: "a negative term",
@@ -111,10 +111,10 @@ test("a state record survives formatting and parsing", () => {
 const ran = { bootId: "b1", relaxed: false, running: false };
 const config = { term: 1, version: 1, voters: ["a"], witnesses: [], k: 0 };
 test.each([
-  { name: "mysqld has run there", host: ran, durable: { config }, answers: true },
-  { name: "its first data directory was never whole", host: NEW_HOST, durable: { config }, answers: false },
-  { name: "it was never of a cluster", host: ran, durable: {}, answers: false },
-  { name: "it is to be cloned", host: ran, durable: { config, cloning: true }, answers: false },
+  { name: "mysqld has run on the volume", host: ran, durable: { config }, answers: true },
+  { name: "initialisation never finished", host: NEW_HOST, durable: { config }, answers: false },
+  { name: "the member never joined a cluster", host: ran, durable: {}, answers: false },
+  { name: "the member will be cloned", host: ran, durable: { config, cloning: true }, answers: false },
 ])("an empty data directory counts as data loss when $name: $answers", ({ host, durable, answers }) => {
   const record = newRecord("shop-0", "0123abcd");
   expect(mustHaveData({ ...record, host, durable: { ...record.durable, ...durable } })).toBe(answers);
@@ -122,7 +122,7 @@ test.each([
 
 test.each([
   { name: "never started", host: NEW_HOST, unsafe: false },
-  { name: "power cut while relaxed", host: { bootId: "old", relaxed: true, running: true }, unsafe: true },
+  { name: "power loss while relaxed", host: { bootId: "old", relaxed: true, running: true }, unsafe: true },
   { name: "crash of the process only", host: { bootId: "now", relaxed: true, running: true }, unsafe: false },
   {
     name: "clean stop, then a reboot",
@@ -130,7 +130,7 @@ test.each([
     unsafe: false,
   },
   {
-    name: "power cut of one that flushes",
+    name: "power loss with flushing on every commit",
     host: { bootId: "old", relaxed: false, running: true },
     unsafe: false,
   },

@@ -31,6 +31,7 @@ interface Election {
 }
 
 export interface History {
+  /** The election that is in progress. */
   readonly race?: Election;
   /** The last known leader other than this member. */
   readonly previousLeader?: string;
