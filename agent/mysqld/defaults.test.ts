@@ -1,4 +1,4 @@
-/** What mysqld gets so that ordinary options do no harm: the pure parts. */
+/** Tests the pure functions that keep ordinary MySQL options from disrupting the agent. */
 import { expect, test } from "vitest";
 import { configInput } from "../../test/samples/config";
 import { startFailure } from "../../api/wire/startFailure";
@@ -13,7 +13,7 @@ import { ownAccounts } from "./sql";
 import { timeZoneStatements } from "../../api/mysql/timeZones";
 import { userOption } from "./userOption";
 
-test("a session of the agents says itself what it relies on", () => {
+test("an agent session sets the variables that it relies on, without changing globals", () => {
   expect(SET_SESSION_OPTIONS).toMatch(/^SET SESSION sql_mode='', autocommit=1, /);
   expect(SET_SESSION_OPTIONS).toContain(", wait_timeout=31536000,");
   expect(SET_SESSION_OPTIONS).not.toContain("GLOBAL");
@@ -32,7 +32,7 @@ test.each([
     gets: { max_connections: "100000", max_user_connections: "100000" },
   },
   { asked: { max_connections: "many" }, gets: {} },
-])("connections: who asks for $asked", ({ asked, gets }) => {
+])("computes mysqld's connection limits for the requested $asked", ({ asked, gets }) => {
   expect(connectionOptions(asked)).toEqual(gets);
 });
 
@@ -43,14 +43,14 @@ test.each([
   ["192K", {}],
   ["1M", {}],
   ["much", {}],
-])("a thread's stack of %s has room for a copy of the data", (asked, gets) => {
+])("a thread_stack of %s is raised only if it is too small for CLONE", (asked, gets) => {
   expect(stackOption(asked)).toEqual(gets);
   expect(renderConfig(asked === undefined ? "" : `thread-stack=${asked}`, configInput)).toContain(
     ["[mysqld]", ...Object.entries(gets).map((each) => each.join("=")), "", "# --- Porpoise's"].join("\n"),
   );
 });
 
-test("an option as the user wrote it: the last one counts, in any spelling, without quotes", () => {
+test("reads the last value of a my.cnf option, in any spelling and without quotes", () => {
   const text = "[mysqld]\ndefault-time-zone='Europe/Berlin'\nloose_sql_mode=A=B\nmax_connections = 4\n";
   expect(userOption(text, "default_time_zone")).toBe("Europe/Berlin");
   expect(userOption(text, "sql_mode")).toBe("A=B");
@@ -58,19 +58,19 @@ test("an option as the user wrote it: the last one counts, in any spelling, with
   expect(userOption(text, "autocommit")).toBeUndefined();
 });
 
-test("the user's part of a my.cnf is found again, also in one of a former release", () => {
+test("extracts the user's part of my.cnf, also from a file written by an earlier release", () => {
   const user = "[mysqld]\nautocommit=0";
   expect(usersPart(renderConfig(`${user}\n`, configInput))).toBe(user);
   const former = `[mysqld]\n\n# --- the user's\n[mysqld]\n${user}\n\n# --- Porpoise's: last\n[mysqld]\nport=1\n`;
   expect(usersPart(former)).toBe(user);
 });
 
-test("only options that differ are named", () => {
+test("lists only the options that differ between two my.cnf texts", () => {
   const before = "[mysqld]\nmax-connections=4\na=1\n";
   expect(changedOptions(before, "[mysqld]\nmax_connections=4\n\nb=2\n")).toEqual(["a", "b"]);
 });
 
-test("the agents' accounts that a policy binds are found, and exempt", () => {
+test("finds the agent accounts that are subject to password policies and exempts them", () => {
   const own = ownAccounts({ system: { username: "porpoise", password: "p" } });
   expect(readNotExempt(own)).toContain(
     "WHERE (user, host) IN (('porpoise', 'localhost'), ('porpoise_repl', '%')) AND (account_locked = 'Y' OR ",
@@ -80,7 +80,7 @@ test("the agents' accounts that a policy binds are found, and exempt", () => {
   );
 });
 
-test("root ends others' connections by a procedure, none of the agents'", () => {
+test("root's kill procedures cannot kill the agent's connections", () => {
   const [connection, statement] = killProcedures(["porpoise"]);
   expect(connection?.statements[1]).toMatch(
     /^CREATE PROCEDURE porpoise\.kill_connection\(.*'porpoise', 'system user'.*KILL CONNECTION connection_id; END$/,
@@ -88,7 +88,7 @@ test("root ends others' connections by a procedure, none of the agents'", () => 
   expect(statement?.statements[1]).toContain("KILL QUERY connection_id");
 });
 
-test("who has used up all connections is named", () => {
+test("reports which accounts have reached their connection limit", () => {
   expect(readConnectionsUsedUp(["a'b"])).toContain("NOT IN ('a\\'b', 'system user', 'event_scheduler', ");
   expect(connectionsUsedUp([])).toBeUndefined();
   expect(
@@ -99,7 +99,7 @@ test("who has used up all connections is named", () => {
   ).toBe("connections are used up (all 40 of app, all 64): new ones are refused");
 });
 
-test("the cause of a start that failed is what mysqld said first, not what came of it", () => {
+test("reports mysqld's first error as the cause of a failed start, not its consequences", () => {
   const line = (text: string): string => `2026-12-21T14:07:16.7Z 0 [ERROR] [MY-000067] [Server] ${text}`;
   expect(startFailure([line("unknown variable 'x=1'."), line("Aborting")])).toBe("unknown variable 'x=1'.");
   expect(startFailure([line("Aborting")])).toBe("Aborting");
@@ -117,7 +117,7 @@ const rowsOf = (table: string): string[][] =>
     .flatMap((sql) => [...(sql.split(" VALUES ")[1] ?? "").matchAll(/\(([^)]*)\)/g)])
     .map(([, row = ""]) => row.split(","));
 
-/** As MySQL finds it: the last transition before, else the first type. */
+/** Looks up an offset as MySQL does: by the last earlier transition, or else the zone's first type. */
 function offsetAt(zone: string, iso: string): number {
   const id = rowsOf("time_zone_name").find(([name]) => name === `'${zone}'`)?.[1];
   const seconds = Date.parse(iso) / 1_000;
@@ -140,7 +140,7 @@ test.each([
   expect(offsetAt(zone, at)).toBe(offset);
 });
 
-test("mysqld can read them from a file, and MySQL takes no more of a zone than this", () => {
+test("the time zone statements fit in an init file and within MySQL's limits per zone", () => {
   const statements = timeZoneStatements();
   expect(Math.max(...statements.map(({ length }) => length))).toBeLessThan(44_000);
   expect(statements.join("")).not.toMatch(/[\n;]/);

@@ -1,12 +1,12 @@
-/** How much of the buffer pool may differ from what is on disk, in percent. Pure. */
+/** Sets the percentage of the buffer pool that may be dirty. */
 
 const MOST = "innodb_max_dirty_pages_pct";
-/** From here on mysqld writes some of them; never more than the other. */
+/** mysqld starts flushing at this percentage, which must not exceed the maximum. */
 const BEGIN = "innodb_max_dirty_pages_pct_lwm";
 
 /**
- * @param flushing none may stay: they are written as fast as innodb_io_capacity allows; otherwise as the user
- * set, or MySQL's default
+ * While `flushing`, no dirty pages are allowed, so they are written as fast as innodb_io_capacity permits.
+ * Otherwise the user's values or MySQL's defaults apply.
  */
 export function dirtyPages(
   online: Readonly<Record<string, string>>,

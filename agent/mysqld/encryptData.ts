@@ -1,7 +1,7 @@
 /**
- * Makes sure that all data of an encrypted member are encrypted, and by the keys that were last asked for,
- * before it lets any client in. Data that mysqld has just made are not: it makes them without a keyring.
- * Those of a backup may be people's.
+ * Ensures that all data on an encrypted member is encrypted, with the most recently requested keys, before
+ * any client can connect. A new data directory is initialised without a keyring, and a restored one may
+ * contain unencrypted user tables.
  */
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -33,7 +33,7 @@ const WRITE_NOTE = [
   `INSERT IGNORE INTO ${NOTE} SELECT schema_name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%'`,
 ];
 
-/** One column each: `name`, and of a table `db`. */
+/** Each query returns a `name` column. The query for tables also returns `db`. */
 const PLAIN = {
   readOnly: `SELECT name name FROM ${NOTE} WHERE CAST(name AS BINARY) IN (SELECT CAST(schema_name AS BINARY) FROM information_schema.schemata)`,
   databases:
@@ -42,14 +42,14 @@ const PLAIN = {
     "SELECT name name FROM information_schema.innodb_tablespaces WHERE space_type = 'General' AND encryption = 'N' AND name <> 'mysql'",
   tables:
     "SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND engine = 'InnoDB' AND (table_schema <> 'mysql' OR CAST(CONCAT('mysql/', table_name) AS BINARY) IN (SELECT CAST(name AS BINARY) FROM information_schema.innodb_tablespaces)) AND create_options NOT LIKE '%ENCRYPTION=''Y''%'",
-  /** In the system tablespace, which cannot be encrypted: as files are named. */
+  /** Tables in the system tablespace, which cannot be encrypted. Their names use the file name encoding. */
   shared:
     "SELECT name name FROM information_schema.innodb_tables WHERE space_type = 'System' AND name LIKE '%/%'",
 } as const;
 
 interface PlainObject {
   readonly name: string;
-  /** Of a table. */
+  /** Set only for a table. */
   readonly db?: string;
 }
 
@@ -144,15 +144,13 @@ const at = ({ db, name }: PlainObject): string =>
   [db, name].flatMap((one) => (one === undefined ? [] : escapeId(one, true))).join(".");
 
 /**
- * In the name of a file all but plain letters and digits are codes. Another table that fits, too, takes no
- * harm.
+ * MySQL encodes special characters in file names. It is harmless if the pattern also matches another table.
  */
 function fileOf({ db = "", name }: PlainObject): RegExp {
   const coded = (text: string): string => text.replace(/\W/gu, "@([0-9a-f]{4}|[0-9A-Za-z]{2})");
   return new RegExp(`^${coded(db)}/${coded(name)}$`);
 }
 
-/** Pure. */
 export function encrypting({ databases, tablespaces, tables, shared }: PlainData): string[] {
   const own = (table: PlainObject): string =>
     shared.some(({ name }) => fileOf(table).test(name)) ? " TABLESPACE=innodb_file_per_table" : "";

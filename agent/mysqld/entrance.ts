@@ -1,29 +1,32 @@
 /**
- * The members' own entrance. Where port 3306 shows a certificate that others signed, too, whoever has another
- * one of the same CA could pose as a member. So members of such a cluster replicate and copy through MySQL's
- * administrative interface, which shows the cluster's own certificate and lets in whom the CA of the cluster
- * signed.
+ * A dedicated port for traffic between members. If port 3306 presents a certificate from a shared CA, anyone
+ * with another certificate from that CA could impersonate a member. Such a cluster therefore replicates and
+ * clones through MySQL's administrative interface, which presents the cluster's own certificate and trusts
+ * only the cluster's CA.
  */
 import { escape } from "mysql2";
 import type { Account, MysqlOptions } from "./options";
 import type { Row, Session } from "./session";
 import { userOption } from "./userOption";
 
-/** In the user's part of my.cnf the controller asks for it (api/plan/effectiveOptions.ts). */
+/**
+ * The controller requests the port with this option in the user's part of my.cnf
+ * (api/plan/effectiveOptions.ts).
+ */
 const PORT = "admin_port";
-/** Without this privilege mysqld refuses a login there. It passes no fence. */
+/** Required to log in on the administrative interface. It does not bypass the fence. */
 export const ENTRANCE = "SERVICE_CONNECTION_ADMIN";
 
 export const hasEntrance = (userConfig: string): boolean => userOption(userConfig, PORT) !== undefined;
 
-/** Options for the files of a directory that a Secret is mounted to. */
+/** `directory` is where a TLS Secret is mounted. */
 export const tlsFiles = (directory: string): Readonly<Record<string, string>> => ({
   ssl_ca: `${directory}/ca.crt`,
   ssl_cert: `${directory}/tls.crt`,
   ssl_key: `${directory}/tls.key`,
 });
 
-/** What mysqld is started with. The interface takes one address, no wildcard. */
+/** The administrative interface binds to a single address and accepts no wildcard. */
 export function entranceOptions(
   userConfig: string,
   { address, paths }: Pick<MysqlOptions, "address" | "paths">,
@@ -47,8 +50,8 @@ const ASK = (username: string): string =>
   `SELECT @@global.port port, @@global.admin_address address, @@global.admin_port entrance, EXISTS(SELECT 1 FROM mysql.global_grants WHERE user = ${escape(username)} AND host = '%' AND priv = '${ENTRANCE}') admitted`;
 
 /**
- * The port at which this mysqld lets other members in. Until its accounts allow the entrance, which come from
- * the leader, that is the one for all.
+ * Returns the port on which other members can connect. That is the client port until the privilege for the
+ * dedicated port has been replicated from the primary.
  */
 export async function readMembersPort(
   session: Session,

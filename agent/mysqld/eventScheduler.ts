@@ -1,9 +1,9 @@
 /**
- * mysqld's event scheduler: on while this member is the open primary, off at all other times.
+ * Runs mysqld's event scheduler only while this member is the writable primary.
  *
- * super_read_only is switched off before the member opens, and in between the scheduler would run: events
- * that are due would fail, one-time events would be dropped for it, and that would be the first transaction
- * of the term, before the barrier.
+ * super_read_only is turned off before the member accepts writes. If the scheduler ran in between, due events
+ * would fail, one-time events would be dropped, and that drop would precede the barrier as the term's first
+ * transaction.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { EVENT_TABLE } from "../../api/mysql/ownData";
@@ -21,29 +21,32 @@ import type { Server } from "./server";
 import { errorNumber, type Row, type Session } from "./session";
 import { alterEvent, EVENT_NOTES, EVENTS, forgetEvent, noteEvent } from "./sql";
 
-/** The next primary does not know what the user altered in this time before a failover. A look takes 1 ms. */
+/**
+ * Changes to events within this time before a failover are unknown to the next primary. A poll takes 1 ms.
+ */
 const LOOK_MS = 1_000;
-/** The longest pause between two attempts. */
 const PAUSE_MAX_MS = 30_000;
-/** Of a statement: it may wait for an acknowledgement, or for an event that runs. */
+/** A statement may have to wait for an acknowledgement or for a running event. */
 const LIMIT_MS = 10_000;
 const NO_SUCH_TABLE = 1146;
 const MODE = "SELECT @@global.read_only readOnly, @@global.event_scheduler scheduler";
 
 export class EventScheduler {
-  /** The user's `event_scheduler`, where it was set online. */
+  /** The user's `event_scheduler` value, if it was set at run time. */
   asked: string | undefined;
   private leaderships = 0;
-  /** True at boot; on a mysqld that ran already, once this agent has switched it off. */
+  /** This agent has confirmed that the scheduler is off. */
   private isOff = false;
-  /** The notes of this leadership, which no other member writes. undefined = not read yet. */
+  /**
+   * A cache of the saved event states, which only the primary writes. Undefined until they have been read.
+   */
   private notes: readonly EventNote[] | undefined;
 
   constructor(private readonly server: Server) {}
 
   /**
-   * Enables what ran on the primary before, and notes what runs here, for as long as mysqld is open. Never
-   * waited for.
+   * In the background, enables the events that ran on the previous primary, and then keeps saving event
+   * states for as long as mysqld is writable.
    */
   start(): void {
     this.leaderships += 1;
@@ -52,7 +55,7 @@ export class EventScheduler {
     void this.keep(this.leaderships);
   }
 
-  /** This member no longer leads. Never rejects. */
+  /** Call this when the member is no longer the primary. Never rejects. */
   async stop(): Promise<void> {
     const leadership = (this.leaderships += 1);
     if (this.isOff) return; // During a failover another login would cost the new primary time.
@@ -80,7 +83,7 @@ export class EventScheduler {
     }
   }
 
-  /** Whether this member still leads. @throws the server's error, when all that could be done is done */
+  /** Returns whether this member is still the primary. @throws the server's error, after doing all it can */
   private async look(leadership: number): Promise<boolean> {
     const session = this.server.session("scheduler");
     const [[mode = {}] = [], rows = []] = await session.batch([MODE, EVENTS], LIMIT_MS);
@@ -129,7 +132,7 @@ export class EventScheduler {
   }
 }
 
-/** One that mysqld was started without (DISABLED) can only stay off. */
+/** A scheduler that was DISABLED at startup cannot be turned on. */
 async function turn(session: Session, { scheduler }: Row, on: boolean): Promise<void> {
   if (scheduler === (on ? "OFF" : "ON"))
     await session.query(`SET GLOBAL event_scheduler=${on ? "ON" : "OFF"}`, LIMIT_MS);

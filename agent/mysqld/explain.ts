@@ -1,7 +1,6 @@
 /**
- * How MySQL would run a statement that somebody else has written. It may call functions while it plans, so
- * this is asked with the rights of the application, alone in its packet, and in a transaction that ends
- * without a commit.
+ * Runs EXPLAIN on an untrusted statement. MySQL may call functions while planning, so it runs with the
+ * application's privileges, with multiple statements disabled, and in a transaction that is never committed.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { withTimeout } from "../timeout";

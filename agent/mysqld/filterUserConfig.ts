@@ -5,7 +5,7 @@
 import { canonicalOption } from "../../api/mysql/options";
 import { isReserved } from "../../api/mysql/reserved";
 
-/** The controller requests the administrative interface with this reserved option (entrance.ts). */
+/** The controller requests the administrative interface with this reserved option (replicationPort.ts). */
 const CONTROLLER_OPTIONS = ["admin_port"];
 /** Where MySQL is installed, and who runs it. In a pod the image decides both. */
 const INSTALLATION_OPTIONS = ["basedir", "plugin_dir", "user"];

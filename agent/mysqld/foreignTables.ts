@@ -1,8 +1,7 @@
 /**
- * Who loads another server's dump of all databases past its errors has that server's tables of accounts,
- * without the agents' own. Until mysqld restarts it goes by what it read at its start; then it gets them back
- * (serve.ts). To make or drop an account before that would have it read those tables: it would let nobody in
- * any more.
+ * Loading another server's dump of all databases while ignoring errors replaces the grant tables, and so
+ * removes the agents' accounts. mysqld keeps using its cached accounts until a restart recreates them
+ * (serve.ts). Creating or dropping an account before that would reload the tables and lock everyone out.
  */
 import { escape } from "mysql2";
 import type { Server } from "./server";
@@ -12,7 +11,7 @@ import { ownAccounts } from "./sql";
 const NO_SUCH_TABLE = 1146;
 const LIMIT_MS = 5_000;
 
-/** Whether the tables of accounts are another server's. @throws Error when mysqld does not say */
+/** Whether the grant tables came from another server. @throws Error if the query fails */
 export async function hasForeignTables(server: Server, session: Session): Promise<boolean> {
   const { accounts } = ownAccounts(await server.options.secrets());
   const names = accounts.map(({ username, host }) => `(${escape(username)}, ${escape(host)})`).join(", ");

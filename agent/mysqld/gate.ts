@@ -16,24 +16,23 @@ const LIST = "SHOW PROCESSLIST";
 export const ownUsernames = async ({ options }: Server): Promise<string[]> =>
   usernamesOf(await options.secrets());
 
-/** Sessions of clients, not of agents or replicas. */
+/** Omits the sessions of agents and replicas. */
 export const clientsAmong = async (
   server: Server,
   sessions: readonly ProcesslistRow[],
 ): Promise<ProcesslistRow[]> => clientsIn(sessions, await ownUsernames(server));
 
-/** Most have been cut by offline_mode, and are on their way out. */
+/** Sessions that offline_mode has disconnected stay listed as "Killed" until they exit. */
 export const stays = ({ command }: ProcesslistRow): boolean => command !== "Killed";
 
 /**
- * offline_mode=ON, then KILL for sessions that it does not cut (root: SUPER and CONNECTION_ADMIN pass it;
- * mysql.md, Waiting commits). Never waits for commits. Returns the remaining sessions. `limitMs`: of each
- * step.
- * @throws TimedOut when the server does not confirm a step within the limit.
+ * Sets offline_mode, then kills the sessions that it spares: those with SUPER or CONNECTION_ADMIN (mysql.md,
+ * Waiting commits). Never waits for commits. Returns the remaining sessions.
+ * @throws QueryTimeoutError if any one step takes longer than `limitMs`
  */
 export async function closeGate(server: Server, purpose: string, limitMs: number): Promise<ProcesslistRow[]> {
   const session = server.session(purpose);
-  // Each SET cuts every session that has not logged in yet, possibly an agent's: once is enough.
+  // Avoid a repeated SET: each one disconnects all sessions that are logging in, possibly an agent's.
   const [mode, before = []] = await session.batch(["SELECT @@global.offline_mode offline", LIST], limitMs);
   const isClosed = Number(mode?.[0]?.["offline"]) === 1;
   const rows = isClosed ? before : (await session.batch(["SET GLOBAL offline_mode=ON", LIST], limitMs))[1];
@@ -47,9 +46,10 @@ export async function closeGate(server: Server, purpose: string, limitMs: number
 }
 
 /**
- * Whether no client can write and no commit waits: only then may semi-sync go off, or SIGTERM come, since
- * waiting clients would get an OK (mysql.md, Waiting commits). `gate`: no client may be able to log in
- * either. @throws TimedOut when the server does not say so in time.
+ * Whether no client can write and no commit is waiting. Only then is it safe to disable semi-sync or send
+ * SIGTERM, either of which would confirm waiting commits (mysql.md, Waiting commits). With `gate`,
+ * offline_mode must also be on.
+ * @throws QueryTimeoutError
  */
 export async function isClosed(
   server: Server,
@@ -64,7 +64,7 @@ export async function isClosed(
     );
   if (Number(row["ro"]) !== 1 || (gate && Number(row["offline"]) !== 1)) return false;
   const all = await server.processlist(purpose, limitMs);
-  // An applier that commits shows the state of one that waits; without semi-sync it waits for nobody.
+  // A committing applier shows the same state as a waiting commit, but without semi-sync it is not waiting.
   const asked = Number(row["semi"]) === 0 ? all.filter(({ user }) => !NOT_CLIENTS.includes(user)) : all;
   return countWaitingForAcks(asked) === 0;
 }

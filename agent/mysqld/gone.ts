@@ -1,15 +1,14 @@
-/** Looks in a running server for what a newer series no longer has. */
+/** Checks a running server for uses of features that a newer MySQL series has removed. */
 import { describeAffected, listIncompatibilities } from "../../api/mysql/gone";
 import type { UpgradeFinding } from "../../api/wire/upgradeCheck";
 import type { Session } from "./session";
 
-/** What the upgrade to another series asks of the member. */
 export interface GonePort {
-  /** @throws the server's error; Error where no mysqld runs */
+  /** @throws the server's error; Error if mysqld is not running */
   gone(series: string): Promise<readonly UpgradeFinding[]>;
 }
 
-/** Tens of thousands of tables and programs are read. */
+/** A query may scan tens of thousands of tables and stored programs. */
 const LIMIT_MS = 10_000;
 
 /** @throws the server's error */

@@ -1,34 +1,36 @@
 /**
- * The successor of a planned hand-over lets clients log in early, and holds them before their first statement
- * until it is open (protocol.md, Preparing a switchover). Refused ones would try again and again, each time with
- * a TLS handshake on the cores that the promotion needs.
+ * A switchover target accepts client logins early, and holds each before its first statement until it is
+ * writable (protocol.md, Preparing a switchover). Rejected clients would keep retrying, and their TLS
+ * handshakes would compete with the promotion for CPU.
  *
- * It is as closed as with `offline_mode`, and to the same accounts: `init_connect` waits for a lock of the
- * agent, and then cuts the client off unless the agent has taken it back. So an agent that dies or hangs lets
- * nobody in.
+ * This blocks the same accounts as `offline_mode`. `init_connect` waits for a lock that the agent holds, and
+ * then disconnects the client unless the agent has cleared the setting. A dead or stalled agent therefore
+ * admits no one.
  */
 import { oneAtATime } from "../oneAtATime";
 import type { Session } from "./session";
 import { failsIf } from "./sql";
 
-/** Longer than the leader waits for members to turn and its gate to close (agent/raft/turnAhead.ts). */
+/**
+ * Longer than the primary takes to repoint the members and close to clients
+ * (agent/raft/prepareSwitchover.ts).
+ */
 const HOLD_MS = 1_500;
 const LIMIT_MS = 1_000;
 
 const LOCK = "'porpoise.logins'";
 const MARK = "/* porpoise holds logins */";
-/** An expression. */
 export const ARE_HELD = `@@global.init_connect LIKE '${MARK}%'`;
 const AT_LOGIN = `${MARK} DO GET_LOCK(${LOCK}, 2), RELEASE_LOCK(${LOCK}); ${failsIf(ARE_HELD)}`;
 
-/** The user's own `init_connect` stays as it is: then clients are refused. */
+/** A user's own `init_connect` is never replaced. In that case clients are rejected instead of held. */
 const MAY_HOLD = `SELECT IF(@@global.init_connect = '', GET_LOCK(${LOCK}, 0), 0) may`;
 const HOLD = [`SET GLOBAL init_connect='${AT_LOGIN.replaceAll("'", "''")}'`, "SET GLOBAL offline_mode=OFF"];
 const UNLOCK = `DO RELEASE_LOCK(${LOCK})`;
 const TAKE_BACK = ["SET GLOBAL init_connect=''", UNLOCK];
 
 export class HeldLogins {
-  /** Unknown: a step has failed, or an agent before this one may have held them. */
+  /** The state is unknown after a failed step, or if a previous agent may have held logins. */
   private state: "free" | "held" | "unknown" = "free";
   private limit: NodeJS.Timeout | undefined;
   private readonly inTurn = oneAtATime();
@@ -40,12 +42,12 @@ export class HeldLogins {
     return this.state === "held";
   }
 
-  /** This agent has found a mysqld that runs. */
+  /** Call this when the agent adopts a running mysqld. */
   takeOver(): void {
     this.state = "unknown";
   }
 
-  /** For a while, in place of `offline_mode`, which is on. @throws the server's error */
+  /** Temporarily replaces `offline_mode`, which must be on. @throws the server's error */
   hold(): Promise<void> {
     return this.inTurn(async () => {
       if (this.state !== "free" || this.optionsBeingSet > 0) return;
@@ -58,8 +60,8 @@ export class HeldLogins {
   }
 
   /**
-   * `open` runs the statements that it is given after its own, in one batch in this session: so those that
-   * wait go on only if it succeeds. @throws its error, or the server's
+   * `open` must run the given statements after its own, in one batch on this session, so that held clients
+   * continue only if it succeeds. @throws the error of `open` or of the server
    */
   letIn(open: (then: readonly string[]) => Promise<unknown>): Promise<void> {
     return this.inTurn(async () => {
@@ -75,12 +77,15 @@ export class HeldLogins {
     });
   }
 
-  /** Where they are held, `offline_mode` is on again, and cuts them off. @throws the server's error */
+  /** If logins are held, turns `offline_mode` back on, which disconnects them. @throws the server's error */
   turnAway(): Promise<void> {
     return this.inTurn(() => this.end());
   }
 
-  /** Whoever sets options sets `init_connect`, too. @throws as `turnAway`, and what `set` throws */
+  /**
+   * Prevents a hold while `set` runs, because setting options also sets `init_connect`. @throws the error of
+   * `set` or of the server
+   */
   async notDuring(set: () => Promise<void>): Promise<void> {
     this.optionsBeingSet += 1;
     try {

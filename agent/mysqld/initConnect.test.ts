@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { cutOff, statementsIn, withoutHarm } from "./initConnect";
 import type { Row } from "./session";
 
-/** A mysqld that knows one character set, and has a value already. */
+/** A mysqld with a current `init_connect` value, which rejects one character set and one procedure. */
 class Fake {
   readonly prepared: string[] = [];
   constructor(private readonly present = "") {}
@@ -22,7 +22,7 @@ class Fake {
 const BAD = "SET @a=1; SET NAMES utf8mb5";
 const refused = { init_connect: "nobody could log in with it: Unknown character set: 'utf8mb5'" };
 
-test("one that can work for nobody is not set, and told", async () => {
+test("an init_connect that would fail for every login is not set, and is reported", async () => {
   const options = { init_connect: BAD, wait_timeout: "5" };
   expect(await withoutHarm(new Fake("SET @a=2"), options)).toEqual({
     options: { wait_timeout: "5" },
@@ -34,16 +34,16 @@ test("one that can work for nobody is not set, and told", async () => {
   });
 });
 
-test("one that may work one day is set", async () => {
+test("an init_connect that calls a procedure that does not exist yet is set", async () => {
   const options = { init_connect: "CALL audit.login()" };
   expect(await withoutHarm(new Fake(), options)).toEqual({ options, refused: {} });
 });
 
-test("statements end at a semicolon that stands in no text", () => {
+test("splits statements at semicolons outside quotes", () => {
   expect(statementsIn("SET @a='x;\\';y'; SET @b=`;` ;")).toEqual(["SET @a='x;\\';y'", " SET @b=`;` "]);
 });
 
-test("whom it keeps out is told, without the text of the error", () => {
+test("reports the accounts for which init_connect fails, without the error text", () => {
   const line = (user: string) =>
     `Aborted connection 9 to db: 'x' user: '${user}' host: 'h' (init_connect command failed; diagnostics area: MY-001062 - Duplicate entry 'secret' for key 'k')`;
   expect(cutOff([{ data: line("web") }, { data: line("app") }, { data: line("web") }])).toBe(

@@ -1,6 +1,7 @@
 /**
- * `init_connect`: what mysqld runs at each login but the agents'. Where it fails, the client is cut off, root
- * too. So one that can work for nobody is not set, and one that fails later is told, with whom it keeps out.
+ * Checks `init_connect`, which mysqld runs at every login except the agents'. If it fails, the client is
+ * disconnected, even root. A value that can never work is therefore not set, and later failures are reported
+ * with the affected accounts.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { errorNumber, type Row, type Session } from "./session";
@@ -8,8 +9,8 @@ import type { OnlineValues } from "./takenBack";
 
 const LIMIT_MS = 5_000;
 /**
- * Syntax; an unknown character set, variable, collation. Others may have another cause: a table that is yet
- * to be made.
+ * Syntax error, and unknown character set, variable or collation. Other errors may be temporary, such as a
+ * table that has not been created yet.
  */
 const FOR_NOBODY: readonly (number | undefined)[] = [1064, 1115, 1193, 1273];
 
@@ -23,7 +24,7 @@ interface Checked {
 }
 
 /**
- * The options without an `init_connect` that would keep everybody out: mysqld keeps the one before. Never
+ * Omits an `init_connect` that would block every login, so that mysqld keeps its previous value. Never
  * rejects.
  */
 export async function withoutHarm(session: Mysqld, options: OnlineValues): Promise<Checked> {
@@ -33,7 +34,7 @@ export async function withoutHarm(session: Mysqld, options: OnlineValues): Promi
     const why = await failsForAll(session, wanted);
     if (why === undefined) return { options, refused: {} };
     const [row] = await session.query(`SELECT @@global.${OPTION} present`, LIMIT_MS);
-    // It was started with it.
+    // If mysqld was started with the invalid value, clear it.
     const isInForce = row?.["present"] === wanted;
     return {
       options: { ...others, ...(isInForce && { [OPTION]: "" }) },
@@ -45,13 +46,12 @@ export async function withoutHarm(session: Mysqld, options: OnlineValues): Promi
 }
 
 /**
- * @returns why nobody could log in with this value; undefined = somebody may. @throws what is no answer about
- * it
+ * Returns the error that every login would get, if there is one. @throws an error that is not from the server
  */
 async function failsForAll(session: Mysqld, value: string): Promise<string | undefined> {
   for (const statement of statementsIn(value)) {
-    // Read with everybody's sql_mode, in which a backslash may escape nothing, and never executed: these are
-    // the agent's rights.
+    // Parse with the global sql_mode, which may disable backslash escapes. The statement is never executed,
+    // because this session has the agent's privileges.
     const text = `CONVERT(0x${Buffer.from(statement).toString("hex")} USING utf8mb4)`;
     const prepare = [`SET @login=${text}, SESSION sql_mode=@@global.sql_mode`, "PREPARE login FROM @login"];
     try {
@@ -64,18 +64,17 @@ async function failsForAll(session: Mysqld, value: string): Promise<string | und
   return undefined;
 }
 
-/** Pure. */
 export const statementsIn = (text: string): string[] =>
   (text.match(/(?:'(?:[^'\\]|\\.|'')*'|"(?:[^"\\]|\\.|"")*"|`[^`]*`|[^;])+/gs) ?? []).filter(
     (one) => one.trim() !== "",
   );
 
-/** Logins that it has cut off of late. `since`: ms since 1970. */
+/** Selects the recent logins that `init_connect` aborted. `since` is in Unix milliseconds. */
 export const readCutOff = (since: number): string =>
   `SELECT data data FROM performance_schema.error_log WHERE error_code = 'MY-013130' AND data LIKE '%(init_connect command failed%'
   AND logged > GREATEST(NOW(6) - INTERVAL 10 MINUTE, FROM_UNIXTIME(${since / 1_000})) ORDER BY logged DESC LIMIT 20`;
 
-/** Whom, and why; undefined = nobody. The text of the error may show values of rows. Pure. */
+/** Names the affected accounts, if any. MySQL's error text is omitted because it may contain row values. */
 export function cutOff(rows: readonly Row[]): string | undefined {
   const texts = rows.map(({ data }) => String(data));
   const users = new Set(texts.flatMap((text) => /user: '([^']*)'/.exec(text)?.[1] ?? []));

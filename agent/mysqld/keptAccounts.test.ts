@@ -1,4 +1,4 @@
-/** What becomes of accounts when data are exchanged; test/process/long/inplace.test.ts asks a real mysqld. */
+/** Tests account preservation with a fake server. test/process/long/inplace.test.ts uses a real mysqld. */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -35,7 +35,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-test("those of now are noted, sealed, and given to the other data", async () => {
+test("saves the current accounts in an encrypted file and applies them to the restored data", async () => {
   expect(await keptAccounts(place)).toEqual([]);
   await keepAccounts(place);
   expect(readFileSync(join(directory, "restore/accounts")).includes("api")).toBe(false);
@@ -52,7 +52,7 @@ test("those of now are noted, sealed, and given to the other data", async () => 
   expect(await keptAccounts(place)).toEqual([]);
 });
 
-test("who was dropped since the backup goes; as definer of a view he stays, locked; the agents' own are left alone", () => {
+test("removes accounts dropped since the backup, locks those that are definers, and spares the agents' accounts", () => {
   const kept = { user: [{ User: "api", Host: "%" }] };
   const alone = accountStatements(kept, { own, definers: ["api@%"] });
   expect(alone.slice(0, 2)).toEqual([
@@ -66,7 +66,7 @@ test("who was dropped since the backup goes; as definer of a view he stays, lock
   expect(text).toMatch(/COMMIT;\nFLUSH PRIVILEGES$/);
 });
 
-test("thousands are a few statements", () => {
+test("inserts a thousand preserved accounts with five statements", () => {
   const user = Array.from({ length: 1_000 }, (_, at) => ({ User: `u${at}`, Host: "%" }));
   expect(
     accountStatements({ user }, { own, definers: [] }).filter((one) => one.startsWith("INSERT")),

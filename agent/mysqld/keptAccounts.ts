@@ -1,8 +1,8 @@
 /**
- * A restore in place brings data back, not accounts: who was shut out since the backup stays out, and a
- * password that was replaced since opens nothing. So the accounts are noted before the exchange, as MySQL's
- * own tables have them, and the other data get them before a client is let in. The note is sealed: it has the
- * hashes of passwords, and the volume may not be encrypted.
+ * Preserves accounts across an in-place restore, so that dropped accounts and replaced passwords do not come
+ * back. The grant tables are saved to a file before the data is swapped, and applied to the restored data
+ * before any client can connect. The file is encrypted because it holds password hashes and the volume may
+ * not be.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -16,10 +16,10 @@ import { readSecrets } from "./secrets";
 import type { Row } from "./session";
 import { usernamesOf } from "./sql";
 
-/** The cluster is closed meanwhile. */
+/** The cluster is closed to clients while these queries run. */
 const LIMIT_MS = 10_000;
 
-/** MySQL's tables of accounts, and which columns name whose row it is. */
+/** MySQL's grant tables, with the columns that identify each row's account. */
 const TABLES = {
   user: ["User", "Host"],
   db: ["User", "Host"],
@@ -41,7 +41,7 @@ export type KeptAccounts = Readonly<Partial<Record<Table, readonly Row[]>>>;
 export interface AccountsServer {
   readonly query: (statement: string) => Promise<readonly Row[]>;
   readonly secrets: Secrets;
-  /** The data directory in use: the note lies beside what is exchanged. */
+  /** The current data directory. The file is stored outside it, so it survives the swap. */
   readonly datadir: string;
 }
 
@@ -54,7 +54,7 @@ export interface MemberPaths {
   readonly secrets: string;
 }
 
-/** Of the mysqld that runs here. @throws as `keepAccounts` */
+/** Connects to the local mysqld and saves its accounts. @throws as `savePreservedAccounts` */
 export async function keepOwnAccounts({ datadir, mysqlSocket, secrets: folder }: MemberPaths): Promise<void> {
   const secrets = await readSecrets(folder);
   const { username: user, password } = secrets.system;
@@ -64,7 +64,7 @@ export async function keepOwnAccounts({ datadir, mysqlSocket, secrets: folder }:
   await keepAccounts({ query, secrets, datadir }).finally(() => connection.destroy());
 }
 
-/** Before the exchange. @throws the server's error, or that of the file system */
+/** Call this before the swap. @throws the server's error, or that of the file system */
 export async function keepAccounts(place: AccountsServer): Promise<void> {
   const file = keptAccountsFile(place);
   const text = JSON.stringify(await readAccounts(place));
@@ -73,7 +73,10 @@ export async function keepAccounts(place: AccountsServer): Promise<void> {
   await syncPath(file);
 }
 
-/** @returns statements for the data that are in use now; none where nothing was noted. @throws as above */
+/**
+ * Returns the statements that apply the saved accounts to the current data, or none if nothing was saved.
+ * @throws the server's error; Error if the file cannot be read or decrypted
+ */
 export async function keptAccounts(place: AccountsServer): Promise<readonly string[]> {
   if (!existsSync(keptAccountsFile(place))) return [];
   const note = await readFile(keptAccountsFile(place));
@@ -108,18 +111,17 @@ async function readAccounts({ query, secrets }: AccountsServer): Promise<KeptAcc
   return Object.fromEntries(all);
 }
 
-/** Neither MySQL's own nor the agents': each data directory has those. */
+/** Excludes MySQL's and the agents' accounts, which every data directory has. */
 function ofPeople(table: Table, own: readonly string[]): string {
   const [user] = TABLES[table];
   return `${user} NOT LIKE 'mysql.%' AND ${user} NOT IN (${own.map((name) => escape(name)).join(", ")})`;
 }
 
-/** Rows of one statement. */
 const TOGETHER = 200;
 
 /**
- * `definers`: as user@host, of views and programs in these data. Those that are no account any more stay, and
- * open nothing. Pure.
+ * `definers` lists the user@host of each view and stored program in the restored data. A definer that has
+ * since been dropped is kept, but locked.
  */
 export function accountStatements(
   kept: KeptAccounts,
@@ -136,7 +138,7 @@ export function accountStatements(
   const made = NAMES.flatMap((table) => insertions(table, kept[table] ?? []));
   const locked = `UPDATE mysql.user SET account_locked = 'Y' WHERE ${ofPeople("user", own)} AND ${isGone(TABLES.user)}`;
   const all = [...removed, ...made, ...(gone.length === 0 ? [] : [locked])];
-  // All or nothing: half of it would shut out everybody.
+  // Use one transaction, because a partial result would lock everyone out.
   return ["START TRANSACTION", ...all, "COMMIT", "FLUSH PRIVILEGES"];
 }
 
@@ -166,7 +168,7 @@ function sealed(text: string, password: string): Buffer {
   return Buffer.concat([salt, iv, cipher.getAuthTag(), body]);
 }
 
-/** `passwords`: one of them sealed it. @throws Error when none did */
+/** Tries each password. @throws Error if none fits */
 function opened(note: Buffer, passwords: readonly string[]): string {
   const at = { iv: SALT, tag: SALT + IV, body: SALT + IV + TAG };
   const [iv, tag, body] = [

@@ -3,14 +3,11 @@ import { KilledConnections } from "./kills";
 import type { Row } from "./session";
 
 const PID = 7;
-/** Tells broken from slow. */
+/** A generous timeout, so that a slow machine does not fail the test. */
 const PATIENT = { timeout: 10_000 };
 const agent = (Id: number, State = "init"): Row => ({ Id, User: "porpoise", Command: "Query", State });
 
-/**
- * A mysqld with these sessions, which answers as long as `answers` says so, and ends the ones it is asked to
- * kill.
- */
+/** Fakes a mysqld with these sessions. It responds, and honours KILL, while `answers` is set. */
 function mysqldWith(...sessions: Row[]) {
   const mysqld = { pid: PID as number | undefined, answers: true, sessions, killed: [] as number[] };
   const query = (sql: string): Promise<readonly Row[]> => {
@@ -27,7 +24,7 @@ function mysqldWith(...sessions: Row[]) {
 }
 const aWhile = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 50));
 
-test("I8: a KILL that mysqld did not take is repeated; what it was for has not ended before", async () => {
+test("I8: retries a failed KILL and does not settle until the connection is gone", async () => {
   const { mysqld, kills, settled, isSettled } = mysqldWith(agent(3));
   mysqld.answers = false;
   kills.end(3);
@@ -39,7 +36,7 @@ test("I8: a KILL that mysqld did not take is repeated; what it was for has not e
   expect(mysqld.sessions).toEqual([]);
 });
 
-test("with its mysqld a statement has ended; the next one's connections are others'", async () => {
+test("settles when mysqld exits, without killing the next mysqld's connections", async () => {
   const { mysqld, kills, settled, isSettled } = mysqldWith(agent(3));
   mysqld.answers = false;
   kills.end(3);
@@ -49,13 +46,13 @@ test("with its mysqld a statement has ended; the next one's connections are othe
   expect(mysqld.killed).toEqual([]);
 });
 
-test("a commit that waits for its acknowledgement has nothing left to do", async () => {
+test("treats a killed commit that is waiting for its acknowledgement as finished", async () => {
   const { kills } = mysqldWith(agent(3, "Waiting for semi-sync ACK from replica"));
   kills.end(3);
   await kills.settled();
 });
 
-test("who waits for a mysqld that never answers is refused", async () => {
+test("rejects the wait for killed statements if mysqld never responds", async () => {
   const { mysqld, kills } = mysqldWith(agent(3));
   mysqld.answers = false;
   kills.end(3);
@@ -63,12 +60,12 @@ test("who waits for a mysqld that never answers is refused", async () => {
   mysqld.pid = undefined;
 });
 
-test("I8: what a former agent left running is ended, however late mysqld says what that is", async () => {
+test("I8: kills a previous agent's sessions, however late mysqld responds", async () => {
   const root: Row = { Id: 4, User: "root", Command: "Query", State: "init" };
   const { mysqld, kills, settled, isSettled } = mysqldWith(agent(3), root, agent(5), agent(6));
   mysqld.answers = false;
   const ended = kills.endPreviousAgent("porpoise");
-  for (const id of [5, 6]) kills.onOpened(id); // This agent's.
+  for (const id of [5, 6]) kills.onOpened(id); // These are the current agent's connections.
   settled();
   await aWhile();
   expect(isSettled()).toBe(false);

@@ -1,7 +1,7 @@
 /**
- * Statements that were given up must not take effect later: a late `START REPLICA` of an old term would break
- * I8, a late `read_only=OFF` I5. So their connections are killed until mysqld shows that they are gone,
- * however often it does not answer.
+ * Abandoned statements must not take effect later: a late `START REPLICA` from an old term would break I8,
+ * and a late `read_only=OFF` would break I5. Their connections are therefore killed, with unlimited retries,
+ * until mysqld shows that they are gone.
  */
 import { sleep } from "../sleep";
 import { killOther, type Session } from "./session";
@@ -9,16 +9,18 @@ import { processlistRow, countWaitingForAcks, type ProcesslistRow } from "./proc
 import { withTimeout } from "../timeout";
 
 const ANSWER_MS = 2_000;
-/** Most are gone at the first look; one that hangs with its disk must cost a busy mysqld little. */
+/**
+ * Most connections are gone at the first poll. One that is stuck on I/O must not add load to a busy mysqld.
+ */
 const POLL_MS = 5;
 const POLL_MAX_MS = 50;
 /** Shorter than the time for a fence, which must not fail because of this pause. */
 const AGAIN_MS = 20;
-/** As long as a drain may make no progress. */
+/** This equals the time for which a drain may make no progress. */
 const SETTLE_MS = 10_000;
 
 export interface Mysqld {
-  /** Its process; undefined = none runs. */
+  /** Returns undefined if mysqld is not running. */
   pid(): number | undefined;
   /** The session that sends the KILL statements. */
   control(): Pick<Session, "query">;
@@ -26,7 +28,7 @@ export interface Mysqld {
 
 export class KilledConnections {
   private readonly running = new Set<Promise<void>>();
-  /** Ids only grow: a lower one was there before this agent. */
+  /** Connection ids only grow, so a lower id predates this agent. */
   private firstOwn = Infinity;
 
   constructor(
@@ -34,19 +36,19 @@ export class KilledConnections {
     private readonly settleMs = SETTLE_MS,
   ) {}
 
-  /** A connection of this agent is open. */
+  /** Call this for each connection that this agent opens. */
   onOpened(id: number): void {
     this.firstOwn = Math.min(this.firstOwn, id);
   }
 
-  /** Ends a connection; `settled` says when it is gone. */
+  /** Kills a connection in the background. `settled` resolves when it is gone. */
   end(id: number): void {
     void this.insist((pid) => this.killAndSee(id, pid));
   }
 
   /**
-   * Ends all that a previous agent has left running under this account, and resolves then, or when mysqld
-   * ends.
+   * Kills the sessions that a previous agent left under this account. Resolves when they are gone or mysqld
+   * exits.
    */
   endPreviousAgent(username: string): Promise<void> {
     return this.insist(async (pid) => {
@@ -57,15 +59,16 @@ export class KilledConnections {
   }
 
   /**
-   * Resolves when nothing that was killed can still take effect. @throws Error when mysqld does not show that
-   * in time: it may be busy, which is no reason to kill it, but the caller must not continue.
+   * Resolves when nothing that was killed can still take effect.
+   * @throws Error on a timeout. mysqld may only be busy and need not be killed, but the caller must not
+   * continue.
    */
   async settled(): Promise<void> {
     const late = (): Error => new Error("statements that were given up may still run: mysqld does not say");
     await withTimeout(Promise.all(this.running), this.settleMs, late);
   }
 
-  /** Until it succeeds or that mysqld has ended: the ids of its connections mean nothing to its successor. */
+  /** Stops when this mysqld exits, because the next one reuses the connection ids. */
   private insist(work: (pid: number) => Promise<void>): Promise<void> {
     const tries = async (pid = this.mysqld.pid()): Promise<void> => {
       while (pid !== undefined && this.mysqld.pid() === pid) {

@@ -1,8 +1,8 @@
 /**
- * The user's my.cnf with which mysqld last started, kept next to its data.
+ * Stores the user's my.cnf with which mysqld last started successfully, next to the data directory.
  *
- * An option with which mysqld does not start would keep each restarted member down for as long as it is in
- * the spec. So the member continues with its previous options, and reports why.
+ * An option that prevents mysqld from starting would keep every restarted member down while it is in the
+ * spec. The member instead falls back to its previous options and reports why.
  */
 import { readFile } from "node:fs/promises";
 import { bareOption } from "../../api/mysql/options";
@@ -11,16 +11,16 @@ import { usersPart } from "./config";
 
 const fileOf = (datadir: string): string => `${datadir}.cnf`;
 
-/** undefined = mysqld has not started on this volume yet. */
+/** Returns undefined if mysqld has never started on this volume. */
 export function readLastGood(datadir: string): Promise<string | undefined> {
   return readFile(fileOf(datadir), "utf8").catch(() => undefined);
 }
 
-/** The user's my.cnf that the running mysqld was started with, from its file. */
+/** Reads the user's part of the generated my.cnf that the running mysqld was started with. */
 export const startedWith = async (configFile: string): Promise<string | undefined> =>
   usersPart(await readFile(configFile, "utf8"));
 
-/** For a mysqld that runs already, if nothing is saved yet. */
+/** Used when the agent adopts a running mysqld. */
 export async function saveRunning(datadir: string, configFile: string): Promise<void> {
   if ((await readLastGood(datadir)) === undefined) await saveStarted(datadir, configFile);
 }
@@ -37,7 +37,7 @@ export async function saveLastGood(datadir: string, userConfig: string): Promise
   await replaceFile(fileOf(datadir), userConfig, { synced: "nothing" });
 }
 
-/** Names of the options that differ between two my.cnf. */
+/** Returns the names of the options that differ between two my.cnf texts. */
 export function changedOptions(before: string, after: string): string[] {
   const [was, is] = [optionsIn(before), optionsIn(after)];
   return [...new Set([...was.keys(), ...is.keys()])].filter((name) => was.get(name) !== is.get(name)).sort();

@@ -6,4 +6,6 @@ test.each<[string, string, Readonly<Record<string, string>>]>([
   ["8.0.46-log", "[mysqld]\nbinlog-transaction-dependency-tracking = COMMIT_ORDER", {}],
   ["8.4.2", "", {}],
   ["9.7.4-2", "", {}],
-])("%s with %j is told %j", (version, config, told) => expect(seriesOptions(version, config)).toEqual(told));
+])("MySQL %s with my.cnf %j gets the series options %j", (version, config, told) =>
+  expect(seriesOptions(version, config)).toEqual(told),
+);

@@ -1,4 +1,4 @@
-/** What servers of some series are told as soon as they run (api/mysql/series.ts). */
+/** Sets the options that some MySQL series need as soon as mysqld is running (api/mysql/series.ts). */
 import { errorText } from "../../api/kinds/errorText";
 import { abilitiesOf } from "../../api/mysql/series";
 import type { Server } from "./server";
@@ -6,7 +6,7 @@ import { isRejection } from "./session";
 import { setGlobals } from "./sql";
 import { userOption } from "./userOption";
 
-/** A server that does not take it serves all the same. */
+/** A rejected option is logged and does not prevent the server from serving. */
 export async function tellSeriesOptions(server: Server, userConfig: string): Promise<void> {
   const session = server.session("control");
   const { version } = await session.row("SELECT @@version version");
@@ -18,7 +18,7 @@ export async function tellSeriesOptions(server: Server, userConfig: string): Pro
   });
 }
 
-/** All that the user's my.cnf does not name. Pure. */
+/** Omits the options that the user's my.cnf sets. */
 export function seriesOptions(version: string, userConfig: string): Readonly<Record<string, string>> {
   const { online = {} } = abilitiesOf(version);
   return Object.fromEntries(

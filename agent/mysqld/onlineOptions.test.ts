@@ -2,7 +2,9 @@ import { expect, test } from "vitest";
 import { setOnline } from "./onlineOptions";
 import type { Row } from "./session";
 
-/** A mysqld that cuts innodb_io_capacity to its most, refuses one option and is silent about another. */
+/**
+ * A mysqld that caps innodb_io_capacity at its maximum, rejects one option and does not respond for another.
+ */
 class Fake {
   readonly values: Record<string, number> = { innodb_io_capacity: 200, innodb_io_capacity_max: 2_000 };
   readonly asked: string[] = [];
@@ -22,14 +24,14 @@ class Fake {
   };
 }
 
-test("one that another bounds is set again when that is in force", async () => {
+test("retries an option after raising the option that capped it", async () => {
   const mysqld = new Fake();
   const config = { innodb_io_capacity: "5000", innodb_io_capacity_max: "10000" };
   expect(await setOnline(mysqld, config)).toEqual({ refused: {}, unanswered: {} });
   expect(mysqld.values).toEqual({ innodb_io_capacity: 5_000, innodb_io_capacity_max: 10_000 });
 });
 
-test("what is not taken is told with mysqld's words, and what was not answered apart from it", async () => {
+test("reports rejected options with MySQL's error, separately from those that got no response", async () => {
   const config = {
     innodb_commit_concurrency: "4",
     innodb_io_capacity: "5000",
@@ -44,7 +46,7 @@ test("what is not taken is told with mysqld's words, and what was not answered a
   expect(mysqld.values["max_connections"]).toBe(7);
 });
 
-test("when others are wanted meanwhile it stops: nothing of it comes after theirs", async () => {
+test("stops setting options as soon as newer ones supersede them", async () => {
   const mysqld = new Fake();
   const config = { max_connections: "7", innodb_io_capacity: "5000" };
   const isWanted = (): boolean => mysqld.asked.length === 0;

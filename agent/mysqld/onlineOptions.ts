@@ -1,6 +1,6 @@
 /**
- * Options that mysqld takes without a restart. One may limit another: innodb_io_capacity is cut to the
- * present innodb_io_capacity_max. So options that were not taken are set again after the others.
+ * Sets the options that mysqld accepts without a restart. One option can limit another: innodb_io_capacity is
+ * capped at the current innodb_io_capacity_max. Rejected options are therefore retried after all the others.
  */
 import { errorText } from "../../api/kinds/errorText";
 import { errorNumber, type Session } from "./session";
@@ -9,28 +9,28 @@ import type { OnlineValues } from "./takenBack";
 
 const LIMIT_MS = 5_000;
 /**
- * ER_WRONG_ARGUMENTS: "innodb_io_capacity cannot be set higher than …"; the statement succeeds all the same.
+ * The warning for a capped value ("innodb_io_capacity cannot be set higher than …"). The statement still
+ * succeeds.
  */
 const CUT = 1210;
 
-/** How mysqld took its options. */
 export interface OnlineOutcome {
-  /** By option: why mysqld does not take the value now, in its own words. */
+  /** MySQL's error for each option whose value it rejected. */
   readonly refused: Readonly<Record<string, string>>;
-  /** Options that it was not asked, or did not answer, about. */
+  /** The error for each option that could not be sent or got no response. */
   readonly unanswered: Readonly<Record<string, string>>;
 }
 
 type Mysqld = Pick<Session, "query">;
 
-/** Sets them one after the other, until other options are wanted; undefined then. Never rejects. */
+/** Sets the options in order. Stops and returns undefined if newer options supersede them. Never rejects. */
 export async function setOnline(
   session: Mysqld,
   config: OnlineValues,
   isWanted = (): boolean => true,
 ): Promise<OnlineOutcome | undefined> {
   const first = await setEach(session, { options: Object.keys(config), config, isWanted });
-  // A default is cut by others, too, and without an error.
+  // A default can be capped by another option too, and without an error.
   const defaults = Object.keys(config).filter((option) => config[option] === undefined);
   const options = new Set([...defaults, ...Object.keys(first.refused), ...Object.keys(first.unanswered)]);
   const second = await setEach(session, { options: [...options], config, isWanted });
@@ -38,7 +38,7 @@ export async function setOnline(
   return isWanted() ? { ...second, refused } : undefined;
 }
 
-/** mysqld looks at these only when it loads its certificates. */
+/** mysqld reads these options only when it loads its certificates. */
 const OF_TLS = /^(tls_|ssl_)/;
 
 async function takeUpTls(session: Mysqld, config: OnlineValues): Promise<Readonly<Record<string, string>>> {
@@ -85,7 +85,7 @@ async function setEach(
   return { refused, unanswered };
 }
 
-/** @returns why the value was not taken, where mysqld took another one instead. @throws as `query` */
+/** Returns MySQL's warning if it substituted another value. @throws as `query` */
 async function setOne(
   session: Mysqld,
   option: string,
@@ -99,6 +99,6 @@ async function setOne(
   const cut = warnings.filter(({ Code }) => Number(Code) === CUT).map(({ Message }) => String(Message));
   if (cut.length === 0) return undefined;
   const [row] = await session.query(`SELECT @@global.${option} v`, LIMIT_MS);
-  // The same number says that this was advice only.
+  // If the value was applied, the warning was only advice.
   return Number(row?.["v"]) === Number(value) ? undefined : cut.join(" ");
 }

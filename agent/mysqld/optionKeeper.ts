@@ -1,7 +1,4 @@
-/**
- * Keeps the options that mysqld takes without a restart as they are asked for: set, and taken back when they
- * no longer are.
- */
+/** Keeps mysqld's dynamic options at their desired values, and resets those that are no longer specified. */
 import { errorText } from "../../api/kinds/errorText";
 import type { OnlineOptions } from "../../api/wire/memberStatus";
 import { sqlValue } from "../../api/plan/effectiveOptions";
@@ -20,34 +17,35 @@ const LOG_BYTES = "max_binlog_size";
 /** In microseconds. */
 const COMMIT_DELAY = "binlog_group_commit_sync_delay";
 
-/** How often is asked whom init_connect keeps out. */
+/** How often the agent checks for logins that init_connect has aborted. */
 const LOGINS_MS = 10_000;
-/** How long until options are set again about which mysqld did not answer, */
+/** The retry delay for options that got no response. */
 const UNANSWERED_RETRY_MS = 10_000;
-/** and until those that it refused: a buffer pool that is still being resized takes no new size. */
+/**
+ * The retry delay for rejected options. For example, a buffer pool that is being resized rejects a new size.
+ */
 const REFUSED_RETRY_MS = 60_000;
 
 type Aside = (what: string, work: (session: Session) => Promise<void>) => void;
 
 export class OptionKeeper {
-  /** undefined = nobody has said yet. */
+  /** The desired options. Undefined until they have been received. */
   private online: Readonly<Record<string, string>> | undefined;
   private logBytes: string | undefined;
   private result: OnlineOptions | undefined;
   private again: NodeJS.Timeout | undefined;
-  /** One run after the other: a late statement of the previous run would undo the next one's. */
+  /** Serialises the runs, because a late statement from one run would undo the next. */
   private setting: Promise<void> = Promise.resolve();
   /** Dirty pages are being flushed because mysqld will be stopped. */
   private flushing = false;
-  /** In place of the user's delay of commits. */
+  /** Overrides the user's commit delay while writes are throttled. */
   private slowed: Readonly<Record<string, string>> = {};
   private readonly redo: RedoChecksums;
-  /** By its `init_connect`. */
+  /** Describes the logins that `init_connect` has aborted. */
   private keptOut: string | undefined;
-  /** What that is, and since when (ms since 1970). */
+  /** The current `init_connect` value, and since when it has been set, in Unix milliseconds. */
   private atLogin: { readonly run: string | undefined; readonly since: number } | undefined;
 
-  /** @param aside runs work in the queue of the verbs */
   constructor(
     private readonly server: Server,
     private readonly aside: Aside,
@@ -56,7 +54,7 @@ export class OptionKeeper {
     setInterval(() => void this.lookAtLogins(), LOGINS_MS).unref();
   }
 
-  /** Options refused at the start are reported only together with the online ones. */
+  /** Options that were rejected at startup are reported only once the dynamic ones have a result. */
   get taken(): OnlineOptions | undefined {
     const { result, server, keptOut } = this;
     if (result?.refused === undefined) return result;
@@ -70,7 +68,7 @@ export class OptionKeeper {
     this.set();
   }
 
-  /** Sets the options that are wanted by then. `taken` is unknown meanwhile, unless this only tries again. */
+  /** Queues a run with the latest desired options. `status` is pending meanwhile, unless this is a retry. */
   set({ again = false } = {}): void {
     this.setLogBytes();
     if (!again && this.server.runningPid !== undefined) this.result = { pending: true };
@@ -81,14 +79,16 @@ export class OptionKeeper {
     });
   }
 
-  /** Writes dirty pages as fast as the disk takes them, or as the user set. */
+  /** Flushes dirty pages as fast as the disk allows, or returns to the user's settings. */
   flush(flushing: boolean): void {
     if (flushing === this.flushing) return;
     this.flushing = flushing;
     this.setAlone(dirtyPages(this.online ?? {}, flushing));
   }
 
-  /** Never less than the user set. The next agent takes it back with all else that nobody asks for. */
+  /**
+   * Never lowers the user's own delay. A restarted agent resets it along with all other unspecified options.
+   */
   slowCommits(delayMs: number | undefined): void {
     const micros = Math.round((delayMs ?? 0) * 1_000);
     const delay = micros > Number(this.online?.[COMMIT_DELAY] ?? 0) ? String(micros) : undefined;
@@ -98,18 +98,18 @@ export class OptionKeeper {
   }
 
   private setAlone(options: OnlineValues): void {
-    if (this.server.runningPid === undefined) return; // They go with the others when it runs.
+    if (this.server.runningPid === undefined) return; // They are set with the rest after the start.
     this.setting = this.setting.then(async () => {
-      // A session that is open already: while clients reconnect to a gate that has just closed, a login would
-      // delay one of them.
+      // Use a session that is already open. While clients are reconnecting to a server that has just closed
+      // to them, a new login would delay one of them.
       const outcome = await setOnline(this.server.session("observe"), options);
       if (Object.keys(outcome?.unanswered ?? {}).length > 0) this.setAgainIn(UNANSWERED_RETRY_MS);
     });
   }
 
   /**
-   * In the queue of the verbs: together with a START REPLICA it makes mysqld hang forever, and mysqld then
-   * accepts no connections (MySQL 9.7.4).
+   * This runs in the action queue, because setting the option during START REPLICA makes mysqld hang
+   * permanently and stop accepting connections (MySQL 9.7.4).
    */
   private setLogBytes(): void {
     const { server, online } = this;
@@ -139,7 +139,7 @@ export class OptionKeeper {
     const former = online === undefined ? {} : await this.former(session, wanted);
     const isWanted = (): boolean => online === this.online;
     const outcome = await setOnline(session, { ...former.options, ...logins.options }, isWanted);
-    if (outcome === undefined) return; // Others are wanted: their run is next.
+    if (outcome === undefined) return; // A run with newer options is queued.
     const run = logins.options["init_connect"];
     if (this.atLogin?.run !== run) this.atLogin = { run, since: Date.now() };
     const refused = { ...outcome.refused, ...logins.refused };
@@ -163,7 +163,7 @@ export class OptionKeeper {
     this.keptOut = cutOff(await Promise.resolve(rows).catch(() => []));
   }
 
-  /** What nobody asks for any more. Never rejects. */
+  /** Returns the reset values of options that are no longer specified. Never rejects. */
   private async former(
     session: Session,
     wanted: OnlineValues,
