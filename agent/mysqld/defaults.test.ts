@@ -96,7 +96,9 @@ test("reports which accounts have reached their connection limit", () => {
       { who: "app", used: 40 },
       { who: "", used: "64" },
     ]),
-  ).toBe("connections are used up (all 40 of app, all 64): new ones are refused");
+  ).toBe(
+    "the connection limit has been reached (40 in use by user app, 64 in use in total), so new connections are rejected",
+  );
 });
 
 test("reports mysqld's first error as the cause of a failed start, not its consequences", () => {

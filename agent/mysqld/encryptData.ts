@@ -71,11 +71,11 @@ export async function encryptData(server: Server, hasServed: boolean): Promise<v
   server.tablespaces = await readTablespaces(session);
   const { plain, examples } = server.tablespaces;
   if (plain === 0 && rejected === undefined) return unlogged(server, [`DROP TABLE ${NOTE}`]);
-  const problem = rejected ?? `${examples.join(", ")} stayed in plain text`;
+  const problem = rejected ?? `some tablespaces are still unencrypted (${examples.join(", ")})`;
   const override = join(dirname(server.options.paths.datadir), "allow-plain-tables");
   if (!hasServed && !existsSync(override))
     throw new Error(
-      `${problem}. Remove the cause, or create the file ${override} in the pod to start with tables in plain text`,
+      `${problem}. Fix the cause, or create the file ${override} in the pod to start with unencrypted tables`,
     );
   await rm(override, { force: true });
   server.options.log("some data could not be encrypted; the next start tries again", { plain, problem });
@@ -90,7 +90,7 @@ async function alterPlainData(server: Server, session: Session): Promise<string[
       await session.query(`ALTER DATABASE ${at(database)} READ ONLY=${value}`);
   };
   const statements = encrypting(data);
-  server.options.log("the data are being encrypted", { statements: statements.length });
+  server.options.log("encrypting the existing data", { statements: statements.length });
   const rejected: string[] = [];
   await setReadOnly(0);
   for (const statement of statements)
@@ -112,7 +112,7 @@ export async function rotateMasterKey(server: Server): Promise<void> {
   if (keyring === undefined || !(await keyring.isToRotate())) return;
   await unlogged(server, ["ALTER INSTANCE ROTATE INNODB MASTER KEY"]);
   await keyring.rotated();
-  server.options.log("mysqld uses new master keys", { ...keyring.state });
+  server.options.log("rotated the InnoDB master key", { ...keyring.state });
 }
 
 async function plainData(session: Session): Promise<PlainData> {

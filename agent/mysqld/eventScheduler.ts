@@ -64,22 +64,22 @@ export class EventScheduler {
       await turn(session, await session.row(MODE, LIMIT_MS), false);
       this.isOff = leadership === this.leaderships;
     } catch (error) {
-      this.log("event scheduler not stopped", error);
+      this.log("failed to stop the event scheduler", error);
     }
   }
 
   private async keep(leadership: number): Promise<void> {
-    let pauseMs = LOOK_MS;
+    let failures = 0;
     while (leadership === this.leaderships) {
       try {
         if (!(await this.look(leadership))) return;
-        pauseMs = LOOK_MS;
+        failures = 0;
       } catch (error) {
         if (this.server.runningPid === undefined) return;
-        this.log("scheduled events", error);
-        pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
+        this.log("failed to synchronise the scheduled events", error);
+        failures += 1;
       }
-      await sleep(pauseMs);
+      await sleep(computeBackoffMs({ initialMs: LOOK_MS, maxMs: PAUSE_MAX_MS }, failures));
     }
   }
 
@@ -100,7 +100,10 @@ export class EventScheduler {
 
   private async carryOut(session: Session, { note, forget, alter, unknown }: EventChanges): Promise<void> {
     await this.write(session, [...forget.map(forgetEvent), ...note.map(noteEvent)]);
-    this.tell("scheduled events stay off: enable those that should run", unknown);
+    this.tell(
+      "some scheduled events stay disabled because their state on the previous primary is unknown; enable those that should run with ALTER EVENT",
+      unknown,
+    );
     const failed: unknown[] = [];
     const taken: Scheduled[] = [];
     for (const { event, to } of alter)
@@ -109,7 +112,7 @@ export class EventScheduler {
         .batch(alterEvent(event, to), LIMIT_MS)
         .then(() => taken.push(event))
         .catch((error: unknown) => failed.push(error));
-    this.tell("scheduled events of the former primary taken over", taken);
+    this.tell("restored the state of the previous primary's scheduled events", taken);
     if (failed.length > 0) throw failed[0];
   }
 

@@ -23,7 +23,7 @@ export async function explain(
   try {
     const { app } = await secrets();
     if (app === undefined)
-      return { noPlan: "there is no account of the application, whose rights it would need" };
+      return { noPlan: "EXPLAIN runs as the application account, and this cluster has none" };
     const { username: user, password } = app;
     const connection = await connect({
       ...{ socketPath: paths.socket, user, password },
@@ -32,7 +32,7 @@ export async function explain(
     });
     try {
       await connection.query(`SET SESSION autocommit = 0, max_execution_time = ${LIMIT_MS}`);
-      const late = (): Error => new Error(`no answer within ${LIMIT_MS / 1_000} s`);
+      const late = (): Error => new Error(`EXPLAIN did not finish within ${LIMIT_MS / 1_000} s`);
       const [rows] = await withTimeout(connection.query(`EXPLAIN FORMAT=TREE ${statement}`), LIMIT_MS, late);
       const [first] = rows as Readonly<Record<string, unknown>>[];
       return { plan: String(Object.values(first ?? {})[0] ?? "").trimEnd() };

@@ -20,7 +20,7 @@ class Fake {
 }
 
 const BAD = "SET @a=1; SET NAMES utf8mb5";
-const refused = { init_connect: "nobody could log in with it: Unknown character set: 'utf8mb5'" };
+const refused = { init_connect: "this value would make every login fail: Unknown character set: 'utf8mb5'" };
 
 test("an init_connect that would fail for every login is not set, and is reported", async () => {
   const options = { init_connect: BAD, wait_timeout: "5" };
@@ -47,7 +47,7 @@ test("reports the accounts for which init_connect fails, without the error text"
   const line = (user: string) =>
     `Aborted connection 9 to db: 'x' user: '${user}' host: 'h' (init_connect command failed; diagnostics area: MY-001062 - Duplicate entry 'secret' for key 'k')`;
   expect(cutOff([{ data: line("web") }, { data: line("app") }, { data: line("web") }])).toBe(
-    "it fails at the login of app, web, who is cut off: error 1062",
+    "logins of app, web are rejected because init_connect fails with error 1062",
   );
   expect(cutOff([])).toBeUndefined();
 });

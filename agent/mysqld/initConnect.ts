@@ -38,7 +38,7 @@ export async function withoutHarm(session: Mysqld, options: OnlineValues): Promi
     const isInForce = row?.["present"] === wanted;
     return {
       options: { ...others, ...(isInForce && { [OPTION]: "" }) },
-      refused: { [OPTION]: `nobody could log in with it: ${why}` },
+      refused: { [OPTION]: `this value would make every login fail: ${why}` },
     };
   } catch {
     return { options, refused: {} };
@@ -80,5 +80,5 @@ export function cutOff(rows: readonly Row[]): string | undefined {
   const users = new Set(texts.flatMap((text) => /user: '([^']*)'/.exec(text)?.[1] ?? []));
   if (users.size === 0) return undefined;
   const error = /MY-0*(\d+)/.exec(texts[0] ?? "")?.[1] ?? "unknown";
-  return `it fails at the login of ${[...users].sort().join(", ")}, who is cut off: error ${error}`;
+  return `logins of ${[...users].sort().join(", ")} are rejected because init_connect fails with error ${error}`;
 }

@@ -47,7 +47,7 @@ test("saves the current accounts in an encrypted file and applies them to the re
   expect(await keptAccounts({ ...place, secrets: other })).toEqual(statements);
   await expect(
     keptAccounts({ ...place, secrets: { system: { ...other.system, previousPassword: "x" } } }),
-  ).rejects.toThrow("have another key");
+  ).rejects.toThrow("encrypted with a different system password");
   await forgetAccounts(place);
   expect(await keptAccounts(place)).toEqual([]);
 });

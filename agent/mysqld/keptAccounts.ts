@@ -185,5 +185,7 @@ function opened(note: Buffer, passwords: readonly string[]): string {
       continue;
     }
   }
-  throw new Error("the accounts that were noted before the exchange have another key");
+  throw new Error(
+    "failed to decrypt the accounts that were saved before the restore: they were encrypted with a different system password",
+  );
 }

@@ -64,7 +64,8 @@ export class KilledConnections {
    * continue.
    */
   async settled(): Promise<void> {
-    const late = (): Error => new Error("statements that were given up may still run: mysqld does not say");
+    const late = (): Error =>
+      new Error("cancelled statements may still run: mysqld has not confirmed that they were killed");
     await withTimeout(Promise.all(this.running), this.settleMs, late);
   }
 
@@ -89,10 +90,10 @@ export class KilledConnections {
   private async killAndSee(id: number, pid: number): Promise<void> {
     const control = this.mysqld.control();
     await killOther((sql) => control.query(sql, ANSWER_MS), id);
-    for (let pollMs = POLL_MS; ; pollMs = Math.min(2 * pollMs, POLL_MAX_MS)) {
+    for (let polls = 0; ; polls += 1) {
       const found = (await this.list()).find((session) => session.id === id);
       if (found === undefined || countWaitingForAcks([found]) > 0 || this.mysqld.pid() !== pid) return;
-      await sleep(pollMs);
+      await sleep(computeBackoffMs({ initialMs: POLL_MS, maxMs: POLL_MAX_MS }, polls));
     }
   }
 

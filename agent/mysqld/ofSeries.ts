@@ -14,7 +14,7 @@ export async function tellSeriesOptions(server: Server, userConfig: string): Pro
   if (statements.length === 0) return;
   await session.batch(statements).catch((error: unknown) => {
     if (!isRejection(error)) throw error;
-    server.options.log("an option of this series is not taken", { error: errorText(error) });
+    server.options.log("mysqld rejected a default option for its MySQL series", { error: errorText(error) });
   });
 }
 

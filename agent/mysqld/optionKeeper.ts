@@ -74,7 +74,7 @@ export class OptionKeeper {
     if (!again && this.server.runningPid !== undefined) this.result = { pending: true };
     const run = (): Promise<void> => this.server.logins.notDuring(() => this.setNow());
     this.setting = this.setting.then(run).catch((error: unknown) => {
-      this.server.options.log("options not set", { error: errorText(error) });
+      this.server.options.log("failed to set the MySQL options", { error: errorText(error) });
       this.setAgainIn(UNANSWERED_RETRY_MS);
     });
   }
@@ -114,7 +114,7 @@ export class OptionKeeper {
   private setLogBytes(): void {
     const { server, online } = this;
     if (online === undefined || server.runningPid === undefined) return;
-    this.aside("max_binlog_size not set", async (session) => {
+    this.aside("failed to set max_binlog_size", async (session) => {
       if (this.logBytes === undefined && isLoose(await this.started(), LOG_BYTES)) return;
       const bytes = sqlValue(this.logBytes ?? DEFAULTS[LOG_BYTES] ?? "");
       const { present } = await session.row(`SELECT @@global.${LOG_BYTES} present`);
@@ -147,7 +147,7 @@ export class OptionKeeper {
     const isPending = Object.keys(unanswered).length > 0;
     this.result = { refused, ...(online && { takesBack: true }), ...(isPending && { pending: true }) };
     if (!isPending && Object.keys(refused).length === 0) return;
-    server.options.log("options not set", { refused, unanswered });
+    server.options.log("failed to set some MySQL options", { refused, unanswered });
     this.setAgainIn(isPending ? UNANSWERED_RETRY_MS : REFUSED_RETRY_MS);
   }
 
