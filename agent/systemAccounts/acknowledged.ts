@@ -1,20 +1,20 @@
-/** Whether replicas are there to acknowledge what is changed of accounts. */
+/** Checks that enough replicas are connected to acknowledge an account change. */
 import type { Server } from "../mysqld/server";
 import type { Session } from "../mysqld/session";
 
-/** For one statement: a backup may block those that make accounts. */
+/** Long because a backup may block account management statements. */
 const LIMIT_MS = 30_000;
 
 /**
- * A statement that makes or alters an account holds a lock that every login needs, until its commit is
- * acknowledged. With too few replicas connected, none could log in and acknowledge it. @throws Error then
+ * Until its commit is acknowledged, CREATE USER or ALTER USER holds a lock that every login needs. With too
+ * few replicas connected, none could log in to acknowledge it.
+ * @throws if too few replicas are connected.
  */
 export async function assertAcknowledged(server: Server, session: Session): Promise<void> {
   if (!(await isAcknowledged(server, session)))
     throw new Error("too few replicas are connected to acknowledge it");
 }
 
-/** Whether a commit of this leader is acknowledged. */
 export async function isAcknowledged(
   { armedWith, awaitsLogins }: Server,
   session: Session,

@@ -1,6 +1,6 @@
 /**
- * What root may do only through Porpoise. With CONNECTION_ADMIN root could end others' connections, but also
- * pass the fence; so there are procedures instead. Pure.
+ * Stored procedures that let root kill other users' connections and queries. Granting CONNECTION_ADMIN
+ * instead would also let root bypass fencing.
  */
 import { escape } from "mysql2";
 
@@ -9,7 +9,7 @@ interface Procedure {
   readonly statements: readonly string[];
 }
 
-/** `own`: accounts whose connections only the agents may end. */
+/** Only the agents may kill connections of `systemUsers`. */
 export function killProcedures(own: readonly string[]): Procedure[] {
   const spared = [...own, "system user", "event_scheduler"].map((name) => escape(name)).join(", ");
   return (["connection", "query"] as const).map((what) => {

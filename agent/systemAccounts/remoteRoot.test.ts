@@ -1,4 +1,4 @@
-/** `spec.rootAccess`: what Porpoise did not make is never touched. */
+/** `spec.rootAccess` never touches accounts that Porpoise did not create. */
 import { expect, test } from "vitest";
 import { decideRemoteRoot, leftOver, letsIn, remoteRootAccount, takeAway } from "./remoteRoot";
 
@@ -16,20 +16,20 @@ test.each([
     place: "free",
     surplus: ["admin"],
   },
-])("remote, $name: $place", ({ accounts, place, surplus }) => {
+])("with remote root access, the name is $place when $name", ({ accounts, place, surplus }) => {
   const decided = decideRemoteRoot(root, accounts);
   expect(decided.place).toBe(place);
   expect(decided.surplus.map(({ user }) => user)).toEqual(surplus);
 });
 
-test("local: ours go, people's stay", () => {
+test("local root access removes managed accounts and keeps unmanaged ones", () => {
   const { surplus } = decideRemoteRoot(undefined, [found("root", true), found("admin", false)]);
   expect(surplus.map(({ user }) => user)).toEqual(["root"]);
   expect(takeAway(found("ro'ot", true), false)).toBe("DROP USER IF EXISTS 'ro\\'ot'@'%'");
   expect(takeAway(found("root", true), true)).toBe("ALTER USER 'root'@'%' ACCOUNT LOCK");
 });
 
-test("the account takes TLS only, has no password in clear, and in a free place replaces nobody", () => {
+test("the remote root account requires TLS, uses a password hash and never replaces another account", () => {
   const [made = "", ...more] = remoteRootAccount(root, "free");
   expect(made).toMatch(/^CREATE USER 'root'@'%' IDENTIFIED WITH caching_sha2_password AS /);
   expect(made).toMatch(/ REQUIRE SSL .* ACCOUNT UNLOCK ATTRIBUTE '{\\"porpoise\\":\\"rootAccess\\"}'$/);
@@ -53,9 +53,11 @@ test.each([
   ["localhost", "127.0.0.1", false],
   // A regular expression would take minutes.
   ["%".repeat(60) + "x", "2001:db8:1234:5678:9abc:def0:1234:5678", false],
-])("an account for %s lets %s in: %s", (host, address, isIn) => expect(letsIn(host, address)).toBe(isIn));
+])("account host %s matches address %s: %s", (host, address, isIn) =>
+  expect(letsIn(host, address)).toBe(isIn),
+);
 
-test("only connections from the network end that no other account can have let in", () => {
+test("kills only network connections that no other account can have authenticated", () => {
   const session = (id: number, user: string, host: string) => ({
     id,
     user,

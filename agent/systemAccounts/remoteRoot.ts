@@ -1,7 +1,7 @@
 /**
- * `spec.rootAccess: remote`: root logs in from the network by an account of its own, `root@'%'`, and only
- * over TLS. People and dumps make accounts of that name too: an attribute tells which one is Porpoise's, and
- * no other is ever changed, dropped, or robbed of its connections. Pure.
+ * With `spec.rootAccess: remote`, root logs in over the network through a separate TLS-only account,
+ * `root@'%'`. Users and dumps also create accounts of that name, so an attribute marks the one that Porpoise
+ * manages. No other is ever changed, dropped or disconnected.
  */
 import { BlockList, isIP } from "node:net";
 import { escape } from "mysql2";
@@ -14,7 +14,7 @@ import type { Row } from "../mysqld/session";
 import { administratorGrants, bothWays } from "../mysqld/sql";
 
 const HOST = "%";
-/** Declared accounts have their object in this attribute, whose name has a slash. */
+/** Declared accounts store their owner in the same attribute, but an owner always contains a slash. */
 const MARK = { porpoise: REMOTE_ROOT };
 
 export interface FoundRoot {
@@ -25,7 +25,8 @@ export interface FoundRoot {
 }
 
 /**
- * Accounts that `rootAccess` has made, under whichever name, and whoever has the place of the one it wants.
+ * Finds the accounts that `rootAccess` created under any name, and any account that has the desired name and
+ * host.
  */
 export const readRemoteRoots = (root: Account | undefined): string =>
   `SELECT user user, host host, ${IS_REMOTE_ROOT} ours, account_locked locked FROM mysql.user WHERE ${IS_REMOTE_ROOT}${
@@ -39,13 +40,16 @@ export const foundRoots = (rows: readonly Row[]): FoundRoot[] =>
   }));
 
 export interface RemoteRoots {
-  /** Ours, and no longer wanted. */
+  /** Managed accounts that are no longer needed. */
   readonly surplus: readonly FoundRoot[];
-  /** Who has the place of the one that is wanted: nobody, ours, ours that was locked, or somebody else's. */
+  /**
+   * The state of the desired name and host: unused, managed, managed but locked, or used by an unmanaged
+   * account.
+   */
   readonly place: "free" | "ours" | "locked" | "taken";
 }
 
-/** @param root whose account is wanted; undefined = nobody's */
+/** @param root the desired account, or undefined if remote access is disabled */
 export function decideRemoteRoot(root: Account | undefined, found: readonly FoundRoot[]): RemoteRoots {
   const isWanted = ({ user, host }: FoundRoot): boolean => user === root?.username && host === HOST;
   const surplus = found.filter((one) => one.isOurs && !isWanted(one));
@@ -55,13 +59,12 @@ export function decideRemoteRoot(root: Account | undefined, found: readonly Foun
   return { surplus, place: there.isLocked ? "locked" : "ours" };
 }
 
-/** The name of its note. */
 export const noteOf = ({ username }: Account): string => `remote:${username}`;
-/** All notes, also those of before (accountDigests.ts). */
+/** Includes the digests of previous passwords (accountDigests.ts). */
 export const FORGET_REMOTE =
   "DELETE FROM porpoise.account WHERE name LIKE 'remote:%' OR name LIKE 'before remote:%'";
 
-/** In a free place a statement that finds another account there after all fails, and changes nothing. */
+/** If the name was free, CREATE USER fails without changes should another account have taken it since. */
 export function remoteRootAccount(root: Account, place: RemoteRoots["place"]): string[] {
   const who = `${escape(root.username)}@${escape(HOST)}`;
   const { first, second } = bothWays(root.password);
@@ -73,7 +76,10 @@ export function remoteRootAccount(root: Account, place: RemoteRoots["place"]): s
   ];
 }
 
-/** Whether a view, routine, trigger or event runs with its rights: without the account they would fail. */
+/**
+ * Checks whether the account is the definer of a view, routine, trigger or event, which would fail without
+ * it.
+ */
 export function readDefiner({ user, host }: FoundRoot): string {
   const definer = escape(`${user}@${host}`);
   return ["views", "routines", "triggers", "events"]
@@ -81,19 +87,19 @@ export function readDefiner({ user, host }: FoundRoot): string {
     .join(" UNION ALL ");
 }
 
-/** Nobody logs in by it any more; what it has defined goes on. */
+/** A definer is locked instead of dropped, so that its objects keep working. */
 export const takeAway = ({ user, host }: FoundRoot, isDefiner: boolean): string =>
   isDefiner
     ? `ALTER USER ${escape(user)}@${escape(host)} ACCOUNT LOCK`
     : `DROP USER IF EXISTS ${escape(user)}@${escape(host)}`;
 
-/** Where accounts of this name may come from. */
+/** Selects the hosts of the other unlocked accounts with this user name. */
 export const readHostsOf = (user: string): string =>
   `SELECT host host FROM mysql.user WHERE user = ${escape(user)} AND account_locked = 'N' AND NOT (${IS_REMOTE_ROOT})`;
 
 /**
- * Connections of `user` from the network that no account but the one that was taken away can have let in.
- * @param hosts of the other accounts of that name
+ * Returns the network connections of `user` that only the removed account can have authenticated.
+ * @param hosts the hosts of the other accounts with that name
  */
 export function leftOver(
   sessions: readonly ProcesslistRow[],
@@ -105,14 +111,16 @@ export function leftOver(
   );
 }
 
-/** As mysqld compares them without name resolution: an address, with % and _, or with a mask. */
+/** Matches as mysqld does without name resolution: by address, by % and _ wildcards, or by netmask. */
 export function letsIn(host: string, address: string): boolean {
   const [net = "", mask] = host.split("/");
   if (mask !== undefined) return isWithin(net, mask, address);
   return fits(host.toLowerCase(), address.toLowerCase());
 }
 
-/** `mask`: 255.255.0.0 or 16. One that nobody can read lets everybody in, so that nobody is cut off by it. */
+/**
+ * `mask` is like 255.255.0.0 or 16. An invalid mask matches everything, so that it causes no disconnections.
+ */
 function isWithin(net: string, mask: string, address: string): boolean {
   const bits = isIP(mask) === 4 ? bitsOf(mask) : Number(mask);
   const [family, own] = [isIP(net), isIP(address)];

@@ -1,7 +1,7 @@
 /**
- * Of several accounts of one name MySQL takes the one with the narrowest host. So an account with the
- * replicas' name and the host 10.% takes the place of theirs: no replica gets in any more, and no commit is
- * acknowledged. Whoever may make accounts can make that one; the leader drops it.
+ * Among accounts with the same user name, MySQL picks the one with the most specific host. An account with
+ * the replication user's name and the host 10.% therefore shadows the real one: replicas cannot log in, and
+ * no commit is acknowledged. Anyone with CREATE USER can create such an account, so the leader drops it.
  */
 import { escape } from "mysql2";
 import { errorText } from "../../api/kinds/errorText";
@@ -13,14 +13,20 @@ import { nudge, readmitAddress, replicationAccount } from "../mysqld/sql";
 
 const LIMIT_MS = 30_000;
 
-/** Not those by which a leader excludes a member (verbs/exclude.ts): they are locked, and name it. */
+/**
+ * Ignores the accounts that a leader uses to exclude a member (verbs/exclude.ts), which are locked and name
+ * the member in their comment.
+ */
 export const readRivals = (username: string): string =>
   `SELECT host host FROM mysql.user WHERE user = ${escape(username)} AND host <> '%' AND (account_locked = 'N' OR User_attributes->>'$.metadata.comment' IS NULL)`;
 
-/** Dropped here alone, so that replicas get in; they have these accounts yet. */
+/**
+ * Hosts whose accounts were dropped only on the leader, to let the replicas log in. The replicas still have
+ * them.
+ */
 const owed = new WeakMap<Server, Set<string>>();
 
-/** `run`: without the binary log. */
+/** `run` must execute the statements without binary logging. */
 export async function dropRivals(
   server: Server,
   { username, rivals }: { readonly username: string; readonly rivals: readonly Row[] },
@@ -33,14 +39,14 @@ export async function dropRivals(
   server.options.log("accounts with the replicas' name dropped", { username, hosts });
 }
 
-/** A row of its own (monitor.ts, mark.ts). */
+/** This module's own row in the nudge table (monitor.ts and mark.ts use others). */
 const SLOT = 102;
 const PROOF_MS = 2_000;
 
-/** Looks as long as this member leads. */
+/** Checks periodically while this member is the leader. */
 export function keepReplicasName(server: Server, openTerm: () => Epoch | undefined): void {
   const session = () => server.session("replicasName");
-  // The same account may be there again before a look has found none.
+  // The counter forces a new run if the same account is recreated before a check has seen it gone.
   let drops = 0;
   const find = async () => {
     const { username } = replicationAccount(await server.options.secrets());
@@ -60,8 +66,8 @@ export function keepReplicasName(server: Server, openTerm: () => Epoch | undefin
         await dropRivals(server, found, (statements) =>
           server.session("admission").batch(["SET SESSION sql_log_bin=0", ...statements], LIMIT_MS),
         );
-        // While such a statement waits for its acknowledgement no replica can log in: a row that was
-        // acknowledged shows that one is there.
+        // No replica can log in while DROP USER waits for its acknowledgement, so first verify with an
+        // acknowledged write that one is connected.
         await session().query(nudge(SLOT), PROOF_MS);
         for (const host of owed.get(server) ?? [])
           await session().query(readmitAddress(found.username, host), LIMIT_MS);

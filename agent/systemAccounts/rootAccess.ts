@@ -1,6 +1,6 @@
 /**
- * Brings `spec.rootAccess` into mysqld (remoteRoot.ts). The leader makes and removes the account, which
- * reaches all members; each member ends the connections that its own mysqld has left.
+ * Applies `spec.rootAccess` (remoteRoot.ts). The leader creates or removes the account, which replicates to
+ * all members. Each member then kills the remaining connections on its own mysqld.
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { ProvisionedItem } from "../mysqld/accountDigests";
@@ -29,13 +29,13 @@ type RootItem = ProvisionedItem & { statements(): readonly string[] };
 
 interface Run {
   read(statement: string): Promise<readonly Row[]>;
-  /** Of what a commit needs. */
+  /** Runs a statement whose commit must be acknowledged. */
   change(statement: string): Promise<void>;
 }
 
 /**
- * Takes away what is not wanted. @returns the account that is, to be made where its Secret has changed; or
- * why there will be none
+ * Removes unneeded accounts. Returns the desired account, which the caller provisions if its Secret has
+ * changed, or the reason why it cannot be created.
  */
 export async function bringRootAccess(
   server: Server,
@@ -44,7 +44,7 @@ export async function bringRootAccess(
 ): Promise<{ readonly accounts: readonly RootItem[]; readonly refused: readonly string[] }> {
   const nothing = { accounts: [], refused: [] };
   const { remoteRoot } = server;
-  if (remoteRoot === undefined) return nothing; // Nobody has said yet.
+  if (remoteRoot === undefined) return nothing; // No intent has arrived yet.
   const root = remoteRoot ? secrets.root : undefined;
   const found = foundRoots(await run.read(readRemoteRoots(root)));
   const { surplus, place } = decideRemoteRoot(root, found);
@@ -67,14 +67,17 @@ async function remove({ options }: Server, account: FoundRoot, { read, change }:
   options.log(text, { account: `${user}@${host}` });
 }
 
-/** The account is still there: the leader, or replication, is about to take it away. */
+/** The leader, or replication, has yet to remove the account. */
 class NotYet extends Error {}
 
-/** MySQL lets connections stay whose account is gone. Returns a function that looks at once. */
+/**
+ * Kills root's remote sessions, which MySQL keeps after the account is dropped. Returns a function that
+ * checks immediately.
+ */
 export function endRemoteRoot(server: Server): () => Promise<void> {
   return syncSecret(
     {
-      // Once for each mysqld, and whenever root is shut out.
+      // Runs once per mysqld process, and whenever remote access is disabled.
       wanted: () => {
         const { remoteRoot, runningPid } = server;
         return Promise.resolve(
@@ -83,7 +86,7 @@ export function endRemoteRoot(server: Server): () => Promise<void> {
       },
       apply: () => endLeftOver(server),
       onError(error) {
-        // Without a number mysqld has not answered: it is starting, or gone.
+        // Without an error number, mysqld did not respond because it is starting or has exited.
         if (errorNumber(error) !== undefined)
           server.options.log("root's connections not ended", { error: errorText(error) });
       },

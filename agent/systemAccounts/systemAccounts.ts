@@ -1,8 +1,8 @@
 /**
- * The accounts of people, and the passwords of the agents' own, as the leader brings them into mysqld while
- * it is open. They are logged, so all members have them, and made only when a Secret has another password
- * than was last made (a salted digest of it lies next to the accounts). The same run brings what else every
- * cluster has, so that older clusters get it too.
+ * Provisions the root and application accounts and the agents' passwords on the writable leader. The
+ * statements are replicated, and run only when a Secret's password differs from the last one applied, of
+ * which porpoise.account holds a salted digest. The same run creates everything else that each cluster needs,
+ * so that older clusters get it too.
  */
 import { createHash } from "node:crypto";
 import { errorText } from "../../api/kinds/errorText";
@@ -57,19 +57,19 @@ import { ANY_TIME_ZONE, timeZoneStatements } from "../../api/mysql/timeZones";
 interface SystemItem extends ProvisionedItem {
   readonly kind?: "procedure";
   readonly login?: Account;
-  /** It is missing or locked in MySQL, whatever its digest says. */
+  /** True if the account is missing or locked in MySQL, regardless of its digest. */
   readonly isInactive?: boolean;
-  /** To hash a password takes 10 ms. */
+  /** Lazy, because hashing a password takes 10 ms. */
   statements(): readonly string[];
 }
 
-/** For one statement: a backup may block those that make accounts. */
+/** Long because a backup may block account management statements. */
 const LIMIT_MS = 30_000;
 
 /**
- * Keeps the accounts as the Secrets say, for as long as this member leads. Never delays a failover: a failure
- * is logged, and it tries again. `openTerm`: the term in which it is open; undefined = it is not. Returns a
- * function that looks at once.
+ * Keeps the accounts in line with the Secrets while this member is the leader. It never delays a failover:
+ * failures are logged and retried. `openTerm` returns the term in which this member is writable, if it is.
+ * Returns a function that checks immediately.
  */
 export function keepAccounts(server: Server, openTerm: () => Epoch | undefined): () => Promise<void> {
   const { secrets, rootHosts, log } = server.options;
@@ -109,12 +109,12 @@ export function keepAccounts(server: Server, openTerm: () => Epoch | undefined):
   return syncSecret(mounted, server.limits.filesMs);
 }
 
-/** Brings one thing. */
 type Bring = () => Promise<void>;
 
 /**
- * Makes what is missing or changed; one that cannot be made delays no other. `mayBeOld`: the previous primary
- * may have had a newer Secret. @throws Error naming the accounts that were not made
+ * Provisions everything that is missing or changed; a failing item does not delay the others.
+ * `mayHaveStaleSecret` means that the previous primary may have had a newer Secret.
+ * @throws an error that names the failed items.
  */
 async function provision(server: Server, mayBeOld: boolean): Promise<void> {
   const session = server.session("provision");
@@ -180,7 +180,7 @@ async function forgetLost(server: Server, session: Session, secrets: Secrets): P
   await session.query(FORGET_LOST, LIMIT_MS);
 }
 
-/** The Secrets without reserved names: only from these are accounts and a database made. */
+/** Removes reserved names from the Secrets, so that no account or database is created with one. */
 async function withoutReservedNames(
   session: Session,
   secrets: Secrets,
@@ -191,14 +191,14 @@ async function withoutReservedNames(
   return { secrets: without(secrets, reserved), reserved };
 }
 
-/** New data have them (boot.ts). */
+/** Newly initialised data already has the time zones (boot.ts). */
 async function bringTimeZones({ options }: Server, session: Session): Promise<void> {
   if ((await session.query(ANY_TIME_ZONE, LIMIT_MS)).length > 0) return;
   for (const statement of timeZoneStatements()) await session.query(statement, LIMIT_MS);
   options.log("time zones loaded");
 }
 
-/** New accounts are made so. */
+/** Gives existing accounts the password policy exemptions and privileges that new accounts get. */
 async function exemptAll(server: Server, session: Session, secrets: Secrets): Promise<void> {
   const { log, rootHosts } = server.options;
   const alter = async (find: string, statement: (rows: readonly Row[]) => string): Promise<void> => {
@@ -212,7 +212,7 @@ async function exemptAll(server: Server, session: Session, secrets: Secrets): Pr
   for (const group of [ownAccounts(secrets), people])
     if (group.accounts.length > 0)
       await alter(readNotExempt(group), (rows) => exemptFromPolicies(group, rows));
-  // New clusters get it here, too: what the first boot makes must be the same on members of all releases.
+  // New clusters also get this here, because the first boot must produce identical data in every release.
   const { username } = replicationAccount(secrets);
   await alter(readLacking(PROTECTED_ACCOUNT, { username, host: "%" }), (rows) =>
     grantMissing(PROTECTED_ACCOUNT, rows),
@@ -240,8 +240,8 @@ async function make(
 }
 
 /**
- * Where the controller replaces a password, MySQL has it before the Secret's files do (users/). Set again,
- * it would end the former one too early.
+ * When the controller rotates a password, MySQL has it before the mounted Secret does (users/). Setting it
+ * again would invalidate the previous password too early.
  */
 async function withoutKnownPassword(session: Session, wanted: SystemItem): Promise<readonly string[]> {
   const statements = wanted.statements();
@@ -303,14 +303,13 @@ const ownAccount = (own: Account, host: string): SystemItem => ({
   statements: () => [addPassword(own, host)],
 });
 
-// ------------------------------------------------------------ members that started after the agents'
-// passwords changed
+// Members that started after the agents' passwords were rotated
 
 /**
- * Such a member knows the new password alone, and every commit may wait for its acknowledgement, also the
- * commit that brings the new password to all members. So this mysqld gets the password before, on its own.
- * Does nothing where that is not needed or done already; a refusal by mysqld stops nothing else. `run`:
- * without the binary log. @throws what `run` throws for another reason
+ * Adds the new replication password to this mysqld only. A recently started member knows only that password,
+ * and every commit may be waiting for its acknowledgement, including the commit that replicates the password.
+ * Does nothing if this is unnecessary or already done. `run` must not write to the binary log.
+ * @throws errors from `run`, except SQL errors, which are only logged.
  */
 export async function admitNewPassword(
   server: Server,
@@ -326,8 +325,8 @@ export async function admitNewPassword(
 }
 
 /**
- * An account has two passwords: given the new one again, it would lose the previous one, which some members
- * still use.
+ * An account has at most two passwords. Adding the new one a second time would discard the previous one,
+ * which some members still use.
  */
 async function restorePreviousPassword(server: Server, { name, content }: SystemItem): Promise<void> {
   const own = replicationAccount(await server.options.secrets());
@@ -338,7 +337,9 @@ async function restorePreviousPassword(server: Server, { name, content }: System
   server.admitted = undefined;
 }
 
-/** In a session of its own: if it breaks half-way, the next statement must not run without the binary log. */
+/**
+ * Uses a separate session, so that a failure partway cannot leave binary logging off for other statements.
+ */
 const runUnlogged = (server: Server, statement: string): Promise<unknown> =>
   server.session("admission").batch(["SET SESSION sql_log_bin=0", statement], LIMIT_MS);
 
@@ -351,9 +352,9 @@ async function unlessRefused({ options }: Server, run: () => Promise<unknown>): 
   }
 }
 
-// ------------------------------------------------------------ digests (accountDigests.ts)
+// Account digests (accountDigests.ts)
 
-/** An agent of 23bafbb that came to lead would not recognise the accounts. */
+/** A 0.1.0 agent that became the leader would not recognise scrypt digests. */
 class OldAgents extends Error {}
 
 async function isScryptRead({ options }: Server, session: Session): Promise<boolean> {
@@ -361,7 +362,7 @@ async function isScryptRead({ options }: Server, session: Session): Promise<bool
   return (await options.othersReadScrypt?.()) ?? true;
 }
 
-/** @throws OldAgents while there may be any: to be tried again */
+/** @throws OutdatedAgentsError while older agents may be running, so that the caller retries. */
 async function slowDigests(server: Server): Promise<void> {
   const session = server.session("provision");
   const rows = await session.query(READ_SHA256_DIGESTS, LIMIT_MS);

@@ -1,8 +1,8 @@
-/** A statement that brings mysqld nearer to what is declared. */
+/** A statement that moves mysqld towards the declared state. */
 export interface Change {
   readonly sql: string;
-  /** "INSERT on `shop`.* granted" */
+  /** A description such as "INSERT on `shop`.* granted". */
   readonly what: string;
-  /** The user whose account it drops. */
+  /** The user name, if the statement drops an account. */
   readonly dropped?: string;
 }

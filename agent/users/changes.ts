@@ -1,6 +1,6 @@
 /**
- * What makes an account as it should be: statements, each with what it changes in words. What is missing
- * comes first, then what is too much: an application is not refused in between. Pure.
+ * Plans the statements that bring an account to its desired state, each with a description. Grants come
+ * before revocations, so that an application is not denied access in between.
  */
 import { escape } from "mysql2";
 import type { Privileges } from "../../api/mysql/overlaps";
@@ -12,7 +12,7 @@ import { isSameTerms, termsClause } from "./terms";
 
 const identified = (hash: string): string => `IDENTIFIED WITH caching_sha2_password AS ${escape(hash)}`;
 
-/** All of the account but its password, privileges and roles. */
+/** Covers every property except the password, privileges and roles. */
 function clauses({ tls, limits, locked, terms }: AccountState, owner: string): string {
   const require = { "": "NONE", ANY: "SSL", X509: "X509" }[tls] ?? `SUBJECT ${escape(tls)}`;
   return [
@@ -52,7 +52,6 @@ export function changes(wanted: AccountState, found: FoundAccount, owner: string
 
 type Rights = Pick<AccountState, "privileges" | "dynamic" | "roles" | "defaultRoles">;
 
-/** Of an account that was just made. */
 const NOTHING: Rights = {
   privileges: new Map(),
   dynamic: new Map(),
@@ -70,8 +69,8 @@ function isSame(wanted: AccountState, found: AccountState): boolean {
 }
 
 /**
- * At each moment every password that is wanted and worked before works. An account has two at most, and only
- * its newest can be kept beside another.
+ * Every desired password that worked before keeps working after each statement. An account has at most two
+ * passwords, and only the newer one can be retained when another is added.
  */
 export function passwordChanges(who: string, wanted: readonly string[], found: readonly string[]): Change[] {
   const [[first = "", second], [current, former]] = [wanted, found];
@@ -112,15 +111,16 @@ function dynamicGrants(
 
 function revocations(who: string, wanted: AccountState, found: FoundAccount): Change[] {
   const surplus = differences(found.privileges, wanted.privileges);
-  // Granted again without the option: the statement before it has left that as it was.
+  // A privilege that must lose its grant option is revoked and granted again, because GRANT alone keeps the
+  // option.
   const dynamic = [...found.dynamic].filter(([name, option]) => {
     const wants = wanted.dynamic.get(name);
     return wants === undefined || (option && !wants);
   });
   const again = dynamic.flatMap(([name]) => (wanted.dynamic.has(name) ? [[name, false] as const] : []));
   return [
-    // Before GRANT OPTION: MySQL 9.7.4 takes that from dynamic privileges in its tables only, and those that
-    // are revoked afterwards stay in force.
+    // These must precede REVOKE GRANT OPTION. MySQL 9.7.4 removes the option from dynamic privileges only in
+    // its tables, and privileges that are revoked afterwards stay in effect.
     ...dynamic.map(([name]) => ({
       sql: `REVOKE ${name} ON ${SERVER} FROM ${who}`,
       what: `${name} revoked from ${who}`,
@@ -133,7 +133,7 @@ function revocations(who: string, wanted: AccountState, found: FoundAccount): Ch
   ];
 }
 
-/** MySQL itself gives whoever makes a routine the rights to it. */
+/** Keeps the privileges that MySQL automatically grants to the creator of a routine. */
 function routinesTooMuch(wanted: AccountState, { routines }: FoundAccount): [string, string[]][] {
   const makes = (database: string): boolean =>
     [...wanted.privileges].some(([place, names]) => names.has("CREATE ROUTINE") && covers(place, database));
@@ -142,7 +142,7 @@ function routinesTooMuch(wanted: AccountState, { routines }: FoundAccount): [str
     .map(({ place, privileges }) => [place, [...privileges]]);
 }
 
-/** What `a` has and `b` has not, by place. */
+/** Returns the privileges in `a` that are not in `b`, by scope. */
 function differences(a: Privileges, b: Privileges): [string, string[]][] {
   return [...a].flatMap(([place, names]) => {
     const more = [...names].filter((name) => b.get(place)?.has(name) !== true);

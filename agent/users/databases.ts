@@ -1,6 +1,6 @@
 /**
- * Declared databases. MySQL has no room for a note on a database, so who made it is in a replicated table.
- * Pure.
+ * Plans the changes for declared databases. MySQL databases have no attributes, so their owners are recorded
+ * in a replicated table.
  */
 import { escape } from "mysql2";
 import type { WantedDatabase } from "../../api/wire/users";
@@ -10,7 +10,7 @@ import type { Row } from "../mysqld/session";
 import type { Change } from "./change";
 import type { Decision } from "./decide";
 
-/** Made when the first database is declared: older clusters have no such table. */
+/** The table is created when the first database is declared, so older clusters do not have it. */
 export const DATABASE_TABLE =
   "CREATE TABLE IF NOT EXISTS porpoise.declared_database (name VARCHAR(64) COLLATE utf8mb4_bin NOT NULL PRIMARY KEY, owner VARCHAR(320) NOT NULL) ENGINE=InnoDB";
 
@@ -18,17 +18,17 @@ export interface FoundDatabase {
   readonly charset: string;
   readonly collation: string;
   readonly readOnly: boolean;
-  /** New tables are. */
+  /** True if new tables are encrypted by default. */
   readonly encrypted: boolean;
 }
 
 export interface FoundDatabases {
   readonly databases: ReadonlyMap<string, FoundDatabase>;
-  /** By the database's name. */
+  /** Owners by database name. */
   readonly owners: ReadonlyMap<string, string>;
 }
 
-/** `names`: one at least. */
+/** `names` must not be empty. */
 export function readDatabases(names: readonly string[]): readonly string[] {
   const all = names.map((name) => escape(name)).join(", ");
   return [
@@ -37,7 +37,7 @@ export function readDatabases(names: readonly string[]): readonly string[] {
   ];
 }
 
-/** The answers to `readDatabases`. */
+/** Parses the results of `buildSelectDatabasesSql`. */
 export function foundDatabases([rows = [], notes = []]: readonly (readonly Row[])[]): FoundDatabases {
   return {
     databases: new Map(
@@ -55,7 +55,7 @@ export function foundDatabases([rows = [], notes = []]: readonly (readonly Row[]
   };
 }
 
-/** `owners`: of all objects in the document. */
+/** `owners` identifies all declared MySQLDatabases. */
 export function decideDatabase(
   wanted: WantedDatabase,
   found: FoundDatabases,
@@ -79,7 +79,7 @@ export function decideDatabase(
       ...decision,
       changes: removal(name, { isThere: database !== undefined, isNoted: noted === owner }),
     };
-  // The note first: a database without one would be nobody's.
+  // Record the owner first, so that a failure cannot leave a database without one.
   const note = noted === owner ? [] : [{ sql: noteOf(name, owner), what: `database ${name} taken over` }];
   return { ...decision, changes: [...note, ...(database ? altered(wanted, database) : created(wanted))] };
 }
@@ -93,7 +93,7 @@ function removal(
 ): Change[] {
   const forget = `DELETE FROM porpoise.declared_database WHERE name = ${escape(name)}`;
   return [
-    // One that is read-only cannot be dropped.
+    // A read-only database cannot be dropped.
     ...(isThere
       ? [`ALTER DATABASE ${identifier(name)} READ ONLY = 0`, `DROP DATABASE ${identifier(name)}`]
       : []),
@@ -117,7 +117,7 @@ function created(wanted: WantedDatabase): Change[] {
   return [make, ...(readOnly ? [setReadOnly(name, true)] : [])];
 }
 
-/** A database that is read-only takes no other change. */
+/** A read-only database must be made writable before any other change. */
 function altered(wanted: WantedDatabase, found: FoundDatabase): Change[] {
   const { name, charset, collation, readOnly, encrypted = false } = wanted;
   const isOther = (wanted: string | undefined, is: string): boolean =>
@@ -136,7 +136,7 @@ function altered(wanted: WantedDatabase, found: FoundDatabase): Change[] {
   ];
 }
 
-/** MySQL says utf8mb3 of what people call utf8. */
+/** MySQL reports the alias utf8 as utf8mb3. */
 const currentName = (name: string): string => name.replace(/^utf8(?=_|$)/, "utf8mb3");
 
 const setReadOnly = (name: string, on: boolean): Change => ({

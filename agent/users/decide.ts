@@ -1,4 +1,4 @@
-/** What is to be done for one declared user, and what cannot be. Pure. */
+/** Plans the changes for one declared user. */
 import type { WantedLogin, WantedUser } from "../../api/wire/users";
 import { isHashOf } from "../../api/mysql/passwordHash";
 import type { Account } from "../mysqld/options";
@@ -7,25 +7,25 @@ import { changes, creation, passwordChanges } from "./changes";
 import { accountText, type AccountState, type FoundAccount } from "./mysqlAccounts";
 import { hostsOf, wantedAccounts, type Terrain } from "./wanted";
 
-/** Of one object. Without changes and without `why` the server has all of it. */
+/** The plan for one resource. If it has neither `changes` nor `why`, MySQL already matches the resource. */
 export interface Decision {
   readonly owner: string;
-  /** All that differs, in this order. */
+  /** The statements to run, in order. */
   readonly changes: readonly Change[];
-  /** What stays as it is, and why. */
+  /** A message about anything that cannot be applied. */
   readonly why?: string;
-  /** Nothing that it made is there, or is to be. */
+  /** True if the account or database should not exist. */
   readonly isAbsent: boolean;
   readonly hosts?: readonly string[];
-  /** Of a user: all its accounts are there with these passwords. */
+  /** For a user: true if all its accounts exist with the desired passwords. */
   readonly hasPasswords?: boolean;
 }
 
 export interface Surroundings extends Terrain {
   readonly accounts: ReadonlyMap<string, FoundAccount>;
-  /** Of all objects in the document: what one of them has no other takes over. */
+  /** All declared MySQLUsers. An account that belongs to one of them cannot be adopted by another. */
   readonly owners: ReadonlySet<string>;
-  /** Why nobody may declare this name; undefined = anybody may. */
+  /** Returns a message if the name is reserved. */
   readonly reserved: (name: string) => string | undefined;
 }
 
@@ -70,7 +70,7 @@ function decideAccount(
   return { changes: [], why: foreign.text };
 }
 
-/** Passwords alone. `account`: as the cluster's Secret has it here. */
+/** Plans only password changes. `account` comes from the Secret as it is mounted in this pod. */
 export function decideLogin(
   { owner, name, hashes }: WantedLogin,
   accounts: Surroundings["accounts"],
@@ -79,12 +79,12 @@ export function decideLogin(
   const found = account ? [...accounts.values()].filter(({ user }) => user === name) : [];
   const changes = found.flatMap((one) => passwordChanges(accountText(name, one.host), hashes, one.hashes));
   const isDone = found.length > 0 && changes.length === 0;
-  // A person has changed the Secret while the controller was away: what it said before does not count.
+  // If a user changed the Secret while the controller was unavailable, the controller's request is stale.
   const isOld = !isDone && !hashes.some((hash) => account && isHashOf(hash, account.password));
   return { owner, changes: isOld ? [] : changes, isAbsent: false, hasPasswords: isDone };
 }
 
-/** Only what is its own, and with `adopt` what nobody else has. */
+/** Drops only the resource's own accounts and, with `adopt`, those that have no other owner. */
 function decideAbsent(user: WantedUser, own: readonly FoundAccount[], around: Surroundings): Decision {
   const { owner, name, adopt } = user;
   const others = hostsOf(user).flatMap((host) => {
@@ -104,7 +104,7 @@ function decideAbsent(user: WantedUser, own: readonly FoundAccount[], around: Su
   };
 }
 
-/** undefined = this object's. `isFree`: it may be taken over. */
+/** Returns undefined if the account belongs to `owner`. `isFree` means that it can be adopted. */
 function whose(
   { user, host, owner: other }: FoundAccount,
   owner: string,

@@ -1,6 +1,6 @@
 /**
- * What is decided and said about declared accounts and databases; that MySQL takes it:
- * test/process/long/declaredAccounts.test.ts.
+ * Tests the plans and reports for declared accounts and databases. test/process/long/declaredAccounts.test.ts
+ * runs them against MySQL.
  */
 import { describe, expect, test } from "vitest";
 import type { WantedAccounts, WantedDatabase, WantedUser } from "../../api/wire/users";
@@ -27,7 +27,7 @@ test.each([
   { written: "a_b.t_1", text: "`a_b`.`t_1`", literal: "`a_b`.`t_1`" },
   { written: "*.*", text: "*.*", literal: "*.*" },
   { written: "a`b.*", text: "`a``b`.*", literal: "`a``b`.*" },
-])("scope $written", ({ written, text, literal }) => {
+])("quotes the grant scope $written with and without partial_revokes", ({ written, text, literal }) => {
   expect([scopeOf(written, false).text, scopeOf(written, true).text]).toEqual([text, literal]);
 });
 
@@ -38,11 +38,11 @@ test.each([
   ["`a_b`.*", "aXb", true],
   ["`t%`.*", "tenant", true],
   ["`shop`.`t`", "shop", false],
-])("%s covers %s: %s", (place, database, expected) => {
+])("grant scope %s covers database %s: %s", (place, database, expected) => {
   expect(covers(place, database)).toBe(expected);
 });
 
-test("privileges are read as people write them", () => {
+test("accepts privilege names in any case, with spaces or underscores", () => {
   const scope = "shop.*";
   const privileges = ["select", "CREATE_VIEW", "lock  tables", "USAGE"];
   const { privileges: found, dynamic } = grantedBy([
@@ -56,7 +56,7 @@ test("privileges are read as people write them", () => {
   expect([...dynamic]).toEqual([["XA_RECOVER_ADMIN", true]]);
 });
 
-describe("a look costs as much for 500 users as for one", () => {
+describe("drift detection", () => {
   const asked: (readonly string[])[] = [];
   const session = {
     batch: async (statements: readonly string[]) => {
@@ -68,7 +68,7 @@ describe("a look costs as much for 500 users as for one", () => {
   const server = { options: { secrets: async () => ({ system }) } } as unknown as Server;
   const database = { owner: "retail/shop", name: "shop", present: true, adopt: false, readOnly: false };
 
-  test.each([1, 500])("%i", async (count) => {
+  test.each([1, 500])("needs two round trips for a user count of %i", async (count) => {
     asked.length = 0;
     const users = Array.from({ length: count }, (_, at) => user(`u${at}`));
     const wanted: WantedAccounts = { clusterId: "c", revision: "1", users, databases: [database] };
@@ -77,7 +77,7 @@ describe("a look costs as much for 500 users as for one", () => {
     expect(asked.map((statements) => statements.length)).toEqual([9, 2]);
   });
 
-  test("thousands are read in parts, and the agent's other work goes on meanwhile", async () => {
+  test("reads thousands of users in batches without blocking the event loop", async () => {
     asked.length = 0;
     let turns = 0;
     const turn = setInterval(() => (turns += 1), 0);
@@ -92,7 +92,7 @@ describe("a look costs as much for 500 users as for one", () => {
   });
 });
 
-test("with a new document only what it changes is not known any more", () => {
+test("a new declaration invalidates only the reported states of changed resources", () => {
   const document = (...users: readonly WantedUser[]): WantedAccounts => ({
     ...{ clusterId: "c", revision: "1", users, databases: [] },
   });
@@ -174,7 +174,7 @@ test.each<{ what: string; wanted?: Partial<WantedDatabase>; found?: Partial<Foun
     },
     { what: "one that never was, to go", wanted: { present: false }, sql: [] },
   ],
-)("database: $what", ({ wanted, found, sql }) => {
+)("the database plan $what", ({ wanted, found, sql }) => {
   const { changes } = decideDatabase({ ...shop, ...wanted }, { ...NOTHING, ...found }, new Set());
   expect(changes.map((change) => change.sql)).toEqual(sql);
 });

@@ -1,6 +1,6 @@
 /**
- * Keeps mysqld's accounts and databases as the controller's document says, for as long as this member leads.
- * mysqld is compared at once and then regularly: what somebody changes by hand does not last.
+ * Keeps mysqld's accounts and databases as the controller declares them, while this member is the leader. It
+ * compares them immediately and then periodically, so manual changes are reverted.
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { AccountsReport, DeclaredState } from "../../api/wire/accountsReport";
@@ -16,19 +16,19 @@ import { lengthKeeper } from "./passwordLength";
 import { stateOf, stillTrue } from "./report";
 import { endSessions } from "./sessions";
 
-/** For one statement; also a DROP DATABASE that waits for a transaction. */
+/** Long enough for a DROP DATABASE that waits for a transaction. */
 const LIMIT_MS = 60_000;
-/** After a new primary's opening it takes replicas a moment to connect. */
+/** Replicas need a moment to connect to a new primary. */
 const RETRY_MS = 2_000;
-/** What MySQL did not take as it was told is told again; then it is reported. */
+/** A change that has no effect is attempted this many times before it is reported. */
 const PASSES = 3;
 
-/** Objects whose statements are sent at once: a round trip takes as long as they do. */
-const TOGETHER = 10;
 /**
- * CREATE USER and DROP USER of what was just made or dropped, CREATE and DROP DATABASE, REVOKE of what is not
- * there.
+ * The statements of this many resources are sent together, because a round trip costs as much as running
+ * them.
  */
+const TOGETHER = 10;
+/** Errors from repeating CREATE USER, DROP USER, CREATE DATABASE, DROP DATABASE or REVOKE. */
 const DONE: readonly number[] = [1396, 1007, 1008, 1141, 1147, 1403];
 
 type Keyed = Decision & { readonly key: string };
@@ -42,12 +42,12 @@ export class DeclaredAccounts {
   private held: Held | undefined;
   private report: AccountsReport = { isComplete: false, users: [], databases: [] };
   private looking: Promise<void> | undefined;
-  /** What each object wanted when all of it was in MySQL: a difference after that is somebody else's. */
+  /** The digest of each resource when it was last fully applied. Any later difference is a manual change. */
   private readonly applied = new Map<string, string>();
   private readonly keepLength: ReturnType<typeof lengthKeeper>;
   private readonly corrected = new Map<string, NonNullable<DeclaredState["corrected"]>>();
 
-  /** @param openTerm the term in which mysqld is open; undefined = it is not */
+  /** @param openTerm returns the term in which mysqld is writable, if it is */
   constructor(
     private readonly server: Server,
     private readonly openTerm: () => Epoch | undefined,
@@ -56,7 +56,7 @@ export class DeclaredAccounts {
     setInterval(() => void this.lookOnce(), server.limits.declaredMs).unref();
   }
 
-  /** @returns why not, where this member does not lead */
+  /** Returns an error message if this member is not the writable leader. */
   take(wanted: WantedAccounts): string | undefined {
     const term = this.openTerm();
     if (term === undefined) return "this member does not lead, or is not open for writes yet";
@@ -68,7 +68,7 @@ export class DeclaredAccounts {
     return undefined;
   }
 
-  /** An agent that no longer leads has none. */
+  /** The report is empty once this agent is no longer the leader. */
   current(): AccountsReport {
     this.forgetOld();
     return this.report;
@@ -82,7 +82,7 @@ export class DeclaredAccounts {
     this.corrected.clear();
   }
 
-  /** One look at a time; a document that came meanwhile is looked at next. */
+  /** Only one run is active at a time. A declaration that arrives during a run is handled next. */
   private async lookOnce(): Promise<void> {
     this.forgetOld();
     const { held } = this;
@@ -98,7 +98,7 @@ export class DeclaredAccounts {
     if (this.held !== held) void this.lookOnce();
   }
 
-  /** @throws what keeps all of them from being looked at */
+  /** @throws errors that affect all resources. */
   private async compare(held: Held): Promise<void> {
     const session = this.server.session("declared");
     await this.keepLength(held.wanted.policy?.minLength);
@@ -120,7 +120,7 @@ export class DeclaredAccounts {
         const dropped = some.flatMap(({ changes }) => changes.flatMap((change) => change.dropped ?? []));
         await endSessions(session, dropped);
       }
-      // What one object lacked another may have made since, as a role.
+      // Retry once, because another resource may since have created a dependency such as a role.
       if (pass === 1) failed.clear();
     }
   }
@@ -144,10 +144,10 @@ export class DeclaredAccounts {
     };
   }
 
-  /** It was as wanted, and the object has not changed since. */
+  /** Records drift in a resource that was fully applied and has not changed since. */
   private noteCorrection({ key, changes }: Keyed, { digests }: Looked): void {
     if (this.applied.get(key) !== digests.get(key)) return;
-    this.applied.delete(key); // Told once, however often it takes.
+    this.applied.delete(key); // Report it once, however many attempts it takes.
     const what = [...new Set(changes.map((change) => change.what))].join("; ").slice(0, 500);
     this.corrected.set(key, { at: new Date().toISOString(), what });
     this.server.options.log("a declared account or database was changed by hand, and is put right", {
@@ -156,8 +156,9 @@ export class DeclaredAccounts {
   }
 
   /**
-   * All in one round trip; where MySQL refuses one statement, one after the other, so that nothing else is
-   * left out. @throws where mysqld does not answer, or nobody acknowledges
+   * Runs all statements in one round trip. If MySQL rejects one, they are rerun individually so that the rest
+   * still apply.
+   * @throws if mysqld does not respond or too few replicas can acknowledge.
    */
   private async carryOut(
     session: Session,
@@ -185,7 +186,7 @@ export class DeclaredAccounts {
       } catch (error) {
         const number = errorNumber(error);
         if (number === undefined) throw error;
-        // Done a moment ago, before the one that was refused.
+        // Statements before the rejected one have already run in the batch.
         if (!failed.has(key) && !DONE.includes(number))
           failed.set(key, `MySQL: ${errorText(error)} (${what})`);
       }

@@ -1,6 +1,6 @@
 /**
- * What the transactions that only this site has have done, by its binary logs, and whether that can be
- * undone.
+ * Reads from the binary logs what this cluster's unreplicated transactions changed, and whether they can be
+ * rolled back.
  */
 import { open } from "node:fs/promises";
 import { EVENT, eventHeader, gtidOf, gtidText, HEADER_BYTES } from "../../../api/mysql/binlog";
@@ -19,7 +19,6 @@ import { openWindow } from "../../binlog/scan";
 import type { Row } from "../../mysqld/session";
 import { isRows, mayHideCascades, ROWS_HEAD_BYTES } from "./turn";
 
-/** One row event. */
 export interface Change extends LogRange {
   readonly map: Buffer;
 }
@@ -27,13 +26,13 @@ export interface Change extends LogRange {
 export interface Extra {
   /** Oldest first. */
   readonly changes: readonly Change[];
-  /** Those that change nobody's data. */
+  /** The transactions that change no user data. */
   readonly idle: GtidSet;
-  /** The first reason why not, as the end of a sentence. */
+  /** The first reason why the transactions cannot be rolled back, as a complete clause. */
   readonly obstacle?: string | undefined;
 }
 
-/** Tables whose changes foreign keys carry on to others. */
+/** Finds the tables whose changes cascade to other tables. */
 export const CASCADES =
   "SELECT CONCAT(unique_constraint_schema, '.', referenced_table_name) parent, update_rule onUpdate, delete_rule onDelete FROM information_schema.referential_constraints";
 
@@ -43,13 +42,13 @@ export interface Known {
   readonly cascades: readonly Row[];
 }
 
-/** The agent holds a note of each, and one event at a time. */
+/** The agent keeps the position of every row event in memory, but the contents of only one at a time. */
 const CHANGES_MAX = 100_000;
 const EVENT_BYTES_MAX = 8 * 2 ** 20;
 /** Enough for any table map, and for the beginning of a statement. */
 const READ_BYTES = 2 ** 20;
 
-/** @throws Unreadable */
+/** @throws if a binary log cannot be read. */
 export async function readExtra(pieces: readonly LogRange[], known: Known): Promise<Extra> {
   const sorter = new Sorter(known);
   for (const { file, from, to } of pieces) {
@@ -72,28 +71,28 @@ export async function readExtra(pieces: readonly LogRange[], known: Known): Prom
   return sorter.end();
 }
 
-/** Statements that change no data. The agents make their tables where they need them. */
+/** Statements that change no data. Agents create their own tables on demand. */
 const IDLE =
   /^(BEGIN$|COMMIT$|SAVEPOINT\s|(ANALYZE|OPTIMIZE|FLUSH)\s|CREATE TABLE IF NOT EXISTS porpoise\.)/i;
-/** Also: between two transactions. */
+/** Includes STOP (3) and ROTATE (4), which occur between transactions. */
 const SAYS_NOTHING: ReadonlySet<number> = new Set([TYPE.commit, TYPE.rowsQuery, 3, 4]);
 const OTHER_KINDS: Readonly<Record<number, string>> = {
   39: "a part of a JSON value (binlog_row_value_options)",
   40: "compressed changes (binlog_transaction_compression)",
 };
 
-/** Events in the order of the log. Pure. */
+/** Consumes events in binary log order. */
 export class Sorter {
   private readonly changes: Change[] = [];
   private readonly idle: string[] = [];
-  /** By the table's number, and each only once. */
+  /** Table maps by table ID. Identical maps share one buffer. */
   private readonly maps = new Map<number, Buffer>();
   private obstacle: string | undefined;
   private gtid = "";
 
   constructor(private readonly known: Omit<Known, "keys">) {}
 
-  /** `event`: at least its beginning; it is not kept. */
+  /** `event` must contain at least the start of the event. The buffer is not retained. */
   take(event: Buffer, place: LogRange): void {
     const type = event.readUInt8(4);
     if (type === EVENT.gtid || type === EVENT.taggedGtid) {
@@ -120,7 +119,8 @@ export class Sorter {
     const map = this.maps.get(event.readUIntLE(HEADER_BYTES, 6));
     if (map === undefined) return this.refuse("rows of no table");
     const table = tableOf(map);
-    // Who was named the writer stays known: the other's rows are others.
+    // Rows of porpoise.site stay as the history of writers. They do not collide with the other cluster's
+    // rows.
     if (OF_ONE_CLUSTER.has(table) || table === "porpoise.site") return;
     if (mayHideCascades(event) && this.cascades(table, event.readUInt8(4)))
       return this.refuse(`changes of ${table}, which foreign keys carry on without a word in the log`);
@@ -138,7 +138,7 @@ export class Sorter {
     return type !== TYPE.insert && this.known.cascades.some(carriesOn);
   }
 
-  /** By its first words alone: the rest may have a password's hash, or values. */
+  /** Reports only the statement's first keywords, because the rest may contain values or a password hash. */
   private onStatement(text: string): void {
     if (IDLE.test(text) || isAboutOwnAccounts(text, this.known.accounts)) return;
     const [words = "another statement"] = /^[a-z]+(\s+[a-z]+\b(?!'))?/i.exec(text) ?? [];

@@ -1,30 +1,30 @@
 /**
- * A row event turned round: what was inserted is deleted, what was deleted is inserted, an update goes from
- * after to before, and the last row comes first. Pure.
+ * Inverts a row event: inserts become deletes and vice versa, updates swap their before and after images, and
+ * the rows are reversed.
  */
 import { crc32 } from "node:zlib";
 import { HEADER_BYTES } from "../../../api/mysql/binlog";
 import { CHECKSUM_BYTES, tableOf, TYPE } from "../../../api/mysql/events";
 import { columnsOf, packed, type Column } from "./columns";
 
-/** Why not, as the end of a sentence. Nothing was changed. */
+/** The transactions cannot be rolled back, and nothing was changed. The message is a complete clause. */
 export class NotUndone extends Error {}
 
-/** Behind the table's number. */
+/** The flags follow the table ID. */
 const FLAGS_AT = HEADER_BYTES + 6;
 const EXTRA_AT = FLAGS_AT + 2;
-/** So much of a row event has its flags. */
+/** The length of the prefix of a row event that includes its flags. */
 export const ROWS_HEAD_BYTES = EXTRA_AT;
 
 const FLAG = {
   endsStatement: 0x1,
   noForeignKeys: 0x2,
   noUniqueKeys: 0x4,
-  /** Since MySQL 9.6: the server, not InnoDB, follows foreign keys, and logs what they change. */
+  /** Since MySQL 9.6, the server rather than InnoDB executes foreign key cascades, and logs their changes. */
   cascadesLogged: 0x10,
 } as const;
 
-/** Whether foreign keys may have changed other rows with these, of which the log says nothing. */
+/** True if foreign keys may have changed other rows without logging them. */
 export const mayHideCascades = (event: Buffer): boolean =>
   (event.readUInt16LE(FLAGS_AT) & (FLAG.noForeignKeys | FLAG.cascadesLogged)) === 0;
 
@@ -36,7 +36,10 @@ const OPPOSITE: Readonly<Record<number, number>> = {
 
 export const isRows = (type: number): boolean => type in OPPOSITE;
 
-/** A statement of its own, which follows no foreign key: each row has its own event. @throws NotUndone */
+/**
+ * The result is a complete statement with foreign key checks off, since cascaded rows have their own events.
+ * @throws RollbackImpossibleError
+ */
 export function turned(event: Buffer, map: Buffer): Buffer {
   const type = event.readUInt8(4);
   const columns = columnsOf(map);
@@ -50,8 +53,8 @@ export function turned(event: Buffer, map: Buffer): Buffer {
     throw new NotUndone(`rows of ${tableOf(map)} were logged without all their columns (binlog_row_image)`);
   const rowsAt = presentAt + present.length * bitmap;
   const images = imagesIn(event.subarray(rowsAt, -CHECKSUM_BYTES), columns);
-  // Of an update these are pairs, so each pair is turned as well. Extra data name partitions of the other
-  // way.
+  // An update's images are before/after pairs, so reversing the list also swaps each pair. The extra data is
+  // dropped because it names the partitions for the original direction.
   const parts = [
     event.subarray(0, EXTRA_AT),
     Buffer.of(2, 0),
@@ -71,7 +74,7 @@ export function turned(event: Buffer, map: Buffer): Buffer {
 const isSet = (bytes: Buffer, at: number, bit: number): boolean =>
   ((bytes.readUInt8(at + (bit >> 3)) >> (bit & 7)) & 1) === 1;
 
-/** Each has a bit for every column that is NULL, then the values of the others. */
+/** Each image has a NULL bitmap followed by the non-NULL values. */
 function imagesIn(rows: Buffer, columns: readonly Column[]): Buffer[] {
   const images: Buffer[] = [];
   for (let from = 0; from < rows.length;) {

@@ -1,4 +1,7 @@
-/** What is not undone. That the rest is, to the bit, shows test/process/long/lostSite.test.ts. */
+/**
+ * Tests what cannot be rolled back. test/process/long/lostSite.test.ts shows that everything else is restored
+ * exactly.
+ */
 import { expect, test } from "vitest";
 import { EVENT, HEADER_BYTES } from "../../../api/mysql/binlog";
 import { TYPE } from "../../../api/mysql/events";
@@ -41,7 +44,7 @@ test.each<[string, Buffer[], string | undefined, number]>([
   ["a password, which is not told", [statement("ALTER USER 'a'@'%' IDENTIFIED BY 'x'")], "has ALTER USER", 0],
   ["XA", [statement("XA START X'31',X'',1")], "has XA START", 0],
   ["compression", [event(40)], "(binlog_transaction_compression)", 0],
-])("%s", (_, events, end, idle) => {
+])("the rollback planner %s", (_, events, end, idle) => {
   const cascades = [{ parent: "app.parents", onUpdate: "NO ACTION", onDelete: "SET NULL" }];
   const sorter = new Sorter({ accounts: ["porpoise"], cascades });
   for (const one of [GTID, ...events]) sorter.take(one, { file: "", from: 0, to: one.length });
@@ -50,7 +53,7 @@ test.each<[string, Buffer[], string | undefined, number]>([
   expect(countGtid(extra.idle)).toBe(idle);
 });
 
-test("updates go from after to before, the last first; rows that are not whole are refused", () => {
+test("inverting a row event swaps and reverses its images, and rejects partial row images", () => {
   const update = rows(TYPE.update, 0, [3, 3, ...[0, 1, 2], ...[2, 3], ...[0, 4, 5], ...[0, 6, 7]]);
   expect([...turned(update, PARENTS).subarray(-15, -4)]).toEqual([0, 6, 7, 0, 4, 5, 2, 3, 0, 1, 2]);
   expect(() => turned(rows(TYPE.delete, 0, [1, 0, 9]), PARENTS)).toThrow(/binlog_row_image/);
