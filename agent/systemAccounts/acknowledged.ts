@@ -12,7 +12,7 @@ const LIMIT_MS = 30_000;
  */
 export async function assertAcknowledged(server: Server, session: Session): Promise<void> {
   if (!(await isAcknowledged(server, session)))
-    throw new Error("too few replicas are connected to acknowledge it");
+    throw new Error("too few replicas are connected to acknowledge account changes");
 }
 
 export async function isAcknowledged(

@@ -6,10 +6,15 @@ const root = { username: "root", password: "p'w" };
 const found = (user: string, isOurs: boolean, isLocked = false) => ({ user, host: "%", isOurs, isLocked });
 
 test.each([
-  { name: "nobody has the place", accounts: [], place: "free", surplus: [] },
-  { name: "it is there", accounts: [found("root", true)], place: "ours", surplus: [] },
-  { name: "it was locked", accounts: [found("root", true, true)], place: "locked", surplus: [] },
-  { name: "people have one", accounts: [found("root", false)], place: "taken", surplus: [] },
+  { name: "the account does not exist", accounts: [], place: "free", surplus: [] },
+  { name: "the managed account exists", accounts: [found("root", true)], place: "ours", surplus: [] },
+  {
+    name: "the managed account is locked",
+    accounts: [found("root", true, true)],
+    place: "locked",
+    surplus: [],
+  },
+  { name: "an unmanaged account exists", accounts: [found("root", false)], place: "taken", surplus: [] },
   {
     name: "the Secret names another root",
     accounts: [found("admin", true)],

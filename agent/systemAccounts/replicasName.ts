@@ -36,7 +36,7 @@ export async function dropRivals(
   if (hosts.length === 0) return;
   owed.set(server, new Set([...(owed.get(server) ?? []), ...hosts]));
   await run(hosts.map((host) => readmitAddress(username, host)));
-  server.options.log("accounts with the replicas' name dropped", { username, hosts });
+  server.options.log("dropped accounts that shadowed the replication account", { username, hosts });
 }
 
 /** This module's own row in the nudge table (monitor.ts and mark.ts use others). */
@@ -75,9 +75,12 @@ export function keepReplicasName(server: Server, openTerm: () => Epoch | undefin
         drops += 1;
       },
       onError: (error) =>
-        server.options.log("accounts with the replicas' name are on replicas yet", {
-          error: errorText(error),
-        }),
+        server.options.log(
+          "failed to drop the accounts that shadow the replication account on the replicas",
+          {
+            error: errorText(error),
+          },
+        ),
     },
     server.limits.filesMs,
   );

@@ -53,7 +53,10 @@ export async function bringRootAccess(
   if (place !== "ours") await run.read(FORGET_REMOTE);
   if (root === undefined) return nothing;
   if (place === "taken")
-    return { ...nothing, refused: [`${root.username}@% is somebody else's account: it stays as it is`] };
+    return {
+      ...nothing,
+      refused: [`${root.username}@% already exists and is not managed by Porpoise, so it was left unchanged`],
+    };
   const statements = (): readonly string[] => remoteRootAccount(root, place);
   return { accounts: [{ name: noteOf(root), content: root.password, statements }], refused: [] };
 }
@@ -63,7 +66,9 @@ async function remove({ options }: Server, account: FoundRoot, { read, change }:
   if (isDefiner && account.isLocked) return;
   await change(takeAway(account, isDefiner));
   const { user, host } = account;
-  const text = isDefiner ? "account locked: objects run with its rights" : "account dropped";
+  const text = isDefiner
+    ? "locked the account instead of dropping it, because it is the definer of stored objects"
+    : "dropped the account";
   options.log(text, { account: `${user}@${host}` });
 }
 
@@ -88,7 +93,7 @@ export function endRemoteRoot(server: Server): () => Promise<void> {
       onError(error) {
         // Without an error number, mysqld did not respond because it is starting or has exited.
         if (errorNumber(error) !== undefined)
-          server.options.log("root's connections not ended", { error: errorText(error) });
+          server.options.log("failed to kill root's remote connections", { error: errorText(error) });
       },
     },
     server.limits.filesMs,
@@ -108,6 +113,5 @@ async function endLeftOver(server: Server): Promise<void> {
   const others = hosts.map(({ host }) => String(host));
   const left = leftOver(list.map(processlistRow), root.username, others);
   for (const { id } of left) await killOther((sql) => session.query(sql, LIMIT_MS), id);
-  if (left.length > 0)
-    server.options.log("root's connections from the network ended", { count: left.length });
+  if (left.length > 0) server.options.log("killed root's remote connections", { count: left.length });
 }

@@ -92,7 +92,7 @@ export function keepAccounts(server: Server, openTerm: () => Epoch | undefined):
         server.hasProvisioned = true;
       });
     },
-    onError: (error: unknown) => log("accounts not made", { error: errorText(error) }),
+    onError: (error: unknown) => log("failed to provision accounts", { error: errorText(error) }),
   };
   const digests = {
     async wanted() {
@@ -101,7 +101,8 @@ export function keepAccounts(server: Server, openTerm: () => Epoch | undefined):
     },
     apply: () => slowDigests(server),
     onError(error: unknown) {
-      if (!(error instanceof OldAgents)) log("digests of accounts not renewed", { error: errorText(error) });
+      if (!(error instanceof OldAgents))
+        log("failed to upgrade the account digests", { error: errorText(error) });
     },
   };
   syncSecret(digests, server.limits.filesMs);
@@ -121,7 +122,7 @@ async function provision(server: Server, mayBeOld: boolean): Promise<void> {
   const { options } = server;
   const refused: string[] = [];
   if (await hasForeignTables(server, session))
-    throw new Error("the tables of accounts are another server's: they are put right when mysqld restarts");
+    throw new Error("the grant tables were imported from another server; restart mysqld to repair them");
   if (!(await isAcknowledged(server, session)))
     await admitNewPassword(server, session, (statement) => runUnlogged(server, statement));
   const attempt = async (name: string, bring: Bring): Promise<void> => {
@@ -145,10 +146,10 @@ async function provision(server: Server, mayBeOld: boolean): Promise<void> {
   const partialRevokes = Number(revokes) === 1;
   await attempt("time zones", () => bringTimeZones(server, session));
   await attempt("lost accounts", () => forgetLost(server, session, secrets));
-  await attempt("terms of accounts", () => exemptAll(server, session, secrets));
+  await attempt("account options", () => exemptAll(server, session, secrets));
   const isLinkActive = (await read(READ_ACTIVE_LINK_ACCOUNT)).length > 0;
   const accounts = wantedAccounts(secrets, options.rootHosts, { partialRevokes, isLinkActive });
-  await attempt("root from the network", async () => {
+  await attempt("remote root access", async () => {
     const remote = await bringRootAccess(server, secrets, { read, change });
     accounts.push(...remote.accounts);
     refused.push(...remote.refused);
@@ -157,7 +158,9 @@ async function provision(server: Server, mayBeOld: boolean): Promise<void> {
   for (const wanted of [...wantedProcedures(secrets), ...accounts]) {
     const known = await digestState(await session.query(readDigests(wanted), LIMIT_MS), wanted);
     if (known === "outdated" && mayBeOld)
-      refused.push(`${wanted.name}: this pod may have an older Secret than the primary before had`);
+      refused.push(
+        `${wanted.name}: this pod may have an older version of the Secret than the previous primary had`,
+      );
     else if (known !== "made" || wanted.isInactive)
       await attempt(wanted.name, () => make(server, session, { wanted, slow }));
   }
@@ -175,7 +178,7 @@ async function forgetLost(server: Server, session: Session, secrets: Secrets): P
   if (foreign.length > 0) {
     await assertAcknowledged(server, session);
     await session.query(`DROP USER IF EXISTS ${namesOf(foreign)}`, LIMIT_MS);
-    server.options.log("accounts of another server dropped", { accounts: foreign });
+    server.options.log("dropped accounts that were imported from another server", { accounts: foreign });
   }
   await session.query(FORGET_LOST, LIMIT_MS);
 }
@@ -195,7 +198,7 @@ async function withoutReservedNames(
 async function bringTimeZones({ options }: Server, session: Session): Promise<void> {
   if ((await session.query(ANY_TIME_ZONE, LIMIT_MS)).length > 0) return;
   for (const statement of timeZoneStatements()) await session.query(statement, LIMIT_MS);
-  options.log("time zones loaded");
+  options.log("loaded the time zone tables");
 }
 
 /** Gives existing accounts the password policy exemptions and privileges that new accounts get. */
@@ -206,7 +209,7 @@ async function exemptAll(server: Server, session: Session, secrets: Secrets): Pr
     if (rows.length === 0) return;
     await assertAcknowledged(server, session);
     await session.query(statement(rows), LIMIT_MS);
-    log("accounts have the terms of this release", { accounts: rows });
+    log("updated account options and privileges for this release", { accounts: rows });
   };
   const people = secretAccounts(secrets, rootHosts);
   for (const group of [ownAccounts(secrets), people])
@@ -236,7 +239,7 @@ async function make(
   for (const statement of [...statements, await writeDigest(wanted, { slow })])
     await session.query(statement, LIMIT_MS);
   const { kind = "account", name } = wanted;
-  server.options.log(`${kind} made`, { [kind]: name });
+  server.options.log(`provisioned the ${kind}`, { [kind]: name });
 }
 
 /**
@@ -348,7 +351,7 @@ async function unlessRefused({ options }: Server, run: () => Promise<unknown>): 
     await run();
   } catch (error) {
     if (errorNumber(error) === undefined) throw error;
-    options.log("the replicas' password is not taken", { error: errorText(error) });
+    options.log("failed to set the replication password", { error: errorText(error) });
   }
 }
 
@@ -369,5 +372,5 @@ async function slowDigests(server: Server): Promise<void> {
   if (rows.length === 0) return;
   if (!(await isScryptRead(server, session))) throw new OldAgents();
   await session.query(await toScrypt(rows), LIMIT_MS);
-  server.options.log("digests of accounts renewed", { accounts: rows.map(({ name }) => name) });
+  server.options.log("upgraded the account digests", { accounts: rows.map(({ name }) => name) });
 }

@@ -31,7 +31,7 @@ export function creation(wanted: AccountState, owner: string): readonly Change[]
   const created = `CREATE USER ${who} ${identified(second ?? first)} ${clauses(wanted, owner)}`;
   const both = `ALTER USER ${who} ${identified(first)} RETAIN CURRENT PASSWORD`;
   return [
-    ...[created, ...(second === undefined ? [] : [both])].map((sql) => ({ sql, what: `${who} made` })),
+    ...[created, ...(second === undefined ? [] : [both])].map((sql) => ({ sql, what: `${who} created` })),
     ...grants(who, wanted, NOTHING),
     ...roleChanges(who, wanted, NOTHING),
   ];
@@ -43,7 +43,7 @@ export function changes(wanted: AccountState, found: FoundAccount, owner: string
     ...passwordChanges(who, wanted.hashes, found.hashes),
     ...(isSame(wanted, found) && found.owner === owner
       ? []
-      : [{ sql: `ALTER USER ${who} ${clauses(wanted, owner)}`, what: `terms of ${who} set` }]),
+      : [{ sql: `ALTER USER ${who} ${clauses(wanted, owner)}`, what: `account options of ${who} updated` }]),
     ...grants(who, wanted, found),
     ...revocations(who, wanted, found),
     ...roleChanges(who, wanted, found),
@@ -163,6 +163,8 @@ function roleChanges(who: string, wanted: AccountState, found: Rights): Change[]
       sql: `REVOKE ${role} FROM ${who}`,
       what: `role ${role} revoked from ${who}`,
     })),
-    ...(isActive ? [] : [{ sql: `ALTER USER ${who} DEFAULT ROLE ${active}`, what: `roles of ${who} set` }]),
+    ...(isActive
+      ? []
+      : [{ sql: `ALTER USER ${who} DEFAULT ROLE ${active}`, what: `default roles of ${who} set` }]),
   ];
 }

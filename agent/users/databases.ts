@@ -63,7 +63,8 @@ export function decideDatabase(
 ): Decision {
   const { owner, name, present, adopt } = wanted;
   const decision = { owner, isAbsent: !present };
-  if (isReservedDatabase(name)) return { ...decision, changes: [], why: `Database ${name} is reserved.` };
+  if (isReservedDatabase(name))
+    return { ...decision, changes: [], why: `The database name ${name} is reserved. Choose another name.` };
   const database = found.databases.get(name);
   const noted = found.owners.get(name);
   const isOthers = noted !== undefined && noted !== owner && owners.has(noted);
@@ -71,7 +72,7 @@ export function decideDatabase(
   if (database !== undefined && !isOwn) {
     const why = isOthers
       ? `Database ${name} belongs to MySQLDatabase ${noted}.`
-      : `Database ${name} is in MySQL already, and this object has not made it. Set spec.adopt: true to take it over.`;
+      : `Database ${name} already exists in MySQL and was not created by this MySQLDatabase. Set spec.adopt: true to adopt it.`;
     return { ...decision, changes: [], why };
   }
   if (!present)
@@ -80,7 +81,7 @@ export function decideDatabase(
       changes: removal(name, { isThere: database !== undefined, isNoted: noted === owner }),
     };
   // Record the owner first, so that a failure cannot leave a database without one.
-  const note = noted === owner ? [] : [{ sql: noteOf(name, owner), what: `database ${name} taken over` }];
+  const note = noted === owner ? [] : [{ sql: noteOf(name, owner), what: `database ${name} adopted` }];
   return { ...decision, changes: [...note, ...(database ? altered(wanted, database) : created(wanted))] };
 }
 
@@ -112,7 +113,7 @@ function created(wanted: WantedDatabase): Change[] {
   ];
   const make = {
     sql: [`CREATE DATABASE ${identifier(name)}`, ...more].join(" "),
-    what: `database ${name} made`,
+    what: `database ${name} created`,
   };
   return [make, ...(readOnly ? [setReadOnly(name, true)] : [])];
 }

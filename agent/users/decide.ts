@@ -113,8 +113,8 @@ function whose(
   if (other === owner) return undefined;
   const who = `${user}@${host}`;
   if (other !== undefined && owners.has(other))
-    return { isFree: false, text: `${who} belongs to MySQLUser ${other}.` };
-  const text = `${who} is in MySQL already, and this object has not made it. Set spec.adopt: true to take it over.`;
+    return { isFree: false, text: `Account ${who} belongs to MySQLUser ${other}.` };
+  const text = `Account ${who} already exists in MySQL and was not created by this MySQLUser. Set spec.adopt: true to adopt it.`;
   return { isFree: true, text };
 }
 

@@ -122,31 +122,31 @@ const there = { charset: "utf8mb4", collation: "utf8mb4_0900_ai_ci", readOnly: f
 test.each<{ what: string; wanted?: Partial<WantedDatabase>; found?: Partial<FoundDatabases>; sql: string[] }>(
   [
     {
-      what: "a new one: the note comes first",
+      what: "records the owner before creating a database",
       sql: [
         "REPLACE INTO porpoise.declared_database (name, owner) VALUES ('shop', 'retail/shop')",
         "CREATE DATABASE `shop`",
       ],
     },
     {
-      what: "as it should be",
+      what: "leaves a matching database unchanged",
       wanted: { charset: "utf8mb4" },
       found: { databases: new Map([["shop", there]]), owners: new Map([["shop", "retail/shop"]]) },
       sql: [],
     },
     {
-      what: "somebody else's",
+      what: "leaves an unmanaged database unchanged",
       found: { databases: new Map([["shop", there]]) },
       sql: [],
     },
     {
-      what: "somebody else's that is to go",
+      what: "does not drop an unmanaged database",
       wanted: { present: false },
       found: { databases: new Map([["shop", there]]) },
       sql: [],
     },
     {
-      what: "a read-only one that gets other defaults",
+      what: "makes a read-only database writable while its defaults change",
       wanted: { collation: "utf8mb4_bin", readOnly: true },
       found: {
         databases: new Map([["shop", { ...there, readOnly: true }]]),
@@ -159,20 +159,20 @@ test.each<{ what: string; wanted?: Partial<WantedDatabase>; found?: Partial<Foun
       ],
     },
     {
-      what: "one whose new tables are to be encrypted",
+      what: "enables default encryption",
       wanted: { encrypted: true },
       found: { databases: new Map([["shop", there]]), owners: new Map([["shop", "retail/shop"]]) },
       sql: ["ALTER DATABASE `shop` ENCRYPTION 'Y'"],
     },
     {
-      what: "an encrypted one of which nothing was said",
+      what: "keeps encryption if the resource does not specify it",
       found: {
         databases: new Map([["shop", { ...there, encrypted: true }]]),
         owners: new Map([["shop", "retail/shop"]]),
       },
       sql: [],
     },
-    { what: "one that never was, to go", wanted: { present: false }, sql: [] },
+    { what: "does not drop a database that does not exist", wanted: { present: false }, sql: [] },
   ],
 )("the database plan $what", ({ wanted, found, sql }) => {
   const { changes } = decideDatabase({ ...shop, ...wanted }, { ...NOTHING, ...found }, new Set());

@@ -59,7 +59,7 @@ export class DeclaredAccounts {
   /** Returns an error message if this member is not the writable leader. */
   take(wanted: WantedAccounts): string | undefined {
     const term = this.openTerm();
-    if (term === undefined) return "this member does not lead, or is not open for writes yet";
+    if (term === undefined) return "this member is not the primary, or is not writable yet";
     this.forgetOld();
     const known = stillTrue(this.report, this.held?.wanted, wanted);
     this.held = { wanted, term };
@@ -89,7 +89,7 @@ export class DeclaredAccounts {
     if (held === undefined || this.looking !== undefined) return;
     this.looking = this.compare(held).catch((error: unknown) => {
       const waitsFor = errorText(error).slice(0, 500);
-      this.server.options.log("declared accounts not compared", { error: waitsFor });
+      this.server.options.log("failed to reconcile the declared accounts and databases", { error: waitsFor });
       if (this.held === held) this.report = { ...this.report, waitsFor };
       setTimeout(() => void this.lookOnce(), RETRY_MS).unref();
     });
@@ -103,7 +103,7 @@ export class DeclaredAccounts {
     const session = this.server.session("declared");
     await this.keepLength(held.wanted.policy?.minLength);
     if (await hasForeignTables(this.server, session))
-      throw new Error("the tables of accounts are another server's: they are put right when mysqld restarts");
+      throw new Error("the grant tables were imported from another server; restart mysqld to repair them");
     const failed = new Map<string, string>();
     for (let pass = 1; ; pass += 1) {
       const looked = await look(this.server, session, held.wanted);
@@ -150,7 +150,7 @@ export class DeclaredAccounts {
     this.applied.delete(key); // Report it once, however many attempts it takes.
     const what = [...new Set(changes.map((change) => change.what))].join("; ").slice(0, 500);
     this.corrected.set(key, { at: new Date().toISOString(), what });
-    this.server.options.log("a declared account or database was changed by hand, and is put right", {
+    this.server.options.log("reverting a manual change to a declared account or database", {
       ...{ object: key, what },
     });
   }
@@ -188,7 +188,7 @@ export class DeclaredAccounts {
         if (number === undefined) throw error;
         // Statements before the rejected one have already run in the batch.
         if (!failed.has(key) && !DONE.includes(number))
-          failed.set(key, `MySQL: ${errorText(error)} (${what})`);
+          failed.set(key, `MySQL rejected a change (${what}): ${errorText(error)}`);
       }
   }
 }

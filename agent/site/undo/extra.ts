@@ -77,7 +77,7 @@ const IDLE =
 /** Includes STOP (3) and ROTATE (4), which occur between transactions. */
 const SAYS_NOTHING: ReadonlySet<number> = new Set([TYPE.commit, TYPE.rowsQuery, 3, 4]);
 const OTHER_KINDS: Readonly<Record<number, string>> = {
-  39: "a part of a JSON value (binlog_row_value_options)",
+  39: "a partial JSON update (binlog_row_value_options)",
   40: "compressed changes (binlog_transaction_compression)",
 };
 
@@ -101,7 +101,8 @@ export class Sorter {
     } else if (type === TYPE.tableMap) this.onMap(event);
     else if (isRows(type)) this.onRows(event, place);
     else if (type === TYPE.query) this.onStatement(textOf(event).trim());
-    else if (!SAYS_NOTHING.has(type)) this.refuse(OTHER_KINDS[type] ?? `an event of type ${type}`);
+    else if (!SAYS_NOTHING.has(type))
+      this.refuse(OTHER_KINDS[type] ?? `an unsupported binary log event of type ${type}`);
   }
 
   end(): Extra {
@@ -117,16 +118,17 @@ export class Sorter {
 
   private onRows(event: Buffer, place: LogRange): void {
     const map = this.maps.get(event.readUIntLE(HEADER_BYTES, 6));
-    if (map === undefined) return this.refuse("rows of no table");
+    if (map === undefined) return this.refuse("a row event without a table map");
     const table = tableOf(map);
     // Rows of porpoise.site stay as the history of writers. They do not collide with the other cluster's
     // rows.
     if (OF_ONE_CLUSTER.has(table) || table === "porpoise.site") return;
     if (mayHideCascades(event) && this.cascades(table, event.readUInt8(4)))
-      return this.refuse(`changes of ${table}, which foreign keys carry on without a word in the log`);
-    if (place.to - place.from > EVENT_BYTES_MAX) return this.refuse(`a row of more than 8 MiB in ${table}`);
+      return this.refuse(`changes to ${table} whose foreign key cascades are not in the binary log`);
+    if (place.to - place.from > EVENT_BYTES_MAX)
+      return this.refuse(`a row event larger than 8 MiB in ${table}`);
     if (this.changes.length >= CHANGES_MAX)
-      return this.refuse(`change ${CHANGES_MAX + 1}, which is one too many`);
+      return this.refuse(`row events beyond the rollback limit of ${CHANGES_MAX} in total`);
     this.changesData();
     this.changes.push({ ...place, map });
   }
@@ -151,6 +153,6 @@ export class Sorter {
 
   private refuse(what: string): void {
     this.changesData();
-    this.obstacle ??= `${this.gtid} has ${what}`;
+    this.obstacle ??= `transaction ${this.gtid} contains ${what}`;
   }
 }

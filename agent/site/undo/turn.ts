@@ -81,7 +81,7 @@ function imagesIn(rows: Buffer, columns: readonly Column[]): Buffer[] {
     let at = from + Math.ceil(columns.length / 8);
     for (const [column, bytesOf] of columns.entries())
       if (!isSet(rows, from, column)) at += bytesOf(rows, at);
-    if (at > rows.length) throw new NotUndone("a row is longer than its event");
+    if (at > rows.length) throw new NotUndone("a row in the binary log is longer than its event");
     images.push(rows.subarray(from, at));
     from = at;
   }

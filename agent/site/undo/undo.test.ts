@@ -31,19 +31,24 @@ const rows = (type: number, flags: number, rest: readonly number[] = []): Buffer
 const PARENTS = map("app", "parents");
 
 test.each<[string, Buffer[], string | undefined, number]>([
-  ["a row of the agents", [map("porpoise", "nudge"), rows(TYPE.update, 0)], undefined, 1],
+  ["ignores rows of the agents' tables", [map("porpoise", "nudge"), rows(TYPE.update, 0)], undefined, 1],
   ["their account", [statement("ALTER USER 'porpoise'@'localhost' DISCARD OLD PASSWORD")], undefined, 1],
-  ["a new parent", [PARENTS, rows(TYPE.insert, 0)], undefined, 0],
-  ["a cascade that is logged", [PARENTS, rows(TYPE.delete, 0x10)], undefined, 0],
+  ["accepts an insert into a parent table", [PARENTS, rows(TYPE.insert, 0)], undefined, 0],
+  ["accepts a logged cascade", [PARENTS, rows(TYPE.delete, 0x10)], undefined, 0],
   [
-    "a cascade that is not",
+    "rejects an unlogged cascade",
     [PARENTS, rows(TYPE.delete, 0)],
-    "which foreign keys carry on without a word in the log",
+    "whose foreign key cascades are not in the binary log",
     0,
   ],
-  ["a password, which is not told", [statement("ALTER USER 'a'@'%' IDENTIFIED BY 'x'")], "has ALTER USER", 0],
-  ["XA", [statement("XA START X'31',X'',1")], "has XA START", 0],
-  ["compression", [event(40)], "(binlog_transaction_compression)", 0],
+  [
+    "rejects a password change without quoting it",
+    [statement("ALTER USER 'a'@'%' IDENTIFIED BY 'x'")],
+    "contains ALTER USER",
+    0,
+  ],
+  ["rejects an XA transaction", [statement("XA START X'31',X'',1")], "contains XA START", 0],
+  ["rejects a compressed transaction", [event(40)], "(binlog_transaction_compression)", 0],
 ])("the rollback planner %s", (_, events, end, idle) => {
   const cascades = [{ parent: "app.parents", onUpdate: "NO ACTION", onDelete: "SET NULL" }];
   const sorter = new Sorter({ accounts: ["porpoise"], cascades });
