@@ -1,4 +1,4 @@
-/** Porpoise's own admission before a played API server: the plans that tests read are the product's. */
+/** Runs the real admission rules for a fake API server, so that the tests see real change plans. */
 import { withDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { ApiObject } from "../../api/kinds/object";
 import type { KubeObject } from "../../kube/objects";
@@ -19,21 +19,24 @@ const ADMISSIONS = {
   MySQLRestore: restore,
 } as const;
 
-/** As the API server hands it over, its schema's defaults filled in. */
+/** Fills in the schema defaults, as the API server does before admission. */
 const stored = (object: KubeObject): ApiObject => {
   if (object.kind !== "MySQLCluster") return object as ApiObject;
   const made = object as MySQLCluster;
   return { ...made, spec: withDefaults(made.spec) };
 };
 
-/** @returns the warnings. @throws KubeError as the API server refuses */
+/**
+ * @returns the admission warnings
+ * @throws KubeError if the object is denied
+ */
 export async function admitted(
   kube: FakeKube,
   next: KubeObject,
   previous?: KubeObject,
 ): Promise<readonly string[]> {
   const rules = ADMISSIONS[next.kind as keyof typeof ADMISSIONS];
-  // What admission may read is not what the person may.
+  // Admission has its own permissions, so this client ignores the user's.
   const client: Client = {
     get: async ({ kind, namespace, name }) =>
       kube.find(`${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`),

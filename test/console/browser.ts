@@ -23,7 +23,7 @@ function isProgram(path: string): boolean {
   }
 }
 
-/** It asks nobody but the page's own server. */
+/** Stops the browser from contacting anything but the console's server. */
 const QUIET = [
   "--disable-gpu",
   "--disable-quic",

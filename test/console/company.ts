@@ -1,4 +1,4 @@
-/** A company's clusters, as the API server has them at a noon in November; its agents count on. */
+/** A fake API server with sample clusters, a fixed start time and agents whose counters keep increasing. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
@@ -29,10 +29,10 @@ const STATEMENTS = [
 
 const AGENT = /\/namespaces\/(.*)\/pods\/(.*)-0:8080\/proxy\/status$/;
 
-/** Agents answer by way of the API server, while the person has the right to it. */
+/** Also serves the agents' endpoints through the pod proxy, if the user has permission. */
 export class Company extends PlayedApi {
   private readonly beganMs = Date.now();
-  /** Besides the time that has really passed. */
+  /** Simulated time, which is added to the real elapsed time. */
   passedMs = 0;
 
   constructor() {
@@ -50,13 +50,13 @@ export class Company extends PlayedApi {
 
   nowMs = (): number => NOON + this.passedMs + Date.now() - this.beganMs;
 
-  /** What the primary's agent tells of its mysqld. */
+  /** Returns the query statistics that the primary's agent would report. */
   statements(): Statements {
     const since = new Date(this.nowMs() - 3_540_000).toISOString();
     return { since, seconds: 1_700, statements: STATEMENTS };
   }
 
-  /** Admission's words come from the product's own rules. */
+  /** Runs the real admission rules and emits their warnings. */
   private async judge(next: KubeObject, previous?: KubeObject): Promise<void> {
     for (const warning of await admitted(this, next, previous)) this.warned(warning);
   }
@@ -88,7 +88,7 @@ export class Company extends PlayedApi {
     return made;
   }
 
-  /** Its archive goes on. */
+  /** Advances the end of the recovery window with the clock. */
   override async get<T extends KubeObject>(ref: Ref): Promise<T | undefined> {
     const found = await super.get<T & MySQLCluster>(ref);
     if (!found?.status?.backup?.restorableTo) return found;
@@ -115,7 +115,7 @@ export class Company extends PlayedApi {
     const member = cluster?.status?.members?.find((one) => one.name === name);
     if (!member || !member.ready) throw new KubeError(503, `read ${path}`, "no endpoints available");
     const seconds = (this.nowMs() - NOON) / 1_000;
-    // 340 a second, with slow waves on it.
+    // About 340 commits per second, with slow fluctuations.
     const commits = Math.round(
       4_000_000 + 340 * seconds + 1_500 * Math.sin(seconds / 19) + 600 * Math.sin(seconds / 7.3),
     );
@@ -126,7 +126,7 @@ export class Company extends PlayedApi {
   }
 }
 
-/** What the controller says of an operation, a second after the other. */
+/** The statuses of an operation, applied at one-second intervals. */
 const STEPS = [
   { phase: "Running", progress: "0/2", steps: [{ name: "hand over", phase: "Running" }] },
   { phase: "Succeeded", result: "shop-1 -> shop-2 in term 13; open 0.19 s after the election began." },

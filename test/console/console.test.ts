@@ -1,4 +1,4 @@
-/** The console in a real browser, on a played API server with Porpoise's own admission. */
+/** Tests the console in a real browser, with a fake API server and the real admission rules. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Browser, Page } from "playwright-core";
@@ -23,7 +23,7 @@ const DESK: Look = { width: 1180, colorScheme: "light" };
 const PHONE: Look = { width: 360, colorScheme: "dark" };
 
 const SHOP = "cluster/retail/shop";
-/** Every page, and what one waits for on it. */
+/** Each page, with a text that shows that it has loaded. */
 const PAGES: readonly (readonly [route: string, text: string])[] = [
   ["", "storefront"],
   [SHOP, "Commits a second"],
@@ -42,7 +42,7 @@ describe.each<readonly [string, Look]>([
   ["light, on a phone", { ...PHONE, colorScheme: "light" }],
   ["dark, on a phone", PHONE],
 ])("%s", (_, look) => {
-  test("every page can be read, and fits", async () => {
+  test("every page has enough contrast, fits the viewport and labels its controls", async () => {
     here = await visit(browser, look);
     const { page } = here;
     for (const [route, text] of PAGES) {
@@ -58,7 +58,7 @@ describe.each<readonly [string, Look]>([
   });
 });
 
-test("nothing jumps while a page fills", async () => {
+test("the cluster page's layout does not shift while it loads", async () => {
   here = await visit(browser, DESK);
   const { page } = here;
   await page.addInitScript(() => {
@@ -75,7 +75,7 @@ test("nothing jumps while a page fills", async () => {
   expect(await page.evaluate(() => (window as unknown as { moved: number }).moved)).toBeLessThan(0.05);
 });
 
-test("the dearest statements, when they are asked for", async () => {
+test("the most expensive queries load on request", async () => {
   here = await visit(browser, PHONE);
   const { page } = here;
   await here.go(SHOP);
@@ -84,8 +84,8 @@ test("the dearest statements, when they are asked for", async () => {
   expect([await faintTexts(page), await tooWide(page), await nameless(page)]).toEqual([[], [], []]);
 });
 
-/** A page of somebody else's, on another port of this machine: the same "site" to a browser. */
-test("another page in the same browser gets nothing, though it knows the address", async () => {
+/** Browsers treat a page on another port of this machine as same-site. */
+test("a page on another port can neither read nor write, even if it knows the console's URL", async () => {
   here = await visit(browser, DESK);
   const { page, company } = here;
   await page.getByText("storefront").waitFor();
@@ -116,7 +116,7 @@ test("another page in the same browser gets nothing, though it knows the address
   other.closeAllConnections();
 });
 
-/** Tab, until the one of that name has the focus. */
+/** Presses Tab until the element with this name has the focus. */
 async function tabTo(page: Page, name: string): Promise<void> {
   const focused = (): Promise<string> =>
     page.evaluate(() => {
@@ -130,8 +130,8 @@ async function tabTo(page: Page, name: string): Promise<void> {
   throw new Error(`60 times Tab did not lead to ${name}`);
 }
 
-describe("with all rights", () => {
-  test("a switchover by keyboard alone, followed to its end", async () => {
+describe("a user with full permissions", () => {
+  test("completes a switchover using only the keyboard", async () => {
     here = await visit(browser, DESK);
     const { page, company } = here;
     await page.getByText("storefront").waitFor();
@@ -152,7 +152,7 @@ describe("with all rights", () => {
     expect(company.all("MySQLOperation")).toHaveLength(2);
   });
 
-  test("a new cluster", async () => {
+  test("creates a cluster", async () => {
     here = await visit(browser, PHONE);
     const { page, company } = here;
     await page.getByRole("link", { name: "New cluster" }).click();
@@ -169,7 +169,7 @@ describe("with all rights", () => {
     });
   });
 
-  test("a change, with what restarts", async () => {
+  test("edits a cluster and sees which changes need a restart", async () => {
     here = await visit(browser, DESK);
     const { page, company } = here;
     await here.go(`${SHOP}/change`);
@@ -187,7 +187,7 @@ describe("with all rights", () => {
     });
   });
 
-  test("a backup", async () => {
+  test("takes a logical backup of two databases", async () => {
     here = await visit(browser, PHONE);
     const { page, company } = here;
     await here.go(`${SHOP}/backup`);
@@ -199,7 +199,7 @@ describe("with all rights", () => {
     expect(company.all("MySQLBackup").at(-1)).toMatchObject({ spec: { databases: ["orders", "customers"] } });
   });
 
-  test("a moment on the bar becomes a new cluster", async () => {
+  test("restores a time from the recovery window into a new cluster", async () => {
     here = await visit(browser, DESK);
     const { page, company } = here;
     await here.go(SHOP);
@@ -215,7 +215,7 @@ describe("with all rights", () => {
     expect(company.find("MySQLCluster retail/shop-restored")).toBeDefined();
   });
 
-  test("a restore in place asks for the name, and can be taken back", async () => {
+  test("confirms an in-place restore and reverts it", async () => {
     here = await visit(browser, DESK);
     const { page, company } = here;
     await here.go(`${SHOP}/restore`);
@@ -236,8 +236,8 @@ describe("with all rights", () => {
   });
 });
 
-describe("with less", () => {
-  test("a tenant sees all but what the page names", async () => {
+describe("with limited permissions", () => {
+  test("a tenant sees the cluster page with notices about what is missing", async () => {
     here = await visit(browser, DESK);
     here.company.mayDo = asTenant();
     const { page } = here;
@@ -247,7 +247,7 @@ describe("with less", () => {
     await page.getByText("backups succeeded").first().waitFor();
   });
 
-  test("an onlooker is told what he may not see, and who can end that", async () => {
+  test("a read-only user learns what is hidden and whom to ask for permission", async () => {
     here = await visit(browser, PHONE);
     here.company.mayDo = asOnlooker;
     const { page } = here;

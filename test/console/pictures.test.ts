@@ -1,4 +1,6 @@
-/** The pictures of docs/console.md. With PICTURES=1 they are put there; else only their size is looked at. */
+/**
+ * Takes the screenshots for docs/console.md and checks their size. Set PICTURES=1 to update them in docs/.
+ */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
@@ -18,7 +20,7 @@ beforeAll(async () => {
 });
 afterAll(() => browser?.close());
 
-/** Minutes in seconds: the page's clock and the company's go on together. */
+/** Advances the page's clock and the fake API server's clock together. */
 async function look(minutes: number, { page, company }: Visit): Promise<void> {
   for (let second = 0; second < minutes * 60; second += 2) {
     company.passedMs += 2_000;
@@ -33,7 +35,7 @@ interface Picture {
   readonly route: string;
   readonly look: Look;
   readonly height: number;
-  /** Of looking on before it is taken. */
+  /** The simulated time for which the page collects metrics before the screenshot. */
   readonly minutes?: number;
   readonly text: string;
 }
@@ -60,17 +62,20 @@ const PICTURES: readonly Picture[] = [
   },
 ];
 
-test.each(PICTURES)("$name", async ({ name, route, look: how, height, minutes = 0, text }) => {
-  const here = await visit(browser, how);
-  const { page } = here;
-  await page.setViewportSize({ width: how.width, height });
-  if (minutes > 0) await page.clock.install();
-  await here.go(route);
-  await page.reload();
-  await page.getByText(text).waitFor();
-  await look(minutes, here);
-  const picture = await page.screenshot({ animations: "disabled" });
-  writeFileSync(join(FOLDER, `${name}.png`), picture);
-  expect(picture.length).toBeLessThan(MOST_BYTES);
-  await here.end();
-});
+test.each(PICTURES)(
+  "the $name screenshot is within the size limit",
+  async ({ name, route, look: how, height, minutes = 0, text }) => {
+    const here = await visit(browser, how);
+    const { page } = here;
+    await page.setViewportSize({ width: how.width, height });
+    if (minutes > 0) await page.clock.install();
+    await here.go(route);
+    await page.reload();
+    await page.getByText(text).waitFor();
+    await look(minutes, here);
+    const picture = await page.screenshot({ animations: "disabled" });
+    writeFileSync(join(FOLDER, `${name}.png`), picture);
+    expect(picture.length).toBeLessThan(MOST_BYTES);
+    await here.end();
+  },
+);

@@ -1,7 +1,7 @@
-/** What eyes would complain about, measured in the browser. */
+/** Layout and accessibility checks that run in the browser. */
 import type { Page } from "playwright-core";
 
-/** Texts that do not stand out from what is behind them: WCAG's 4.5 to 1. */
+/** Returns the texts whose contrast is below the WCAG minimum of 4.5:1. */
 export const faintTexts = (page: Page): Promise<string[]> =>
   page.evaluate(() => {
     const canvas = document.createElement("canvas").getContext("2d", { willReadFrequently: true })!;
@@ -30,7 +30,7 @@ export const faintTexts = (page: Page): Promise<string[]> =>
     for (let node = walker.nextNode(); node; node = walker.nextNode()) {
       const text = node.textContent?.trim() ?? "";
       const element = node.parentElement;
-      // What is switched off may be faint.
+      // Disabled elements may have low contrast.
       if (!element || text === "" || element.closest(":disabled, script, noscript, title, .stale")) continue;
       const [one, other] = [light(rgba(getComputedStyle(element).color)), light(behind(element))];
       const contrast = (Math.max(one, other) + 0.05) / (Math.min(one, other) + 0.05);
@@ -39,7 +39,7 @@ export const faintTexts = (page: Page): Promise<string[]> =>
     return faint;
   });
 
-/** Elements that reach over the right edge, and make the page scroll sideways. */
+/** Returns the elements that extend past the right edge and cause horizontal scrolling. */
 export const tooWide = (page: Page): Promise<string[]> =>
   page.evaluate(() => {
     if (document.documentElement.scrollWidth <= window.innerWidth) return [];
@@ -48,7 +48,7 @@ export const tooWide = (page: Page): Promise<string[]> =>
       .map((one) => `${one.tagName}.${one.className}`);
   });
 
-/** Fields, buttons and links that have no name for those who do not see them. */
+/** Returns the fields, buttons and links that have no accessible name. */
 export const nameless = (page: Page): Promise<string[]> =>
   page.evaluate(() =>
     [...document.querySelectorAll<HTMLElement>("a, button, input, textarea, select, meter, [role=img]")]

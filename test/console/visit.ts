@@ -1,4 +1,4 @@
-/** A person at the console: a browser's page, and the company that it shows. */
+/** Starts the console with a fake API server and opens it in a browser. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAll } from "js-yaml";
@@ -7,7 +7,7 @@ import { openRoom } from "../../cli/console/server/room";
 import { Warnings } from "../../cli/console/server/warnings";
 import { Company } from "./company";
 
-/** A busy machine is slow, not broken. */
+/** Generous, so that a busy machine does not fail the tests. */
 const PATIENCE_MS = 180_000;
 
 export interface Look {
@@ -18,9 +18,9 @@ export interface Look {
 export interface Visit {
   readonly company: Company;
   readonly page: Page;
-  /** What the browser complained about. */
+  /** Script errors and error messages from the browser. */
   readonly complaints: readonly string[];
-  /** Opens a page of the console by what follows `#`. */
+  /** Opens a console page by its URL fragment. */
   go(route: string): Promise<void>;
   end(): Promise<void>;
 }
@@ -42,7 +42,7 @@ export async function visit(browser: Browser, look: Look, company = new Company(
   const complaints: string[] = [];
   page.on("pageerror", ({ message }) => complaints.push(message));
   page.on("console", (message) => {
-    // A refusal is an answer, too.
+    // The tests expect some 403 and 404 responses.
     const isRefusal = /status of (403|404)/.test(message.text());
     if (message.type() === "error" && !isRefusal) complaints.push(message.text());
   });
@@ -66,7 +66,7 @@ interface Role {
   }[];
 }
 
-/** What examples/policies/tenant.yaml lets a person do. */
+/** Allows the requests that examples/policies/tenant.yaml allows. */
 export function asTenant(): Company["mayDo"] {
   const file = join(__dirname, "..", "..", "examples", "policies", "tenant.yaml");
   const rules = (loadAll(readFileSync(file, "utf8")) as Role[]).flatMap((one) => one.rules ?? []);
@@ -81,6 +81,5 @@ export function asTenant(): Company["mayDo"] {
   };
 }
 
-/** Who may look at clusters, and at nothing else. */
 export const asOnlooker: Company["mayDo"] = (verb, resource) =>
   resource === "porpoise.dev/mysqlclusters" && ["get", "list"].includes(verb);

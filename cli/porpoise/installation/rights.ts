@@ -1,9 +1,9 @@
-/** Who may install: asked before anything is changed, since half an installation helps nobody. */
+/** Checks the user's permissions before any change, to avoid a partial installation. */
 import type { KubeObject } from "../../../kube/objects";
 import type { Kube } from "../../../kube/port";
 import { EXIT, Failure } from "../../plugin/frame/failure";
 
-/** Of what an installation makes, that which few may make. */
+/** The most privileged resources that an installation creates. */
 const NEEDED: readonly (readonly [group: string, resource: string])[] = [
   ["apiextensions.k8s.io", "customresourcedefinitions"],
   ["admissionregistration.k8s.io", "mutatingwebhookconfigurations"],
@@ -14,7 +14,7 @@ interface Review extends KubeObject {
   readonly status?: { readonly allowed?: boolean };
 }
 
-/** @throws Failure that says what is missing, and who has it */
+/** @throws Failure that lists the missing permissions */
 export async function requireRights(kube: Pick<Kube, "create">, context: string): Promise<void> {
   const answers = await Promise.all(
     NEEDED.map(([group, resource]) =>

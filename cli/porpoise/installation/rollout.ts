@@ -1,4 +1,4 @@
-/** Follows a Deployment until the pods of this release are there, and those of the last one are gone. */
+/** Waits until a Deployment's new pods are available and its old pods are gone. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { refOf, type KubeObject } from "../../../kube/objects";
 import type { Kube } from "../../../kube/port";
@@ -19,10 +19,7 @@ interface Deployment extends KubeObject {
   };
 }
 
-/**
- * Waits until every replica is of this release and available. @throws at the limit, saying what it waited
- * for.
- */
+/** @throws after the timeout, with the state of the rollout */
 export async function rollout(kube: Pick<Kube, "get">, manifest: Manifest, say: Say): Promise<void> {
   const name = manifest.metadata.name;
   const untilMs = Date.now() + LIMIT_MS;

@@ -16,8 +16,8 @@ const withClusters: InstalledObjects = {
 };
 const empty: InstalledObjects = { installed, kinds: kinds([]), volumes: 0 };
 
-describe("what is said before anything goes", () => {
-  test("clusters, volumes and kinds stay", () => {
+describe("the uninstall plan", () => {
+  test("keeps clusters, volumes and CRDs", () => {
     expect(report(withClusters)).toEqual([
       "goes: the installation, 1 objects",
       "stays: MySQLCluster retail/shop",
@@ -28,40 +28,44 @@ describe("what is said before anything goes", () => {
     ]);
   });
 
-  test("without any object the command that removes the kinds is told, else not", () => {
+  test("suggests deleting the CRDs only if they are unused", () => {
     const told = "kubectl delete crd mysqlclusters.porpoise.dev mysqlusers.porpoise.dev";
     expect(report(empty).join("\n")).toContain(told);
     expect(report(withClusters).join("\n")).not.toContain("kubectl delete crd");
   });
 
-  test("volumes that a deleted cluster left are told, too", () => {
+  test("includes the volumes of deleted clusters", () => {
     expect(report({ ...empty, volumes: 3 })).toContain(
       "stays: 3 volumes with data of MySQL, and the Secrets",
     );
   });
 
-  test("nothing there", () => {
+  test("is empty if Porpoise is not installed", () => {
     expect(report({ installed: [], kinds: [], volumes: 0 })).toEqual([
       "goes: nothing, Porpoise is not installed",
     ]);
   });
 });
 
-describe("while there are clusters it takes a word more", () => {
+describe("uninstall", () => {
   test.each([
     [withClusters, undefined, "Nothing was removed: 1 cluster would run on"],
     [{ ...withClusters, kinds: kinds(["a/b", "a/c"]) }, undefined, "Nothing was removed: 2 clusters"],
     [withClusters, "delete", "CLUSTERS: keep, or nothing; got delete."],
-  ])("%#", (found, clusters, message) => expect(refusal(found, clusters)).toContain(message));
+  ])("is blocked by clusters unless they are explicitly kept (case %#)", (found, clusters, message) =>
+    expect(refusal(found, clusters)).toContain(message),
+  );
 
   test.each([
     [withClusters, "keep"],
     [empty, undefined],
     [{ ...empty, kinds: kinds([], ["retail/api"]) }, undefined],
-  ])("allowed %#", (found, clusters) => expect(refusal(found, clusters)).toBeUndefined());
+  ])("proceeds if there are no clusters or they are explicitly kept (case %#)", (found, clusters) =>
+    expect(refusal(found, clusters)).toBeUndefined(),
+  );
 });
 
-test("only what the installation made goes: not an application's objects with our label, in any namespace", async () => {
+test("uninstall ignores an application's objects that carry Porpoise's label", async () => {
   const kube = new FakeKube();
   const put = (apiVersion: string, kind: string, name: string, namespace?: string) =>
     kube.put({

@@ -1,7 +1,7 @@
 /**
- * Removes the installation and nothing else. Clusters stay and serve, since their pods need the controller
- * for changes alone. The kinds stay, since Kubernetes deletes all objects with their kind. What stays is told
- * before anything is removed, and while there are clusters it takes a word more.
+ * Removes only the operator. Clusters keep running, because they need the controller only for changes. The
+ * CRDs are kept, because deleting a CRD deletes all of its objects. The plan is printed first, and if
+ * clusters exist the user must pass --keep-clusters.
  */
 import { describeRef, refOf, type KubeObject, type Ref } from "../../../kube/objects";
 import { MODULE, NAMESPACE, PART_OF, TLS_SECRET, isInstalled } from "../../../scripts/install/manifest";
@@ -11,7 +11,7 @@ import type { Say } from "./apply";
 type Kind = readonly [apiVersion: string, kind: string];
 
 /**
- * The kinds of the installation in the order of removal: first the webhooks, which without pods would refuse
+ * The kinds in order of removal. The webhooks come first, because without their pods they would reject
  * writes.
  */
 const REMOVED: readonly Kind[] = [
@@ -33,7 +33,7 @@ const REMOVED: readonly Kind[] = [
 const CRD: Kind = ["apiextensions.k8s.io/v1", "CustomResourceDefinition"];
 const STORE = { apiVersion: "pepr.dev/v1", kind: "PeprStore", namespace: NAMESPACE };
 
-/** Kinds of other owners' objects for which the namespace stays. */
+/** The namespace is kept if it contains another owner's objects of these kinds. */
 const TENANTS: readonly Kind[] = [
   ["apps/v1", "Deployment"],
   ["apps/v1", "StatefulSet"],
@@ -52,21 +52,20 @@ interface Crd extends KubeObject {
   };
 }
 
-/** What there is, before anything is removed. */
 export interface InstalledObjects {
   /** Objects of the installation, in the order of their removal. */
   readonly installed: readonly Ref[];
-  /** Our kinds, and the objects of each. */
+  /** Porpoise's CRDs, each with its existing objects. */
   readonly kinds: readonly {
     readonly crd: string;
     readonly kind: string;
     readonly objects: readonly string[];
   }[];
-  /** Volumes with the data of clusters, also of deleted ones. */
+  /** The number of data volumes, including those of deleted clusters. */
   readonly volumes: number;
 }
 
-/** What is removed, what stays, and how to remove that, too. Pure. */
+/** Lists what will be removed and what will be kept. */
 export function report({ installed, kinds, volumes }: InstalledObjects): string[] {
   const inUse = kinds.filter(({ objects }) => objects.length > 0);
   const crds = kinds.map(({ crd }) => crd).join(" ");
@@ -89,7 +88,7 @@ export function report({ installed, kinds, volumes }: InstalledObjects): string[
   ];
 }
 
-/** Why nothing is removed; undefined = continue. Pure. */
+/** Returns the reason not to uninstall, if there is one. */
 export function refusal({ kinds }: InstalledObjects, clusters: string | undefined): string | undefined {
   const names = clustersOf(kinds);
   if (clusters !== undefined && clusters !== "keep") return `CLUSTERS: keep, or nothing; got ${clusters}.`;
@@ -102,7 +101,10 @@ function clustersOf(kinds: InstalledObjects["kinds"]): readonly string[] {
   return kinds.find(({ kind }) => kind === "MySQLCluster")?.objects ?? [];
 }
 
-/** The objects of the installation in the order of removal; none of other owners, whatever their labels. */
+/**
+ * Returns the operator's objects in order of removal. Other owners' objects are excluded regardless of their
+ * labels.
+ */
 export async function readInstalled(kube: Pick<Kube, "list">): Promise<Ref[]> {
   const installed: Ref[] = [];
   for (const [apiVersion, kind] of REMOVED) {
@@ -112,7 +114,6 @@ export async function readInstalled(kube: Pick<Kube, "list">): Promise<Ref[]> {
   return installed;
 }
 
-/** Changes nothing. */
 export async function look(kube: Pick<Kube, "list">): Promise<InstalledObjects> {
   const installed = await readInstalled(kube);
   const crds = (await kube.list<Crd>({ apiVersion: CRD[0], kind: CRD[1], labels: PART_OF })).filter(
@@ -133,7 +134,7 @@ export async function look(kube: Pick<Kube, "list">): Promise<InstalledObjects> 
 
 const OURS = { "app.kubernetes.io/managed-by": "porpoise" } as const;
 
-/** Removes what `look` has found, and what the controller made for itself. */
+/** Removes the objects in the inventory, and those that the controller created for itself. */
 export async function uninstall(kube: Kube, { installed }: InstalledObjects, say: Say): Promise<void> {
   for (const ref of installed) await kube.delete(ref);
   if (installed.length > 0) say(`removed ${installed.length} objects`);

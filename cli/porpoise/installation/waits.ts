@@ -1,9 +1,9 @@
-/** Waits of an installation: each has an end, and says what it waited for. */
+/** Polling with a timeout, for the installer. */
 import { setTimeout as sleep } from "node:timers/promises";
 
 export const POLL_MS = 500;
 
-/** @throws `inVain` with the time that was waited. */
+/** @throws after `limitMs`, with the message from `describeTimeout` */
 export async function waitUntil(
   limitMs: number,
   isDone: () => Promise<boolean>,

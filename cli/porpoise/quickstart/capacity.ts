@@ -1,4 +1,4 @@
-/** Checks that the nodes have room for the quickstart's pods. Pure. */
+/** Checks that the nodes have enough free capacity for the quickstart's pods. */
 import type { V1Container, V1PodSpec } from "@kubernetes/client-node";
 import { exactQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import { RESOURCES } from "../../../scripts/install/workloads";

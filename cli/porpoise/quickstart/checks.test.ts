@@ -25,7 +25,7 @@ test.each<[string, Partial<ClusterFacts>]>([
   ],
   ["minikube's volumes on one node", { nodes: [node("a")], storageClasses: MINIKUBE }],
   ["a second run", { namespace: { isOurs: true } }],
-])("goes on with %s", (_, over) => {
+])("the quickstart checks accept %s", (_, over) => {
   expect(refusal({ ...GOOD, ...over })).toBeUndefined();
 });
 
@@ -59,11 +59,11 @@ test.each<[string, Partial<ClusterFacts>, RegExp]>([
     { namespace: { isOurs: false } },
     /porpoise-quickstart is not of an earlier quickstart/,
   ],
-])("refuses %s, and says what to do", (_, over, words) => {
+])("the quickstart checks reject %s with a remedy", (_, over, words) => {
   expect(refusal({ ...GOOD, ...over })).toMatch(words);
 });
 
-test("says what fewer than three nodes cannot show", () => {
+test("the quickstart warns if fewer than three nodes are schedulable", () => {
   const nodes = [node("a"), node("b"), node("c")];
   expect(remark({ nodes })).toBeUndefined();
   expect(remark({ nodes: nodes.slice(1) })).toContain("two of the three instances share one");

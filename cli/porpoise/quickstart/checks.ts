@@ -1,7 +1,7 @@
-/** Whether the quickstart can run in a cluster, and what it cannot show there. Pure. */
+/** Preflight checks for the quickstart. */
 import type { Capacity } from "./capacity";
 
-/** What a cluster is like, before anything is changed in it. */
+/** The state of the Kubernetes cluster before the quickstart changes anything. */
 export interface ClusterFacts {
   /** "v1.33.1" */
   readonly version: string;
@@ -12,7 +12,7 @@ export interface ClusterFacts {
     readonly provisioner?: string;
   }[];
   readonly isOpenShift: boolean;
-  /** Of the quickstart's own name; absent = there is none. */
+  /** The quickstart's namespace, if it exists. `isOurs` is true if an earlier quickstart created it. */
   readonly namespace?: { readonly isOurs: boolean };
 }
 
@@ -25,14 +25,14 @@ export interface NodeFacts {
   readonly allocatable: Capacity;
 }
 
-/** Where the cluster shop is made: never beside somebody's own. */
+/** A dedicated namespace keeps the demo cluster apart from the user's own clusters. */
 export const NAMESPACE = "porpoise-quickstart";
 
-/** Older ones do not take our kinds: their rules use what came with it. */
+/** Older versions reject the CRDs, whose validation rules use features of this version. */
 export const OLDEST_MINOR = 30;
 const PLATFORMS: readonly string[] = ["linux/amd64", "linux/arm64"];
 
-/** Why the quickstart cannot run here, and what to do; undefined when it can. */
+/** Returns the reason why the quickstart cannot run and the remedy, or undefined if it can run. */
 export function refusal(facts: ClusterFacts): string | undefined {
   return (
     versionTrouble(facts) ??
@@ -84,10 +84,10 @@ function namespaceTrouble({ namespace }: ClusterFacts): string | undefined {
   return `The namespace ${NAMESPACE} is not of an earlier quickstart, and may hold somebody's data: delete or empty it yourself, then kubectl label namespace ${NAMESPACE} ${OWN}=true`;
 }
 
-/** The label of a namespace that the quickstart made. */
+/** Marks a namespace that the quickstart created. */
 export const OWN = "porpoise.dev/quickstart";
 
-/** What a cluster of fewer than three nodes cannot show. */
+/** Returns a warning if there are fewer than three schedulable nodes. */
 export function remark({ nodes }: Pick<ClusterFacts, "nodes">): string | undefined {
   const able = nodes.filter(({ takesPods }) => takesPods).length;
   if (able === 1)

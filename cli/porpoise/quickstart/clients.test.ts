@@ -4,19 +4,19 @@ import { acknowledgedIn, longestSilenceMs, lostRows, readersPod, writersPod } fr
 
 const rows = acknowledgedIn(["1000 171 1", "1100 172 1", "mysql: nothing", "1900 171 2", "1950 172 2"]);
 
-test("the silence is the longest time without an acknowledgement, from the failure on", () => {
+test("write downtime is the longest gap between acknowledgements after the failure", () => {
   expect(longestSilenceMs(rows, 2)).toBe(800);
   expect(longestSilenceMs(rows, 3)).toBe(50);
   expect(longestSilenceMs([], 0)).toBe(0);
 });
 
-test("a row that an instance lacks is lost; one whose answer nobody heard is not", () => {
+test("only acknowledged rows that are missing from an instance count as lost", () => {
   const all = ["171\t1", "172\t1", "171\t2", "172\t2"];
   expect(lostRows(rows, ["@shop-0", ...all, "171\t3", "@shop-1", ...all])).toEqual([]);
   expect(lostRows(rows, ["@shop-0", ...all, "@shop-1", ...all.slice(1)])).toEqual(["1 on shop-1"]);
 });
 
-test("the pods hold no password, pass the strictest Pod Security Standard, and a shell reads what they run", () => {
+test("the quickstart's client pods are unprivileged and run valid shell scripts", () => {
   for (const pod of [writersPod("mysql:9.7"), readersPod("mysql:9.7", { "shop-0": "10.0.0.1" })]) {
     const { securityContext, containers, automountServiceAccountToken } = pod.spec ?? {};
     expect(securityContext?.runAsNonRoot).toBe(true);

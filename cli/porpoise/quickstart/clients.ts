@@ -1,6 +1,6 @@
 /**
- * Clients of the quickstart's cluster: pods of MySQL's own image, which the nodes have, with its `mysql`.
- * What they print is read from their logs, so nothing but the API server is needed. Pure.
+ * The quickstart's client pods. They run `mysql` from the MySQL image that the nodes have already pulled.
+ * Their results are read from their logs, so only access to the API server is needed.
  */
 import { names } from "../../../api/kinds/names";
 import type { Pod } from "../../../kube/objects";
@@ -12,13 +12,13 @@ export const CONTAINER = "clients";
 const TABLE = "quickstart";
 const LOGIN = "/login";
 
-/** A statement, on the host $1; nobody waits longer than an impatient application does. */
+/** Defines a shell function that runs statement $2 on host $1, with an application's short timeouts. */
 const ASK = `export MYSQL_PWD="$(cat ${LOGIN}/password)"
 ask() {
   timeout 2 mysql --default-character-set=utf8mb4 --connect-timeout=1 -h "$1" -u "$(cat ${LOGIN}/username)" -N -e "$2" "$(cat ${LOGIN}/database)" 2> /dev/null
 }`;
 
-/** Two writers; each row is tried once, and printed when it is acknowledged. */
+/** Runs two writers. Each row is attempted once, and printed if its commit is acknowledged. */
 const WRITE = `${ASK}
 primary=${names.primaryService(CLUSTER)}
 until ask $primary "CREATE TABLE IF NOT EXISTS ${TABLE} (run BIGINT, seq INT, PRIMARY KEY (run, seq))"; do sleep 0.1; done
@@ -49,7 +49,7 @@ const podOf = (name: string, image: string, script: string): Pod => ({
   metadata: { name, namespace: NAMESPACE },
   spec: {
     restartPolicy: "Never",
-    // Kubernetes ends it when nobody does.
+    // Stops the pod even if the quickstart does not get to delete it.
     activeDeadlineSeconds: 1_800,
     terminationGracePeriodSeconds: 1,
     automountServiceAccountToken: false,
@@ -74,13 +74,12 @@ const podOf = (name: string, image: string, script: string): Pod => ({
 
 export const writersPod = (image: string): Pod => podOf("quickstart-writers", image, WRITE);
 
-/** @param hosts instance → its pod's address */
+/** @param hosts the pod IP address of each instance */
 export const readersPod = (image: string, hosts: Readonly<Record<string, string>>): Pod =>
   podOf("quickstart-readers", image, READ(hosts));
 
-/** A row whose commit was acknowledged. */
 export interface Acknowledged {
-  /** By the clock there. */
+  /** The time according to the writer pod's clock. */
   readonly atMs: number;
   readonly row: string;
 }
@@ -91,13 +90,13 @@ export const acknowledgedIn = (lines: readonly string[]): Acknowledged[] =>
     return at === undefined || row === undefined ? [] : [{ atMs: Number(at), row }];
   });
 
-/** The longest time without an acknowledgement, from the row `from` on. */
+/** Returns the longest interval between acknowledgements, starting at row index `from`. */
 export function longestSilenceMs(rows: readonly Acknowledged[], from: number): number {
   const times = rows.slice(Math.max(0, from - 1)).map(({ atMs }) => atMs);
   return Math.max(0, ...times.slice(1).map((at, index) => at - (times[index] ?? at)));
 }
 
-/** Acknowledged rows that an instance lacks, as "17 on shop-1". */
+/** Returns the number of acknowledged rows missing from each instance, for example "17 on shop-1". */
 export function lostRows(rows: readonly Acknowledged[], read: readonly string[]): string[] {
   const copies = new Map<string, Set<string>>();
   for (const line of read) {

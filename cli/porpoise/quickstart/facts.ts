@@ -1,4 +1,4 @@
-/** Reads what a Kubernetes cluster is like, and changes nothing in it. */
+/** Inspects the Kubernetes cluster without changing it. */
 import type { V1Node, V1StorageClass } from "@kubernetes/client-node";
 import type { KubeObject, Pod } from "../../../kube/objects";
 import type { Api } from "../../plugin/frame/verb";

@@ -1,4 +1,4 @@
-/** Takes the primary away, and follows what becomes of it. */
+/** Injects a failure into the primary and measures the failover. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { names } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
@@ -8,7 +8,7 @@ import type { Call } from "../../plugin/frame/verb";
 import { NAMESPACE } from "./checks";
 import { acknowledgedIn, longestSilenceMs, type Acknowledged } from "./clients";
 
-/** By the Node.js of every MySQL pod: the image may have no `kill`. */
+/** Uses the Node.js that every MySQL pod has, because the image may not include `kill`. */
 const KILL = `const fs = require("node:fs");
 for (const pid of fs.readdirSync("/proc").filter((name) => /^[0-9]+$/.test(name)))
   try { if (fs.readFileSync("/proc/" + pid + "/comm", "utf8").trim() === "mysqld") process.kill(Number(pid), "SIGKILL"); } catch {}`;
@@ -24,7 +24,7 @@ export interface Failed {
 
 type Fault = (call: Call, pod: string) => Promise<void>;
 
-/** As a crash does it; kubectl leads into the pod. */
+/** Simulates a crash through `kubectl exec`. */
 export const mysqldKilled: Fault = async (call, pod) => {
   const command = ["exec", pod, "-c", "mysql", "--", `${POD_PATHS.bin}/node`, "-e", KILL];
   const flags = await connectionFlags(call);
@@ -43,7 +43,7 @@ interface Watched {
   readonly written: () => Promise<readonly string[]>;
 }
 
-/** @throws Failure when the cluster is not whole again in time */
+/** @throws Failure if the cluster does not become Ready again in time */
 export async function failOver(call: Call, fault: Fault, { cluster, written }: Watched): Promise<Failed> {
   const { world } = call;
   const { primary = "", term = 0 } = (await cluster()).status ?? {};

@@ -15,7 +15,7 @@ const SWITCHES = {
   ...SETTINGS,
 } as const satisfies Switches;
 
-/** Both do the same to a cluster; `upgrade` does it only where there is something to upgrade. */
+/** `install` and `upgrade` do the same, except that `upgrade` fails if Porpoise is not installed. */
 export const install = (product: Product): Verb =>
   verb({
     name: "install",
@@ -52,7 +52,6 @@ async function run(call: Call<typeof SWITCHES>, product: Product): Promise<void>
   return call.output.show(manifests, () => yamlOf(manifests).trimEnd().split("\n"));
 }
 
-/** In the cluster that the call is connected to. */
 export async function installHere(
   { connect, output, world }: Pick<Call, "connect" | "output" | "world">,
   settings: Settings,

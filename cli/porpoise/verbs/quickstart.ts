@@ -29,7 +29,7 @@ const SWITCHES = {
 } as const satisfies Switches;
 type QuickstartCall = Call<typeof SWITCHES>;
 
-/** The nodes pull images, and somebody's storage makes volumes. */
+/** Allows time for pulling images and provisioning volumes. */
 const READY_MS = 600_000;
 
 export const quickstart = (product: Product): Verb =>
@@ -98,7 +98,7 @@ async function prepareKubernetes(call: QuickstartCall, product: Product): Promis
   if (openshift) await api.apply(buildNonRootBinding(NAMESPACE));
 }
 
-/** Of MySQL's own container: its nodes have it. */
+/** Returns the image of the MySQL container, which the nodes have already pulled. */
 async function imageOf(api: Api): Promise<string> {
   const name = names.pod(names.instance(CLUSTER, 0));
   const pod = await api.get<Pod>({ apiVersion: "v1", kind: "Pod", namespace: NAMESPACE, name });
@@ -107,7 +107,7 @@ async function imageOf(api: Api): Promise<string> {
   return image;
 }
 
-/** One of an earlier call goes first. */
+/** Replaces any pod left over from an earlier run. */
 async function start(api: Api, pod: Pod): Promise<void> {
   await api.delete(refOf(pod));
   for (let tries = 0; !(await api.create(pod)); tries++) {
@@ -155,7 +155,7 @@ async function demonstrate(call: QuickstartCall, api: Api, writers: Pod): Promis
   await count(call, api, writers);
 }
 
-/** Every acknowledged row on every instance. @throws Failure when one is missing */
+/** @throws Failure unless every instance has every acknowledged row */
 async function count(call: QuickstartCall, api: Api, writers: Pod): Promise<void> {
   const rows = acknowledgedIn(await linesOf(api, writers));
   const labels = { [LABEL.cluster]: CLUSTER, [LABEL.component]: "instance" };
