@@ -11,7 +11,9 @@ function browserHere(): string {
   const places = (process.env["PATH"] ?? "").split(delimiter);
   const found = places.flatMap((place) => NAMES.map((name) => join(place, name))).find(isProgram);
   if (found !== undefined) return found;
-  throw new Error("there is no chromium: apt-get install chromium, or name one with PORPOISE_BROWSER");
+  throw new Error(
+    "Chromium was not found. Run apt-get install chromium, or set PORPOISE_BROWSER to its path",
+  );
 }
 
 function isProgram(path: string): boolean {

@@ -27,9 +27,9 @@ const SHOP = "cluster/retail/shop";
 const PAGES: readonly (readonly [route: string, text: string])[] = [
   ["", "storefront"],
   [SHOP, "Commits a second"],
-  ["cluster/storefront/web", "Who can end it"],
+  ["cluster/storefront/web", "Action: bring back"],
   ["new", "apiVersion"],
-  [`${SHOP}/change`, "Nothing is changed yet"],
+  [`${SHOP}/change`, "No changes yet"],
   [`${SHOP}/switchover`, "apiVersion"],
   [`${SHOP}/backup`, "apiVersion"],
   [`${SHOP}/restore`, "apiVersion"],
@@ -37,10 +37,10 @@ const PAGES: readonly (readonly [route: string, text: string])[] = [
 ];
 
 describe.each<readonly [string, Look]>([
-  ["light, at a desk", DESK],
-  ["dark, at a desk", { ...DESK, colorScheme: "dark" }],
-  ["light, on a phone", { ...PHONE, colorScheme: "light" }],
-  ["dark, on a phone", PHONE],
+  ["light theme on a desktop", DESK],
+  ["dark theme on a desktop", { ...DESK, colorScheme: "dark" }],
+  ["light theme on a phone", { ...PHONE, colorScheme: "light" }],
+  ["dark theme on a phone", PHONE],
 ])("%s", (_, look) => {
   test("every page has enough contrast, fits the viewport and labels its controls", async () => {
     here = await visit(browser, look);
@@ -79,8 +79,8 @@ test("the most expensive queries load on request", async () => {
   here = await visit(browser, PHONE);
   const { page } = here;
   await here.go(SHOP);
-  await page.getByRole("button", { name: "Show them" }).click();
-  await page.getByText("71 % of the time: 12,310 calls, each 98 ms").waitFor();
+  await page.getByRole("button", { name: "Load queries" }).click();
+  await page.getByText("71% of total time: 12,310 calls, average 98 ms").waitFor();
   expect([await faintTexts(page), await tooWide(page), await nameless(page)]).toEqual([[], [], []]);
 });
 
@@ -127,7 +127,7 @@ async function tabTo(page: Page, name: string): Promise<void> {
     await page.keyboard.press("Tab");
     if ((await focused()).split("\n")[0]?.trim() === name) return;
   }
-  throw new Error(`60 times Tab did not lead to ${name}`);
+  throw new Error(`${name} did not get the focus after pressing Tab 60 times`);
 }
 
 describe("a user with full permissions", () => {
@@ -141,7 +141,7 @@ describe("a user with full permissions", () => {
     await tabTo(page, "Switch over");
     await page.keyboard.press("Enter");
     await page.getByText("the replica furthest ahead").waitFor();
-    await tabTo(page, "The one furthest ahead");
+    await tabTo(page, "The most up-to-date replica");
     await page.keyboard.press("ArrowDown");
     await page.keyboard.press("ArrowDown");
     await page.getByText("to: shop-2").waitFor();
@@ -156,11 +156,11 @@ describe("a user with full permissions", () => {
     here = await visit(browser, PHONE);
     const { page, company } = here;
     await page.getByRole("link", { name: "New cluster" }).click();
-    await page.getByLabel("Name of the cluster").fill("shop");
+    await page.getByLabel("Cluster name").fill("shop");
     await page.getByRole("alert").getByText("already exists").waitFor();
     expect(await page.getByRole("button", { name: "Create" }).isDisabled()).toBe(true);
-    await page.getByLabel("Name of the cluster").fill("ledger");
-    await page.getByLabel("Volume of each instance").fill("200Gi");
+    await page.getByLabel("Cluster name").fill("ledger");
+    await page.getByLabel("Volume size per instance").fill("200Gi");
     await page.getByText("add: ledger-0, ledger-1, ledger-2").waitFor();
     await page.getByRole("button", { name: "Create" }).click();
     await page.getByText("Under way").waitFor();
@@ -173,12 +173,12 @@ describe("a user with full permissions", () => {
     here = await visit(browser, DESK);
     const { page, company } = here;
     await here.go(`${SHOP}/change`);
-    await page.getByLabel("Volume of each").fill("1Gi");
+    await page.getByLabel("Volume size per instance").fill("1Gi");
     await page.getByText(/volumes cannot shrink/).waitFor();
-    await page.getByLabel("Volume of each").fill("10Gi");
-    await page.getByLabel("Options of MySQL").fill("max_connections = 800");
+    await page.getByLabel("Volume size per instance").fill("10Gi");
+    await page.getByLabel("MySQL options").fill("max_connections = 800");
     await page.getByText(/online: config.max_connections/).waitFor();
-    await page.getByLabel("Memory of each").fill("4Gi");
+    await page.getByLabel("Memory per instance").fill("4Gi");
     await page.getByText(/^restart: /).waitFor();
     await page.getByRole("button", { name: "Apply the change" }).click();
     await page.getByText("Commits a second").waitFor();
@@ -191,7 +191,7 @@ describe("a user with full permissions", () => {
     here = await visit(browser, PHONE);
     const { page, company } = here;
     await here.go(`${SHOP}/backup`);
-    await page.getByLabel(/^A dump/).check();
+    await page.getByLabel(/^Logical backup/).check();
     await page.getByLabel("Databases").fill("orders, customers");
     await page.getByText("- customers").waitFor();
     await page.getByRole("button", { name: "Back up now" }).click();
@@ -203,12 +203,12 @@ describe("a user with full permissions", () => {
     here = await visit(browser, DESK);
     const { page, company } = here;
     await here.go(SHOP);
-    const bar = page.getByLabel("Moment to restore");
+    const bar = page.getByLabel("Point in time to restore");
     await bar.click({ position: { x: 400, y: 15 } });
     await page.keyboard.press("ArrowLeft");
     const moment = await bar.getAttribute("aria-valuetext");
     expect(moment).toMatch(/^1[67] Nov 2026/);
-    await page.getByRole("link", { name: "Restore this moment" }).click();
+    await page.getByRole("link", { name: "Restore to this time" }).click();
     await page.getByText(/begins with backup nightly-202611/).waitFor();
     await page.getByRole("button", { name: "Restore" }).click();
     await page.getByText("Under way").waitFor();
@@ -219,8 +219,8 @@ describe("a user with full permissions", () => {
     here = await visit(browser, DESK);
     const { page, company } = here;
     await here.go(`${SHOP}/restore`);
-    await page.getByLabel(/^In place of the data/).check();
-    await page.getByText("Type shop to say").waitFor();
+    await page.getByLabel(/^In place, replacing/).check();
+    await page.getByText("Type shop to confirm that").waitFor();
     expect(await page.getByRole("button", { name: "Restore" }).isDisabled()).toBe(true);
     await page.getByLabel("Type shop to confirm").fill("shop");
     await page.getByText("kind: MySQLRestore").waitFor();
@@ -228,9 +228,9 @@ describe("a user with full permissions", () => {
     await page.getByText("Under way").waitFor();
     const [made] = company.all("MySQLRestore");
     company.put({ ...made, status: { phase: "AwaitingConclusion", restoredTo: "then" } } as never);
-    await page.getByRole("link", { name: "Go back to the data from before" }).click();
+    await page.getByRole("link", { name: "Revert to the previous data" }).click();
     await page.getByText("conclude: revert").waitFor();
-    await page.getByRole("button", { name: "Go back" }).click();
+    await page.getByRole("button", { name: "Revert the restore" }).click();
     await page.getByText("Concluding").waitFor();
     expect(company.all("MySQLRestore")).toMatchObject([{ spec: { conclude: "revert" } }]);
   });
@@ -242,8 +242,8 @@ describe("with limited permissions", () => {
     here.company.mayDo = asTenant();
     const { page } = here;
     await here.go(SHOP);
-    await page.getByText("You have no right to reach pods").waitFor();
-    await page.getByText("Not shown. events: you have no right to list Events.").waitFor();
+    await page.getByText("You do not have permission to get pods/proxy").waitFor();
+    await page.getByText("Not shown. events: you do not have permission to list Events.").waitFor();
     await page.getByText("backups succeeded").first().waitFor();
   });
 
@@ -252,11 +252,11 @@ describe("with limited permissions", () => {
     here.company.mayDo = asOnlooker;
     const { page } = here;
     await here.go(SHOP);
-    await page.getByText(/Not shown\. operations: you have no right/).waitFor();
-    expect(await page.getByText(/no backup yet|Nothing has happened/i).count()).toBe(0);
+    await page.getByText(/Not shown\. operations: you do not have permission/).waitFor();
+    expect(await page.getByText(/no backup yet|No activity yet/i).count()).toBe(0);
     for (const name of ["Switch over", "Back up", "Restore"]) {
       await page.getByRole("link", { name, exact: true }).click();
-      await page.getByText(/Whoever gives rights in Kubernetes can end that/).waitFor();
+      await page.getByText(/Ask your Kubernetes administrator for this permission/).waitFor();
       await page.getByRole("link", { name: "Back" }).click();
     }
   });

@@ -30,8 +30,8 @@ export async function requireRights(kube: Pick<Kube, "create">, context: string)
   if (missing.length === 0) return;
   const what = missing.map(([, resource]) => resource).join(", ");
   throw new Failure(
-    `the user of context ${context} may not create ${what}, which an installation takes: ` +
-      "name a context of a cluster-admin with --context, or ask whoever runs the cluster",
+    `the user of context ${context} does not have permission to create ${what}, which the installation requires. ` +
+      "Select a cluster-admin context with --context, or ask your Kubernetes administrator",
     EXIT.forbidden,
   );
 }

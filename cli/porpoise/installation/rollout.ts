@@ -28,28 +28,31 @@ export async function rollout(kube: Pick<Kube, "get">, manifest: Manifest, say: 
     const deployment = await kube.get<Deployment>(refOf(manifest));
     const state = progress(deployment);
     if (state === undefined) break;
-    if (state !== said) say(`waiting for ${name}: ${state}`);
+    if (state !== said) say(`waiting for Deployment ${name}: ${state}`);
     said = state;
     if (Date.now() > untilMs) {
       throw new Error(
-        `${name} is not up after ${LIMIT_MS / 1_000} s: ${state}; see kubectl -n ${NAMESPACE} get pods`,
+        `Deployment ${name} is not ready after ${LIMIT_MS / 1_000} s: ${state}; see kubectl -n ${NAMESPACE} get pods`,
       );
     }
     await sleep(POLL_MS);
   }
-  say(`${name} is up`);
+  say(`Deployment ${name} is ready`);
 }
 
 /** What is still missing, or undefined when the rollout is done. */
 function progress(deployment: Deployment | undefined): string | undefined {
   const { status, metadata, spec } = deployment ?? {};
   const isSeen = (status?.observedGeneration ?? 0) >= (metadata?.generation ?? Infinity);
-  return isSeen ? missing(status ?? {}, spec?.replicas ?? 1) : "not yet seen by Kubernetes";
+  return isSeen ? missing(status ?? {}, spec?.replicas ?? 1) : "the rollout has not started yet";
 }
 
 function missing(status: NonNullable<Deployment["status"]>, wanted: number): string | undefined {
   const { updatedReplicas = 0, availableReplicas = 0, replicas = 0 } = status;
-  if (updatedReplicas < wanted) return `${updatedReplicas} of ${wanted} pods made`;
-  if (replicas > updatedReplicas) return `${replicas - updatedReplicas} old pods to go`;
-  return availableReplicas < wanted ? `${availableReplicas} of ${wanted} pods available` : undefined;
+  if (updatedReplicas < wanted) return `${updatedReplicas} of ${formatCount(wanted, "pod")} updated`;
+  if (replicas > updatedReplicas)
+    return `${formatCount(replicas - updatedReplicas, "old pod")} pending termination`;
+  return availableReplicas < wanted
+    ? `${availableReplicas} of ${formatCount(wanted, "pod")} available`
+    : undefined;
 }

@@ -19,12 +19,12 @@ const empty: InstalledObjects = { installed, kinds: kinds([]), volumes: 0 };
 describe("the uninstall plan", () => {
   test("keeps clusters, volumes and CRDs", () => {
     expect(report(withClusters)).toEqual([
-      "goes: the installation, 1 objects",
-      "stays: MySQLCluster retail/shop",
-      "stays: MySQLUser retail/api",
-      "stays: their pods, which serve on and fail over; nobody changes, repairs or deletes them until Porpoise is installed again",
-      "stays: 3 volumes with data of MySQL, and the Secrets",
-      "stays: the kinds (CRDs); removing one removes all its objects",
+      "To remove: the operator (1 object)",
+      "To keep: MySQLCluster retail/shop",
+      "To keep: MySQLUser retail/api",
+      "To keep: the MySQL pods. They keep serving and can fail over, but are not updated, repaired or deleted until Porpoise is reinstalled",
+      "To keep: 3 MySQL data volumes and the Secrets",
+      "To keep: the CRDs. Deleting a CRD deletes all of its objects",
     ]);
   });
 
@@ -35,23 +35,21 @@ describe("the uninstall plan", () => {
   });
 
   test("includes the volumes of deleted clusters", () => {
-    expect(report({ ...empty, volumes: 3 })).toContain(
-      "stays: 3 volumes with data of MySQL, and the Secrets",
-    );
+    expect(report({ ...empty, volumes: 3 })).toContain("To keep: 3 MySQL data volumes and the Secrets");
   });
 
   test("is empty if Porpoise is not installed", () => {
     expect(report({ installed: [], kinds: [], volumes: 0 })).toEqual([
-      "goes: nothing, Porpoise is not installed",
+      "To remove: nothing, because Porpoise is not installed",
     ]);
   });
 });
 
 describe("uninstall", () => {
   test.each([
-    [withClusters, undefined, "Nothing was removed: 1 cluster would run on"],
+    [withClusters, undefined, "Nothing was removed: 1 cluster would keep running"],
     [{ ...withClusters, kinds: kinds(["a/b", "a/c"]) }, undefined, "Nothing was removed: 2 clusters"],
-    [withClusters, "delete", "CLUSTERS: keep, or nothing; got delete."],
+    [withClusters, "delete", 'CLUSTERS must be "keep" or unset; got delete.'],
   ])("is blocked by clusters unless they are explicitly kept (case %#)", (found, clusters, message) =>
     expect(refusal(found, clusters)).toContain(message),
   );

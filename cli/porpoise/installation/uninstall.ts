@@ -70,19 +70,19 @@ export function report({ installed, kinds, volumes }: InstalledObjects): string[
   const inUse = kinds.filter(({ objects }) => objects.length > 0);
   const crds = kinds.map(({ crd }) => crd).join(" ");
   return [
-    `goes: ${installed.length === 0 ? "nothing, Porpoise is not installed" : `the installation, ${installed.length} objects`}`,
-    ...inUse.map(({ kind, objects }) => `stays: ${kind} ${objects.join(", ")}`),
+    `To remove: ${installed.length === 0 ? "nothing, because Porpoise is not installed" : `the operator (${formatCount(installed.length, "object")})`}`,
+    ...inUse.map(({ kind, objects }) => `To keep: ${kind} ${objects.join(", ")}`),
     ...(clustersOf(kinds).length > 0
       ? [
-          "stays: their pods, which serve on and fail over; nobody changes, repairs or deletes them until Porpoise is installed again",
+          "To keep: the MySQL pods. They keep serving and can fail over, but are not updated, repaired or deleted until Porpoise is reinstalled",
         ]
       : []),
-    ...(volumes > 0 ? [`stays: ${volumes} volumes with data of MySQL, and the Secrets`] : []),
+    ...(volumes > 0 ? [`To keep: ${formatCount(volumes, "MySQL data volume")} and the Secrets`] : []),
     ...(kinds.length > 0
       ? [
           inUse.length > 0
-            ? `stays: the kinds (CRDs); removing one removes all its objects`
-            : `stays: the kinds (CRDs); nothing uses them: kubectl delete crd ${crds}`,
+            ? "To keep: the CRDs. Deleting a CRD deletes all of its objects"
+            : `To keep: the CRDs. They are unused, and you can delete them with: kubectl delete crd ${crds}`,
         ]
       : []),
   ];
@@ -91,10 +91,10 @@ export function report({ installed, kinds, volumes }: InstalledObjects): string[
 /** Returns the reason not to uninstall, if there is one. */
 export function refusal({ kinds }: InstalledObjects, clusters: string | undefined): string | undefined {
   const names = clustersOf(kinds);
-  if (clusters !== undefined && clusters !== "keep") return `CLUSTERS: keep, or nothing; got ${clusters}.`;
+  if (clusters !== undefined && clusters !== "keep")
+    return `The environment variable CLUSTERS must be "keep" or unset; got ${clusters}.`;
   if (names.length === 0 || clusters === "keep") return undefined;
-  const count = names.length === 1 ? "1 cluster" : `${names.length} clusters`;
-  return `Nothing was removed: ${count} would run on with nobody to look after them. Delete them first, or say --keep-clusters (CLUSTERS=keep).`;
+  return `Nothing was removed: ${formatCount(names.length, "cluster")} would keep running without an operator. Delete all clusters first, or pass --keep-clusters (CLUSTERS=keep).`;
 }
 
 function clustersOf(kinds: InstalledObjects["kinds"]): readonly string[] {
@@ -137,7 +137,7 @@ const OURS = { "app.kubernetes.io/managed-by": "porpoise" } as const;
 /** Removes the objects in the inventory, and those that the controller created for itself. */
 export async function uninstall(kube: Kube, { installed }: InstalledObjects, say: Say): Promise<void> {
   for (const ref of installed) await kube.delete(ref);
-  if (installed.length > 0) say(`removed ${installed.length} objects`);
+  if (installed.length > 0) say(`removed ${formatCount(installed.length, "object")}`);
   await kube.delete({ apiVersion: "v1", kind: "Secret", namespace: NAMESPACE, name: TLS_SECRET });
   for (const name of [`${MODULE}-store`, `${MODULE}-schedule`])
     await kube.delete({ ...STORE, name }).catch(ignoreAbsentKind);
@@ -159,7 +159,7 @@ async function removeNamespace(kube: Kube, say: Say): Promise<void> {
     );
   }
   if (tenants.length > 0) {
-    say(`stays: namespace ${NAMESPACE}, with ${tenants.join(", ")}`);
+    say(`kept Namespace ${NAMESPACE}, because it contains ${tenants.join(", ")}`);
     return;
   }
   await kube.delete({ apiVersion: "v1", kind: "Namespace", name: NAMESPACE });

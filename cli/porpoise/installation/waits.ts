@@ -11,7 +11,7 @@ export async function waitUntil(
 ): Promise<void> {
   const untilMs = Date.now() + limitMs;
   while (!(await isDone())) {
-    if (Date.now() > untilMs) throw new Error(`after ${limitMs / 1_000} s ${inVain()}`);
+    if (Date.now() > untilMs) throw new Error(`timed out after ${limitMs / 1_000} s: ${inVain()}`);
     await sleep(POLL_MS);
   }
 }

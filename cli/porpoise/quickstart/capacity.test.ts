@@ -21,7 +21,9 @@ test("does not count the operator's pods again when it is installed", () => {
 });
 
 test("rejects nodes that have enough memory only in total", () => {
-  expect(findCapacityProblem(nodes(["2", "1500Mi"], ["2", "1500Mi"]), true)).toContain("no room");
+  expect(findCapacityProblem(nodes(["2", "1500Mi"], ["2", "1500Mi"]), true)).toContain(
+    "too little free capacity",
+  );
 });
 
 test("adds sidecars to a pod's requests, and takes an init container's if they are larger", () => {

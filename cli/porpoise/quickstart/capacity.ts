@@ -70,7 +70,7 @@ export function findCapacityProblem(
   const pods = listNewPods(isInstalled);
   if (canPlace(pods, [...free.values()])) return undefined;
   return [
-    `The nodes have no room for the quickstart. It requests ${formatCapacity(sumCapacity(pods))} in total, ` +
+    `The nodes have too little free capacity for the quickstart. It requests ${formatCapacity(sumCapacity(pods))} in total, ` +
       `including ${formatCapacity(parseCapacity(INSTANCE_REQUESTS))} for each of three MySQL instances.`,
     ...[...free].map(([name, capacity]) => `  Node ${name} has ${formatCapacity(capacity)} free.`),
     "Add or enlarge a node, or remove other workloads. If an autoscaler adds nodes, use --skip-capacity-check.",

@@ -16,11 +16,11 @@ const GOOD: ClusterFacts = {
 
 test.each<[string, Partial<ClusterFacts>]>([
   ["the oldest version", {}],
-  ["a version as clouds write it", { version: "v1.31.4-gke.1256000" }],
+  ["a cloud provider's version suffix", { version: "v1.31.4-gke.1256000" }],
   ["one node", { nodes: [node("a")] }],
   ["nodes for amd64 and arm64", { nodes: [node("a"), node("m1", { platform: "linux/arm64" })] }],
   [
-    "a control plane of another platform that takes no pods",
+    "an unschedulable node on an unsupported platform",
     { nodes: [node("a"), node("b", { platform: "linux/s390x", takesPods: false })] },
   ],
   ["minikube's volumes on one node", { nodes: [node("a")], storageClasses: MINIKUBE }],
@@ -33,11 +33,11 @@ test.each<[string, Partial<ClusterFacts>, RegExp]>([
   [
     "an old version",
     { version: "v1.29.15+k3s1" },
-    /^This Kubernetes is v1\.29\.15\+k3s1, .* 1\.30 or later: upgrade/,
+    /^Kubernetes v1\.29\.15\+k3s1 is not supported.* 1\.30 or later: upgrade/,
   ],
   ["minikube's volumes on several nodes", { storageClasses: MINIKUBE }, /make local-path the default/],
-  ["no node", { nodes: [] }, /^No node .* takes pods/],
-  ["cordoned nodes", { nodes: [node("a", { takesPods: false })] }, /^No node .* takes pods/],
+  ["no node", { nodes: [] }, /^No node is schedulable/],
+  ["cordoned nodes", { nodes: [node("a", { takesPods: false })] }, /^No node is schedulable/],
   [
     "a node of another platform",
     { nodes: [node("a"), node("w1", { platform: "windows/amd64" })] },
@@ -45,19 +45,19 @@ test.each<[string, Partial<ClusterFacts>, RegExp]>([
   ],
   ["no StorageClass", { storageClasses: [] }, /no StorageClass, .* install one/],
   [
-    "no default",
+    "no default StorageClass",
     {
       storageClasses: [
         { name: "fast", isDefault: false },
         { name: "slow", isDefault: false },
       ],
     },
-    /there are: fast, slow.*: kubectl annotate storageclass fast .*is-default-class=true$/,
+    /available: fast, slow.*: kubectl annotate storageclass fast .*is-default-class=true$/,
   ],
   [
-    "a namespace that may be somebody's",
+    "an existing namespace without the quickstart label",
     { namespace: { isOurs: false } },
-    /porpoise-quickstart is not of an earlier quickstart/,
+    /porpoise-quickstart was not created by the quickstart/,
   ],
 ])("the quickstart checks reject %s with a remedy", (_, over, words) => {
   expect(refusal({ ...GOOD, ...over })).toMatch(words);

@@ -49,26 +49,26 @@ function versionTrouble({ version }: ClusterFacts): string | undefined {
     .split(".")
     .map((part) => parseInt(part, 10));
   if (major > 1 || minor >= OLDEST_MINOR) return undefined;
-  return `This Kubernetes is ${version}, and Porpoise needs 1.${OLDEST_MINOR} or later: upgrade it, or name another cluster.`;
+  return `Kubernetes ${version} is not supported. Porpoise requires 1.${OLDEST_MINOR} or later: upgrade Kubernetes, or use another context.`;
 }
 
 function nodeTrouble({ nodes }: ClusterFacts): string | undefined {
   const able = nodes.filter(({ takesPods }) => takesPods);
   if (able.length === 0)
-    return "No node of this cluster takes pods: add one, or see by kubectl describe nodes how they are cordoned or tainted.";
+    return "No node is schedulable. Add a node, or check for cordons and taints with kubectl describe nodes.";
   const others = able.filter(({ platform }) => !PLATFORMS.includes(platform));
   if (others.length === 0) return undefined;
   const named = others.map(({ name, platform }) => `${name} is ${platform}`).join(", ");
-  return `Porpoise runs on ${PLATFORMS.join(" and ")}, and ${named}: cordon such nodes, or name another cluster.`;
+  return `Porpoise supports ${PLATFORMS.join(" and ")}, but ${named}: cordon the unsupported nodes, or use another context.`;
 }
 
 function storageTrouble({ storageClasses }: ClusterFacts): string | undefined {
   if (storageClasses.some(({ isDefault }) => isDefault)) return undefined;
   const [first] = storageClasses;
   if (!first)
-    return "This cluster has no StorageClass, so MySQL would get no volumes: install one, for example https://github.com/rancher/local-path-provisioner, and make it the default.";
+    return "The Kubernetes cluster has no StorageClass, so volumes cannot be provisioned: install one, for example https://github.com/rancher/local-path-provisioner, and make it the default.";
   const names = storageClasses.map(({ name }) => name).join(", ");
-  return `No StorageClass is the default (there are: ${names}), so MySQL would get no volumes: kubectl annotate storageclass ${first.name} storageclass.kubernetes.io/is-default-class=true`;
+  return `There is no default StorageClass (available: ${names}), so volumes cannot be provisioned. To set one, run: kubectl annotate storageclass ${first.name} storageclass.kubernetes.io/is-default-class=true`;
 }
 
 /** minikube's default volumes have no node affinity, and only root can write to them on additional nodes. */
@@ -81,7 +81,7 @@ function minikubeTrouble({ nodes, storageClasses }: ClusterFacts): string | unde
 
 function namespaceTrouble({ namespace }: ClusterFacts): string | undefined {
   if (namespace === undefined || namespace.isOurs) return undefined;
-  return `The namespace ${NAMESPACE} is not of an earlier quickstart, and may hold somebody's data: delete or empty it yourself, then kubectl label namespace ${NAMESPACE} ${OWN}=true`;
+  return `The namespace ${NAMESPACE} was not created by the quickstart and may contain data. Delete it, or empty it and run: kubectl label namespace ${NAMESPACE} ${OWN}=true`;
 }
 
 /** Marks a namespace that the quickstart created. */
@@ -91,8 +91,8 @@ export const OWN = "porpoise.dev/quickstart";
 export function remark({ nodes }: Pick<ClusterFacts, "nodes">): string | undefined {
   const able = nodes.filter(({ takesPods }) => takesPods).length;
   if (able === 1)
-    return "One node takes pods: all three instances share it. Failover works; the loss of a node would stop everything.";
+    return "Only one node is schedulable, so all three instances share it. Failover works, but losing the node would stop the cluster.";
   if (able === 2)
-    return "Two nodes take pods: two of the three instances share one. Failover works; the loss of that node would stop writes.";
+    return "Only two nodes are schedulable, so two of the three instances share one. Failover works, but losing that node would stop writes.";
   return undefined;
 }

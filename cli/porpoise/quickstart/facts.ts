@@ -72,5 +72,5 @@ function nodeFacts({ metadata, spec, status }: V1Node & KubeObject): NodeFacts {
 export function factsText({ version, nodes, storageClasses }: ClusterFacts): string {
   const able = nodes.filter(({ takesPods }) => takesPods).length;
   const storage = storageClasses.find(({ isDefault }) => isDefault)?.name;
-  return `Kubernetes ${version}, ${able} ${able === 1 ? "node" : "nodes"}, StorageClass ${storage}`;
+  return `Kubernetes ${version}, ${formatCount(able, "node")}, StorageClass ${storage}`;
 }

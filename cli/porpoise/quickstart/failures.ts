@@ -29,7 +29,7 @@ export const mysqldKilled: Fault = async (call, pod) => {
   const command = ["exec", pod, "-c", "mysql", "--", `${POD_PATHS.bin}/node`, "-e", KILL];
   const flags = await connectionFlags(call);
   const { code, err } = await readKubectl(call.world, [...flags, "-n", NAMESPACE, ...command], "");
-  if (code !== 0) throw new Failure(`mysqld was not killed: ${err.trim()}`);
+  if (code !== 0) throw new Failure(`failed to kill mysqld in pod ${pod}: ${err.trim()}`);
 };
 
 export const podDeleted: Fault = async ({ connect }, name) => {
@@ -62,7 +62,7 @@ export async function failOver(call: Call, fault: Fault, { cluster, written }: W
       };
     if (world.signal.aborted || world.nowMs() - sinceMs > WHOLE_MS)
       throw new Failure(
-        `the cluster is not whole ${WHOLE_MS / 1_000} s after the loss of ${primary}: see kubectl porpoise status shop -n ${NAMESPACE}`,
+        `the cluster did not recover within ${WHOLE_MS / 1_000} s of losing ${primary}; see kubectl porpoise status shop -n ${NAMESPACE}`,
       );
   }
 }

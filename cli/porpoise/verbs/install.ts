@@ -11,7 +11,7 @@ import type { Product } from "../product";
 import { SETTINGS, environmentOf, optionsOf, type Settings } from "../settings";
 
 const SWITCHES = {
-  "dry-run": { type: "boolean", help: "print the manifest, and ask no cluster" },
+  "dry-run": { type: "boolean", help: "Print the manifests instead of applying them." },
   ...SETTINGS,
 } as const satisfies Switches;
 
@@ -19,27 +19,41 @@ const SWITCHES = {
 export const install = (product: Product): Verb =>
   verb({
     name: "install",
-    help: "Install Porpoise in a Kubernetes cluster, or upgrade it there",
+    help: "Install or upgrade the operator",
     switches: SWITCHES,
-    more: `
-porpoise install                                in the cluster of the current context
-porpoise install --dry-run > porpoise.yaml      for kubectl apply --server-side, or for GitOps
-porpoise install --namespaces=retail,shop       for the clusters of two namespaces alone
-
-Each setting may also stand in the environment: --mysql-image is PORPOISE_MYSQL_IMAGE.`,
+    description: [
+      "Each setting can also be given as an environment variable, for example PORPOISE_MYSQL_IMAGE for --mysql-image.",
+    ],
+    examples: `
+# Install Porpoise in the current context
+porpoise install
+# Write the manifests for GitOps or kubectl apply --server-side, without contacting a cluster
+porpoise install --dry-run > porpoise.yaml
+# Watch only two namespaces
+porpoise install --namespaces=retail,shop`,
     run: (call) => run(call, product),
   }) as Verb;
 
 export const upgrade = (product: Product): Verb =>
   verb({
     name: "upgrade",
-    help: "Bring an installed Porpoise to this release",
+    help: "Upgrade the installed operator to this release",
     switches: SWITCHES,
-    more: "No MySQL restarts. Settings other than the webhooks' port are those of this call, not of the last.",
+    description: [
+      "The upgrade does not restart MySQL. Only the webhook port and the image that runs Porpoise are carried over, so repeat any other settings that you installed with.",
+    ],
+    examples: `
+# Upgrade Porpoise in the current context
+porpoise upgrade
+# Upgrade an installation that watches two namespaces
+porpoise upgrade --namespaces=retail,shop`,
     run: async (call) => {
       const { api } = await call.connect();
       if (!(await installedRelease(api)))
-        throw new Failure("Porpoise is not installed here: porpoise install", EXIT.absent);
+        throw new Failure(
+          'Porpoise is not installed in this Kubernetes cluster; run "porpoise install"',
+          EXIT.absent,
+        );
       return run(call, product);
     },
   }) as Verb;
@@ -68,11 +82,13 @@ export async function installHere(
   const manifests = manifestsFor(wanted);
   say(`context ${context}: ${changeText(await installedRelease(api), releaseOf(controllerOf(manifests)))}`);
   await deploy(api, manifests, say);
-  say(`Porpoise is installed${placesOf(wanted)}; apply a MySQLCluster, for example examples/cluster.yaml`);
+  say(
+    `Porpoise is installed${placesOf(wanted)}. Next, apply a MySQLCluster, for example examples/cluster.yaml`,
+  );
 }
 
 const placesOf = ({ namespaces }: InstallOptions): string =>
-  namespaces.length > 0 ? ` for namespaces ${namespaces.join(", ")}` : "";
+  namespaces.length > 0 ? ` and watches ${namespaces.join(", ")}` : "";
 
 function controllerOf(manifests: readonly Manifest[]): Manifest {
   const found = manifests.find(({ kind, metadata }) => kind === "Deployment" && metadata.name === WATCHER);

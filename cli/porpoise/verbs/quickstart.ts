@@ -23,7 +23,7 @@ import { installHere } from "./install";
 const SWITCHES = {
   "skip-capacity-check": {
     type: "boolean",
-    help: "continue even if the current nodes have no room for the pods",
+    help: "Continue even if the current nodes have too little free capacity for the pods.",
   },
   ...SETTINGS,
 } as const satisfies Switches;
@@ -35,11 +35,16 @@ const READY_MS = 600_000;
 export const quickstart = (product: Product): Verb =>
   verb({
     name: "quickstart",
-    help: "See a MySQL cluster fail over: installs Porpoise, makes a cluster, takes its primary away",
+    help: "Install Porpoise, create a demo cluster and test its failover",
     switches: SWITCHES,
-    more: `
-It makes the namespace ${NAMESPACE}, and changes no other. An installed Porpoise stays as it is; the settings
-are for a new one.`,
+    description: [
+      `Creates the cluster in the namespace ${NAMESPACE}, forces two failovers and checks that no acknowledged write was lost. If Porpoise is already installed, it is left unchanged and the installation flags are not applied.`,
+    ],
+    examples: `
+# Run the demo in the current context
+porpoise quickstart
+# Run it where an autoscaler adds nodes on demand
+porpoise quickstart --skip-capacity-check`,
     run: (call) => run(call, product),
   }) as Verb;
 
@@ -61,13 +66,13 @@ async function run(call: QuickstartCall, product: Product): Promise<number> {
   const cancel = `kubectl delete namespace ${NAMESPACE}`;
   const made = await follow(call, wanted, { progressOf: clusterProgress, limitMs: READY_MS, cancel });
   if (!made) return EXIT.interrupted;
-  say(`cluster ${made.result}`);
+  say(made.result);
   const image = await imageOf(api);
   const writers = writersPod(image);
   try {
     await start(api, writers);
     await firstWrite(call, writers);
-    say(`the first write was acknowledged ${seconds()} after the start`);
+    say(`The first write was acknowledged ${seconds()} after the start`);
     await demonstrate(call, api, writers);
   } finally {
     await api.delete(refOf(writers));
@@ -87,7 +92,9 @@ async function prepareKubernetes(call: QuickstartCall, product: Product): Promis
     refusal(facts) ??
     (skipsCapacityCheck ? undefined : await checkCapacity(api, facts.nodes, Boolean(installed)));
   if (reason !== undefined) throw new Failure(reason);
-  say(`context ${context}: ${factsText(facts)}. Porpoise goes to pepr-system, a cluster to ${NAMESPACE}`);
+  say(
+    `context ${context}: ${factsText(facts)}. Using namespace pepr-system for the operator and ${NAMESPACE} for the demo cluster`,
+  );
   const limits = remark(facts);
   if (limits !== undefined) say(limits);
   const openshift = facts.isOpenShift || options.openshift;
@@ -103,7 +110,7 @@ async function imageOf(api: Api): Promise<string> {
   const name = names.pod(names.instance(CLUSTER, 0));
   const pod = await api.get<Pod>({ apiVersion: "v1", kind: "Pod", namespace: NAMESPACE, name });
   const image = pod?.spec?.containers.find((one) => one.name === "mysql")?.image;
-  if (image === undefined) throw new Failure(`there is no pod ${name}`);
+  if (image === undefined) throw new Failure(`pod ${name} not found in namespace ${NAMESPACE}`);
   return image;
 }
 
@@ -111,7 +118,10 @@ async function imageOf(api: Api): Promise<string> {
 async function start(api: Api, pod: Pod): Promise<void> {
   await api.delete(refOf(pod));
   for (let tries = 0; !(await api.create(pod)); tries++) {
-    if (tries > 60) throw new Failure(`pod ${pod.metadata.name} of an earlier call does not go`);
+    if (tries > 60)
+      throw new Failure(
+        `pod ${pod.metadata.name} from an earlier run is still terminating; try again when it is gone`,
+      );
     await new Promise((wake) => setTimeout(wake, 500));
   }
 }
@@ -138,19 +148,19 @@ async function demonstrate(call: QuickstartCall, api: Api, writers: Pod): Promis
   const watched = {
     cluster: async () => {
       const found = await api.get<MySQLCluster>(ref);
-      if (!found) throw new Failure("somebody has deleted the cluster");
+      if (!found) throw new Failure(`MySQLCluster ${NAMESPACE}/${CLUSTER} was deleted during the quickstart`);
       return found;
     },
     written: () => linesOf(api, writers),
   };
   const plain = { ...call, switches: {} } as Call;
   for (const [title, fault] of [
-    ["the primary's mysqld killed", mysqldKilled],
-    ["the primary's pod deleted", podDeleted],
+    ["Killed mysqld on the primary", mysqldKilled],
+    ["Deleted the primary's pod", podDeleted],
   ] as const) {
     const { from, to, silenceMs, wholeMs } = await failOver(plain, fault, watched);
     const whole = (wholeMs / 1_000).toFixed(0);
-    say(`${title}: ${from} -> ${to}, ${silenceMs} ms without an acknowledged write, whole after ${whole} s`);
+    say(`${title}: ${from} -> ${to}, ${silenceMs} ms of write downtime, fully recovered after ${whole} s`);
   }
   await count(call, api, writers);
 }
@@ -160,7 +170,7 @@ async function count(call: QuickstartCall, api: Api, writers: Pod): Promise<void
   const rows = acknowledgedIn(await linesOf(api, writers));
   const labels = { [LABEL.cluster]: CLUSTER, [LABEL.component]: "instance" };
   const pods = await api.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace: NAMESPACE, labels });
-  if (pods.length === 0) throw new Failure("no instance is there to be read");
+  if (pods.length === 0) throw new Failure(`cannot verify the data: cluster ${CLUSTER} has no instance pods`);
   const hosts = Object.fromEntries(
     pods.map(({ metadata, status }) => [metadata.name.replace(/-0$/, ""), status?.podIP ?? ""]),
   );
@@ -170,13 +180,15 @@ async function count(call: QuickstartCall, api: Api, writers: Pod): Promise<void
     const progressOf = ({ status }: Pod) => {
       if (status?.phase === "Succeeded") return good("read");
       return status?.phase === "Failed"
-        ? bad("the instances could not be read")
-        : goesOn("reading all instances");
+        ? bad("failed to read the rows from the instances")
+        : goesOn("Verifying the rows on all instances");
     };
-    await follow(call, readers, { progressOf, limitMs: 120_000, cancel: "Ctrl-C" });
+    await follow(call, readers, { progressOf, limitMs: 120_000 });
     const lost = lostRows(rows, await linesOf(api, readers));
     if (lost.length > 0) throw new Failure(`acknowledged rows are missing: ${lost.join(", ")}`);
-    call.output.lines([`all ${rows.length} acknowledged rows are on all ${pods.length} instances`]);
+    call.output.lines([
+      `No data was lost: all ${rows.length} acknowledged rows were found on ${pods.length} of ${pods.length} instances`,
+    ]);
   } finally {
     await api.delete(refOf(readers));
   }
@@ -184,7 +196,14 @@ async function count(call: QuickstartCall, api: Api, writers: Pod): Promise<void
 
 const next = (): string[] => [
   "",
-  `kubectl porpoise status ${CLUSTER} -n ${NAMESPACE}    the cluster runs on`,
-  `kubectl porpoise sql ${CLUSTER} -n ${NAMESPACE}       a mysql client in it`,
-  `kubectl delete namespace ${NAMESPACE}       takes it away with its data; porpoise uninstall then takes Porpoise`,
+  "The demo cluster is still running. Next steps:",
+  ...table(
+    [
+      [`kubectl porpoise status ${CLUSTER} -n ${NAMESPACE}`, "# show its status"],
+      [`kubectl porpoise sql ${CLUSTER} -n ${NAMESPACE}`, "# open a MySQL client"],
+      [`kubectl delete namespace ${NAMESPACE}`, "# delete the cluster and its data"],
+      ["porpoise uninstall", "# then remove the operator"],
+    ],
+    "  ",
+  ),
 ];

@@ -5,12 +5,20 @@ import { look, refusal, report, uninstall as remove } from "../installation/unin
 
 export const uninstall = verb({
   name: "uninstall",
-  help: "Take Porpoise away, but no cluster, no data and no kind",
+  help: "Remove the operator, keeping clusters, data and CRDs",
   switches: {
-    "keep-clusters": { type: "boolean", help: "also while there are clusters, which then serve on alone" },
-    "dry-run": { type: "boolean", help: "say what would go and what would stay" },
+    "keep-clusters": {
+      type: "boolean",
+      help: "Proceed even if clusters exist. They keep running without an operator.",
+    },
+    "dry-run": { type: "boolean", help: "Only list what would be removed and what would be kept." },
     ...YES,
   },
+  examples: `
+# Preview what would be removed
+porpoise uninstall --dry-run
+# Remove the operator and leave the existing clusters running
+porpoise uninstall --keep-clusters`,
   async run(call) {
     const { connect, output, switches, world } = call;
     const { api, context } = await connect();
@@ -24,7 +32,9 @@ export const uninstall = verb({
     }
     if (isInteractive(world)) await confirm(call, "uninstall");
     await remove(api, found, (line) => output.lines([line]));
-    output.lines(["Porpoise is not installed any more; the next installation takes up again what stayed"]);
+    output.lines([
+      "Porpoise was uninstalled. If you reinstall it, it resumes managing the resources that were kept",
+    ]);
     return EXIT.done;
   },
 }) as Verb;
