@@ -43,7 +43,7 @@ test.each([
     look(900, { 7: 1 }, { 7: 850, 8: 20 }),
     "CONNECTION 7",
   ],
-])("%s", (_, before, after, expected) => {
+])("the temporary space limit %s", (_, before, after, expected) => {
   const found = sessionToEnd(before, after);
   expect(found && `${found.end} ${found.id}`).toBe(expected);
 });

@@ -1,7 +1,8 @@
 /**
- * Temporary files of large sorts and transactions are on the data volume: on the node's own disk they could
- * get the whole pod evicted. mysqld has no limit for them, and a full volume stops all commits. So they may
- * take as much as they leave free; the statement that exceeds that is ended, and fails alone.
+ * Limits the temporary files of large sorts and transactions. They are on the data volume, because on the
+ * node's disk they could get the pod evicted. mysqld does not limit them, and a full volume stops all
+ * commits. They may therefore use only as much space as remains free; a statement that exceeds that is
+ * killed.
  */
 import { readdir, readFile, readlink, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,38 +15,39 @@ import type { Server } from "./server";
 import { clientsIn, processlistRow } from "./processlist";
 import { ownUsernames } from "./gate";
 
-/** The next look comes before a disk this fast has filled a quarter of what is free, or after 2 s. */
+/** The next check is due before a disk this fast could fill a quarter of the free space, and within 2 s. */
 const BYTES_A_MS = 2 ** 20;
 const LOOK_MAX_MS = 2_000;
-/** Between two looks at which sessions write. */
+/** The time between the two samples that show which sessions are writing. */
 const SAMPLE_MS = 100;
-/** So much less free space is a reason to look for temporary files, which takes some milliseconds. */
+/**
+ * Measuring the temporary files takes milliseconds, so it is done only after free space drops by this much.
+ */
 const STEP_BYTES = 64 * 2 ** 20;
 const BLOCK_BYTES = 512;
 const ANSWER_MS = 2_000;
 
-/** Bytes by the ids of clients' connections. */
 type ByClient = ReadonlyMap<number, number>;
 
 export interface Look {
-  /** Taken by all that is temporary. */
+  /** The total size of all temporary files and tablespaces. */
   readonly bytes: number;
-  /** What each one's thread has written since it began. */
+  /** The bytes that each client's thread has written since it started. */
   readonly written: ByClient;
   /** Size of each client's temporary tables: the space is freed when it disconnects, not before. */
   readonly held: ByClient;
 }
 
-/** What has to end so that the space is freed. */
+/** The query or connection to kill in order to free the space. */
 export interface Ended {
   readonly id: number;
   readonly end: "QUERY" | "CONNECTION";
 }
 
 /**
- * Which session to end: one that holds more than half of the temporary bytes, or one whose files grow by more
- * than half of the total growth. undefined = none stands out, or nothing grows: a transaction that holds much
- * and waits does no further harm. Pure.
+ * Selects a session that holds more than half of the temporary space, or that causes more than half of its
+ * growth. Returns undefined if none dominates or nothing is growing: a large but idle transaction does no
+ * further harm.
  */
 export function sessionToEnd(before: Look, after: Look): Ended | undefined {
   const holder = most(after.held);
@@ -61,7 +63,7 @@ export function sessionToEnd(before: Look, after: Look): Ended | undefined {
 const most = (clients: ByClient): { readonly id: number; readonly bytes: number } | undefined =>
   [...clients].map(([id, bytes]) => ({ id, bytes })).sort((a, b) => b.bytes - a.bytes)[0];
 
-/** Watches them for as long as the agent lives. Never rejects. */
+/** Enforces the limit for as long as the agent runs. Errors are logged. */
 export function limitTemporaryFiles(server: Server): void {
   let seenFree = 0;
   let busy = false;
@@ -69,7 +71,7 @@ export function limitTemporaryFiles(server: Server): void {
   const look = async (): Promise<void> => {
     const { runningPid: pid, options } = server;
     if (pid === undefined) return;
-    // Not that of the data directory, which may be missing while mysqld makes one: it is the same volume.
+    // The data directory is on the same volume, but may be missing while mysqld initialises it.
     const free = await freeBytes(temporaryDirectory(options.paths));
     dueAt = performance.now() + Math.min(LOOK_MAX_MS, free / 4 / BYTES_A_MS);
     if (free > seenFree - STEP_BYTES) {

@@ -1,4 +1,4 @@
-/** Statements as text. Pure; tests compare each word for word. */
+/** Builds the agent's SQL statements. Tests compare their exact text. */
 import { isIP } from "node:net";
 import { escape } from "mysql2";
 import { HASHING, OWN_TABLES, ROOT_DYNAMIC, ROOT_PRIVILEGES } from "../../api/mysql/ownData";
@@ -10,32 +10,31 @@ import type { EventNote, Scheduled } from "./scheduledEvents";
 import type { OnlineValues } from "./takenBack";
 import { APPLIER_OPTIONS, SEMI_SYNC_TIMEOUT } from "./config";
 
-/** Reaches every member over TLS and passes `offline_mode` (protocol.md, Promotion). */
+/** This account can reach every member over TLS and bypasses `offline_mode` (protocol.md, Promotion). */
 export function replicationAccount({ system, replication }: Secrets): Account {
   return replication ?? { username: "porpoise_repl", password: system.password };
 }
 /**
- * Adds a password to an account of the agents: members read the Secret one after the other, and those that
- * have not yet log in as before. The next change removes the old one.
+ * Adds a password to an agent account and retains the current one, because members see a changed Secret at
+ * different times. The next change discards the older password.
  */
 export const addPassword = ({ username, password }: Account, host: string): string =>
   `ALTER USER ${account(username, host)} ${identified(password)} RETAIN CURRENT PASSWORD`;
 
-/** In place of the newest one; the one that was retained stays. */
+/** Replaces the primary password. A retained secondary password stays. */
 export const setPassword = ({ username, password }: Account, host: string): string =>
   `ALTER USER ${account(username, host)} ${identified(password)}`;
 
-/** As a hash, to which no password policy applies. */
+/** Password policies do not apply to a password that is given as a hash. */
 const identified = (password: string): string =>
   `IDENTIFIED WITH caching_sha2_password AS ${escape(passwordHash(password))}`;
 
 const account = (name: string, host: string): string => `${escape(name)}@${escape(host)}`;
 const identifier = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
 
-/** The same text for the same password: only where no policy is loaded yet. */
+/** Unlike a salted hash, this text is deterministic. Use it only before any password policy is loaded. */
 const unhashed = (password: string): string => `IDENTIFIED WITH caching_sha2_password BY ${escape(password)}`;
 
-/** The accounts of the agents. */
 export const ownAccounts = (secrets: Secrets): AccountGroup => ({
   own: true,
   accounts: [
@@ -44,11 +43,10 @@ export const ownAccounts = (secrets: Secrets): AccountGroup => ({
   ],
 });
 
-/** By name: connections of these are not clients'. */
+/** Connections under these names do not count as clients. */
 export const usernamesOf = (secrets: Secrets): string[] =>
   ownAccounts(secrets).accounts.map(({ username }) => username);
 
-/** Accounts of people and applications, whose passwords are in Secrets, too. */
 export const secretAccounts = ({ root, app }: Secrets, rootHosts: readonly string[]): AccountGroup => ({
   own: false,
   accounts: [
@@ -57,7 +55,7 @@ export const secretAccounts = ({ root, app }: Secrets, rootHosts: readonly strin
   ],
 });
 
-/** The agents' accounts and their rights. `create` is the statement that makes an account. */
+/** Creates the agents' accounts and grants their privileges. `create` builds the CREATE USER statement. */
 function createOwnAccounts(
   secrets: Secrets,
   create: (who: string, password: string, tls: string) => string,
@@ -75,9 +73,9 @@ function createOwnAccounts(
 }
 
 /**
- * mysqld runs this while it makes the data directory, without a binary log: the result is equal on every
- * member and has no GTID, so members can join without a clone. One statement a line (init files know no
- * others).
+ * mysqld runs these statements unlogged while it initialises the data directory. The result is the same on
+ * every member and has no GTIDs, so members can join without a clone. An init file needs each statement on
+ * one line.
  */
 export function firstBoot(secrets: Secrets): string[] {
   return [
@@ -92,10 +90,7 @@ export function firstBoot(secrets: Secrets): string[] {
   ];
 }
 
-/**
- * Makes the agents' accounts where they are missing: a dump of all databases, loaded in spite of its errors,
- * has removed them.
- */
+/** Recreates the agents' accounts if loading a dump of all databases has removed them. */
 export const restoreOwnAccounts = (secrets: Secrets): string[] =>
   createOwnAccounts(
     secrets,
@@ -108,10 +103,7 @@ export function barrier(term: number, member: string): string {
   return `REPLACE INTO porpoise.term (id, term, member, at) VALUES (${row})`;
 }
 
-/**
- * An account with the replication's name for one address, which no member can use: the more specific host
- * wins over '%'.
- */
+/** Creates a locked replication account for one address. The more specific host takes precedence over '%'. */
 export function excludeAddress({ username, password }: Account, address: string, member: string): string {
   const who = account(username, address);
   const how = `${identified(password)} REQUIRE SSL ACCOUNT LOCK COMMENT ${escape(member)}`;
@@ -119,13 +111,13 @@ export function excludeAddress({ username, password }: Account, address: string,
 }
 export const excludedAddresses = (username: string, member: string): string =>
   `SELECT host host FROM information_schema.user_attributes WHERE user = ${escape(username)} AND attribute->>'$.comment' = ${escape(member)}`;
-/** All excluded addresses, of whichever member. */
+/** Selects the excluded addresses of all members. */
 export const lockedAddresses = (username: string): string =>
   `SELECT host host FROM mysql.user WHERE user = ${escape(username)} AND host <> '%' AND account_locked = 'Y'`;
 export const readmitAddress = (username: string, address: string): string =>
   `DROP USER IF EXISTS ${account(username, address)}`;
 
-/** Slots have rows of their own: a nudge never waits for another's row lock. */
+/** Each slot has its own row, so one nudge never waits for another's row lock. */
 export function nudge(slot: number): string {
   return `INSERT INTO porpoise.nudge (slot, n) VALUES (${slot}, 1) ON DUPLICATE KEY UPDATE n = n + 1`;
 }
@@ -133,26 +125,25 @@ export function nudge(slot: number): string {
 export interface Source {
   readonly host: string;
   readonly port: number;
-  /** Directory with tls.crt, tls.key, ca.crt; undefined = without TLS. */
+  /** The directory with tls.crt, tls.key and ca.crt. Undefined disables TLS. */
   readonly tls?: string;
   /**
-   * The own address to connect from, by which an exclusion identifies a member. undefined = as the kernel
+   * The local address to connect from, by which an exclusion identifies the member. By default the kernel
    * chooses.
    */
   readonly bind?: string;
   /**
-   * Only for a channel that has none yet: with the applier running it is refused (ER 3081, mysql.md, Changing
-   * the source).
+   * Set this only for a channel without auto-positioning, because MySQL rejects it while the applier is
+   * running (error 3081; mysql.md, Changing the source).
    */
   readonly autoPosition: boolean;
-  /** Only with auto-position. */
+  /** Applied only together with `autoPosition`. */
   readonly delayMs?: number;
 }
 
 /**
- * Sets another source. Never run with both threads stopped and something left to apply (protocol.md,
- * Re-pointing). No certificate contains an address: for a source given by address only the CA's signature is
- * checked, not the name.
+ * Never run this with both threads stopped and transactions left to apply (protocol.md, Re-pointing).
+ * Certificates contain no IP addresses, so for a source given by address only the CA's signature is verified.
  */
 export function changeSource({ host, port, tls, bind, autoPosition, delayMs = 0 }: Source): string {
   return changeOwnChannel([
@@ -168,30 +159,29 @@ export function changeSource({ host, port, tls, bind, autoPosition, delayMs = 0 
 }
 
 /**
- * By its name: a mysqld that died while the channel of another site was made has half of that. No status
- * shows it, and without a name this statement fails.
+ * The channel is named explicitly. If mysqld died while creating a remote cluster's channel, a partial
+ * channel remains that no status shows, and the statement would fail without a name.
  */
 export const changeOwnChannel = (options: readonly string[]): string =>
   `CHANGE REPLICATION SOURCE TO ${options.join(", ")} FOR CHANNEL ''`;
 
-/** What MySQL takes as a delay. */
 export const delaySeconds = (ms: number): number => Math.ceil(ms / 1_000);
 
-/** The password is given at the start: it is kept in memory only, not in a table. */
+/** A password given to START REPLICA is kept in memory only, not in a table. */
 export function startReceiver({ username, password }: Account): string {
   return `START REPLICA IO_THREAD USER=${escape(username)} PASSWORD=${escape(password)}`;
 }
 
-/** Before the receiver and the applier start. */
+/** Run this before starting the receiver and the applier. */
 export const SET_APPLIER_OPTIONS = `SET ${Object.entries(APPLIER_OPTIONS)
   .map(([name, value]) => `GLOBAL ${name}=${/^\d+$/.test(value) ? value : escape(value)}`)
   .join(", ")}`;
 
-/** Starting what runs, or stopping what does not, is a note and no error. */
+/** Starting a running applier, or stopping a stopped one, produces a note and no error. */
 export const START_APPLIER = "START REPLICA SQL_THREAD";
 export const STOP_APPLIER = "STOP REPLICA SQL_THREAD";
 
-/** Semi-sync with k acknowledgements, before the switch itself (I5). */
+/** Configures semi-sync for k acknowledgements first, and enables it last (I5). */
 export function semiSync(k: number): string[] {
   return [
     `SET GLOBAL rpl_semi_sync_source_wait_for_replica_count=${k}`,
@@ -205,7 +195,7 @@ export function semiSync(k: number): string[] {
 export const READ_SEMI_SYNC =
   "SELECT @@global.rpl_semi_sync_source_enabled enabled, @@global.rpl_semi_sync_source_wait_for_replica_count k, CAST(@@global.rpl_semi_sync_source_timeout AS CHAR) timeout, @@global.rpl_semi_sync_source_wait_no_replica waitNoReplica, @@global.rpl_semi_sync_source_wait_point waitPoint, @@global.sync_binlog syncBinlog, @@global.innodb_flush_log_at_trx_commit flushLog";
 
-/** Compares what was read back with what I5 requires; returns what is wrong. */
+/** Compares the result of SEMI_SYNC_SETTINGS_QUERY with what I5 requires, and returns the differences. */
 export function semiSyncProblems(row: Readonly<Record<string, unknown>>, k: number): string[] {
   const wanted: Record<string, string> = { syncBinlog: "1", flushLog: "1", enabled: k > 0 ? "1" : "0" };
   if (k > 0)
@@ -220,18 +210,18 @@ export function semiSyncProblems(row: Readonly<Record<string, unknown>>, k: numb
     .map(([name, value]) => `${name} is ${String(row[name])}, not ${value}`);
 }
 
-/** Where a fence or its group has closed it, it stays closed: OFF would take super_read_only along. */
+/** Keeps read_only on if a fence or Group Replication has set super_read_only, which OFF would also clear. */
 export const refuseWrites = (refuses: boolean): string =>
   `SET GLOBAL read_only=IF(@@global.super_read_only, 1, ${Number(refuses)})`;
 
-/** Lazy flushes of a replica: 0.4 s instead of 1.7 s of drain under load (mysql.md, Failover time). */
+/** A replica that flushes lazily drains in 0.4 s instead of 1.7 s under load (mysql.md, Failover time). */
 export const RELAXED = ["SET GLOBAL sync_binlog=0", "SET GLOBAL innodb_flush_log_at_trx_commit=2"];
 export const DURABLE = ["SET GLOBAL sync_binlog=1", "SET GLOBAL innodb_flush_log_at_trx_commit=1"];
 
 export const readHashes = ({ username }: Account): string =>
   `SELECT authentication_string hash FROM mysql.user WHERE user = ${escape(username)}`;
 
-/** The administrator; logged, so that every member has it. */
+/** These statements are logged, so that every member has the account. */
 export function rootAccount(root: Account, hosts: readonly string[]): string[] {
   return hosts.flatMap((host) => {
     const who = account(root.username, host);
@@ -239,15 +229,14 @@ export function rootAccount(root: Account, hosts: readonly string[]): string[] {
   });
 }
 
-/** `who`: as statements name an account. */
 export const administratorGrants = (who: string): string[] => [
   `GRANT ${ROOT_PRIVILEGES} ON *.* TO ${who} WITH GRANT OPTION`,
   `GRANT ${ROOT_DYNAMIC} ON *.* TO ${who} WITH GRANT OPTION`,
 ];
 
 /**
- * The application's database and its owner. In a grant a database's name is a pattern; with `partial_revokes`
- * it is none.
+ * Creates the application's database and account. In a grant, a database name is a pattern unless
+ * `partial_revokes` is on.
  */
 export function appAccount(
   app: Account & { readonly database: string },
@@ -273,9 +262,9 @@ function createOrAlter(who: string, password: string): string[] {
 }
 
 /**
- * A password with white space around it works with and without the white space: a shell's $(...) and many
- * tools that read a file drop the line break, an environment variable keeps it. No other password works in
- * addition to the one in the Secret. The second is a statement of its own.
+ * Makes a password with surrounding white space work both with and without it: a shell's $(...) and many
+ * tools drop a trailing newline, while an environment variable keeps it. Any other secondary password is
+ * discarded. Each clause needs its own statement.
  */
 export function bothWays(password: string): { readonly first: string; readonly second: string } {
   const bare = password.trim() || password;
@@ -285,8 +274,8 @@ export function bothWays(password: string): { readonly first: string; readonly s
 }
 
 /**
- * Options that MySQL takes online, as statements; undefined = MySQL's default. Reserved options (I1, I5) and
- * invalid names are left out, whatever the caller.
+ * An undefined value resets the option to MySQL's default. Reserved options (I1, I5) and invalid names are
+ * always omitted.
  */
 export function setGlobals(config: OnlineValues): string[] {
   return Object.entries(config)
@@ -309,18 +298,18 @@ function inSql(value: string | undefined): string {
   return /^-?\d+(\.\d+)?$/.test(value) ? value : escape(value);
 }
 
-/** Connection ids of the applier's workers; killing one rolls back what it applies. */
+/** Selects the connection ids of the applier's workers. Killing one rolls back its current transaction. */
 export const APPLIER_WORKERS = `SELECT t.processlist_id id
   FROM performance_schema.replication_applier_status_by_worker w
   JOIN performance_schema.threads t ON t.thread_id = w.thread_id
   WHERE t.processlist_id IS NOT NULL`;
 
-/** The connections over which these servers receive, from any address: each reports its UUID. */
+/** Finds these replicas' dump threads by the server UUID that each reports, whatever its address. */
 export const dumpThreads = (uuids: readonly string[]): string => `SELECT t.processlist_id id
   FROM performance_schema.user_variables_by_thread v JOIN performance_schema.threads t USING (thread_id)
   WHERE v.variable_name = 'replica_uuid' AND v.variable_value IN (${uuids.map((uuid) => escape(uuid)).join()})`;
 
-/** What scheduledEvents.ts compares. An event's times are in its own time zone. */
+/** Selects the events that scheduledEvents.ts compares. An event's times are in its own time zone. */
 export const EVENTS = `SELECT event_schema \`schema\`, event_name name, definer definer, status status, UNIX_TIMESTAMP(last_altered) altered,
   event_type = 'ONE TIME' AND on_completion = 'PRESERVE'
     AND COALESCE(CONVERT_TZ(execute_at, time_zone, '+00:00') <= UTC_TIMESTAMP(), 1) mayHaveRun,
@@ -339,9 +328,9 @@ export function forgetEvent({ schema, name }: EventNote): string {
 }
 
 /**
- * For a session of its own. Without DEFINER the definer would become the agent, and the character set that of
- * the session; everything else stays as it was. Not for names that are unsafe in that character set
- * (scheduledEvents.ts).
+ * Run these statements in a dedicated session. They restate the definer and character set, which would
+ * otherwise become the agent's; nothing else changes. Do not use them for names that are unsafe in that
+ * character set (scheduledEvents.ts).
  */
 export function alterEvent(event: Scheduled, to: "ENABLE" | "DISABLE"): string[] {
   const { schema, name, definer, charset, collation } = event;
@@ -353,13 +342,13 @@ export function alterEvent(event: Scheduled, to: "ENABLE" | "DISABLE"): string[]
   ];
 }
 
-/** The error where one row is expected. */
+/** "Subquery returns more than 1 row". */
 export const TWO_ROWS = 1242;
 
-/** Ends its batch with that error. */
+/** Builds a statement that aborts its batch with ER_SUBQUERY_NO_1_ROW if the condition is true. */
 export const failsIf = (condition: string): string =>
   `DO (SELECT 1 UNION ALL SELECT 1 FROM DUAL WHERE ${condition})`;
 
-/** One row; `late` is 1 when the time has passed. */
+/** The result is one row, in which `late` is 1 on a timeout. */
 export const untilExecuted = (gtids: string, seconds: number): string =>
   `SELECT WAIT_FOR_EXECUTED_GTID_SET(${escape(gtids)}, ${seconds}) late`;

@@ -1,6 +1,6 @@
 /**
- * In which order mysqld ends and its data are brought to the disk. On real ones:
- * test/process/long/ending.test.ts.
+ * Tests the order in which mysqld is stopped and its logs are synced.
+ * test/process/long/podTermination.test.ts uses real servers.
  */
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -21,17 +21,17 @@ const CLOSED = { ro: 1, offline: 1 };
 const HOST = { bootId: "boot", relaxed: true, running: true };
 
 interface Mysqld {
-  /** What it answers to the question whether it is closed. */
+  /** The response to the query that checks whether mysqld is fenced. */
   readonly look?: () => Promise<object>;
   /** How long it takes to stop. */
   readonly stopMs?: number;
   readonly stopApplying?: (did: string[]) => Promise<unknown>;
   readonly host?: typeof HOST;
-  /** It has ended already. */
+  /** mysqld has already exited. */
   readonly isGone?: true;
 }
 
-/** What was done to it, and what is on record afterwards. */
+/** Stops a fake mysqld. `did` lists the steps taken and the states saved. */
 async function stop({ look, stopMs = 0, host = HOST, isGone, stopApplying }: Mysqld, limitMs = 2_000) {
   const did: string[] = [];
   const ended: (() => void)[] = [];
@@ -87,7 +87,7 @@ async function stop({ look, stopMs = 0, host = HOST, isGone, stopApplying }: Mys
 
 const FLUSHES = ["FLUSH BINARY LOGS", "FLUSH LOCAL ENGINE LOGS"];
 
-test("a replica's data are on disk before its mysqld is asked to stop", async () => {
+test("syncs a replica's logs before asking mysqld to stop", async () => {
   const { did, stopped } = await stop({});
   await stopped;
   expect(did).toEqual([...FLUSHES, "noted: running", "SIGTERM", "ended", "noted: -"]);
@@ -97,7 +97,7 @@ test.each([
   ["does", () => Promise.resolve()],
   ["fails", () => Promise.reject(new Error("lost"))],
   ["hangs", () => new Promise(() => undefined)],
-])("its applier is to stop last, and %s: mysqld is asked", async (_, outcome) => {
+])("stops the applier last, and sends SIGTERM when that %s", async (_, outcome) => {
   const stopApplying = (did: string[]) => {
     did.push("STOP REPLICA");
     return outcome();
@@ -107,19 +107,19 @@ test.each([
   expect(did).toEqual([...FLUSHES, "noted: running", "STOP REPLICA", "SIGTERM", "ended", "noted: -"]);
 });
 
-test("a former primary's are, without a word", async () => {
+test("stops a former primary without flushing, because it is already durable", async () => {
   const { did, stopped } = await stop({ host: { ...HOST, relaxed: false } });
   await stopped;
   expect(did).toEqual(["SIGTERM", "ended", "noted: -"]);
 });
 
-test("one that does not stop is killed within its time; what it wrote is kept", async () => {
+test("kills a mysqld that does not stop in time, and syncs what it wrote", async () => {
   const { did, stopped } = await stop({ stopMs: 60_000 }, 500);
   await stopped;
   expect(did).toEqual([...FLUSHES, "noted: running", "SIGTERM", "killed", "noted: -"]);
 });
 
-test("one that somebody else has told to stop is neither killed nor told again", async () => {
+test("neither kills nor signals a mysqld that is already shutting down", async () => {
   const refused = Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" });
   const { did, end, stopped } = await stop({ look: () => Promise.reject(refused) });
   setTimeout(() => end("ended"), 100);
@@ -127,7 +127,7 @@ test("one that somebody else has told to stop is neither killed nor told again",
   expect(did).toEqual(["ended", "noted: relaxed"]);
 });
 
-test("one that may be written to is killed at once, and so is one that does not answer", async () => {
+test("immediately kills a mysqld that is writable or unresponsive", async () => {
   const open = await stop({ look: () => Promise.resolve({ ro: 0, offline: 0 }) });
   await open.stopped;
   expect(open.did).toEqual(["killed", "noted: relaxed"]);
@@ -136,7 +136,7 @@ test("one that may be written to is killed at once, and so is one that does not 
   expect(silent.did).toEqual(["killed", "noted: relaxed"]);
 });
 
-test("what a mysqld wrote on another machine, or before a reboot, is not taken for kept", async () => {
+test("does not record as durable what mysqld wrote on another node or before a reboot", async () => {
   const { did, stopped } = await stop({ host: { ...HOST, bootId: "another" }, isGone: true });
   await stopped;
   expect(did).toEqual([]);

@@ -1,10 +1,10 @@
 /**
- * Stops mysqld with its pod so that this member needs no copy of another's data afterwards.
+ * Stops mysqld when its pod terminates, in a way that does not require a clone afterwards.
  *
- * A replica's mysqld flushes lazily (verbs/follow.ts): on another node, or after a reboot, what it held
- * counts as lost. But the kernel has what a dead process has written, and a sync brings it to the disk. So
- * that is done before mysqld is asked to stop, and a kill from then on costs a crash recovery and no copy;
- * and again when mysqld has ended, in whatever way.
+ * A replica flushes lazily (actions/follow.ts), so its data counts as lost after a reboot or a move to
+ * another node. But the kernel keeps what a dead process wrote, and a sync makes it durable. The logs are
+ * synced before mysqld is asked to stop, so that a later kill costs only a crash recovery, and again after it
+ * has exited in any way.
  */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -16,40 +16,42 @@ import { isClosed } from "./gate";
 import { isGone } from "./session";
 import { withTimeout } from "../timeout";
 
-/** Time that is left for a killed mysqld to be gone, and for its logs to be synced. */
+/** The time reserved for a killed mysqld to exit and for its logs to be synced. */
 const AFTER_MS = 5_000;
-/** As a share of a short limit. */
+/** With a short deadline, at most this fraction of it is reserved. */
 const AFTER = 0.2;
-/** For the logs of a slow disk. After that mysqld is asked to stop all the same. */
+/** If syncing the logs takes longer, mysqld is asked to stop anyway. */
 const DURABLE_MS = 15_000;
 /**
  * A mysqld that was told to stop by another process cannot be made durable first. That is usually a node's
  * service manager, which kills every process 90 s after it has asked (systemd's DefaultTimeoutStopSec).
  */
 const SIGNALLED_MS = 75_000;
-/** For the applier. One that takes longer undoes a large transaction, and mysqld's end waits for that, too. */
+/**
+ * An applier that takes longer is rolling back a large transaction, which mysqld's shutdown also waits for.
+ */
 const APPLIER_MS = 5_000;
 const LOOK_MS = 50;
 
 export interface StopOptions {
-  /** No client can write there: it may end by itself. */
+  /** No client can write, so mysqld may shut down gracefully. */
   readonly clean: boolean;
-  /** Until this process ends, too. */
+  /** The time until the agent itself is killed. */
   readonly limitMs: number;
-  /** Resolves when no `follow` is at work, which would have it flush lazily again. */
+  /** Resolves when no `follow` action is running. That action would relax durability again. */
   readonly endFollow: () => Promise<void>;
   /**
-   * A mysqld that ends cuts its receiver off wherever that is, and then waits a minute for the rest of the
-   * transaction (mysql.md, Half-received transactions).
+   * Stops replication first. A shutdown would interrupt the receiver mid-transaction and then wait a minute
+   * for the rest (mysql.md, Half-received transactions).
    */
   readonly stopApplying: () => Promise<void>;
 }
 
-/** Resolves when mysqld has ended. Failures that only cost time later do not reject. */
+/** Resolves when mysqld has exited. Failures that only make the next start slower are logged, not thrown. */
 export async function stopMysqld(server: Server, options: StopOptions): Promise<void> {
   const { clean, limitMs } = options;
   const killAt = performance.now() + limitMs - Math.min(AFTER_MS, AFTER * limitMs);
-  const next = server.nextExit(); // Before it is looked at: it may be about to end.
+  const next = server.nextExit(); // Subscribe first, because mysqld may be about to exit.
   const { pid } = await server.state();
   if (pid !== undefined) {
     const standing = clean ? await standingOf(server) : "open";
@@ -62,23 +64,26 @@ export async function stopMysqld(server: Server, options: StopOptions): Promise<
   );
 }
 
-/** open: clients that wait for an acknowledgement would get an OK. leaving: it is shutting down already. */
+/**
+ * "open": SIGTERM would confirm commits that await acknowledgement. "leaving": mysqld is already shutting
+ * down.
+ */
 type Standing = "open" | "closed" | "leaving";
 
-/** What cannot be seen counts as open. */
+/** A state that cannot be determined counts as open. */
 async function standingOf(server: Server): Promise<Standing> {
   const endsAt = performance.now() + server.limits.readOnlyMs;
   for (;;) {
     try {
       return (await isClosed(server, "control")) ? "closed" : "open";
     } catch (error) {
-      // A mysqld that never let the agent in is still starting, and would take long to stop.
+      // A mysqld that has never accepted the agent's login is still starting, and would take long to stop.
       if (server.hasServed && (server.runningPid === undefined || isGone(error))) return "leaving";
       if (!server.hasServed || performance.now() > endsAt) {
         server.options.log("cannot see whether mysqld is closed", { error: errorText(error) });
         return "open";
       }
-      await sleep(LOOK_MS); // A connection broke: the next one shows why.
+      await sleep(LOOK_MS); // The connection broke. The next attempt shows why.
     }
   }
 }
@@ -89,7 +94,7 @@ interface Ending extends StopOptions {
   readonly exit: Promise<unknown>;
 }
 
-/** Gives it the time that is left; then it is killed. */
+/** Lets mysqld shut down in the remaining time, and then kills it. */
 async function end(server: Server, ending: Ending): Promise<void> {
   const { standing, killAt, exit, endFollow, stopApplying } = ending;
   const startedAt = performance.now();
@@ -106,16 +111,16 @@ async function end(server: Server, ending: Ending): Promise<void> {
       server.options.log("mysqld is stopped before its applier", { error: errorText(error) }),
     );
     server.closeSessions();
-    // Refused when it has ended meanwhile.
+    // The request fails if mysqld has already exited.
     await server.supervisor.request({ do: "signal", signal: "SIGTERM" }).catch(() => undefined);
   }
   await exit.finally(() => clearTimeout(timer));
 }
 
 /**
- * From here on all that this replica acknowledges or executes is on disk first, and so is everything before;
- * then the record says so. FLUSH BINARY LOGS waits for commits that began before, which may still use the old
- * settings.
+ * Makes everything that this replica has acknowledged or executed durable, as well as everything that
+ * follows, and records that in the saved state. FLUSH BINARY LOGS waits for earlier commits, which may still
+ * use the old settings.
  */
 async function makeDurable(
   server: Server,
@@ -124,7 +129,7 @@ async function makeDurable(
   const { host, paths, log } = server.options;
   const work = async (): Promise<void> => {
     await endFollow();
-    if (!host.host.relaxed || !host.mustHaveData) return; // A previous primary's clients wait for its port.
+    if (!host.host.relaxed || !host.mustHaveData) return; // A former primary's clients wait for its port.
     await server.settled();
     const flushes = ["FLUSH BINARY LOGS", "FLUSH LOCAL ENGINE LOGS"];
     await server.session("stop").batch([...DURABLE, "SET GLOBAL sync_relay_log=1", ...flushes]);
@@ -141,7 +146,9 @@ async function makeDurable(
   }
 }
 
-/** mysqld wrote everything since this kernel booted, so the kernel or the disk has it. */
+/**
+ * If mysqld ran under the current boot of the kernel, everything it wrote is in the page cache or on disk.
+ */
 async function keepWhatItWrote(server: Server): Promise<void> {
   const { host, bootId, paths } = server.options;
   if (!host.host.running || host.host.bootId !== bootId) return;
@@ -150,7 +157,7 @@ async function keepWhatItWrote(server: Server): Promise<void> {
   await host.saveHost({ ...host.host, running: false });
 }
 
-/** InnoDB's redo log is all that its other files need after a power cut. */
+/** InnoDB can recover its other files from the redo log after a power loss. */
 async function syncLogs(datadir: string): Promise<void> {
   const redo = join(datadir, "#innodb_redo");
   const logs = (await readdir(datadir)).filter((name) => /^(binlog|relay)\./.test(name));

@@ -1,4 +1,6 @@
-/** The agent's end of the supervisor's socket. Losing it is the end of the agent: it can no longer fence. */
+/**
+ * The agent's side of the supervisor's socket. Without this connection the agent can no longer fence mysqld.
+ */
 import { createConnection, type Socket } from "node:net";
 import {
   lineSplitter,
@@ -12,7 +14,7 @@ import {
 export interface SupervisorListener {
   onExit(exit: Exit): void;
   onShutdown(limitMs: number): void;
-  /** The supervisor is gone. */
+  /** The connection to the supervisor was lost. */
   onLost(error: Error): void;
 }
 
@@ -40,7 +42,7 @@ export class SupervisorClient {
     const split = lineSplitter();
     this.socket.setEncoding("utf8");
     this.socket.on("data", (chunk: string) => {
-      // The only writer is our own supervisor of the same release.
+      // Only the pod's own supervisor writes here, so messages are trusted to follow the protocol.
       for (const line of split(chunk)) this.onMessage(JSON.parse(line) as FromSupervisor);
     });
     this.socket.on("error", (error) => this.lost(error));
@@ -90,8 +92,8 @@ export class SupervisorClient {
 }
 
 /**
- * Ends whatever mysqld runs, for an agent that has not opened its volume yet. It is closed: no client waits
- * for an OK. Resolves when it is gone. @throws Error with the supervisor's reason
+ * Kills any running mysqld and waits for its exit, for an agent that has not opened its volume yet. mysqld is
+ * closed to clients at that point, so no commit is waiting. @throws Error with the supervisor's reason
  */
 export async function endMysqld(path: string): Promise<void> {
   const ignore = (): void => undefined;
@@ -100,7 +102,7 @@ export async function endMysqld(path: string): Promise<void> {
   const client = new SupervisorClient(path, { onExit: () => ended(), onShutdown: ignore, onLost: ignore });
   try {
     const { pid } = await client.request({ do: "state" });
-    // Refused when it has ended meanwhile: then its exit is told all the same.
+    // The signal fails if mysqld has just exited, but the exit is still reported.
     if (pid !== undefined) {
       await client.request({ do: "signal", signal: "SIGKILL" }).catch(ignore);
       await exit;

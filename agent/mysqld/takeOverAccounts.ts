@@ -34,7 +34,7 @@ async function replaceAccounts(server: Server): Promise<void> {
   log("the data of the backup has the accounts of this cluster", { former });
 }
 
-/** After an in-place restore. Skipping it would bring back dropped accounts and replaced passwords. */
+/** Runs after an in-place restore. Skipping it would bring back dropped accounts and replaced passwords. */
 async function applyKeptAccounts(server: Server): Promise<void> {
   const { secrets, paths } = server.options;
   const query = (statement: string) => server.session("control").query(statement);

@@ -53,6 +53,6 @@ test.each([
     ),
     back: [],
   },
-])("an option that nobody asks for any more: $name", ({ told, wanted = {}, config = "", back }) => {
+])("resetting removed options $name", ({ told, wanted = {}, config = "", back }) => {
   expect(setGlobals(unasked(told, { wanted, started: config }))).toEqual(back);
 });

@@ -1,10 +1,8 @@
 /**
- * Options that nobody asks for any more. A mysqld that had one, from its start or since, is brought to what
- * it would have without: otherwise a removed option stays in force until the next restart, and on the others
- * another one.
+ * Resets options that are no longer specified, whether they were set at startup or at run time. Otherwise a
+ * removed option would stay in effect until the next restart, and members would differ.
  *
- * What it was told is asked of mysqld itself, so it does not matter who told it, or whether this agent was
- * there.
+ * mysqld itself reports which options were set, so it does not matter which agent set them.
  */
 import { CLONE_BANDWIDTH_OPTION } from "../../api/mysql/clone";
 import { canonicalOption, optionInfo } from "../../api/mysql/options";
@@ -15,7 +13,7 @@ import type { Row, Session } from "./session";
 
 const LIMIT_MS = 5_000;
 
-/** Also with `performance_schema=OFF`. Nobody but the agents may SET GLOBAL. */
+/** This also works with `performance_schema=OFF`. Only the agents may run SET GLOBAL. */
 const TOLD =
   "SELECT variable_name name, variable_source source FROM performance_schema.variables_info WHERE variable_source IN ('DYNAMIC', 'EXPLICIT')";
 
@@ -27,14 +25,14 @@ const ELSEWHERE: readonly string[] = [
   ...["event_scheduler", "innodb_log_checksums", "max_binlog_cache_size", "max_binlog_size"],
 ];
 
-/** Of these DEFAULT means what mysqld was started with (measured, 9.7.4). */
+/** For these options, DEFAULT means the value that mysqld was started with (measured on 9.7.4). */
 const BY_VALUE: Readonly<Record<string, string>> = {
   character_set_filesystem: "binary",
   character_set_server: "utf8mb4",
   collation_server: "utf8mb4_0900_ai_ci",
   default_storage_engine: "InnoDB",
   default_tmp_storage_engine: "InnoDB",
-  // Twice the innodb_io_capacity of the start.
+  // DEFAULT would be twice the innodb_io_capacity at startup.
   innodb_io_capacity_max: "20000",
   lc_messages: "en_US",
   lc_time_names: "en_US",
@@ -42,26 +40,26 @@ const BY_VALUE: Readonly<Record<string, string>> = {
 
 const OURS: Readonly<Record<string, string>> = { ...DEFAULTS, ...ONLINE_DEFAULTS };
 
-/** undefined: MySQL's default. */
+/** An undefined value stands for MySQL's default. */
 export type OnlineValues = Readonly<Record<string, string | undefined>>;
 
 export interface Asked {
-  /** What mysqld is to have, by name. */
+  /** The desired options. */
   readonly wanted: OnlineValues;
-  /** The user's my.cnf that it was started with. */
+  /** The user's my.cnf that mysqld was started with. */
   readonly started: string;
 }
 
-/** What brings back all that is not asked for. @throws the server's error */
+/** Returns the reset value of each option that is set but not desired. @throws the server's error */
 export async function takenBack(session: Pick<Session, "query">, asked: Asked): Promise<OnlineValues> {
   return unasked(await session.query(TOLD, LIMIT_MS), asked);
 }
 
-/** Pure. `told`: the answer to TOLD. */
+/** `setVariables` is the result of SET_VARIABLES_QUERY. */
 export function unasked(told: readonly Row[], { wanted, started }: Asked): OnlineValues {
   const written = namesIn(started);
   const present = new Set(Object.keys(wanted).map(oneName));
-  // SET GLOBAL of the character set brings its own collation.
+  // Setting the character set also sets the collation.
   if (present.has("character_set_server")) present.add("collation_server");
   const names = told
     .filter(({ name, source }) => source === "DYNAMIC" || written.has(String(name)))
@@ -74,8 +72,8 @@ export function unasked(told: readonly Row[], { wanted, started }: Asked): Onlin
 const namesIn = (config: string): ReadonlySet<string> =>
   new Set(config.split("\n").map((line) => canonicalOption(line.split("=")[0] ?? "")));
 
-/** Whether my.cnf has it behind `loose_`: such a one waits for a restart, also to be taken back. */
+/** An option with the `loose_` prefix is changed or reset only by a restart. */
 export const isLoose = (config: string, name: string): boolean => namesIn(config).has(`loose_${name}`);
 
-/** MySQL has two names for many options, and tells both. */
+/** MySQL has two names for many options, and reports both. */
 const oneName = (name: string): string => name.replaceAll("slave", "replica").replaceAll("master", "source");

@@ -1,4 +1,4 @@
-/** `default_time_zone` on data whose tables of time zones may be empty. */
+/** Applies `default_time_zone` to a server whose time zone tables may be empty. */
 import { escape } from "mysql2";
 import { errorText } from "../../api/kinds/errorText";
 import { ANY_TIME_ZONE, timeZoneStatements } from "../../api/mysql/timeZones";
@@ -7,9 +7,9 @@ import { errorNumber, type Session } from "./session";
 const UNKNOWN_ZONE = 1298;
 
 /**
- * Sets the zone of `default_time_zone` on a mysqld that lets no client in; where its tables lack the zone, it
- * fills them first, by `write`.
- * @returns why mysqld does not take it. @throws what is no refusal
+ * Sets the global time zone. If the zone is unknown and the tables are empty, loads them with `write` first.
+ * @returns MySQL's error if it still does not know the zone
+ * @throws any other error
  */
 export async function setTimeZone(
   session: Pick<Session, "query">,

@@ -29,11 +29,11 @@ test.each([
     list: [session(5, "Killed", 900)],
     transactions: [transaction(5, 1e6, 900)],
   },
-])("nothing worth waiting for: $name", ({ transactions, list }) => {
+])("a switchover does not wait for $name", ({ transactions, list }) => {
   expect(said(transactions, list)).toBeUndefined();
 });
 
-test("an UPDATE of many rows that still runs, before an ALTER TABLE and a transaction that waits for its client", () => {
+test("describes the longest transaction and counts the others, including DDL and large idle transactions", () => {
   const list = [
     session(5, "Query", 83, { Info: "UPDATE orders SET paid = 1" }),
     session(6, "Query", 20, { Info: "/* migration */ ALTER TABLE orders ADD COLUMN x INT" }),
@@ -44,12 +44,12 @@ test("an UPDATE of many rows that still runs, before an ALTER TABLE and a transa
   );
 });
 
-test("the lock under which a backup copies, though its session is idle", () => {
+test("reports a backup lock even if its session is idle", () => {
   const list = [session(9, "Sleep", 40, { User: "root", Host: "localhost" })];
   expect(said([], list, [{ id: 9 }])).toBe("the backup lock of connection 9 (root from localhost)");
 });
 
-test("one that is being committed is told apart: it ends by itself", () => {
+test("distinguishes a committing transaction from one that can still be rolled back", () => {
   const committing = session(7, "Query", 9, { State: "waiting for handler commit" });
   expect(found([transaction(7, 20_000, 40)], [committing])?.commits).toBe(true);
   expect(found([transaction(7, 20_000, 40)], [session(7, "Sleep", 9)])?.commits).toBe(false);

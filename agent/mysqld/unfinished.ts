@@ -1,45 +1,48 @@
 /**
- * What a planned hand-over would interrupt: transactions that have done much and have not committed, whose
- * clients would have to begin again, and locks under which someone copies the data: without the lock the copy
- * is useless, and no error says so. Pure.
+ * Finds the work that a switchover would interrupt: large uncommitted transactions, which clients would have
+ * to repeat, and backup locks, whose loss makes a backup inconsistent without any error.
  */
 import type { Row } from "./session";
 import { clientsIn, processlistRow, countWaitingForAcks } from "./processlist";
 
-/** Answered together with SHOW PROCESSLIST. */
+/** Run this together with SHOW PROCESSLIST. */
 export const TRANSACTIONS = `SELECT trx_mysql_thread_id id, trx_rows_modified changed,
   TIMESTAMPDIFF(SECOND, trx_started, NOW()) seconds FROM information_schema.innodb_trx`;
 
-/** FLUSH TABLES WITH READ LOCK, LOCK INSTANCE FOR BACKUP. */
+/** Finds the holders of FLUSH TABLES WITH READ LOCK and LOCK INSTANCE FOR BACKUP. */
 export const BACKUP_LOCKS = `SELECT t.processlist_id id FROM performance_schema.metadata_locks l
   JOIN performance_schema.threads t ON t.thread_id = l.owner_thread_id
   WHERE l.object_type IN ('GLOBAL', 'BACKUP LOCK') AND l.lock_type = 'SHARED' AND l.lock_status = 'GRANTED'`;
 
 /**
- * Less than this is repeated in a moment and not worth waiting for. An idle session's few rows may never be
- * committed.
+ * A smaller transaction is quick to repeat and not worth waiting for. An idle session may never commit its
+ * few rows.
  */
 const CHANGED_MIN = 10_000;
-/** A statement that has run for so long is not a short one. */
 const RUNS_SECONDS = 3;
-/** These show no rows. */
+/** These statements report no changed rows. */
 const DDL = /^\s*(\/\*.*?\*\/\s*)*(alter|create|optimize|repair|load)\b/is;
 
 export interface Unfinished {
-  /** In words for people. */
+  /** A noun phrase for messages. */
   readonly what: string;
-  /** One is being sent to replicas: it ends by itself, and can no longer be undone. */
+  /**
+   * One of the transactions is being sent to the replicas. It will finish and can no longer be rolled back.
+   */
   readonly commits: boolean;
 }
 
-/** The answers to the questions above, and to SHOW PROCESSLIST. */
+/** The results of the two queries above and of SHOW PROCESSLIST. */
 export interface Sessions {
   readonly transactions: readonly Row[];
   readonly locks: readonly Row[];
   readonly list: readonly Row[];
 }
 
-/** Names the longest; undefined = nothing worth waiting for. `own`: accounts of the agents. */
+/**
+ * Describes the longest one, or returns undefined if nothing is worth waiting for. `own` lists the agents'
+ * accounts.
+ */
 export function unfinished(
   { transactions, locks, list }: Sessions,
   own: readonly string[],

@@ -1,9 +1,7 @@
-/** Options in the user's my.cnf. Pure. */
+/** Reads options from the user's my.cnf. */
 import { bareOption } from "../../api/mysql/options";
 
-/**
- * The value of an option, by its bare name, without quotes; the last one counts. undefined = it is not there.
- */
+/** Returns the option's last value without quotes, or undefined if it is not set. `option` has no prefix. */
 export function userOption(userConfig: string, option: string): string | undefined {
   const lines = userConfig.split("\n").map((line) => line.split("="));
   const found = lines.filter(([name = ""]) => bareOption(name) === option).at(-1);

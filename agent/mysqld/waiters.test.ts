@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Waiters } from "./waiters";
 
-test("an answer arrives, and nothing of it is kept", async () => {
+test("delivers a query's response and retains nothing", async () => {
   const waiters = new Waiters();
   const answers = Array.from({ length: 100 }, (_, at) => waiters.wait(Promise.resolve(at)));
   expect(waiters.size).toBe(100);
@@ -9,13 +9,13 @@ test("an answer arrives, and nothing of it is kept", async () => {
   expect(waiters.size).toBe(0);
 });
 
-test("an error arrives, and nothing of it is kept", async () => {
+test("delivers a query's error and retains nothing", async () => {
   const waiters = new Waiters();
   await expect(waiters.wait(Promise.reject(new Error("no")))).rejects.toThrow("no");
   expect(waiters.size).toBe(0);
 });
 
-test("who waits when the connection breaks is refused, and whoever asks later", async () => {
+test("rejects pending and later queries when the connection breaks", async () => {
   const waiters = new Waiters();
   const hanging = waiters.wait(new Promise(() => undefined));
   waiters.refuseAll(new Error("broken"));

@@ -1,18 +1,16 @@
 /**
- * Callers that wait for a connection's answers. All of them can be refused at once, and nothing is kept after
- * an answer: a race against one promise that lives as long as the connection would keep every answer ever
- * given, and the agent would run out of memory.
+ * Tracks the queries that await a connection's responses, so that all can be rejected together. Racing each
+ * against one long-lived promise would retain every response, and the agent would run out of memory.
  */
 export class Waiters {
   private readonly rejects = new Set<(error: Error) => void>();
   private failure: Error | undefined;
 
-  /** How many wait now. */
   get size(): number {
     return this.rejects.size;
   }
 
-  /** The answer, or the error of `refuseAll`, whichever comes first. */
+  /** Settles with the response or with the error from `rejectAll`, whichever comes first. */
   wait<T>(answer: Promise<T>): Promise<T> {
     const { failure } = this;
     if (failure !== undefined) return Promise.reject(failure);
@@ -26,7 +24,7 @@ export class Waiters {
     });
   }
 
-  /** Refuses the waiting callers, and all that come from now on. */
+  /** Rejects all pending and future queries. */
   refuseAll(error: Error): void {
     this.failure ??= error;
     for (const reject of this.rejects) reject(error);

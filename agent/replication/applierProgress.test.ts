@@ -7,11 +7,11 @@ test.each([
   { name: "a transaction more", look: { executed: "u:1-8", work: 50_000 }, moves: true },
   { name: "amid a long one", look: { executed: "u:1-7", work: 51_000 }, moves: true },
   { name: "what an idle server does", look: { executed: "u:1-7", work: 50_090 }, moves: false },
-])("progress: $name", ({ look, moves }) => {
+])("applier progress $name", ({ look, moves }) => {
   expect(progressAfter(last, { ...look, at: 300 }).at).toBe(moves ? 300 : 100);
 });
 
-test("little by little is progress, too: it counts from the last that was seen", () => {
+test("small amounts of applier activity add up to progress", () => {
   let progress = progressAfter(undefined, last);
   for (let look = 1; look <= 10; look += 1)
     progress = progressAfter(progress, { ...last, work: last.work + 100 * look, at: 100 + look });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { NO_RESTARTS, onApplier, RESTART_MS, type ApplierRestarts } from "./applierRestart";
 
-/** Starts within a time in which it fails as soon as it is started; looked at every 200 ms. */
+/** Polls a simulated applier every 200 ms and returns the times at which it is restarted. */
 function startsOf(forMs: number, failed: (now: number) => boolean): number[] {
   const starts: number[] = [];
   let care: ApplierRestarts = NO_RESTARTS;
@@ -13,9 +13,9 @@ function startsOf(forMs: number, failed: (now: number) => boolean): number[] {
   return starts;
 }
 
-test("one that runs is left alone", () => expect(startsOf(600_000, () => false)).toEqual([]));
+test("does not restart a running applier", () => expect(startsOf(600_000, () => false)).toEqual([]));
 
-test("one that fails is started after a second, and later each time, at last once a minute", () => {
+test("restarts a failing applier after one second, backing off to once a minute", () => {
   const starts = startsOf(600_000, () => true);
   expect(starts.slice(0, 4)).toEqual([1_000, 3_200, 7_400, 15_600]);
   const last = starts.slice(-2);
@@ -23,12 +23,12 @@ test("one that fails is started after a second, and later each time, at last onc
   expect(starts.length).toBeLessThan(20);
 });
 
-test("one that was mended begins with a second again", () => {
+test("resets the applier's backoff after it has recovered", () => {
   const starts = startsOf(300_000, (now) => now < 10_000 || now >= 200_000);
   expect(starts.find((at) => at >= 200_000)).toBe(201_000);
 });
 
-test("one that runs for a moment after each start is not taken for mended", () => {
+test("keeps backing off if the applier runs only briefly after each restart", () => {
   let started = -Infinity;
   let starts = 0;
   let care: ApplierRestarts = NO_RESTARTS;

@@ -1,6 +1,6 @@
 /**
- * Watches writers that wait on a healthy primary: whether what they wait for is making progress, and whose it
- * is. One large commit, or one lock, holds up all writers; the status names the cause.
+ * Diagnoses blocked writes on a healthy primary, where one large commit or one lock can hold up all writers.
+ * It finds the responsible session for the status, and tracks whether the commit is making progress.
  */
 import type { Server } from "../mysqld/server";
 import type { Row } from "../mysqld/session";
@@ -8,35 +8,34 @@ import { sendProgressAfter, sentBytes, type SendProgress, type Sent } from "./se
 import { clientsIn, processlistRow, countWaitingForAcks } from "../mysqld/processlist";
 import { ownUsernames } from "../mysqld/gate";
 
-/** Since when all writers wait, and for what. For people. */
 export interface Blocked {
-  /** ms since 1970. */
+  /** When writes became blocked, in Unix milliseconds. */
   readonly since: number;
-  /** Ends the sentence "writes wait for …". */
+  /** A noun phrase that can follow "waiting for". */
   readonly by: string;
 }
 
-/** What the monitor sees of it. */
 export interface Wait {
-  /** Monotonic ms since when commits or a row of our own have waited; undefined: they do not. */
+  /** Since when commits or the agent's probe have been waiting, in monotonic milliseconds. */
   readonly since?: number;
   /**
-   * A lock keeps our row out, and no commit waits for replicas: the lock itself may wait for such a commit.
+   * A lock is blocking the probe, and no commit is waiting for replicas. A lock may itself wait for such a
+   * commit.
    */
   readonly isLock: boolean;
 }
 
 /** A wait of a second needs no explanation. */
 const NAME_AFTER_MS = 2_000;
-/** Events for each nightly backup's short lock would teach people to ignore events. */
+/** An event for every nightly backup's short lock would teach users to ignore events. */
 const TELL_AFTER_MS = 5_000;
 const LOOK_AFTER_MS = 500;
 const LOOK_MS = 1_000;
 const LIMIT_MS = 2_000;
 
 /**
- * What each replica that acknowledges has been sent. Empty without performance_schema: then no progress is
- * known.
+ * Selects the bytes sent to each semi-sync replica. Without the Performance Schema it is empty, and no
+ * progress is seen.
  */
 export const SENT = `SELECT u.variable_value replica, u.thread_id connection, s.variable_value bytes
   FROM performance_schema.user_variables_by_thread u
@@ -46,8 +45,8 @@ export const SENT = `SELECT u.variable_value replica, u.thread_id connection, s.
   WHERE u.variable_name = 'replica_uuid'`;
 
 /**
- * The session that has, or is next to have, a lock that keeps our row out: usually FLUSH TABLES WITH READ
- * LOCK.
+ * Selects the session that holds, or is first in line for, a lock that blocks the probe. That is usually
+ * FLUSH TABLES WITH READ LOCK.
  */
 export const LOCKS = `SELECT t.processlist_id id, t.processlist_user user, t.processlist_host host,
     IF(t.processlist_command = 'Sleep', t.processlist_time, 0) idleSeconds, l.object_type type
@@ -65,25 +64,25 @@ export class BlockedWritesWatch {
   private busy = false;
   private isTold = false;
 
-  /** @param tell is called once for each wait that lasts */
+  /** @param emitEvent called once for each long wait */
   constructor(
     private readonly server: Server,
     private readonly tell: (by: string) => void,
   ) {}
 
-  /** What writers wait for, once it has taken a while. */
+  /** What is blocking writes, once the wait has exceeded REPORT_AFTER_MS. */
   get now(): Blocked | undefined {
     return this.blocked;
   }
 
-  /** Monotonic ms of the last sign of progress in what commits wait for; -Infinity: there is none. */
+  /** When the blocking commit last made progress, in monotonic milliseconds, or -Infinity if it has not. */
   get movedAt(): number {
     return this.sending?.movedAt ?? -Infinity;
   }
 
-  /** Called again and again while the primary is open. */
+  /** The monitor calls this on every poll while the primary is open. */
   watch({ since, isLock }: Wait): void {
-    // A later beginning: the previous wait is over, this is another one.
+    // A later start time means that the previous wait has ended and a new one has begun.
     if (since === undefined || (this.since !== undefined && since > this.since)) this.forget();
     this.since = since;
     const now = performance.now();
@@ -92,11 +91,11 @@ export class BlockedWritesWatch {
     this.lookedAt = now;
     this.busy = true;
     const look = isLock ? this.lookAtLock(since) : this.lookAtCommits(since);
-    // What cannot be seen counts as no progress.
+    // A failed inspection counts as no progress.
     void look.catch(() => undefined).finally(() => (this.busy = false));
   }
 
-  /** No writer waits, or this member no longer leads. */
+  /** Call this when no writer is waiting or this member is no longer the primary. */
   forget(): void {
     this.since = this.sending = this.blocked = undefined;
     this.lookedAt = -Infinity;
@@ -138,7 +137,7 @@ const sentOf = (row: Row): Sent => ({
 const whose = (id: unknown, user: unknown, host: unknown): string =>
   `connection ${String(id)} (${String(user)} from ${String(host)})`;
 
-/** The one that has taken longest: the others queued behind it. */
+/** Describes the commit that has waited longest, because the others are queued behind it. */
 export function committing(list: readonly Row[], own: readonly string[], bytes: number): string {
   const theirs = list.filter((row) => {
     const one = processlistRow(row);
