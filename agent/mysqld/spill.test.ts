@@ -13,32 +13,32 @@ const look = (bytes: number, written: Clients, held: Clients = {}) => ({
 
 test.each([
   [
-    "a large sort beside small commits",
+    "kills a large sort, not the small commits alongside it",
     look(900, { 7: 900, 8: 50 }),
     look(950, { 7: 950, 8: 51 }),
     "QUERY 7",
   ],
   [
-    "one that has written much before, and sorts nothing now",
+    "spares a session that wrote a lot earlier but is not writing now",
     look(900, { 7: 9, 8: 5_000 }),
     look(950, { 7: 59, 8: 5_000 }),
     "QUERY 7",
   ],
   [
-    "a transaction that holds much and waits, beside a bulk load",
+    "kills nothing if a large transaction is idle during a bulk load",
     look(900, { 7: 900, 8: 50 }),
     look(900, { 7: 900, 8: 90 }),
     undefined,
   ],
   [
-    "many at once: nobody stands out",
+    "kills nothing if no session dominates the growth",
     look(900, { 7: 1, 8: 1, 9: 1 }),
     look(990, { 7: 31, 8: 31, 9: 31 }),
     undefined,
   ],
-  ["whoever came in between is not known yet", look(900, {}), look(950, { 7: 50 }), undefined],
+  ["spares a session that connected between the two samples", look(900, {}), look(950, { 7: 50 }), undefined],
   [
-    "a table for a result between two steps, which the server writes",
+    "kills the connection that holds a large internal temporary table",
     look(900, { 7: 1 }, { 7: 850, 8: 20 }),
     look(900, { 7: 1 }, { 7: 850, 8: 20 }),
     "CONNECTION 7",

@@ -85,7 +85,11 @@ export function limitTemporaryFiles(server: Server): void {
     if (busy || performance.now() < dueAt) return;
     busy = true;
     void look()
-      .catch((error: unknown) => server.options.log("temporary files not seen", { error: errorText(error) }))
+      .catch((error: unknown) =>
+        server.options.log("failed to check the size of mysqld's temporary files", {
+          error: errorText(error),
+        }),
+      )
       .finally(() => (busy = false));
   });
 }
@@ -97,7 +101,8 @@ async function endSpiller(server: Server, pid: number): Promise<void> {
   const found = sessionToEnd(before, after);
   if (found === undefined) return;
   await server.session("spill").query(`KILL ${found.end} ${found.id}`, ANSWER_MS);
-  const what = "a statement is ended: its temporary files take more than they leave free";
+  const what =
+    "killed a statement because temporary files were using more space than is left on the data volume";
   server.options.log(what, { connection: found.id, bytes: after.bytes });
 }
 

@@ -115,7 +115,8 @@ export function reapplyStartupSettings(server: Server): void {
     same: Object.is,
     everyMs: 0,
     retryMaxMs: RETRY_MAX_MS,
-    onError: (error) => server.options.log("startup settings were not applied", { error: errorText(error) }),
+    onError: (error) =>
+      server.options.log("failed to apply the startup settings", { error: errorText(error) }),
   }).want(server.runningPid);
 }
 
@@ -150,7 +151,10 @@ const CLOSED =
 
 async function assertClosed(server: Server): Promise<void> {
   const open = openSettings(await server.session("control").row(CLOSED));
-  if (open.length > 0) throw new Error(`mysqld booted open and was killed: ${open.join(", ")}`);
+  if (open.length > 0)
+    throw new Error(
+      `mysqld was killed because it started with unsafe settings; failed checks: ${open.join(", ")}`,
+    );
 }
 
 async function exemptOwnAccounts(server: Server): Promise<void> {

@@ -94,7 +94,7 @@ test("syncs a replica's logs before asking mysqld to stop", async () => {
 });
 
 test.each([
-  ["does", () => Promise.resolve()],
+  ["succeeds", () => Promise.resolve()],
   ["fails", () => Promise.reject(new Error("lost"))],
   ["hangs", () => new Promise(() => undefined)],
 ])("stops the applier last, and sends SIGTERM when that %s", async (_, outcome) => {

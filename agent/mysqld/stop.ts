@@ -60,7 +60,7 @@ export async function stopMysqld(server: Server, options: StopOptions): Promise<
   }
   next.forget();
   await keepWhatItWrote(server).catch((error: unknown) =>
-    server.options.log("what mysqld wrote may not be on disk", { error: errorText(error) }),
+    server.options.log("failed to sync mysqld's logs to disk after it exited", { error: errorText(error) }),
   );
 }
 
@@ -80,7 +80,10 @@ async function standingOf(server: Server): Promise<Standing> {
       // A mysqld that has never accepted the agent's login is still starting, and would take long to stop.
       if (server.hasServed && (server.runningPid === undefined || isGone(error))) return "leaving";
       if (!server.hasServed || performance.now() > endsAt) {
-        server.options.log("cannot see whether mysqld is closed", { error: errorText(error) });
+        server.options.log(
+          "failed to check whether mysqld is read-only; killing it instead of shutting it down",
+          { error: errorText(error) },
+        );
         return "open";
       }
       await sleep(LOOK_MS); // The connection broke. The next attempt shows why.
@@ -102,13 +105,15 @@ async function end(server: Server, ending: Ending): Promise<void> {
   const isDurable = standing === "closed" && (await makeDurable(server, { endFollow, limitMs: left() / 2 }));
   const limitMs = Math.min(left(), isDurable ? Infinity : startedAt + SIGNALLED_MS - performance.now());
   const timer = setTimeout(() => {
-    server.options.log("mysqld has not stopped in time: killing it", { isDurable });
+    server.options.log("mysqld did not shut down in time; killing it", { isDurable });
     void server.kill();
   }, limitMs);
   if (standing === "closed") {
-    const late = (): Error => new Error("it takes long");
+    const late = (): Error => new Error("timed out stopping the replication applier");
     await withTimeout(stopApplying(), Math.min(APPLIER_MS, left() / 4), late).catch((error: unknown) =>
-      server.options.log("mysqld is stopped before its applier", { error: errorText(error) }),
+      server.options.log("shutting down mysqld although the replication applier has not stopped", {
+        error: errorText(error),
+      }),
     );
     server.closeSessions();
     // The request fails if mysqld has already exited.
@@ -136,12 +141,12 @@ async function makeDurable(
     await syncLogs(paths.datadir);
     await host.saveHost({ ...host.host, relaxed: false });
   };
-  const late = (): Error => new Error("the disk is slow");
+  const late = (): Error => new Error("timed out syncing the logs to disk");
   try {
     await withTimeout(work(), Math.min(limitMs, DURABLE_MS), late);
     return true;
   } catch (error) {
-    log("mysqld is stopped before its logs are on disk", { error: errorText(error) });
+    log("shutting down mysqld although its logs are not synced to disk", { error: errorText(error) });
     return false;
   }
 }

@@ -33,7 +33,9 @@ export function watchTablespaces(server: Server, isAnswering: () => boolean): vo
     } catch (error) {
       // A finding stays until it is disproved, but a good result is no longer known to hold.
       if (server.tablespaces?.plain === 0) server.tablespaces = undefined;
-      server.options.log("the encryption of the tablespaces could not be read", { error: errorText(error) });
+      server.options.log("failed to read the encryption status of the tablespaces", {
+        error: errorText(error),
+      });
     }
     const { filesMs, declaredMs } = server.limits;
     const pauseMs = server.tablespaces === undefined ? filesMs : declaredMs;

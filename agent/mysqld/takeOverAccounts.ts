@@ -31,7 +31,7 @@ async function replaceAccounts(server: Server): Promise<void> {
   await applyKeptAccounts(server);
   const former = await server.session("control").query(READ_FORMER);
   await unlogged(server, presentAccounts(await secrets(), rootHosts, former));
-  log("the data of the backup has the accounts of this cluster", { former });
+  log("applied this cluster's accounts to the restored data", { former });
 }
 
 /** Runs after an in-place restore. Skipping it would bring back dropped accounts and replaced passwords. */

@@ -6,44 +6,58 @@ const set = (...names: string[]) => names.map((name) => ({ name, source: "DYNAMI
 const started = (...names: string[]) => names.map((name) => ({ name, source: "EXPLICIT" }));
 
 test.each([
-  { name: "set while it ran", told: set("wait_timeout"), back: ["SET GLOBAL wait_timeout=DEFAULT"] },
   {
-    name: "from its start",
+    name: "resets an option that was set at run time",
+    told: set("wait_timeout"),
+    back: ["SET GLOBAL wait_timeout=DEFAULT"],
+  },
+  {
+    name: "resets an option that was set at startup",
     told: started("wait_timeout"),
     config: "[mysqld]\nwait-timeout = 60\n",
     back: ["SET GLOBAL wait_timeout=DEFAULT"],
   },
   {
-    name: "Porpoise's own in my.cnf",
+    name: "keeps Porpoise's own options from my.cnf",
     told: started("max_binlog_size", "sql_mode", "replica_parallel_workers"),
     back: [],
   },
-  { name: "asked for", told: set("wait_timeout"), wanted: { wait_timeout: "7" }, back: [] },
   {
-    name: "asked for by its other name",
+    name: "keeps an option that is still desired",
+    told: set("wait_timeout"),
+    wanted: { wait_timeout: "7" },
+    back: [],
+  },
+  {
+    name: "keeps an option that is desired under its alias",
     told: set("slave_parallel_workers", "replica_parallel_workers"),
     wanted: { slave_parallel_workers: "7" },
     back: [],
   },
   {
-    name: "one that has a default of Porpoise's",
+    name: "uses Porpoise's default where there is one",
     told: set("sql_mode", "replica_parallel_workers"),
     back: [expect.stringMatching(/^SET GLOBAL sql_mode='ONLY_FULL/), "SET GLOBAL replica_parallel_workers=4"],
   },
   {
-    name: "DEFAULT would be the start's",
+    name: "uses an explicit value where DEFAULT would be the startup value",
     told: set("lc_messages"),
     back: ["SET GLOBAL lc_messages='en_US'"],
   },
   {
-    name: "a collation of a character set that stays",
+    name: "keeps the collation of a desired character set",
     told: set("character_set_server", "collation_server"),
     wanted: { character_set_server: "latin1" },
     back: [],
   },
-  { name: "behind loose_", told: started("wait_timeout"), config: "loose_wait_timeout=5", back: [] },
   {
-    name: "of the protocol, of a clone, of the event scheduler, and what is no option",
+    name: "keeps an option with the loose_ prefix",
+    told: started("wait_timeout"),
+    config: "loose_wait_timeout=5",
+    back: [],
+  },
+  {
+    name: "ignores reserved, clone and event scheduler options, and variables that are not options",
     told: set(
       "super_read_only",
       "sync_binlog",

@@ -11,21 +11,21 @@ const found = (transactions: object[], list: object[], locks: object[] = []) =>
 const said = (...sessions: Parameters<typeof found>) => found(...sessions)?.what;
 
 test.each([
-  { name: "nobody is at anything", list: [session(5, "Sleep", 900)], transactions: [] },
+  { name: "an idle session", list: [session(5, "Sleep", 900)], transactions: [] },
   { name: "a short statement", list: [session(5, "Query", 1)], transactions: [transaction(5, 800, 1)] },
   { name: "a long read", list: [session(5, "Query", 900)], transactions: [transaction(5, 0, 900)] },
   {
-    name: "a forgotten transaction",
+    name: "a small idle transaction",
     list: [session(5, "Sleep", 900)],
     transactions: [transaction(5, 3, 900)],
   },
   {
-    name: "the agents' own",
+    name: "the agent's own transaction",
     list: [session(5, "Query", 900, { User: "porpoise" })],
     transactions: [transaction(5, 1e6, 900)],
   },
   {
-    name: "one that is being undone",
+    name: "a transaction that is rolling back",
     list: [session(5, "Killed", 900)],
     transactions: [transaction(5, 1e6, 900)],
   },
@@ -40,7 +40,7 @@ test("describes the longest transaction and counts the others, including DDL and
     session(7, "Sleep", 0),
   ];
   expect(said([transaction(5, 1_200_000, 83), transaction(7, 20_000, 40)], list)).toBe(
-    "what connection 5 (app from 10.0.0.7) has done in 83 s, 1,200,000 rows changed, and 2 more",
+    "the transaction of connection 5 (app from 10.0.0.7), running for 83 s with 1,200,000 rows changed, and 2 more",
   );
 });
 

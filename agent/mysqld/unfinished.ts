@@ -66,10 +66,11 @@ export function unfinished(
   const [first, ...others] = found.sort((a, b) => b.seconds - a.seconds);
   if (first === undefined) return undefined;
   const whose = `connection ${first.id} (${first.user} from ${first.host})`;
-  const rows = first.changed > 0 ? `, ${first.changed.toLocaleString("en-US")} rows changed` : "";
+  const noun = first.changed === 1 ? "row" : "rows";
+  const rows = first.changed > 0 ? ` with ${first.changed.toLocaleString("en-US")} ${noun} changed` : "";
   const what = first.locks
     ? `the backup lock of ${whose}`
-    : `what ${whose} has done in ${first.seconds} s${rows}`;
+    : `the transaction of ${whose}, running for ${first.seconds} s${rows}`;
   const commits = countWaitingForAcks(found) > 0;
   return { what: others.length === 0 ? what : `${what}, and ${others.length} more`, commits };
 }

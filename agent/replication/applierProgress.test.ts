@@ -4,9 +4,13 @@ import { progressAfter } from "./applierProgress";
 const last = { executed: "u:1-7", work: 50_000, at: 100 };
 
 test.each([
-  { name: "a transaction more", look: { executed: "u:1-8", work: 50_000 }, moves: true },
-  { name: "amid a long one", look: { executed: "u:1-7", work: 51_000 }, moves: true },
-  { name: "what an idle server does", look: { executed: "u:1-7", work: 50_090 }, moves: false },
+  { name: "advances when a transaction commits", look: { executed: "u:1-8", work: 50_000 }, moves: true },
+  { name: "advances during a long transaction", look: { executed: "u:1-7", work: 51_000 }, moves: true },
+  {
+    name: "does not advance on an idle server's activity",
+    look: { executed: "u:1-7", work: 50_090 },
+    moves: false,
+  },
 ])("applier progress $name", ({ look, moves }) => {
   expect(progressAfter(last, { ...look, at: 300 }).at).toBe(moves ? 300 : 100);
 });

@@ -19,7 +19,7 @@ test("restarts a failing applier after one second, backing off to once a minute"
   const starts = startsOf(600_000, () => true);
   expect(starts.slice(0, 4)).toEqual([1_000, 3_200, 7_400, 15_600]);
   const last = starts.slice(-2);
-  expect((last[1] ?? 0) - (last[0] ?? 0)).toBeGreaterThanOrEqual(RESTART_MS.max);
+  expect((last[1] ?? 0) - (last[0] ?? 0)).toBeGreaterThanOrEqual(RESTART_MS.maxMs);
   expect(starts.length).toBeLessThan(20);
 });
 

@@ -4,7 +4,7 @@
  * (replica_transaction_retries).
  */
 
-export const RESTART_MS = { first: 1_000, max: 60_000 } as const;
+export const RESTART_MS = { initialMs: 1_000, maxMs: 60_000 } as const;
 
 export interface ApplierRestarts {
   /** The number of consecutive restarts. */
@@ -24,8 +24,7 @@ export interface ApplierState {
   readonly failed: boolean;
 }
 
-const pauseOf = (tries: number): number =>
-  Math.min(RESTART_MS.max, RESTART_MS.first * 2 ** Math.min(tries, 10));
+const pauseOf = (tries: number): number => computeBackoffMs(RESTART_MS, tries);
 
 /** Returns the next state, and whether to restart the applier now. */
 export function onApplier(care: ApplierRestarts, { now, failed }: ApplierState): [ApplierRestarts, boolean] {

@@ -144,14 +144,14 @@ export function committing(list: readonly Row[], own: readonly string[], bytes: 
     return countWaitingForAcks([one]) > 0 && clientsIn([one], own).length > 0;
   });
   const [first] = [...theirs].sort((a, b) => Number(b["Time"]) - Number(a["Time"]));
-  const sent = bytes < 1e6 ? "" : `, ${Math.round(bytes / 1e6)} MB of it sent so far`;
-  if (first === undefined) return `replicas to acknowledge what is committed${sent}`;
+  const sent = bytes < 1e6 ? "" : ` (${Math.round(bytes / 1e6)} MB sent so far)`;
+  if (first === undefined) return `replicas to acknowledge a commit${sent}`;
   const { id, user, host } = processlistRow(first);
   return `the commit of ${whose(id, user, host)} to reach replicas${sent}`;
 }
 
 export function locking(row: Row | undefined): string {
-  if (row === undefined) return "somebody's lock";
+  if (row === undefined) return "a lock held by an unknown session";
   const what = row["type"] === "TABLE" ? "the lock on the table porpoise.nudge" : "the global read lock";
   return `${what} of ${whose(row["id"], row["user"], row["host"])}`;
 }
