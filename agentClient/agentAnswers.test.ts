@@ -1,7 +1,4 @@
-/**
- * Agents' answers are their owners' words: what has another form counts as no answer, and no text is longer
- * than a sentence.
- */
+/** Agent responses are untrusted: malformed ones are rejected and long values are truncated. */
 import { describe, expect, test } from "vitest";
 import type { MemberStatus } from "../api/wire/memberStatus";
 import { member } from "../testkit/controller/fakes";
@@ -43,12 +40,12 @@ const WHOLE: MemberStatus = member("shop-0", {
 
 const said = (status: object): MemberStatus => readStatus(JSON.stringify({ ...WHOLE, ...status }));
 
-test("a status comes through as it is, without what a later agent adds", () => {
+test("parses a complete status and drops fields from later releases", () => {
   expect(said({})).toEqual(WHOLE);
   expect(said({ later: { than: "this" } })).toEqual(WHOLE);
 });
 
-test("what an agent of another release does not say, or says otherwise, silences nobody", () => {
+test("accepts a status from another release with missing fields or an unknown role", () => {
   const { name, memberId, generation, role, term, ready, phase, mysqld, errant } = WHOLE;
   const least = { name, memberId, generation, role, term, ready, phase, mysqld, errant };
   expect(readStatus(JSON.stringify(least))).toEqual(least);
@@ -56,7 +53,7 @@ test("what an agent of another release does not say, or says otherwise, silences
   expect("lagMs" in said({ lagMs: null })).toBe(false);
 });
 
-describe("another form is no answer, and the error says what is wrong", () => {
+describe("rejects a malformed status and names the problem", () => {
   test.each<[string, object]>([
     ['term must be a number; got "7"', { term: "7" }],
     ["errant must be a text; got nothing", { errant: undefined }],
@@ -81,7 +78,7 @@ describe("another form is no answer, and the error says what is wrong", () => {
   });
 });
 
-test("a text is cut at 1 KB wherever it stands, a set of GTIDs is not; lists and maps have an end, too", () => {
+test("truncates strings at 1 KB except GTID sets, and limits lists and maps", () => {
   const long = "x y. ".repeat(50_000);
   const {
     phase,
@@ -103,7 +100,7 @@ test("a text is cut at 1 KB wherever it stands, a set of GTIDs is not; lists and
   expect(said({ errant: "a:1,".repeat(100_000) }).errant).toHaveLength(1_024);
 });
 
-test("what is answered to an intent, a hand-over, a new agent", () => {
+test("parses the responses to an intent, a switchover and an agent upgrade", () => {
   expect(readIntentAnswer('{"generation": 5}')).toEqual({ generation: 5 });
   expect(() => readIntentAnswer("{}")).toThrow("generation must be");
   expect(readTransferAnswer('{"accepted": true, "term": 7}')).toEqual({ accepted: true, term: 7 });

@@ -1,7 +1,7 @@
 /**
- * What agents answer, as it is taken. The image that a MySQLCluster names is its owner's, and so is every
- * word of its agents: an answer of another form counts as none, and no text is longer than a sentence may be.
- * Pure.
+ * Parses the agents' responses as untrusted input, because the owner of a MySQLCluster chooses its image.
+ * Strings and collections are truncated, and each parser throws an error that names the invalid field if a
+ * response is malformed.
  */
 import { ACCOUNTS_REPORT, type AccountsReport } from "../api/wire/accountsReport";
 import { INTENT_ANSWER, type IntentAnswer } from "../api/wire/intent";
@@ -17,43 +17,36 @@ import { VERIFY_REPORT, type VerifyReport } from "../api/wire/verification";
 import { GONE_ANSWER, type GoneAnswer } from "../api/wire/upgradeCheck";
 
 const TEXT_MAX = 1_024;
-/** A set of GTIDs is no sentence, and is shown whole: as long as the cluster's status takes one. */
+/** GTID sets are kept intact up to the length that the cluster's status allows. */
 const GTIDS_MAX = 65_536;
 const GTIDS = /^[\w:,\s-]*$/;
-/** Entries of a list or map. */
+/** Applies to each list and map. */
 const ENTRIES_MAX = 500;
-/** Maps in maps: no answer has more. */
+/** No valid response is nested more deeply. */
 const DEPTH_MAX = 6;
 const CUT = "…";
 
-/** @throws Error that names what is wrong */
 export const readStatus = (body: string): MemberStatus => read(MEMBER_STATUS, shortened(body));
 
-/** @throws Error that names what is wrong */
 export const readIntentAnswer = (body: string): IntentAnswer => read(INTENT_ANSWER, shortened(body));
 
-/** @throws Error that names what is wrong */
 export const readTransferAnswer = (body: string): TransferAnswer => read(TRANSFER_ANSWER, shortened(body));
 
-/** @throws Error that names what is wrong */
 export const readSiteAnswer = (body: string): SiteAnswer => read(SITE_ANSWER, shortened(body));
 
-/** @throws Error that names what is wrong */
 export const readGoneAnswer = (body: string): GoneAnswer => read(GONE_ANSWER, shortened(body));
 
-/** One entry for each object: as long as there are objects. @throws Error that names what is wrong */
+/** The report has one entry per resource, so it is not truncated. */
 export const readAccountsReport = (body: string): AccountsReport => read(ACCOUNTS_REPORT, parsed(body));
 
-/** @throws Error that names what is wrong */
 export const readPasswordsAnswer = (body: string): PasswordsAnswer => read(PASSWORDS_ANSWER, shortened(body));
 
-/** @throws Error that names what is wrong, or with the agent's own reason */
+/** @throws with the agent's reason if it rejected the upgrade. */
 export function readRenewAnswer(status: number, body: string): RenewAnswer {
   if (status >= 300) throw new Error(reasonIn(body) ?? `HTTP ${status}`);
   return read(RENEW_ANSWER, shortened(body));
 }
 
-/** @throws Error that names what is wrong */
 export function readRestoreAnswer(
   status: number,
   body: string,
@@ -62,25 +55,21 @@ export function readRestoreAnswer(
   return read(RESTORE_ANSWER, shortened(body));
 }
 
-/** @throws Error that names what is wrong */
 export function readRecoverPlan(status: number, body: string): RecoverPlan | { readonly refused: string } {
   if (status >= 300) return { refused: reasonIn(body) ?? `HTTP ${status}` };
   return read(RECOVER_PLAN, shortened(body));
 }
 
-/** @throws Error that names what is wrong */
 export function readRecovered(status: number, body: string): Recovered | { readonly refused: string } {
   if (status >= 300) return { refused: reasonIn(body) ?? `HTTP ${status}` };
   return read(RECOVERED, shortened(body));
 }
 
-/** @throws Error that names what is wrong */
 export function readVerifyReport(status: number, body: string): VerifyReport | { readonly refused: string } {
   if (status >= 300) return { refused: reasonIn(body) ?? `HTTP ${status}` };
   return read(VERIFY_REPORT, shortened(body));
 }
 
-/** The agent's own sentence about a refusal. */
 export function reasonIn(body: string): string | undefined {
   try {
     const { reason } = shortened(body) as { readonly reason?: unknown };
@@ -99,7 +88,7 @@ function read<Schema extends Parameters<typeof messageIn>[0]>(
   return message;
 }
 
-/** JavaScript's own error would quote the text. */
+/** Replaces the JSON parser's error, which would quote the body. */
 function parsed(body: string): unknown {
   try {
     return JSON.parse(body);
@@ -110,7 +99,7 @@ function parsed(body: string): unknown {
 
 const shortened = (body: string): unknown => cut(parsed(body), 0);
 
-/** The same, no longer, wider or deeper than anybody reads; null is as if it were not there. */
+/** Limits the length, width and depth of a value, and treats null as absent. */
 function cut(value: unknown, depth: number): unknown {
   if (typeof value === "string") {
     const isShort = value.length <= TEXT_MAX || (value.length <= GTIDS_MAX && GTIDS.test(value));

@@ -1,4 +1,7 @@
-/** The agents, in our words: mutual TLS with the cluster's own CA, one second a call. */
+/**
+ * The controller's client for the agents' API. It uses mutual TLS with the cluster's CA, and a default
+ * timeout of one second.
+ */
 import https from "node:https";
 import { createSecureContext } from "node:tls";
 import type { AccountsReport } from "../api/wire/accountsReport";
@@ -33,7 +36,7 @@ import { exchange } from "../api/wire/exchange";
 import { instanceHost } from "../api/kinds/names";
 import { errorText } from "../api/kinds/errorText";
 
-/** PEM; the controller shows the agents' own certificate. */
+/** PEM-encoded. The controller presents the agents' own certificate. */
 export interface Credentials {
   readonly certificate: string;
   readonly key: string;
@@ -41,13 +44,13 @@ export interface Credentials {
 }
 
 export interface AgentAddress {
-  /** Pod IP: a DNS name that did not exist yet would be remembered as absent. */
+  /** The pod IP. A DNS name that did not exist yet would be cached as missing. */
   readonly ip: string;
   /** Name that the agent's certificate must have. */
   readonly host: string;
 }
 
-/** Where an instance's agent answers; undefined while its pod has no address. */
+/** Returns undefined while the instance's pod has no address. */
 export function addressOf(
   { name, namespace }: { readonly name: string; readonly namespace: string },
   instance: { readonly name: string; readonly pod?: { readonly ip?: string } },
@@ -57,17 +60,17 @@ export function addressOf(
 }
 
 export interface Agents {
-  /** @throws when the agent does not answer in time. */
+  /** @throws if the agent does not respond in time. */
   status(address: AgentAddress, credentials: Credentials): Promise<MemberStatus>;
-  /** @returns the generation the agent holds now: ours, or a newer one that it keeps. */
+  /** Returns the generation that the agent now has, which may be newer than the one sent. */
   putIntent(address: AgentAddress, credentials: Credentials, intent: Intent): Promise<IntentAnswer>;
-  /** Asks a leader to hand over. A refusal is an answer, with the reason. */
+  /** Requests a switchover from the leader. A rejection is returned with its reason, not thrown. */
   transfer(address: AgentAddress, credentials: Credentials, wanted: Transfer): Promise<TransferAnswer>;
-  /** Puts a bundle in place of the running agent's; mysqld runs on. @throws with the agent's reason. */
+  /** Replaces the agent's bundle while mysqld keeps running. @throws with the agent's reason. */
   renew(address: AgentAddress, credentials: Credentials, bundle: AgentBundle): Promise<RenewAnswer>;
   /**
-   * A restore in place on the member's volume. A refusal is an answer. @throws when it is not known whether
-   * it was heard
+   * Runs a step of an in-place restore on the member's volume. A rejection is returned.
+   * @throws if it is unknown whether the agent received the request.
    */
   restore(
     address: AgentAddress,
@@ -75,43 +78,53 @@ export interface Agents {
     wanted: RestoreRequest,
   ): Promise<RestoreAnswer | { readonly refused: string }>;
   /**
-   * What of the member's accounts and data a MySQL of that series no longer has, a phrase each. @throws
-   * OldAgent
+   * Lists the features that the member's accounts and data use and that the given MySQL series has removed.
+   * @throws AgentTooOldError
    */
   goneIn(address: AgentAddress, credentials: Credentials, series: string): Promise<readonly UpgradeFinding[]>;
   /**
-   * After the loss of a majority: what this member could go on with alone, and what may be lost by it. A
-   * refusal is an answer, with the reason.
+   * Plans a recovery from quorum loss: what this member has and what may be lost. A rejection is returned
+   * with its reason.
    */
   planRecovery(
     address: AgentAddress,
     credentials: Credentials,
   ): Promise<RecoverPlan | { readonly refused: string }>;
-  /** It does so, by the token of that plan. @throws when it is not known whether it was heard */
+  /**
+   * Executes the recovery plan with this token. @throws if it is unknown whether the agent received the
+   * request.
+   */
   recover(
     address: AgentAddress,
     credentials: Credentials,
     token: string,
   ): Promise<Recovered | { readonly refused: string }>;
-  /** Begins to compare all members' data, and says how far it is. A refusal is an answer. @throws OldAgent */
+  /**
+   * Starts comparing all members' data, or reports the progress. A rejection is returned. @throws
+   * AgentTooOldError
+   */
   verify(
     address: AgentAddress,
     credentials: Credentials,
     wanted: VerifyRequest,
   ): Promise<VerifyReport | { readonly refused: string }>;
-  /** The writer of two clusters changes: an order to one's leader. @throws with its reason; OldAgent */
+  /**
+   * Sends a promotion step to the leader of a source or replica cluster.
+   * @throws AgentTooOldError, or an error with the agent's reason.
+   */
   orderSite(address: AgentAddress, credentials: Credentials, request: SiteRequest): Promise<SiteAnswer>;
-  /** What the leader has of declared accounts and databases, of which there are so many. @throws OldAgent */
+  /** Returns the leader's report on the `count` declared accounts and databases. @throws AgentTooOldError */
   accounts(address: AgentAddress, credentials: Credentials, count: number): Promise<AccountsReport>;
   /**
-   * Tells the leader what is wanted of them. @throws OldAgent; with the agent's reason where it does not lead
+   * Sends the declared accounts and databases to the leader.
+   * @throws AgentTooOldError, or an error with the agent's reason if it is not the leader.
    */
   putAccounts(
     address: AgentAddress,
     credentials: Credentials,
     wanted: WantedAccounts,
   ): Promise<AccountsReport>;
-  /** Tells a member more passwords of declared accounts. @throws OldAgent */
+  /** Sends further passwords of declared accounts to a member. @throws AgentTooOldError */
   putPasswords(
     address: AgentAddress,
     credentials: Credentials,
@@ -119,17 +132,17 @@ export interface Agents {
   ): Promise<PasswordsAnswer>;
 }
 
-/** Its release does not know what it is asked (api/wire/earlierReleases.ts). */
+/** The agent's release does not support the request (api/wire/earlierReleases.ts). */
 export class OldAgent extends Error {}
 
-/** The agent that this release brings. */
+/** The agent bundle of this release. */
 export interface AgentBundle {
   readonly code: Buffer;
   /** Hex. */
   readonly sha256: string;
 }
 
-/** Whose answer it is that cannot be read. */
+/** Adds the agent's name to any parse error. */
 function told<T>({ host }: AgentAddress, what: string, read: () => T): T {
   try {
     return read();
@@ -138,28 +151,25 @@ function told<T>({ host }: AgentAddress, what: string, read: () => T): T {
   }
 }
 
-/**
- * A healthy agent answers in milliseconds; one that takes a second is not healthy, and the others are
- * waiting.
- */
+/** A healthy agent responds in milliseconds. Waiting longer for an unhealthy one would delay the others. */
 const CALL_TIMEOUT_MS = 1_000;
-/** A leader hands over before it answers. */
+/** Allows for actions, such as a switchover, that run before the agent responds. */
 const ACT_TIMEOUT_MS = 15_000;
-/** It tries the bundle before it takes it, too. */
+/** Also allows for the agent to test the bundle. */
 const RENEW_TIMEOUT_MS = 40_000;
-/** Thousands of accounts are a long document. */
+/** Allows for a request with thousands of accounts. */
 const ACCOUNTS_TIMEOUT_MS = 5_000;
 const ANSWER_MAX_BYTES = 1_048_576;
-/** What is said of one account: mostly 100 bytes, with MySQL's reason up to so many. */
+/** A report entry usually takes 100 bytes, and up to this many with a MySQL error. */
 const ACCOUNT_MAX_BYTES = 2_000;
 
-/** A cluster that nobody asks about is gone. */
+/** A cluster whose connections are unused for this long has been deleted. */
 const UNUSED_MS = 600_000;
 
 interface Connections {
   readonly certificate: string;
   readonly agent: https.Agent;
-  /** ms since 1970. */
+  /** Unix time in milliseconds. */
   readonly usedMs: number;
 }
 
@@ -169,9 +179,9 @@ interface AgentCall {
   readonly payload?: string | Buffer;
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
-  /** Of the answer. */
+  /** The maximum response size. */
   readonly mostBytes?: number;
-  /** HTTP states that are an answer, too. */
+  /** Additional HTTP statuses that are returned instead of thrown. */
   readonly alsoFine?: readonly number[];
 }
 
@@ -340,12 +350,13 @@ export class HttpAgents implements Agents {
       const isLate = (error as { readonly code?: unknown } | null)?.code === "ETIMEDOUT";
       throw failed(isLate ? "no answer in time" : errorText(error));
     });
-    // 409 = the agent says why not: it holds a newer generation, it does not lead.
+    // A 409 response carries a reason, for example that the agent has a newer generation or is not the
+    // leader.
     if (status < 300 || status === 409 || alsoFine.includes(status)) return { status, body };
     throw failed([`HTTP ${status}`, reasonIn(body) ?? []].flat().join(": "));
   }
 
-  /** Kept connections for each cluster, until its certificate changes or nobody has asked for a while. */
+  /** Each cluster's connections are reused until its certificate changes or they become idle. */
   private connections(host: string, credentials: Credentials): https.Agent {
     const cluster = host.slice(host.indexOf(".") + 1);
     const known = this.pool.get(cluster);
@@ -359,7 +370,7 @@ export class HttpAgents implements Agents {
     return agent;
   }
 
-  /** The longest unused stand first. */
+  /** The map is ordered from least to most recently used. */
   private forget(beforeMs: number): void {
     for (const [cluster, { agent, usedMs }] of this.pool) {
       if (usedMs >= beforeMs) return;
@@ -370,7 +381,8 @@ export class HttpAgents implements Agents {
 }
 
 /**
- * Whoever runs a cluster chooses what its agents answer: that is no longer than its objects give reason for.
+ * A cluster's owner controls what its agents send, so the response size is limited by the number of
+ * resources.
  */
 const accountsLimits = (count: number): Pick<AgentCall, "timeoutMs" | "mostBytes"> => ({
   timeoutMs: ACCOUNTS_TIMEOUT_MS,
@@ -378,8 +390,8 @@ const accountsLimits = (count: number): Pick<AgentCall, "timeoutMs" | "mostBytes
 });
 
 /**
- * One context for all connections of a cluster: to parse the same certificate and key for each is most of its
- * cost.
+ * A cluster's connections share one TLS context, because parsing the certificate and key is most of a
+ * connection's cost.
  */
 function poolOf({ certificate: cert, key, authority: ca }: Credentials): https.Agent {
   const secureContext = createSecureContext({ cert, key, ca, minVersion: "TLSv1.2" });

@@ -10,7 +10,7 @@ const object = (kind: string, values: object = {}): KubeObject & object => ({
   ...values,
 });
 
-test("an object is applied when it changed, and looked at again when it is forgotten, and after a while", async () => {
+test("applies a changed object, and rechecks an unchanged one after it is forgotten or expires", async () => {
   const kube = new FakeKube();
   let nowMs = 0;
   const applier = new Applier(kube, () => nowMs);
@@ -34,7 +34,7 @@ test("an object is applied when it changed, and looked at again when it is forgo
   expect(await count(object("Service", { spec: 1 }))).toBe(0);
 });
 
-test("every object is tried although one is refused, and the refused one is tried again", async () => {
+test("applies the remaining objects when one is rejected, and retries only the rejected one", async () => {
   const kube = new FakeKube();
   kube.refused.add("Service n/x");
   const applier = new Applier(kube, () => 0);
@@ -47,7 +47,7 @@ test("every object is tried although one is refused, and the refused one is trie
   expect(kube.calls).toEqual(["apply Service n/x"]);
 });
 
-test("a RoleBinding waits for its Role", async () => {
+test("applies a Role before its RoleBinding", async () => {
   const kube = new FakeKube();
   await new Applier(kube, () => 0).all([object("RoleBinding"), object("Role")]);
   expect(kube.calls).toEqual(["apply Role n/x", "apply RoleBinding n/x"]);

@@ -1,16 +1,14 @@
 /**
- * Applies what a concern wants to own. A server-side apply that changes nothing still costs a round trip: an
- * object that is stored as it is wanted is left alone, and while a cluster is made, which is reconciled every
- * second, one that was applied in the same form a moment ago. What somebody else changed or deleted comes
- * back.
+ * Applies the objects that a reconciler owns, and restores those that were changed or deleted. Even a no-op
+ * server-side apply costs a round trip, so two kinds of object are skipped: those that are up to date, and
+ * those that were just applied in the same form (a new cluster is reconciled every second).
  *
- * "As it is wanted": the annotation says what was applied last, whole (so that what we want no longer was
- * taken away), and every field of it is still there (so that nobody has changed one), or what the cluster's
- * own webhooks made of it (rewritten.ts).
+ * An object is up to date if its annotation has the hash of the whole desired object, which shows that
+ * obsolete fields were removed, and if every desired field still has its value or the value that a mutating
+ * webhook gave it (webhookMutations.ts).
  *
- * What stands under one of our names and is not ours is left alone and told (foreign.ts). Only an object that
- * no watch knows is asked for: one that is about to be made, a foreign object, or anyone while a watch is
- * being opened again.
+ * An object with a desired name but another owner is left unchanged and reported (foreign.ts). An object is
+ * fetched only if no watch has it: when it is new or foreign, or while a watch is reconnecting.
  */
 import { createHash } from "node:crypto";
 import { ANNOTATION } from "../api/kinds/labels";
@@ -22,28 +20,26 @@ import type { Kube } from "./port";
 import { Rewritten } from "./rewritten";
 import { errorText } from "../api/kinds/errorText";
 
-/** Shorter than the sweep: without a watch, each sweep looks at everything. */
+/** Shorter than the periodic resync, so that each resync checks every object that has no watch. */
 const FRESH_MS = 25_000;
 
-/** What could not be applied. */
 export interface Failure {
   readonly ref: Ref;
   readonly dependents: Dependents;
   readonly reason: unknown;
 }
 
-/** What a feature says of its objects. */
 export interface ApplyOptions {
-  /** Whose pods run on the object; default: nobody's. */
+  /** Returns which pods depend on the object. Defaults to none. */
   readonly dependents?: (object: KubeObject) => Dependents;
-  /** Whether the object is left out because of what was met before it, or could not be applied. */
+  /** Returns true to skip the object because of earlier objects that are foreign or failed to apply. */
   readonly isLeftOut?: (
     object: KubeObject,
     met: readonly Pick<ForeignObject, "ref" | "dependents">[],
   ) => boolean;
 }
 
-/** Not everything could be applied. `foreign`: what was met all the same. */
+/** Some objects could not be applied. `foreign` lists the foreign objects that were also found. */
 export class ApplyError extends AggregateError {
   constructor(
     readonly failures: readonly Failure[],
@@ -58,20 +54,19 @@ export class ApplyError extends AggregateError {
 export class Applier {
   private readonly applied = new Map<string, { readonly hash: string; readonly atMs: number }>();
 
-  /** @param stored the object as a watch has it; absent = nobody knows: it is asked for */
+  /** @param stored returns the object from a watch's cache. Objects that it does not return are fetched. */
   constructor(
     private readonly kube: Pick<Kube, "apply" | "get">,
     private readonly nowMs: () => number,
     private readonly stored: (ref: Ref) => KubeObject | undefined = () => undefined,
-    /** Of another one that applies the same objects. */
+    /** May be shared with another applier of the same objects. */
     readonly rewritten: Rewritten = new Rewritten(),
   ) {}
 
   /**
-   * Applies every object even when one fails; what stands on others after them. @returns those that are
-   * somebody else's and were left alone. Whose what failed is nobody knows: what would run on it is left out,
-   * too.
-   * @throws ApplyError; the work queue retries.
+   * Applies every object in dependency order, even if some fail, and returns the foreign objects that were
+   * left unchanged. A failed object's owner is unknown, so objects that depend on it are skipped too.
+   * @throws ObjectApplyError, which makes the work queue retry.
    */
   async all(
     objects: readonly KubeObject[],
@@ -96,7 +91,7 @@ export class Applier {
     return foreign;
   }
 
-  /** The object is known to be gone or changed: look at it next time whatever was applied before. */
+  /** Forces a check on the next apply, for an object that is known to have been changed or deleted. */
   forget(object: KubeObject): void {
     this.applied.delete(describeRef(refOf(object)));
   }
@@ -104,9 +99,8 @@ export class Applier {
   private async one(object: KubeObject, dependents: Dependents): Promise<ForeignObject | undefined> {
     const ref = refOf(object);
     const key = describeRef(ref);
-    const wanted = JSON.parse(JSON.stringify(object)) as KubeObject; // What is undefined is not sent.
-    // The API server gives fields back in an order of its own; what a builder takes over from there is no
-    // other object.
+    const wanted = JSON.parse(JSON.stringify(object)) as KubeObject; // Drops undefined fields.
+    // Sort the keys, because builders copy fields from the API server, which returns them in its own order.
     const hash = createHash("sha256")
       .update(sortedJson(wanted) ?? "")
       .digest("hex");
@@ -133,7 +127,7 @@ export class Applier {
     else this.rewritten.note(key, result, marked);
   }
 
-  /** The oldest come first: what was applied again stands at the end. */
+  /** The map is ordered from oldest to newest, because reapplied objects move to the end. */
   private expire(nowMs: number): void {
     for (const [key, { atMs }] of this.applied) {
       if (nowMs - atMs < FRESH_MS) return;
@@ -142,14 +136,17 @@ export class Applier {
   }
 }
 
-/** A RoleBinding is refused while its Role is not there; a StatefulSet's pods run with those rights. */
+/** A RoleBinding is rejected until its Role exists, and a StatefulSet's pods need those permissions. */
 function waves(objects: readonly KubeObject[]): (readonly KubeObject[])[] {
   const last = ["RoleBinding", "StatefulSet"];
   const of = (wanted: string) => objects.filter(({ kind }) => kind === wanted);
   return [objects.filter(({ kind }) => !last.includes(kind)), ...last.map(of)];
 }
 
-/** The binding would give our rights to a foreign account, or our pods foreign rights. */
+/**
+ * Such a binding would give the cluster's permissions to a foreign service account, or foreign permissions to
+ * its pods.
+ */
 function isMisbound({ kind }: KubeObject, foreign: readonly Pick<ForeignObject, "ref">[]): boolean {
   return kind === "RoleBinding" && foreign.some(({ ref }) => ["ServiceAccount", "Role"].includes(ref.kind));
 }
@@ -159,12 +156,12 @@ function withMark(object: KubeObject, applied: string): KubeObject {
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
-/** What stands under these are quantities: the API server keeps their value, not how they were written. */
+/** These fields contain quantities, which the API server normalises. */
 const QUANTITIES: readonly string[] = ["requests", "limits", "divisor", "sizeLimit"];
 
 /**
- * Whether everything that is wanted is stored, whatever is stored besides (defaults, what others own). Lists
- * must be the same, item by item. Pure.
+ * Checks that every desired field is stored, ignoring extra fields such as defaults and those of other
+ * managers. Lists must match item by item.
  */
 export function holds(stored: unknown, wanted: unknown, isQuantity = false): boolean {
   if (Array.isArray(wanted)) {
@@ -180,14 +177,14 @@ export function holds(stored: unknown, wanted: unknown, isQuantity = false): boo
       holds(own[key], value, isQuantity || QUANTITIES.includes(key)),
     );
   }
-  // An empty text is stored as none.
+  // The API server omits empty strings.
   const isNone = wanted === null || wanted === "";
   return (
     stored === wanted || (isNone && stored === undefined) || (isQuantity && isSameAmount(stored, wanted))
   );
 }
 
-/** "0.5" and "500m", "1024Mi" and "1Gi". */
+/** For example, "0.5" equals "500m" and "1024Mi" equals "1Gi". */
 function isSameAmount(stored: unknown, wanted: unknown): boolean {
   const [a, b] = [stored, wanted].map((one) =>
     typeof one === "string" || typeof one === "number" ? exactQuantity(one) : undefined,

@@ -1,6 +1,6 @@
 /**
- * Compares mysqld with the controller's document, in three round trips, and one more for each further 500
- * users.
+ * Compares mysqld with the declared accounts and databases. It takes three round trips, plus one for each
+ * further 500 users.
  */
 import { createHash } from "node:crypto";
 import type { WantedAccounts, WantedLogin, WantedUser } from "../../api/wire/users";
@@ -27,9 +27,9 @@ type Keyed = Decision & { readonly key: string };
 export interface Looked {
   readonly users: readonly Keyed[];
   readonly databases: readonly Keyed[];
-  /** Databases first: grants may name them. At last what is nobody's object. */
+  /** Databases come first because grants may refer to them. Changes that belong to no resource come last. */
   readonly all: readonly Keyed[];
-  /** Of what each object wants. */
+  /** The digest of each resource's desired state. */
   readonly digests: ReadonlyMap<string, string>;
 }
 
@@ -63,16 +63,13 @@ const POLICY = "policy";
 
 interface LookedAtUsers {
   readonly all: readonly Keyed[];
-  /** Of accounts that nobody declared. */
+  /** Changes to undeclared accounts. */
   readonly policyChanges: readonly Change[];
 }
 
-/** Users that are read at once: what mysqld says of them has to fit into an agent's memory. */
+/** The rows for one batch of users must fit into the agent's memory. */
 const READ_TOGETHER = 500;
-/**
- * Users that are compared in one go, and how long that may take: an agent that is silent for longer loses its
- * lead.
- */
+/** The comparison yields to the event loop regularly, because an unresponsive agent loses its leadership. */
 const COMPARED_TOGETHER = 50;
 const COMPARED_MS = 10;
 
@@ -103,7 +100,7 @@ function slices<T>(all: readonly T[], size: number): readonly (readonly T[])[] {
 }
 
 interface ReadUsers extends Pick<Surroundings, "accounts" | "literal"> {
-  /** Accounts that nobody declared; none where they are not asked for. */
+  /** Undeclared accounts, if they were requested. */
   readonly others: readonly Row[];
 }
 
@@ -151,7 +148,7 @@ async function readDatabaseNames(session: Session): Promise<readonly string[]> {
   return rows.map(({ name }) => String(name));
 }
 
-/** So that each user is compared with its own accounts, not with those of thousands. */
+/** Groups accounts by user name, so that each user is compared only with its own accounts. */
 function accountsByName(
   accounts: ReadonlyMap<string, FoundAccount>,
 ): ReadonlyMap<string, ReadonlyMap<string, FoundAccount>> {
@@ -164,9 +161,7 @@ function accountsByName(
 const accountOf = ({ name }: WantedLogin, { root, app }: Secrets): Account | undefined =>
   [root, app].find((account) => account?.username === name);
 
-/**
- * Porpoise's own accounts, whatever they are called, and those whose passwords are in the cluster's Secrets.
- */
+/** Reserves the names of Porpoise's system accounts and of the accounts in the cluster's Secrets. */
 function reservedBy(secrets: Secrets): (name: string) => string | undefined {
   const own = usernamesOf(secrets).map((name) => name.toLowerCase());
   return (name) => {

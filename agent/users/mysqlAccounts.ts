@@ -1,6 +1,6 @@
 /**
- * Accounts as MySQL has them now. A few statements read them all, however many there are: SHOW GRANTS would
- * be one for each. Pure.
+ * Reads accounts from the grant tables with a fixed number of statements. SHOW GRANTS would need one per
+ * account.
  */
 import { escape } from "mysql2";
 import type { AccountLimits } from "../../api/wire/users";
@@ -10,24 +10,24 @@ import type { Row } from "../mysqld/session";
 import { privilegesOfRow, privilegesOfSet } from "./rows";
 import { attributesOf, termsOf, type Terms } from "./terms";
 
-/** An account, as it is or as it should be. */
+/** The actual or desired state of an account. */
 export interface AccountState extends Granted {
   readonly user: string;
   readonly host: string;
   readonly hashes: readonly string[];
-  /** ssl_type of mysql.user; of a certificate with one name, that name: "/CN=…". */
+  /** mysql.user.ssl_type, or the subject ("/CN=…") if the account requires a specific certificate. */
   readonly tls: string;
   readonly limits: AccountLimits;
   readonly locked: boolean;
   readonly terms: Terms;
-  /** As accountText has them. */
+  /** Formatted by quoteAccountName. */
   readonly roles: ReadonlySet<string>;
-  /** Active from the login on. */
+  /** The roles that are activated at login. */
   readonly defaultRoles: ReadonlySet<string>;
 }
 
 export interface FoundAccount extends AccountState {
-  /** The MySQLUser that made it or took it over; undefined = none. */
+  /** The MySQLUser that created or adopted the account, if any. */
   readonly owner?: string;
   /** Privileges on procedures and functions, by their database. */
   readonly routines: readonly RoutineGrant[];
@@ -35,18 +35,16 @@ export interface FoundAccount extends AccountState {
 
 export interface RoutineGrant {
   readonly database: string;
-  /** As REVOKE takes it. */
+  /** The routine, in the syntax of REVOKE's ON clause. */
   readonly place: string;
   readonly privileges: ReadonlySet<string>;
 }
 
-/** As statements name an account. */
 export const accountText = (user: string, host: string): string => `${escape(user)}@${escape(host)}`;
 
-/** Attribute of an account: its owner. */
 export const OWNER = "porpoise";
 
-/** Of all accounts with these names, whatever their hosts. `names`: one at least. */
+/** Selects all accounts with these user names, for any host. `names` must not be empty. */
 export function readAccounts(names: readonly string[]): readonly string[] {
   const all = names.map((name) => escape(name)).join(", ");
   return [
@@ -61,7 +59,7 @@ export function readAccounts(names: readonly string[]): readonly string[] {
   ];
 }
 
-/** The answers to `readAccounts`, by accountText. */
+/** Parses the results of `buildSelectGrantTablesSql`, keyed by quoted account name. */
 export function foundAccounts(answers: readonly (readonly Row[])[]): ReadonlyMap<string, FoundAccount> {
   const [users = [], ...more] = answers;
   const [dynamic, databases, tables, columns, routines, roles, defaults] = more.map(byAccount);
@@ -86,7 +84,7 @@ export function foundAccounts(answers: readonly (readonly Row[])[]): ReadonlyMap
 
 type ByAccount = ReadonlyMap<string, readonly Row[]>;
 
-/** Statements on some tables give User and Host, those with aliases user and host. */
+/** `SELECT *` returns User and Host, whereas the statements with aliases return user and host. */
 const keyOf = (row: Row): string =>
   accountText(String(row["user"] ?? row["User"]), String(row["host"] ?? row["Host"]));
 
@@ -108,7 +106,7 @@ const routineOf = (row: Row): RoutineGrant => ({
   privileges: new Set(privilegesOfSet(row["priv"])),
 });
 
-/** A table has a row for itself and one for each column: together they are one place. */
+/** Merges a table's own row and the rows of its columns into one scope. */
 function merged(places: readonly (readonly [string, Iterable<string>])[]): Map<string, Set<string>> {
   const all = new Map<string, Set<string>>();
   for (const [place, names] of places) {
@@ -121,7 +119,6 @@ function merged(places: readonly (readonly [string, Iterable<string>])[]): Map<s
 
 const PLUGIN = "caching_sha2_password";
 
-/** What a row of mysql.user says of the account itself. */
 function ownOf(row: Row): Omit<FoundAccount, keyof Granted | "roles" | "defaultRoles" | "routines"> {
   const { additional_password: second, metadata } = attributesOf(row["User_attributes"]);
   const owner = metadata?.[OWNER];
@@ -129,7 +126,7 @@ function ownOf(row: Row): Omit<FoundAccount, keyof Granted | "roles" | "defaultR
   return {
     user: text(row, "User"),
     host: text(row, "Host"),
-    // Of one that has expired only a new password makes a good one.
+    // An expired password counts as different, because only setting it again makes it valid.
     hashes: row["password_expired"] === "Y" ? [""] : [hash, ...(second === undefined ? [] : [second])],
     tls: tlsOf(row),
     limits: {
@@ -144,7 +141,7 @@ function ownOf(row: Row): Omit<FoundAccount, keyof Granted | "roles" | "defaultR
   };
 }
 
-/** Further demands on the certificate are somebody else's: they are put right. */
+/** A required issuer or cipher was added manually. It makes the result differ, so that it is reverted. */
 function tlsOf(row: Row): string {
   const type = text(row, "ssl_type");
   const [subject, ...further] = ["x509_subject", "x509_issuer", "ssl_cipher"].map((one) => text(row, one));

@@ -1,7 +1,7 @@
 /**
- * The fewest characters of a password that somebody sets in MySQL. That takes a component of MySQL's, which
- * is loaded on the primary alone and until mysqld ends: one in its table would come with rules of its own at
- * the next start, on copies too.
+ * Enforces a minimum length for passwords that users set in SQL. The validate_password component is loaded
+ * only on the primary and only until mysqld exits. If it stayed in mysql.component, it would load with its
+ * default rules at the next start, including on clones.
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { Server } from "../mysqld/server";
@@ -14,7 +14,7 @@ const LOAD = [
   "SET SESSION sql_log_bin=0",
   `INSTALL COMPONENT '${URN}'`,
   `DELETE FROM mysql.component WHERE component_urn = '${URN}'`,
-  // Nothing but the length.
+  // Disable every rule except the length.
   "SET GLOBAL validate_password.policy=LOW",
   "SET GLOBAL validate_password.check_user_name=OFF",
   ...["mixed_case_count", "number_count", "special_char_count"].map(
@@ -22,12 +22,12 @@ const LOAD = [
   ),
 ];
 
-/** @returns a function that brings it to so many; undefined = nobody asks for it */
+/** Returns a function that sets the minimum length, or removes it if given undefined. */
 export function lengthKeeper(server: Server): (least: number | undefined) => Promise<void> {
   let isAsked = false;
   return async (least) => {
     if (least === undefined && !isAsked) return;
-    // In a session of its own: where it breaks half-way, no other statement runs without the binary log.
+    // Use a separate session, so that a failure partway cannot leave binary logging off for other statements.
     const session = server.session("passwordLength");
     try {
       const [found] = await session.query(READ, LIMIT_MS);

@@ -1,9 +1,12 @@
-/** What the server has of an object, as the controller is told. Pure. */
+/** Builds the state of each declared resource for the controller. */
 import type { AccountsReport, DeclaredState } from "../../api/wire/accountsReport";
 import type { WantedAccounts } from "../../api/wire/users";
 import type { Decision } from "./decide";
 
-/** `failed`: MySQL's words to a statement. undefined = it is being worked on. */
+/**
+ * `failed` describes a statement that MySQL rejected. Returns undefined while the resource is still being
+ * applied.
+ */
 export function stateOf(
   { owner, changes, why, isAbsent, hosts, hasPasswords }: Decision,
   { failed, isLast }: { readonly failed?: string; readonly isLast: boolean },
@@ -25,9 +28,9 @@ export function stateOf(
 }
 
 /**
- * What was true of the former document and is of the next one, before anything is compared: who applies
- * hundreds changes the document each second, and nobody would hear that his account is there before the last
- * one came.
+ * Returns the reported states that remain valid for the next declaration. Applying hundreds of resources
+ * changes the declaration every second, and without this none would be reported as ready until the last had
+ * arrived.
  */
 export function stillTrue(
   report: AccountsReport,

@@ -1,7 +1,7 @@
-/** Privileges as the rows of the tables of grants have them. Pure. */
+/** Parses privileges from the rows of the grant tables. */
 import { GRANT_OPTION } from "../../api/mysql/privilegeNames";
 
-/** Columns whose names are other words than the privilege. */
+/** The columns whose names differ from their privileges. */
 const COLUMNS: Readonly<Record<string, string>> = {
   Grant: GRANT_OPTION,
   Show_db: "SHOW DATABASES",
@@ -10,7 +10,7 @@ const COLUMNS: Readonly<Record<string, string>> = {
   Repl_client: "REPLICATION CLIENT",
 };
 
-/** Of a row of mysql.user or mysql.db. */
+/** `row` comes from mysql.user or mysql.db. */
 export function privilegesOfRow(row: Readonly<Record<string, unknown>>): Set<string> {
   const columns = Object.entries(row).flatMap(([column, value]) =>
     value === "Y" && column.endsWith("_priv") ? [column.slice(0, -"_priv".length)] : [],
@@ -18,7 +18,7 @@ export function privilegesOfRow(row: Readonly<Record<string, unknown>>): Set<str
   return new Set(columns.map((column) => COLUMNS[column] ?? column.replaceAll("_", " ").toUpperCase()));
 }
 
-/** Of a SET column, as tables_priv has them. */
+/** `value` is a SET column, such as those of mysql.tables_priv. */
 export function privilegesOfSet(value: unknown): string[] {
   const names = String(value ?? "").split(",");
   return names.filter((name) => name !== "").map((name) => COLUMNS[name] ?? name.toUpperCase());

@@ -1,10 +1,10 @@
-/** Connections of accounts that are gone: MySQL lets them stay, with all that they could do. */
+/** MySQL keeps the connections of a dropped account open, with all their privileges. */
 import { escape } from "mysql2";
 import { killOther, type Session } from "../mysqld/session";
 
 const LIMIT_MS = 10_000;
 
-/** Ends those of users of whom no account is left, for whichever host. */
+/** Kills the connections of those `users` that have no account left for any host. */
 export async function endSessions(session: Session, users: readonly string[]): Promise<void> {
   if (users.length === 0) return;
   const all = users.map((user) => escape(user)).join(", ");

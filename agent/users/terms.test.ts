@@ -1,6 +1,6 @@
 /**
- * Which accounts get the cluster's password policy, and what MySQL is told. That it takes it:
- * test/process/long/declaredPolicy.test.ts.
+ * Tests which accounts get the cluster's password policy, and the resulting SQL.
+ * test/process/long/declaredPolicy.test.ts runs it against MySQL.
  */
 import { expect, test } from "vitest";
 import type { Row } from "../mysqld/session";
@@ -25,17 +25,17 @@ const AS_ASKED = {
   },
 };
 
-test("an account that somebody made gets it; the application's never does", () => {
+test("applies the password policy to an undeclared account, but not to the application account", () => {
   expect(changed([row("anna"), row("app")], POLICY)).toEqual([
     `ALTER USER 'anna'@'%' ${ASKED} ATTRIBUTE '{\\"porpoise_policy\\":true}'`,
   ]);
 });
 
-test("one that has it takes no statement, one with terms of its own keeps them", () => {
+test("skips accounts that already have the policy or have their own password options", () => {
   expect(changed([row("anna", AS_ASKED), row("own", { password_lifetime: 30 })], POLICY)).toEqual([]);
 });
 
-test("without a policy MySQL's defaults come back, for those that had it", () => {
+test("restores MySQL's defaults when the password policy is removed", () => {
   const defaults =
     "PASSWORD EXPIRE DEFAULT PASSWORD HISTORY DEFAULT PASSWORD REUSE INTERVAL DEFAULT FAILED_LOGIN_ATTEMPTS 0 PASSWORD_LOCK_TIME 0";
   expect(changed([row("anna", AS_ASKED), row("new")])).toEqual([
@@ -44,7 +44,7 @@ test("without a policy MySQL's defaults come back, for those that had it", () =>
   ]);
 });
 
-test("of declared users only a person's own password expires", () => {
+test("a declared user's password expires only if it is marked as expiring", () => {
   expect(termsClause(userTerms({}, POLICY))).toContain("PASSWORD EXPIRE NEVER PASSWORD HISTORY 0");
   expect(termsClause(userTerms({ expires: true }, POLICY))).toContain("PASSWORD EXPIRE INTERVAL 180 DAY");
   expect(termsClause(userTerms({ expires: true }, POLICY))).toContain("FAILED_LOGIN_ATTEMPTS 3");

@@ -1,19 +1,18 @@
 /**
- * What MySQL asks of an account's password: how long it is good, whether an earlier one may come again, and
- * what wrong ones lead to. Accounts that people make in MySQL have the cluster's policy, unless they have
- * terms of their own. Pure.
+ * An account's password expiry, reuse and failed-login options. Accounts that are created in SQL get the
+ * cluster's password policy unless they have options of their own.
  */
 import { escape } from "mysql2";
 import type { PasswordPolicy, WantedUser } from "../../api/wire/users";
 import type { Row } from "../mysqld/session";
 import type { Change } from "./change";
 
-/** As mysql.user has them: null = the server's default, 0 = none. */
+/** As in mysql.user, null means the server's default and 0 disables the option. */
 export interface Terms {
   readonly lifetimeDays: number | null;
   readonly history: number | null;
   readonly reuseDays: number | null;
-  /** Both 0 = no number of wrong passwords locks it. */
+  /** If this and `lockDays` are 0, failed logins never lock the account. */
   readonly failedLogins: number;
   readonly lockDays: number;
 }
@@ -26,13 +25,13 @@ const lockOf = ({
 }: PasswordPolicy): Pick<Terms, "failedLogins" | "lockDays"> =>
   failedLogins === 0 ? { failedLogins: 0, lockDays: 0 } : { failedLogins, lockDays };
 
-/** Of a declared user. MySQL sees hashes only, so what earlier ones were is not its affair. */
+/** MySQL receives only hashes for a declared user, so it cannot enforce a password history. */
 export const userTerms = ({ expires }: Pick<WantedUser, "expires">, policy: PasswordPolicy = {}): Terms => ({
   ...{ lifetimeDays: expires === true ? (policy.lifetimeDays ?? 0) : 0, history: 0, reuseDays: 0 },
   ...lockOf(policy),
 });
 
-/** As CREATE USER and ALTER USER take them. */
+/** Returns the clause for CREATE USER and ALTER USER. */
 export function termsClause({ lifetimeDays, history, reuseDays, failedLogins, lockDays }: Terms): string {
   const orDefault = (value: number | null, text = String(value)): string =>
     value === null ? "DEFAULT" : text;
@@ -53,11 +52,11 @@ export interface Attributes {
   readonly metadata?: Readonly<Record<string, unknown>>;
 }
 
-/** The driver parses JSON columns. */
+/** The driver may already have parsed the JSON column. */
 export const attributesOf = (value: unknown): Attributes =>
   (typeof value === "string" ? (JSON.parse(value) as Attributes | null) : (value as Attributes | null)) ?? {};
 
-/** Of a row of mysql.user. */
+/** `row` comes from mysql.user. */
 export function termsOf(row: Row): Terms {
   const number = (column: string): number | null => (row[column] === null ? null : Number(row[column]));
   const { Password_locking: lock = {} } = attributesOf(row["User_attributes"]);
@@ -73,15 +72,15 @@ export function termsOf(row: Row): Terms {
 export const isSameTerms = (a: Terms, b: Terms): boolean =>
   (Object.keys(DEFAULT) as (keyof Terms)[]).every((key) => a[key] === b[key]);
 
-// ------------------------------------------------------------ accounts that nobody declared
+// Undeclared accounts
 
-/** Attribute of an account: its terms are the cluster's. */
+/** The attribute that marks an account whose password options come from the cluster's policy. */
 const MARK = "porpoise_policy";
 
-/** Accounts that log in with a password and are no declared user's. */
+/** Selects the accounts that have a password and belong to no MySQLUser. */
 export const READ_OTHERS = `SELECT user User, host Host, password_lifetime, Password_reuse_history, Password_reuse_time, User_attributes FROM mysql.user WHERE authentication_string <> '' AND user NOT LIKE 'mysql.%' AND NOT COALESCE(JSON_CONTAINS_PATH(User_attributes, 'one', '$.metadata.porpoise'), 0)`;
 
-/** `isExempt`: Porpoise's own, and those whose passwords are in the cluster's Secrets. */
+/** `isExempt` matches Porpoise's system accounts and the accounts in the cluster's Secrets. */
 export function policyChanges(
   rows: readonly Row[],
   policy: PasswordPolicy = {},
@@ -97,8 +96,8 @@ export function policyChanges(
     const who = `${escape(String(row["User"]))}@${escape(String(row["Host"]))}`;
     const mark = JSON.stringify({ [MARK]: isSameTerms(wanted, DEFAULT) ? null : true });
     const sql = `ALTER USER ${who} ${termsClause(wanted)} ATTRIBUTE ${escape(mark)}`;
-    // MySQL 9.7.4 has EXPIRE DEFAULT in its table only: until it starts again the former lifetime would be in
-    // force.
+    // MySQL 9.7.4 applies EXPIRE DEFAULT only to the table, so the previous lifetime would stay in effect
+    // until a restart.
     const isStale = wanted.lifetimeDays === null && found.lifetimeDays !== null;
     const before = isStale ? [`ALTER USER ${who} PASSWORD EXPIRE NEVER`] : [];
     return [...before, sql].map((one) => ({ sql: one, what: `password policy of ${who} set` }));

@@ -1,4 +1,4 @@
-/** A declared user as the accounts that MySQL should have: one for each host. Pure. */
+/** Expands a declared user into its desired MySQL accounts, one per host. */
 import type { PasswordPolicy, WantedUser } from "../../api/wire/users";
 import { grantedBy } from "../../api/plan/privileges";
 import { accountText, type AccountState } from "./mysqlAccounts";
@@ -7,13 +7,13 @@ import { userTerms } from "./terms";
 /** ssl_type of mysql.user. */
 const TLS: Readonly<Record<WantedUser["require"], string>> = { none: "", ssl: "ANY", x509: "X509" };
 
-/** Of the server, what decides how they are written there. */
+/** The server state that determines how accounts and grants are written. */
 export interface Terrain {
-  /** MySQL takes no patterns in names (partial_revokes). */
+  /** True if partial_revokes is on, which disables wildcards in database names. */
   readonly literal: boolean;
-  /** Those that exist, where somebody's patterns cross. */
+  /** The existing databases. They are needed only if a user's grant patterns overlap. */
   readonly databases?: readonly string[];
-  /** Names of accounts that others have as a role. */
+  /** The names of accounts that are granted to others as roles. */
   readonly roles?: ReadonlySet<string>;
   readonly policy?: PasswordPolicy | undefined;
 }

@@ -36,7 +36,7 @@ const cases: { name: string; accounts: Partial<Account>[]; logins: string[] }[] 
   },
 ];
 
-test.each(cases)("$name", ({ accounts, logins }) => {
+test.each(cases)("cache warming $name", ({ accounts, logins }) => {
   const passwords: Record<string, string> = { h1: "p1", h2: "p2" };
   const due = dueLogins(accounts.map(account), (_, hash) => passwords[hash]);
   expect(

@@ -1,16 +1,21 @@
-/** Which accounts can be logged into from this pod, and how. Pure. */
+/**
+ * Plans the logins that warm mysqld's authentication cache: which accounts this pod can log in to, and how.
+ */
 import { escape } from "mysql2";
 import type { Row } from "../../mysqld/session";
 
-/** Accounts that are read at once: what mysqld says of them has to fit into an agent's memory. */
+/** The rows for one page of accounts must fit into the agent's memory. */
 export const READ_TOGETHER = 1_000;
 
-/** One row, which is another one as soon as an account may need another login. Cheap also for thousands. */
+/**
+ * Returns one row that changes whenever an account may need a new login. It is cheap even for thousands of
+ * accounts.
+ */
 export const READ_CHANGES = `SELECT COUNT(*) accounts, BIT_XOR(CRC32(CONCAT_WS('\\n', Host, User, authentication_string,
   IFNULL(User_attributes, ''), account_locked, password_expired, ssl_type))) content,
   @@global.require_secure_transport secure FROM mysql.user`;
 
-/** In the order of the table's key. `address`: this pod's own. */
+/** Pages in primary key order. `address` is this pod's address. */
 export function readAccounts(address: string, after: Row | undefined): string {
   const last = [after?.["host"] ?? "", after?.["user"] ?? ""].map((value) => escape(String(value)));
   return `SELECT Host host, User user, authentication_string hash, User_attributes->>'$.additional_password' second,
@@ -20,7 +25,7 @@ export function readAccounts(address: string, after: Row | undefined): string {
     FROM mysql.user WHERE (Host, User) > (${last.join(", ")}) ORDER BY Host, User LIMIT ${READ_TOGETHER}`;
 }
 
-/** Whether the account has this password yet: a wrong one could lock it. */
+/** Checks that the account still has this password, because a wrong one could lock it. */
 export const readIsStill = ({ user, host, hash }: Pick<Due, "user" | "host" | "hash">): string =>
   `SELECT 1 FROM mysql.user WHERE Host = ${escape(host)} AND User = ${escape(user)}
     AND (authentication_string = ${escape(hash)} OR User_attributes->>'$.additional_password' = ${escape(hash)})`;
@@ -28,11 +33,11 @@ export const readIsStill = ({ user, host, hash }: Pick<Due, "user" | "host" | "h
 export interface Account {
   readonly user: string;
   readonly host: string;
-  /** One, or two that both work. */
+  /** One hash, or two for an account with dual passwords. */
   readonly hashes: readonly string[];
   readonly bySocket: boolean;
   readonly byNetwork: boolean;
-  /** It may come without TLS, and a login takes nothing away from it. */
+  /** True if the account may log in without TLS, and a login does not use up one of its resource limits. */
   readonly isFree: boolean;
 }
 
@@ -51,13 +56,14 @@ export interface Due {
   readonly password: string;
   readonly hash: string;
   readonly way: "socket" | "network";
-  /** Another one as soon as mysqld has forgotten the password because the account was changed. */
+  /** Changes whenever an account change evicts the password from mysqld's cache. */
   readonly key: string;
 }
 
 /**
- * `namesakes`: all accounts of one name. `passwordOf`: of an account's hash, where it is known. A wrong one
- * could lock the account: of several that mysqld could take the client for, all must have this password.
+ * `namesakes` are all accounts with one user name, and `findPassword` returns the password for a hash if it
+ * is known. A wrong password could lock an account, so every account that mysqld might match must have the
+ * same passwords.
  */
 export function dueLogins(
   namesakes: readonly Account[],

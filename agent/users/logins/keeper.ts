@@ -1,11 +1,11 @@
 /**
- * Lets accounts in once whose passwords are known, on every member, before it may lead. Without TLS a
- * client's first login at a mysqld needs that server's RSA key, which new drivers do not ask for; later ones
- * need only what mysqld has in memory. That is gone after a restart, FLUSH PRIVILEGES and a new password
- * (docs/adr/0011).
+ * Warms the caching_sha2_password cache on every member, before it can become the primary, by logging in once
+ * to each account whose password is known. Without TLS, an account's first login needs the server's RSA key,
+ * which recent drivers do not request; later logins need only the cache. A restart, FLUSH PRIVILEGES or a
+ * password change clears the cache (docs/adr/0011).
  *
- * Passwords are kept in memory alone. An account is asked for with one that belongs to its hash, never to try
- * it.
+ * Passwords are kept only in memory. A login is attempted only with a password that matches the account's
+ * hash.
  */
 import { errorText } from "../../../api/kinds/errorText";
 import { isHashOf } from "../../../api/mysql/passwordHash";
@@ -24,30 +24,36 @@ import {
 } from "./due";
 import { logIn, type LoginRoute } from "./login";
 
-/** Accounts that this mysqld is to let in without TLS, too. */
+/** Receives the passwords of accounts that must be able to log in without TLS. */
 export interface LoginsPort {
-  /** `passwords`: by hash; they are kept beside those that it knows. @returns how many it knows */
+  /** Adds passwords, keyed by hash, and returns how many are now known. */
   know(passwords: Readonly<Record<string, string>>): number;
 }
 
 const LIMIT_MS = 10_000;
-/** So many at once without a pause; then one is followed by a pause of so many times its length. */
+/**
+ * The first logins run without a pause. Each later one is followed by a pause of a multiple of its duration.
+ */
 const [AT_ONCE, PAUSE] = [20, 3];
-/** More than all accounts of a cluster have; then those that no account has are forgotten. */
+/** More than any cluster's accounts need. Above this, passwords that no account uses are forgotten. */
 const KNOWN_MAX = 20_000;
-/** It comes soon: until then this looks again after so long, and after some times the length of a look. */
+/**
+ * An account usually appears soon after its password arrives. Until then, the poll interval is FAST_POLL_MS
+ * or a multiple of the last poll's duration, whichever is longer.
+ */
 const [SOON_MS, SOON_UNTIL_MS, SOON_TIMES] = [500, 30_000, 10];
 
 /**
- * Users that are compared in one go, some milliseconds: an agent that is silent for longer loses its lead.
+ * Comparing this many users takes a few milliseconds. An agent that blocks for much longer loses its
+ * leadership.
  */
 const COMPARED_TOGETHER = 100;
 
 interface KnownPassword {
   readonly password: string;
-  /** Monotonic ms, as all times here. */
+  /** When the password arrived. All times in this file are monotonic milliseconds. */
   readonly toldMs: number;
-  /** An account has it. */
+  /** True if an account has this password. */
   isUsed: boolean;
 }
 
@@ -68,8 +74,8 @@ function byUser(accounts: readonly Account[]): Iterable<readonly Account[]> {
 }
 
 /**
- * Looks after it for as long as the agent lives. `answers`: whether mysqld can be asked. @returns what tells
- * it of more passwords (LoginsPort)
+ * Keeps the cache warm for the agent's lifetime. `isResponsive` reports whether mysqld can be queried.
+ * Returns the function that adds passwords.
  */
 export function letInKnown(server: Server, answers: () => boolean): LoginsPort["know"] {
   const logins = new KnownLogins(server, answers);
@@ -77,14 +83,13 @@ export function letInKnown(server: Server, answers: () => boolean): LoginsPort["
 }
 
 class KnownLogins {
-  /** By hash, as the controller made it of the password. */
+  /** Keyed by the hash that the controller computed. */
   private readonly passwords = new Map<string, KnownPassword>();
-  /** Keys of logins that mysqld has in memory. */
+  /** The logins that are in mysqld's cache, by key. */
   private readonly warm = new Map<string, Due>();
-  /** Keys of those that mysqld did not take: asked again, they could lock the account. */
+  /** The keys of rejected logins. Retrying them could lock the account. */
   private readonly denied = new Set<string>();
   private pid: number | undefined;
-  /** What was compared last. */
   private seen = "";
   private complaint = "";
   private isAtWork = false;
@@ -98,7 +103,6 @@ class KnownLogins {
     setInterval(() => void this.look(), server.limits.filesMs).unref();
   }
 
-  /** `passwords`: by hash; more of them. @returns how many are known */
   know(passwords: Readonly<Record<string, string>>): number {
     const told = Object.entries(passwords);
     for (const [hash, password] of told) this.passwords.set(hash, newlyKnown(password));
@@ -136,7 +140,7 @@ class KnownLogins {
     }
   }
 
-  /** One that stops waits for open sessions. */
+  /** A stopping mysqld must not be queried, because it waits for open sessions. */
   private mayAsk(): boolean {
     return this.server.runningPid !== undefined && this.answers();
   }
@@ -147,7 +151,7 @@ class KnownLogins {
     this.pid = runningPid;
     const { secure, ...state } = await this.server.session("logins").row(READ_CHANGES, LIMIT_MS);
     const now = JSON.stringify(state);
-    // Where nobody comes without TLS, nobody needs this.
+    // The cache is not needed if all clients must use TLS.
     if (now === this.seen || Number(secure) === 1) return;
     this.seen = now;
     await this.letIn(await this.due());
@@ -159,7 +163,10 @@ class KnownLogins {
     this.seen = "";
   }
 
-  /** One login tells of all: mysqld forgets them together. Each has its turn. */
+  /**
+   * mysqld clears the whole cache at once, so one login is enough to detect it. Accounts are used
+   * round-robin.
+   */
   private async hasForgotten(): Promise<boolean> {
     const [first] = this.warm;
     if (first === undefined) return false;
@@ -199,7 +206,9 @@ class KnownLogins {
     }
   }
 
-  /** Of the cluster's own Secrets, which say no hash. */
+  /**
+   * The cluster's own Secrets contain no hashes, so their passwords are checked against the account's hash.
+   */
   private ownPassword(own: readonly (Login | undefined)[], user: string, hash: string): string | undefined {
     const login = own.find((one) => one?.username === user);
     const forms = login === undefined ? [] : new Set([login.password, login.password.trim()]);
@@ -223,12 +232,15 @@ class KnownLogins {
     return accounts;
   }
 
-  /** One after the other, the newest first: neither mysqld nor this agent is to be late for anything else. */
+  /**
+   * Logs in sequentially, newest password first, so that neither mysqld nor the agent is kept from other
+   * work.
+   */
   private async letIn(due: readonly Due[]): Promise<void> {
     const { pid, toldMs } = this;
     for (const [at, one] of due.entries()) {
       if (this.server.runningPid !== pid || !this.mayAsk()) return;
-      // Another one has come, which may be in use already: it is first now.
+      // A new password has arrived and may already be in use, so start again with that one.
       if (at >= AT_ONCE && this.toldMs !== toldMs) return void (this.seen = "");
       const startMs = performance.now();
       try {
@@ -237,21 +249,20 @@ class KnownLogins {
       } catch (error) {
         this.complain(error);
         if (errorNumber(error) === ACCESS_DENIED) this.denied.add(one.key);
-        else this.seen = ""; // As when all connections are in use: the next look tries again.
+        else this.seen = ""; // The next poll retries errors such as too many connections.
       }
       const pauseMs = at < AT_ONCE ? 0 : PAUSE * (performance.now() - startMs);
       if (pauseMs > 0) await new Promise((next) => setTimeout(next, pauseMs).unref());
     }
   }
 
-  /** undefined = it has another password by now. */
+  /** Returns undefined if the account's password has changed. */
   private async logIn(due: Due): Promise<boolean | undefined> {
     const still = await this.server.session("logins").query(readIsStill(due), LIMIT_MS);
     if (still.length === 0) return undefined;
     return logIn(due, this.wayOf(due), (id) => this.server.borrowed.note(id, due.user));
   }
 
-  /** Once, however often it is tried. */
   private complain(error: unknown): void {
     const text = errorText(error);
     if (text === this.complaint) return;
@@ -261,7 +272,7 @@ class KnownLogins {
 
   private wayOf({ way }: Due): LoginRoute {
     const { paths, address, port } = this.server.options;
-    // It does not leave the pod.
+    // The certificate is not verified because the connection never leaves the pod.
     return way === "socket"
       ? { socketPath: paths.socket }
       : { host: address, port, ssl: { rejectUnauthorized: false } };

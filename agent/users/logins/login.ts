@@ -1,4 +1,7 @@
-/** One login at the own mysqld as somebody else's account, which makes mysqld keep the password in memory. */
+/**
+ * Logs in once to the local mysqld as a user's account, which puts the password into the authentication
+ * cache.
+ */
 import { createHash } from "node:crypto";
 import { createConnection, type ConnectionOptions } from "mysql2/promise";
 import { CONNECT_MS } from "../../mysqld/connect";
@@ -11,16 +14,16 @@ export interface Login {
 
 const OFFLINE = 3032;
 
-/** Where mysqld sees the client come from. */
+/** Determines the client host that mysqld sees. */
 export type LoginRoute = Pick<ConnectionOptions, "socketPath" | "host" | "port" | "ssl">;
 
-/** Its answers to a client that has shown that it knows the password's digest (caching_sha2_password). */
+/** The server's responses to the client's scramble in the caching_sha2_password protocol. */
 const [KNOWN, ASKS] = [3, 4];
 
 const sha256 = (...parts: readonly Buffer[]): Buffer =>
   createHash("sha256").update(Buffer.concat(parts)).digest();
 
-/** What proves the password without telling it: mysqld can check that only from memory. */
+/** Proves knowledge of the password without revealing it. mysqld can verify this only from its cache. */
 function proof(password: string, scramble: Buffer): Buffer {
   const first = sha256(Buffer.from(password));
   const mask = sha256(sha256(first), scramble);
@@ -28,8 +31,9 @@ function proof(password: string, scramble: Buffer): Buffer {
 }
 
 /**
- * The way must be a socket or TLS: the password goes over it. `opened`: with the connection's id. @returns
- * whether mysqld had it in memory @throws the server's error where it is not taken
+ * Returns whether the password was already cached. The transport must be a socket or TLS, because the
+ * password is sent over it. `onConnect` receives the connection ID.
+ * @throws the server's error if the login is rejected.
  */
 export async function logIn(
   { user, password }: Login,
@@ -49,7 +53,7 @@ export async function logIn(
     connection.on("error", () => undefined);
     await connection.end().catch(() => undefined);
   } catch (error) {
-    // mysqld has checked the password before it says that it lets nobody in now.
+    // mysqld checks the password before it rejects a client in offline mode.
     if (errorNumber(error) !== OFFLINE) throw error;
   }
   if (wasKnown === undefined) throw new Error("mysqld did not ask for a password");
