@@ -93,7 +93,7 @@ function parsed(body: string): unknown {
   try {
     return JSON.parse(body);
   } catch {
-    throw new Error("the answer is not JSON");
+    throw new Error("the response is not valid JSON");
   }
 }
 

@@ -147,7 +147,7 @@ function told<T>({ host }: AgentAddress, what: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw new Error(`${what} of ${host}: ${errorText(error)}`, { cause: error });
+    throw new Error(`invalid ${what} response from ${host}: ${errorText(error)}`, { cause: error });
   }
 }
 
@@ -205,7 +205,7 @@ export class HttpAgents implements Agents {
     const payload = JSON.stringify(wanted);
     const request = { method: "POST", path: "/v1/transfer", payload, timeoutMs: ACT_TIMEOUT_MS };
     const { body } = await this.call(address, credentials, request);
-    return told(address, "transfer", () => readTransferAnswer(body));
+    return told(address, "switchover", () => readTransferAnswer(body));
   }
 
   async renew(
@@ -238,10 +238,11 @@ export class HttpAgents implements Agents {
     const path = `/v1/gone/${encodeURIComponent(series)}`;
     const request = { method: "GET", path, timeoutMs: ACT_TIMEOUT_MS, alsoFine: [404] };
     const { status, body } = await this.call(address, credentials, request);
-    if (status === 404) throw new OldAgent(`the agent of ${address.host} is of an older release`);
-    if (status === 409) throw new Error(reasonIn(body) ?? "the agent could not look");
-    const { findings } = told(address, "what is gone", () => readGoneAnswer(body));
-    if (!findings) throw new OldAgent(`the agent of ${address.host} is of an older release`);
+    if (status === 404)
+      throw new OldAgent(`the agent on ${address.host} is too old to run the upgrade check`);
+    if (status === 409) throw new Error(reasonIn(body) ?? "the agent failed to run the upgrade check");
+    const { findings } = told(address, "upgrade check", () => readGoneAnswer(body));
+    if (!findings) throw new OldAgent(`the agent on ${address.host} is too old to run the upgrade check`);
     return findings;
   }
 
@@ -250,7 +251,7 @@ export class HttpAgents implements Agents {
     credentials: Credentials,
   ): Promise<RecoverPlan | { readonly refused: string }> {
     const { status, body } = await this.recovery(address, credentials, { step: "plan" });
-    return told(address, "plan", () => readRecoverPlan(status, body));
+    return told(address, "recovery plan", () => readRecoverPlan(status, body));
   }
 
   async recover(
@@ -279,16 +280,17 @@ export class HttpAgents implements Agents {
   ): Promise<VerifyReport | { readonly refused: string }> {
     const request = { method: "POST", path: "/v1/verify", payload: JSON.stringify(wanted), alsoFine: [404] };
     const { status, body } = await this.call(address, credentials, request);
-    if (status === 404) throw new OldAgent(`the agent of ${address.host} is of an older release`);
-    return told(address, "comparison", () => readVerifyReport(status, body));
+    if (status === 404) throw new OldAgent(`the agent on ${address.host} is too old to verify data`);
+    return told(address, "verification", () => readVerifyReport(status, body));
   }
 
   async orderSite(address: AgentAddress, credentials: Credentials, wanted: SiteRequest): Promise<SiteAnswer> {
     const payload = JSON.stringify(wanted);
     const request = { method: "POST", path: "/v1/site", payload, timeoutMs: ACT_TIMEOUT_MS, alsoFine: [404] };
     const { status, body } = await this.call(address, credentials, request);
-    if (status === 404) throw new OldAgent(`the agent of ${address.host} is of an older release`);
-    if (status === 409) throw new Error(reasonIn(body) ?? "the agent refused");
+    if (status === 404)
+      throw new OldAgent(`the agent on ${address.host} is too old to support replica clusters`);
+    if (status === 409) throw new Error(reasonIn(body) ?? "the agent rejected the request");
     return told(address, "site", () => readSiteAnswer(body));
   }
 
@@ -313,8 +315,8 @@ export class HttpAgents implements Agents {
   ): Promise<PasswordsAnswer> {
     const request = { method: "POST", path: "/v1/passwords", payload: JSON.stringify(told), alsoFine: [404] };
     const { status, body } = await this.call(address, credentials, request);
-    if (status === 404) throw new OldAgent(`${address.host} keeps no passwords`);
-    if (status === 409) throw new Error(reasonIn(body) ?? "the agent is of another cluster");
+    if (status === 404) throw new OldAgent(`the agent on ${address.host} is too old to cache passwords`);
+    if (status === 409) throw new Error(reasonIn(body) ?? "the agent belongs to another cluster");
     return readPasswordsAnswer(body);
   }
 
@@ -327,10 +329,11 @@ export class HttpAgents implements Agents {
     const { status, body } = await this.call(address, credentials, call);
     if (status === 413)
       throw new Error(
-        "all accounts and databases of the cluster are more than 4 MB in JSON; delete some of them",
+        "the cluster's MySQLUsers and MySQLDatabases exceed the limit of 4 MB of JSON; delete some of them",
       );
-    if (status === 404) throw new OldAgent(`${address.host} knows no declared accounts`);
-    if (status === 409) throw new Error(reasonIn(body) ?? "the agent does not lead");
+    if (status === 404)
+      throw new OldAgent(`the agent on ${address.host} is too old to support MySQLUsers and MySQLDatabases`);
+    if (status === 409) throw new Error(reasonIn(body) ?? "the member is not the primary");
     return told(address, "accounts", () => readAccountsReport(body));
   }
 
@@ -341,14 +344,14 @@ export class HttpAgents implements Agents {
   ): Promise<{ status: number; body: string }> {
     const { timeoutMs = CALL_TIMEOUT_MS, mostBytes = ANSWER_MAX_BYTES, alsoFine = [] } = limits;
     const agent = this.connections(host, credentials);
-    const failed = (why: string): Error => new Error(`${method} ${path} of ${host}: ${why}`);
+    const failed = (why: string): Error => new Error(`${method} ${path} on ${host} failed: ${why}`);
     const where = { address: ip, port: this.port, servername: host };
     const { status, body } = await exchange(agent, {
       ...where,
       ...{ method, path, body: payload, headers, timeoutMs, mostBytes },
     }).catch((error: unknown) => {
       const isLate = (error as { readonly code?: unknown } | null)?.code === "ETIMEDOUT";
-      throw failed(isLate ? "no answer in time" : errorText(error));
+      throw failed(isLate ? "the request timed out" : errorText(error));
     });
     // A 409 response carries a reason, for example that the agent has a newer generation or is not the
     // leader.

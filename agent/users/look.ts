@@ -165,10 +165,12 @@ const accountOf = ({ name }: WantedLogin, { root, app }: Secrets): Account | und
 function reservedBy(secrets: Secrets): (name: string) => string | undefined {
   const own = usernamesOf(secrets).map((name) => name.toLowerCase());
   return (name) => {
-    if (isReservedAccount(name) || own.includes(name.toLowerCase())) return `${name} is reserved.`;
-    if (name === secrets.root?.username) return `${name} is the account of the cluster's Secret for root.`;
+    if (isReservedAccount(name) || own.includes(name.toLowerCase()))
+      return `The user name ${name} is reserved. Choose another name.`;
+    if (name === secrets.root?.username)
+      return `Account ${name} is managed through the cluster's root Secret. Choose another name.`;
     return name === secrets.app?.username
-      ? `${name} is the account of the cluster's Secret for the application. Choose another name.`
+      ? `Account ${name} is managed through the cluster's application Secret. Choose another name.`
       : undefined;
   };
 }

@@ -39,7 +39,7 @@ export function lengthKeeper(server: Server): (least: number | undefined) => Pro
       );
       isAsked = least !== undefined;
     } catch (error) {
-      server.options.log("the length of people's passwords is not checked", { error: errorText(error) });
+      server.options.log("failed to set the minimum password length", { error: errorText(error) });
     }
   };
 }

@@ -13,7 +13,9 @@ export function stateOf(
 ): DeclaredState | undefined {
   const isDone = changes.length === 0;
   if (!isDone && failed === undefined && !isLast) return undefined;
-  const unkept = isDone ? undefined : `MySQL did not keep: ${changes.map(({ what }) => what).join("; ")}`;
+  const unkept = isDone
+    ? undefined
+    : `These changes did not take effect in MySQL: ${changes.map(({ what }) => what).join("; ")}`;
   const reason = [failed ?? unkept, why]
     .flatMap((one) => one ?? [])
     .join(" ")

@@ -11,26 +11,34 @@ const network = { host: "10.%", bySocket: false };
 const cases: { name: string; accounts: Partial<Account>[]; logins: string[] }[] = [
   { name: "by the socket", accounts: [{}], logins: ["api@% p1 socket"] },
   {
-    name: "each of two passwords",
+    name: "logs in with each of two passwords",
     accounts: [{ hashes: ["h1", "h2"] }],
     logins: ["api@% p1 socket", "api@% p2 socket"],
   },
-  { name: "none whose password is unknown", accounts: [{ hashes: ["other"] }], logins: [] },
+  { name: "skips an account with an unknown password", accounts: [{ hashes: ["other"] }], logins: [] },
   {
-    name: "the other one of two is enough",
+    name: "logs in with the known one of two passwords",
     accounts: [{ hashes: ["other", "h2"] }],
     logins: ["api@% p2 socket"],
   },
-  { name: "none that is locked, or comes with TLS", accounts: [{ isFree: false }], logins: [] },
-  { name: "by the network, from where it may come", accounts: [network], logins: ["api@10.% p1 network"] },
-  { name: "none from elsewhere", accounts: [{ ...network, byNetwork: false }], logins: [] },
+  { name: "skips an account that is locked or requires TLS", accounts: [{ isFree: false }], logins: [] },
   {
-    name: "past a namesake with another password, which the socket leads to",
+    name: "logs in over TCP if the account's host matches the pod",
+    accounts: [network],
+    logins: ["api@10.% p1 network"],
+  },
+  {
+    name: "skips an account whose host does not match the pod",
+    accounts: [{ ...network, byNetwork: false }],
+    logins: [],
+  },
+  {
+    name: "uses TCP if the socket matches an account with another password",
     accounts: [{ ...local, hashes: ["other"] }, {}],
     logins: ["api@% p1 network"],
   },
   {
-    name: "none that could be taken for a namesake with another password, and lock it",
+    name: "skips a login that could lock another account with the same name",
     accounts: [{ ...local, hashes: ["other"] }, { ...network, hashes: ["other"] }, {}],
     logins: [],
   },

@@ -267,7 +267,7 @@ class KnownLogins {
     const text = errorText(error);
     if (text === this.complaint) return;
     this.complaint = text;
-    this.server.options.log("an account is not let in beforehand", { error: text });
+    this.server.options.log("failed to warm the authentication cache for an account", { error: text });
   }
 
   private wayOf({ way }: Due): LoginRoute {
