@@ -1,6 +1,6 @@
 /** Tests the behaviour shared by all kinds that refer to a cluster. */
 import { describe, expect, test } from "vitest";
-import { ADMISSIONS } from "../index";
+import { ADMISSIONS } from "../../testkit/controller/admissions";
 import { deaf, platformCluster, said, sample, shopCluster, world } from "./sample";
 
 const LEAST = [

@@ -13,7 +13,7 @@ const reader = world(shopCluster({ backup: { stores: [{ name: "main" }] } }));
 
 test("rejects an unknown time zone", async () => {
   expect(await said(admission, schedule({ timeZone: "Europe/Berlim" }), { reader })).toEqual([
-    "spec.timeZone: unknown time zone; got Europe/Berlim. Write it as Europe/Berlin.",
+    "spec.timeZone: unknown time zone; got Europe/Berlim. Use a value such as Europe/Berlin.",
   ]);
   expect(await said(admission, schedule({ timeZone: "Europe/Berlin" }), { reader })).toEqual([]);
 });
@@ -30,21 +30,21 @@ describe("cron expression", () => {
     ["0 2 * * 6-0", "From value is larger than to value: '6-0'"],
   ])("rejects %s with the cron library's message", async (times, what) => {
     expect(await about({ schedule: times })).toEqual([
-      `spec.schedule: ${what}; got ${times}. Write it as 30 2 * * *.`,
+      `spec.schedule: ${what}; got ${times}. Use a value such as 30 2 * * *.`,
     ]);
   });
 
   test("allows suspending an existing schedule that is invalid", async () => {
     const old = { schedule: "*/90 * * * *" };
     expect(await about({ ...old, suspend: true }, old)).toEqual([
-      "advice: no backups are taken, because spec.schedule is invalid: steps cannot be greater than maximum value of part (60). Write it as 30 2 * * *.",
+      "advice: no backups are taken, because spec.schedule is invalid: steps cannot be greater than maximum value of part (60). Use a value such as 30 2 * * *.",
     ]);
   });
 
   test.each([
     [
       "0 2 30 2 *",
-      "advice: 0 2 30 2 * never matches a date, so no backups will be taken. Write it as 30 2 * * *.",
+      "advice: 0 2 30 2 * never matches a date, so no backups will be taken. Use a value such as 30 2 * * *.",
     ],
     [
       "* * * * *",

@@ -8,7 +8,10 @@ import { advise, refuse, type Problem } from "../../api/kinds/problem";
 import type { Change } from "../common/admission";
 
 const SCHEDULE = ["spec", "schedule"];
-const REMEDY = { schedule: "Write it as 30 2 * * *.", timeZone: "Write it as Europe/Berlin." } as const;
+const REMEDY = {
+  schedule: "Use a value such as 30 2 * * *.",
+  timeZone: "Use a value such as Europe/Berlin.",
+} as const;
 /** Full backups are not worth taking more often than this. */
 const OFTEN_MS = 600_000;
 

@@ -22,7 +22,10 @@ export function validateCatalog({ next: { spec } }: Change): Problem[] {
 }
 
 const MAINTENANCE = ["spec", "maintenance"];
-const REMEDY = { schedule: "Write it as 0 3 * * 0.", timeZone: "Write it as Europe/Berlin." } as const;
+const REMEDY = {
+  schedule: "Use a value such as 0 3 * * 0.",
+  timeZone: "Use a value such as Europe/Berlin.",
+} as const;
 
 export function validateMaintenance({ next: { spec } }: Change): Problem[] {
   const { windows = [], hours = [], restarts = "now", upgrade = "none" } = spec.maintenance ?? {};

@@ -95,7 +95,7 @@ test.each<[string, MySQLClusterSpec, string[]]>([
   [
     "requires a size limit for medium Memory",
     { storage: inMemory() },
-    ["spec.storage.emptyDir.sizeLimit: is required with medium Memory. Write it as 2Gi."],
+    ["spec.storage.emptyDir.sizeLimit: is required with medium Memory. Use a value such as 2Gi."],
   ],
   [
     "accepts a size limit that fits into memory",
@@ -130,7 +130,7 @@ test.each([
   const said = validateEmptyDir({ next: of(after), previous: of(before), facts: {} }).map(formatProblem);
   const what =
     "with storage.emptyDir, new pods must clone their data, which is not possible between these versions";
-  const refusal = `spec.version: ${what}; got ${before} -> ${after}. Create a new cluster with replicaOf, then promote it.`;
+  const refusal = `spec.version: ${what}; got ${before} -> ${after}. Create a replica cluster (replicaOf) and promote it.`;
   expect(said).toEqual(isAccepted ? [] : [refusal]);
 });
 

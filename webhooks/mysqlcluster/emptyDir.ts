@@ -103,7 +103,7 @@ function sizeProblems(spec: DefaultedMySQLClusterSpec): Problem[] {
 }
 
 const unlimited = refuse([...AT, "sizeLimit"], "is required with medium Memory", {
-  remedy: "Write it as 2Gi.",
+  remedy: "Use a value such as 2Gi.",
 });
 
 /** Headroom above the buffer pool for connections and the agent, and above the redo log for data. */
@@ -143,7 +143,7 @@ function otherSeries(next: MySQLCluster, previous: MySQLCluster): Problem[] {
   if (isSame) return [];
   const what =
     "with storage.emptyDir, new pods must clone their data, which is not possible between these versions";
-  const remedy = "Create a new cluster with replicaOf, then promote it.";
+  const remedy = "Create a replica cluster (replicaOf) and promote it.";
   return [refuse(["spec", "version"], what, { got: `${before} -> ${after}`, remedy })];
 }
 

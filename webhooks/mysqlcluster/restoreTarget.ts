@@ -44,7 +44,7 @@ function transactions(path: Path, text: string, most = Infinity): Problem[] {
   const count = counted(text);
   if (count !== undefined && count > 0 && count <= most) return [];
   const what = most === 1 ? "must be a single GTID" : "must be a GTID set";
-  return [refuse(path, what, { got: text, remedy: "Write it as uuid:23." })];
+  return [refuse(path, what, { got: text, remedy: "Use a value such as uuid:23." })];
 }
 
 function counted(text: string): number | undefined {

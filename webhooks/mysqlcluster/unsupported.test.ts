@@ -109,7 +109,7 @@ const READ: Readonly<Record<string, readonly [file: string, word: string]>> = {
   "bootstrap.init.charset": ["capabilities/bootstrap/init.ts", "charset"],
   "bootstrap.init.collation": ["capabilities/bootstrap/init.ts", "collation"],
   // Every cluster has the time zone tables, regardless of this field.
-  "bootstrap.init.timeZones": ["api/mysql/ownData.ts", "What every cluster's data begin with"],
+  "bootstrap.init.timeZones": ["api/mysql/timeZones.ts", "time_zone"],
   "bootstrap.init.sqlFrom[].configMap": ["capabilities/bootstrap/init.ts", "configMap"],
   "bootstrap.init.sqlFrom[].secret": ["capabilities/bootstrap/init.ts", "secret"],
   "bootstrap.init.sqlFrom[].key": ["capabilities/bootstrap/init.ts", "key"],

@@ -32,7 +32,7 @@ test.each([
   ],
   [
     { resources: { requests: { cpu: {} } } },
-    "spec.resources.requests.cpu: must be a number of cores; got {}. Write it as 4 or 500m.",
+    "spec.resources.requests.cpu: must be a number of cores; got {}. Use a value such as 4 or 500m.",
   ],
   [
     { version: 9.1 },
@@ -40,7 +40,7 @@ test.each([
   ],
   [
     { readReplicas: [{ name: "late", delay: "99999d" }] },
-    "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 99999d. Write it as 1h.",
+    "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 99999d. Use a value such as 1h.",
   ],
   [
     config({ innodb_buffer_pool_size: "2Gi" }),

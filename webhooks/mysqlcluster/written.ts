@@ -51,7 +51,7 @@ const inCores = (at: Path, resources: { readonly requests?: Amounts; readonly li
 function inForm(path: Path, value: unknown, { must, example, fits }: Form): Problem[] {
   if (value === undefined || value === null) return [];
   if ((typeof value === "string" || typeof value === "number") && fits(value)) return [];
-  return [refuse(path, must, { got: value, remedy: `Write it as ${example}.` })];
+  return [refuse(path, must, { got: value, remedy: `Use a value such as ${example}.` })];
 }
 
 function durationOf(value: string | number): number {

@@ -56,7 +56,7 @@ function validateName({ next }: Change<MySQLDatabase, DatabaseFacts>): Problem[]
   const got = databaseName(next);
   if (!isReservedDatabase(got)) return [];
   const remedy = "Avoid mysql, sys, information_schema, performance_schema and porpoise*.";
-  return [refuse(["spec", "name"], "is reserved", { got, remedy })];
+  return [refuse(["spec", "name"], "the name is reserved", { got, remedy })];
 }
 
 function validateDatabaseOwner({ next, previous, facts }: Change<MySQLDatabase, DatabaseFacts>): Problem[] {

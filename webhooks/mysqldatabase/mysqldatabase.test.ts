@@ -9,10 +9,10 @@ const database = (spec: Omit<MySQLDatabaseSpec, "cluster"> = {}, name = "orders"
 const AVOID = "Avoid mysql, sys, information_schema, performance_schema and porpoise*.";
 
 test.each([
-  { name: "mysql", says: `spec.name: is reserved; got mysql. ${AVOID}` },
-  { name: "SYS", says: `spec.name: is reserved; got SYS. ${AVOID}` },
-  { name: "information_schema", says: `spec.name: is reserved; got information_schema. ${AVOID}` },
-  { name: "porpoise_state", says: `spec.name: is reserved; got porpoise_state. ${AVOID}` },
+  { name: "mysql", says: `spec.name: the name is reserved; got mysql. ${AVOID}` },
+  { name: "SYS", says: `spec.name: the name is reserved; got SYS. ${AVOID}` },
+  { name: "information_schema", says: `spec.name: the name is reserved; got information_schema. ${AVOID}` },
+  { name: "porpoise_state", says: `spec.name: the name is reserved; got porpoise_state. ${AVOID}` },
 ])("$says", async ({ name, says }) => {
   expect(await said(admission, database({ name }))).toEqual([says]);
 });

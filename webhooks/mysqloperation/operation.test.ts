@@ -307,7 +307,7 @@ describe("an operation on a cluster in another namespace", () => {
       "spec.clusterNamespace: cluster platform/web does not exist. Create it first, with retail in spec.allowedNamespaces.",
     ]);
     expect(await answer(deaf)).toEqual([
-      "spec.clusterNamespace: cluster platform/web cannot be read now, so nobody knows whether it admits retail. Try again.",
+      "spec.clusterNamespace: could not read cluster platform/web to check whether it allows namespace retail. Try again.",
     ]);
     expect(await answer(world(web(["sales"])))).toEqual([
       "spec.clusterNamespace: platform/web does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/web.",

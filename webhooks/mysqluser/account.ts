@@ -15,7 +15,9 @@ export function validateName({ next }: Change<MySQLUser, UserFacts>): Problem[] 
   ];
   return named
     .filter(([, name]) => isReservedAccount(name))
-    .map(([path, got]) => refuse(path, "is reserved", { got, remedy: "Avoid root, mysql.* and porpoise*." }));
+    .map(([path, got]) =>
+      refuse(path, "the name is reserved", { got, remedy: "Avoid root, mysql.* and porpoise*." }),
+    );
 }
 
 /** Only one MySQLUser may manage each combination of name and host. */

@@ -17,24 +17,24 @@ interface Case {
 const DENIED: Case[] = [
   {
     spec: { name: "root" },
-    says: "spec.name: is reserved; got root. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: { name: "mysql.session" },
-    says: "spec.name: is reserved; got mysql.session. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: the name is reserved; got mysql.session. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: { name: "Porpoise_agent" },
-    says: "spec.name: is reserved; got Porpoise_agent. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: the name is reserved; got Porpoise_agent. Avoid root, mysql.* and porpoise*.",
   },
   {
     name: "root",
     spec: {},
-    says: "spec.name: is reserved; got root. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: { roles: ["reader", "root"] },
-    says: "spec.roles[1]: is reserved; got root. Avoid root, mysql.* and porpoise*.",
+    says: "spec.roles[1]: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     spec: grant("shop.*", "SUPER"),

@@ -2,15 +2,15 @@
 export const OF_ACCOUNTS = [
   {
     what: "a MySQL or Porpoise system account",
-    says: "spec.name: reserved; got root. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     what: "a name with a space in it",
-    says: "spec.name: must be letters, digits and _ . - $; got a b. Choose another.",
+    says: "spec.name: must be letters, digits and _ . - $; got a b. Choose another name.",
   },
   {
     what: "a long name",
-    says: "spec.name: must have at most 32 characters; got 33 of metadata.name. Set spec.name.",
+    says: "spec.name: must have at most 32 characters; got 33 from metadata.name. Set spec.name.",
   },
   {
     what: "an account that another MySQLUser manages",
@@ -18,7 +18,7 @@ export const OF_ACCOUNTS = [
   },
   {
     what: "a host that is not valid",
-    says: "spec.hosts: must be a host name, an address, a network or %; got a b. Write it as 10.1.% or 10.1.0.0/255.255.0.0.",
+    says: "spec.hosts: must be a host name, an address, a network or %; got a b. Use a value such as 10.1.% or 10.1.0.0/255.255.0.0.",
   },
   {
     what: "a privilege that can bypass fencing",
@@ -26,11 +26,11 @@ export const OF_ACCOUNTS = [
   },
   {
     what: "a preset together with privileges",
-    says: "spec.grants: takes one of privileges, preset; got both on shop.*. Keep one.",
+    says: "spec.grants: requires exactly one of privileges, preset; got both on shop.*. Set exactly one.",
   },
   {
     what: "the `admin` preset on a single database",
-    says: 'spec.grants.scope: preset admin is for the whole server; got shop.*. Set scope: "*.*".',
+    says: 'spec.grants.scope: preset admin requires global scope; got shop.*. Set scope: "*.*".',
   },
   {
     what: "a scope without a dot",
@@ -38,19 +38,19 @@ export const OF_ACCOUNTS = [
   },
   {
     what: "several privileges in one entry",
-    says: "spec.grants.privileges: must be the name of a privilege; got SELECT, INSERT. Write it as SELECT or CREATE VIEW, one an entry.",
+    says: "spec.grants.privileges: must be the name of a privilege; got SELECT, INSERT. Use a value such as SELECT or CREATE VIEW, one per entry.",
   },
   {
     what: "rotation every few minutes",
-    says: "spec.rotate: must be whole hours or days; got 5m. Write it as 12h or 90d.",
+    says: "spec.rotate: must be whole hours or days; got 5m. Use a value such as 12h or 90d.",
   },
   {
     what: "rotation of a password that you supply",
-    says: "spec.rotate: needs a generated password; got 90d with password.secretName. Remove one of them.",
+    says: "spec.rotate: requires a generated password; got 90d with password.secretName. Remove one of them.",
   },
   {
     what: "a collation that belongs to another character set",
-    says: "spec.collation: not of charset utf8mb4; got latin1_bin. Remove one of them, or make them agree.",
+    says: "spec.collation: must belong to charset utf8mb4; got latin1_bin. Remove one of them, or make them match.",
   },
   {
     what: "an encrypted database in a cluster without encryption",
@@ -58,7 +58,7 @@ export const OF_ACCOUNTS = [
   },
   {
     what: "renaming a database",
-    says: "spec.name: fixed at creation. Make a new MySQLDatabase; delete this one with deletionPolicy: retain to keep its tables.",
+    says: "spec.name: cannot be changed after creation. Create a new MySQLDatabase; delete this one with deletionPolicy: retain to keep its tables.",
   },
   {
     what: "global privileges, roles or `adopt`, from [another namespace](security.md#cross-namespace-access)",

@@ -2,7 +2,7 @@
 export const OF_BACKUPS = [
   {
     what: "two locations in one entry of `spec.backup.stores`",
-    says: "spec.backup.stores[main]: takes one of s3, gcs, azure, pvc, nfs, ref; got s3, pvc. Keep one.",
+    says: "spec.backup.stores[main]: requires exactly one of s3, gcs, azure, pvc, nfs, ref; got s3, pvc. Set exactly one.",
   },
   {
     what: "a MySQLBackupStore that does not allow the namespace",
@@ -14,11 +14,11 @@ export const OF_BACKUPS = [
   },
   {
     what: "a `gtid` target that is not a GTID set",
-    says: "spec.bootstrap.restore.to.gtid: must be a GTID set; got 23. Write it as uuid:23.",
+    says: "spec.bootstrap.restore.to.gtid: must be a GTID set; got 23. Use a value such as uuid:23.",
   },
   {
     what: "a `beforeGtid` target that is not a single GTID",
-    says: "spec.bootstrap.restore.to.beforeGtid: must be a single GTID; got 23. Write it as uuid:23.",
+    says: "spec.bootstrap.restore.to.beforeGtid: must be a single GTID; got 23. Use a value such as uuid:23.",
   },
   {
     what: "skipping transactions without a recovery target",
@@ -42,31 +42,31 @@ export const OF_BACKUPS = [
   },
   {
     what: "selected databases in a physical backup",
-    says: "spec.databases: needs method dump; got clone. Remove it, or set method: dump.",
+    says: "spec.databases: requires method dump; got clone. Remove it, or set method: dump.",
   },
   {
     what: "an invalid backup source",
-    says: "spec.from: must be replica, primary or an ordinal. Write it as replica or 2.",
+    says: "spec.from: must be replica, primary or an ordinal. Use a value such as replica or 2.",
   },
   {
     what: "a path outside the store",
-    says: "spec.path: must be names with slashes between them; got ../../etc. Write it as shop/2026/monday.",
+    says: "spec.path: must be a relative path; got ../../etc. Use a value such as shop/2026/monday.",
   },
   {
     what: "an invalid cron expression",
-    says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got 61 2 * * *. Write it as 30 2 * * *.",
+    says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got 61 2 * * *. Use a value such as 30 2 * * *.",
   },
   {
     what: "a cron step that exceeds its field's range",
-    says: "spec.schedule: steps cannot be greater than maximum value of part (60); got */90 * * * *. Write it as 30 2 * * *.",
+    says: "spec.schedule: steps cannot be greater than maximum value of part (60); got */90 * * * *. Use a value such as 30 2 * * *.",
   },
   {
     what: "an unknown time zone",
-    says: "spec.timeZone: unknown time zone; got Europe/Berlim. Write it as Europe/Berlin.",
+    says: "spec.timeZone: unknown time zone; got Europe/Berlim. Use a value such as Europe/Berlin.",
   },
   {
     what: "an empty `keep`",
-    says: "spec.keep: needs last, for, daily, weekly or monthly; got none. Write one, or remove keep.",
+    says: "spec.keep: requires last, for, daily, weekly or monthly; got none. Set one, or remove keep.",
   },
 ];
 
@@ -77,19 +77,19 @@ export const OF_RESTORES = [
   },
   {
     what: "two backups, or none",
-    says: "spec.backup: takes one of backup, store with path; got both. Keep one.",
+    says: "spec.backup: requires either backup, or store and path; got both. Set only one source.",
   },
   {
     what: "a store without a path, or a path without a store",
-    says: "spec.path: belongs to store; got store alone. Write both, or name a backup.",
+    says: "spec.path: store and path must be set together; got only store. Set both, or set backup.",
   },
   {
     what: "more than one recovery target",
-    says: "spec.to: takes one of time, gtid, beforeGtid, latest; got 2 of them. Keep one.",
+    says: "spec.to: requires exactly one of time, gtid, beforeGtid, latest; got 2 of them. Set exactly one.",
   },
   {
     what: "an invalid time, or a time without a time zone",
-    says: "spec.to.time: must be a time with its zone; got yesterday. Write it as 2026-11-13T02:30Z.",
+    says: "spec.to.time: must be a time with its zone; got yesterday. Use a value such as 2026-11-13T02:30Z.",
   },
   {
     what: "a time outside the recovery window",
@@ -101,6 +101,6 @@ export const OF_RESTORES = [
   },
   {
     what: "changing `conclude` after it is set",
-    says: "spec.conclude: is done and cannot be undone; got accept -> revert. Put it back.",
+    says: "spec.conclude: cannot be changed once it is set; got accept -> revert. Revert the change.",
   },
 ];

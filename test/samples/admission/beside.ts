@@ -16,7 +16,7 @@ const schedules = (template: object) => schedule({ template });
 const NAMES: readonly Case[] = [
   refused(
     cluster({}, { name: "shop.eu" }),
-    "metadata.name: must be a DNS label of at most 32 characters; got shop.eu. Use small letters, digits and dashes, a letter first.",
+    "metadata.name: must be a DNS label of at most 32 characters; got shop.eu. Use lowercase letters, digits and dashes, starting with a letter.",
   ),
   refused(
     of("MySQLBackup", {}, "a".repeat(64)),
@@ -32,71 +32,74 @@ const NAMES: readonly Case[] = [
   ),
   refused(
     of("MySQLDatabase", {}, "a".repeat(65)),
-    "spec.name: must have at most 64 characters; got 65 of metadata.name. Set spec.name.",
+    "spec.name: must have at most 64 characters; got 65 from metadata.name. Set spec.name.",
   ),
   refused(
     database({ name: "a b" }),
-    "spec.name: must be letters, digits and _ - $; got a b. Choose another.",
+    "spec.name: must be letters, digits and _ - $; got a b. Choose another name.",
   ),
   refused(
     of("MySQLUser", { roles: ["a b"] }),
-    "spec.roles: must be letters, digits and _ . - $; got a b. Choose another.",
+    "spec.roles: must be letters, digits and _ . - $; got a b. Choose another name.",
   ),
-  refused(pool({ name: "proxy" }), "spec.readReplicas.name: reserved; got proxy. Choose another."),
+  refused(
+    pool({ name: "proxy" }),
+    "spec.readReplicas.name: the name is reserved; got proxy. Choose another name.",
+  ),
   refused(
     operation({ cluster: "Shop" }),
-    "spec.cluster: must be the name of a MySQLCluster; got Shop. Use small letters, digits and dashes.",
+    "spec.cluster: must be the name of a MySQLCluster; got Shop. Use lowercase letters, digits and dashes.",
   ),
   refused(
     operation({ clusterNamespace: "Retail" }),
-    "spec.clusterNamespace: must be the name of a namespace; got Retail. Use small letters, digits and dashes.",
+    "spec.clusterNamespace: must be the name of a namespace; got Retail. Use lowercase letters, digits and dashes.",
   ),
 ];
 
 const CLUSTERS: readonly Case[] = [
   refused(
     cluster({ failover: { wait: "30s" } }),
-    "spec.failover.wait: needs topology async; got raft. Remove it.",
+    "spec.failover.wait: requires topology async; got raft. Remove it.",
   ),
   refused(
     cluster({ topology: "group", failover: { catchUpDelay: "20ms" } }),
-    "spec.failover.catchUpDelay: needs topology raft or async; got group. Remove it.",
+    "spec.failover.catchUpDelay: requires topology raft or async; got group. Remove it.",
   ),
   refused(
     cluster({ failover: { catchUpDelay: "1s" } }),
-    "spec.failover.catchUpDelay: must be 0ms to 100ms; got 1s. Write it as 20ms.",
+    "spec.failover.catchUpDelay: must be 0ms to 100ms; got 1s. Use a value such as 20ms.",
   ),
   refused(
     cluster({ topology: "group", failover: { drainDelay: "5s" } }),
-    "spec.failover.drainDelay: needs topology raft or async; got group. Remove it.",
+    "spec.failover.drainDelay: requires topology raft or async; got group. Remove it.",
   ),
   refused(
     cluster({ failover: { drainDelay: "2m" } }),
-    "spec.failover.drainDelay: must be 0s to 60s; got 2m. Write it as 15s.",
+    "spec.failover.drainDelay: must be 0s to 60s; got 2m. Use a value such as 15s.",
   ),
   refused(
     cluster({ maintenance: { restarts: "window" } }),
-    "spec.maintenance.windows: needed by restarts: window and upgrade: patch; got none. Add one.",
+    "spec.maintenance.windows: required by restarts: window and upgrade: patch; got none. Add a window.",
   ),
   refused(
     cluster({ update: { agent: "window" } }),
-    "spec.update.agent: needs maintenance.windows; got window. Add one, or set lazy or now.",
+    "spec.update.agent: requires maintenance.windows; got window. Add one, or set lazy or now.",
   ),
   refused(
     cluster({ storage: { emptyDir: {}, dataSource: { name: "monday" } } }),
-    "spec.storage: takes one of emptyDir, dataSource; got both. Keep one.",
+    "spec.storage: requires exactly one of emptyDir, dataSource; got both. Set exactly one.",
   ),
   refused(
     cluster({ tls: { issuer: { name: "ours" }, secretName: "mine" } }),
-    "spec.tls: takes one of issuer, secretName; got both. Keep one.",
+    "spec.tls: requires exactly one of issuer, secretName; got both. Set exactly one.",
   ),
   refused(
     cluster({ backup: { stores: [{ name: "main" }] } }),
-    "spec.backup.stores[main]: takes one of s3, gcs, azure, pvc, nfs, ref; got none. Name one.",
+    "spec.backup.stores[main]: requires exactly one of s3, gcs, azure, pvc, nfs, ref; got none. Set exactly one.",
   ),
   refused(
     pool({ instances: 6 }),
-    "spec.readReplicas.instances: must be 1 to 5; got 6. Remove the pool, or make another.",
+    "spec.readReplicas.instances: must be 1 to 5; got 6. Remove the pool, or add another pool.",
   ),
   refused(
     { kind: "MySQLReadPool", name: "trial", spec: { cluster: "shop", pool: "eu", instances: 0 } },
@@ -105,31 +108,31 @@ const CLUSTERS: readonly Case[] = [
   // A rule that several fields share names only the last path segment. The API server adds the full path.
   refused(
     pool({ resources: { limits: { "ephemeral-storage": "2 Gi" } } }),
-    'Invalid value: "": ephemeral-storage: must be a size; got 2 Gi. Write it as 2Gi.',
+    'Invalid value: "": ephemeral-storage: must be a size; got 2 Gi. Use a value such as 2Gi.',
   ),
   refused(
     cluster({ configFrom: [{ key: "my.cnf" }] }),
-    'Invalid value: "object": takes one of configMap, secret; got none. Name one.',
+    'Invalid value: "object": requires exactly one of configMap, secret; got none. Set exactly one.',
   ),
   refused(
     primary({ nodePort: 30306 }),
-    'Invalid value: "object": nodePort: needs type NodePort or LoadBalancer; got 30306. Remove it, or set type.',
+    'Invalid value: "object": nodePort: requires type NodePort or LoadBalancer; got 30306. Remove it, or set type.',
   ),
   refused(
     primary({ type: "NodePort", sourceRanges: ["10.0.0.0/8"] }),
-    'Invalid value: "object": loadBalancerClass and sourceRanges: need type LoadBalancer; got NodePort. Remove them, or set type.',
+    'Invalid value: "object": loadBalancerClass and sourceRanges: require type LoadBalancer; got NodePort. Remove them, or set type.',
   ),
   refused(
     cluster({ replicaOf: { cluster: "other", endpoints: [{ host: "db" }], secretName: "db" } }),
-    'Invalid value: "object": takes one of cluster, endpoints; got both. Name one.',
+    'Invalid value: "object": requires exactly one of cluster, endpoints; got both. Set exactly one.',
   ),
   refused(
     cluster({ replicaOf: { namespace: "platform", endpoints: [{ host: "db" }], secretName: "db" } }),
-    'Invalid value: "object": namespace: needs cluster; got no cluster. Remove it.',
+    'Invalid value: "object": namespace: requires cluster; got no cluster. Remove it.',
   ),
   refused(
     cluster({ replicaOf: { endpoints: [{ host: "db" }] } }),
-    'Invalid value: "object": endpoints: need secretName; got none. Name the Secret with username and password.',
+    'Invalid value: "object": endpoints: require secretName; got none. Name the Secret with username and password.',
   ),
 ];
 
@@ -137,40 +140,43 @@ const BOOTSTRAPS: readonly Case[] = [
   {
     there: [cluster({ bootstrap: { init: { database: "orders" } } })],
     patch: { spec: { bootstrap: null } },
-    says: "spec.bootstrap.init: can be neither added nor taken out. Undo that.",
+    says: "spec.bootstrap.init: cannot be added or removed after creation. Revert the change.",
   },
-  refused(bootstrap({}), "spec.bootstrap: takes one of init, restore, clone; got none. Name one."),
+  refused(
+    bootstrap({}),
+    "spec.bootstrap: requires exactly one of init, restore, clone; got none. Set exactly one.",
+  ),
   refused(
     bootstrap({ init: {}, clone: { cluster: "other" } }),
-    "spec.bootstrap: takes one of init, restore, clone; got init, clone. Keep one.",
+    "spec.bootstrap: requires exactly one of init, restore, clone; got init, clone. Set exactly one.",
   ),
   refused(
     bootstrap({ init: { charset: "UTF-8" } }),
-    "spec.bootstrap.init.charset: must be a name of lower-case letters and digits; got UTF-8. Write it as utf8mb4.",
+    "spec.bootstrap.init.charset: must be a name of lower-case letters and digits; got UTF-8. Use a value such as utf8mb4.",
   ),
   refused(
     bootstrap({ init: { collation: "utf8mb4-bin" } }),
-    "spec.bootstrap.init.collation: must be a name of lower-case letters, digits and _; got utf8mb4-bin. Write it as utf8mb4_bin.",
+    "spec.bootstrap.init.collation: must be a name of lower-case letters, digits and _; got utf8mb4-bin. Use a value such as utf8mb4_bin.",
   ),
   refused(
     bootstrap({ init: { sqlFrom: ["a", "b"].map((store) => ({ store, path: "x.sql" })) } }),
-    "spec.bootstrap.init.sqlFrom: can name one store; got several. Put the SQL into one.",
+    "spec.bootstrap.init.sqlFrom: may refer to only one store; got several. Put all SQL files in one store.",
   ),
   refused(
     bootstrap({ init: { sqlFrom: [{ key: "x.sql" }] } }),
-    'Invalid value: "object": takes one of configMap, secret, store; got none or more. Name one.',
+    'Invalid value: "object": requires exactly one of configMap, secret, store; got none or several. Set exactly one.',
   ),
   refused(
     bootstrap({ init: { sqlFrom: [{ store: "main" }] } }),
-    'Invalid value: "object": store and path belong together, and key to a ConfigMap or Secret; got half. Name both.',
+    'Invalid value: "object": store and path must be set together, and key requires configMap or secret; got an incomplete pair. Set both fields.',
   ),
   refused(
     bootstrap({ restore: { store: "main" } }),
-    "spec.bootstrap.restore: takes one of backup, store with path; got both or half. Keep one.",
+    "spec.bootstrap.restore: requires either backup, or store and path; got another combination. Set only one source.",
   ),
   refused(
     bootstrap({ restore: { backup: "nightly", to: {} } }),
-    "spec.bootstrap.restore.to: takes one of time, gtid, beforeGtid, latest; got none or more. Keep one.",
+    "spec.bootstrap.restore.to: requires exactly one of time, gtid, beforeGtid, latest; got none or several. Set exactly one.",
   ),
   refused(
     bootstrap({ restore: { backup: "nightly", to: { latest: false } } }),
@@ -187,22 +193,22 @@ const PLACES: readonly (readonly [place: object, field: string, wrong: string])[
   [
     { s3: { bucket: "mysql", endpoint: "minio:9000" } },
     "s3.endpoint",
-    "must be an address; got minio:9000. Write it as https://s3.example.com.",
+    "must be a URL; got minio:9000. Use a value such as https://s3.example.com.",
   ],
   [
     { azure: { container: "mysql", endpoint: "shop" } },
     "azure.endpoint",
-    "must be an address; got shop. Write it as https://shop.blob.core.windows.net.",
+    "must be a URL; got shop. Use a value such as https://shop.blob.core.windows.net.",
   ],
   [
     { pvc: { claimName: "backups", path: "../other" } },
     "pvc.path",
-    "must be names with slashes between them; got ../other. Write it as backups/shop.",
+    "must be a relative path; got ../other. Use a value such as backups/shop.",
   ],
   [
     { nfs: { server: "nas", path: "exports" } },
     "nfs.path",
-    "must begin with a slash; got exports. Write it as /exports/mysql.",
+    "must begin with a slash; got exports. Use a value such as /exports/mysql.",
   ],
 ];
 
@@ -213,35 +219,35 @@ const STORES: readonly Case[] = [
   ]),
   refused(
     stored({ ref: { name: "shared" }, secretName: "keys" }),
-    "spec.backup.stores[main].secretName: the MySQLBackupStore has its own; got keys. Remove it.",
+    "spec.backup.stores[main].secretName: cannot be combined with ref; got keys. Remove it.",
   ),
   refused(
     backups({ stores: [{ name: "Main", gcs: { bucket: "mysql" } }] }),
-    "spec.backup.stores.name: must be small letters, digits and dashes; got Main. Choose another.",
+    "spec.backup.stores.name: must be lowercase letters, digits and dashes; got Main. Choose another name.",
   ),
   refused(
     backups({ from: "anyone" }),
-    "spec.backup.from: must be replica, primary or an ordinal; got anyone. Write it as replica or 2.",
+    "spec.backup.from: must be replica, primary or an ordinal; got anyone. Use a value such as replica or 2.",
   ),
   refused(
     backups({ rateLimit: "fast" }),
-    "spec.backup.rateLimit: must be a size; got fast. Write it as 100Mi.",
+    "spec.backup.rateLimit: must be a size; got fast. Use a value such as 100Mi.",
   ),
   refused(
     backups({ archive: { interval: "2h" } }),
-    "spec.backup.archive.interval: must be 5s to 1h; got 2h. Write it as 30s.",
+    "spec.backup.archive.interval: must be 5s to 1h; got 2h. Use a value such as 30s.",
   ),
   refused(
     backups({ archive: { keep: "a week" } }),
-    "spec.backup.archive.keep: must be a whole number of h or d; got a week. Write it as 7d.",
+    "spec.backup.archive.keep: must be a whole number of h or d; got a week. Use a value such as 7d.",
   ),
   refused(
     backups({ scratch: { size: "100GB" } }),
-    "spec.backup.scratch.size: must be a size; got 100GB. Write it as 100Gi.",
+    "spec.backup.scratch.size: must be a size; got 100GB. Use a value such as 100Gi.",
   ),
   refused(
     backups({ job: { deadline: "6 hours" } }),
-    "spec.backup.job.deadline: must be a whole number of s, m, h or d; got 6 hours. Write it as 6h.",
+    "spec.backup.job.deadline: must be a whole number of s, m, h or d; got 6 hours. Use a value such as 6h.",
   ),
   refused(
     store({ gcs: { bucket: "mysql" } }, "a".repeat(51)),
@@ -249,11 +255,11 @@ const STORES: readonly Case[] = [
   ),
   refused(
     store({}),
-    'Invalid value: "object": takes one of s3, gcs, azure, pvc, nfs; got none or more. Keep one.',
+    'Invalid value: "object": requires exactly one of s3, gcs, azure, pvc, nfs; got none or several. Set exactly one.',
   ),
   refused(
     store({ pvc: { claimName: "backups" }, allowedNamespaces: ["retail"] }),
-    "spec.allowedNamespaces: a volume belongs to one namespace; got pvc. Remove it, or use nfs.",
+    "spec.allowedNamespaces: a claim cannot be shared between namespaces; got pvc. Remove it, or use nfs.",
   ),
 ];
 
@@ -261,63 +267,63 @@ const STORES: readonly Case[] = [
 const OTHERS: readonly Case[] = [
   refused(
     backup({ deadline: "6 hours" }),
-    "spec.deadline: must be a whole number of s, m, h or d; got 6 hours. Write it as 6h.",
+    "spec.deadline: must be a whole number of s, m, h or d; got 6 hours. Use a value such as 6h.",
   ),
   refused(
     backup({ expires: "30 days" }),
-    "spec.expires: must be never or a whole number of s, m, h or d; got 30 days. Write it as 30d.",
+    "spec.expires: must be never or a whole number of s, m, h or d; got 30 days. Use a value such as 30d.",
   ),
   refused(
     schedule({ timeZone: "Berlin, Germany" }),
-    "spec.timeZone: must be the name of a time zone; got Berlin, Germany. Write it as Europe/Berlin.",
+    "spec.timeZone: must be the name of a time zone; got Berlin, Germany. Use a value such as Europe/Berlin.",
   ),
   refused(
     schedule({ startDeadline: "2 hours" }),
-    "spec.startDeadline: must be a whole number of s, m, h or d; got 2 hours. Write it as 2h.",
+    "spec.startDeadline: must be a whole number of s, m, h or d; got 2 hours. Use a value such as 2h.",
   ),
   refused(
     schedules({ databases: ["shop"] }),
-    "spec.template.databases: needs method dump; got clone. Remove it, or set method: dump.",
+    "spec.template.databases: requires method dump; got clone. Remove it, or set method: dump.",
   ),
   refused(
     schedules({ from: "anyone" }),
-    "spec.template.from: must be replica, primary or an ordinal. Write it as replica or 2.",
+    "spec.template.from: must be replica, primary or an ordinal. Use a value such as replica or 2.",
   ),
   refused(
     schedules({ deadline: "6 hours" }),
-    "spec.template.deadline: must be a whole number of s, m, h or d; got 6 hours. Write it as 6h.",
+    "spec.template.deadline: must be a whole number of s, m, h or d; got 6 hours. Use a value such as 6h.",
   ),
   refused(
     schedules({ expires: "30 days" }),
-    "spec.template.expires: must be a whole number of s, m, h or d; got 30 days. Write it as 30d.",
+    "spec.template.expires: must be a whole number of s, m, h or d; got 30 days. Use a value such as 30d.",
   ),
   refused(
     database({ charset: "UTF-8" }),
-    "spec.charset: must be the name of a character set; got UTF-8. Write it as utf8mb4.",
+    "spec.charset: must be the name of a character set; got UTF-8. Use a value such as utf8mb4.",
   ),
   refused(
     database({ collation: "german-1" }),
-    "spec.collation: must be the name of a collation; got german-1. Write it as utf8mb4_0900_ai_ci.",
+    "spec.collation: must be the name of a collation; got german-1. Use a value such as utf8mb4_0900_ai_ci.",
   ),
   refused(
     operation({ timeout: "1 hour" }),
-    "spec.timeout: must be a whole number of s, m, h or d; got 1 hour. Write it as 1h.",
+    "spec.timeout: must be a whole number of s, m, h or d; got 1 hour. Use a value such as 1h.",
   ),
   refused(
     operation({ ttl: "7 days" }),
-    "spec.ttl: must be a whole number of s, m, h or d; got 7 days. Write it as 7d.",
+    "spec.ttl: must be a whole number of s, m, h or d; got 7 days. Use a value such as 7d.",
   ),
   refused(
     of("MySQLRestore", { store: "main", path: "/monday" }),
-    "spec.path: must be names with slashes between them; got /monday. Write it as shop/2026/monday.",
+    "spec.path: must be a relative path; got /monday. Use a value such as shop/2026/monday.",
   ),
   refused(
     restore({ to: { gtid: "23" } }),
-    "spec.to.gtid: must be one transaction; got 23. Write it as uuid:23.",
+    "spec.to.gtid: must be a single GTID; got 23. Use a value such as uuid:23.",
   ),
   refused(
     restore({ to: { beforeGtid: "23" } }),
-    "spec.to.beforeGtid: must be one transaction; got 23. Write it as uuid:23.",
+    "spec.to.beforeGtid: must be a single GTID; got 23. Use a value such as uuid:23.",
   ),
   refused(
     restore({ to: { latest: false } }),
@@ -325,7 +331,7 @@ const OTHERS: readonly Case[] = [
   ),
   refused(
     restore({ skipGtids: "23" }),
-    "spec.skipGtids: must be a set of transactions. Write it as uuid:23 or uuid:23-25,uuid:40.",
+    "spec.skipGtids: must be a GTID set. Use a value such as uuid:23 or uuid:23-25,uuid:40.",
   ),
 ];
 
@@ -339,12 +345,12 @@ export const BESIDE: readonly Case[] = [
   ...MISPLACED,
   refused(
     restore({ followed: true }),
-    "spec.followed: is true, and takes all data as they are now. Remove backup, store, to, databases and skipGtids.",
+    "spec.followed: must be true, and copies all current data of the source. Remove backup, store, to, databases and skipGtids.",
   ),
   {
     there: [restore({ backup: undefined, followed: true })],
     patch: { spec: { followed: false } },
-    says: "spec.followed: fixed at creation. Make a new MySQLRestore.",
+    says: "spec.followed: cannot be changed after creation. Create a new MySQLRestore.",
   },
   refused(
     cluster({ replicaOf: { clusterId: "west", store: "shared" } }),
@@ -353,6 +359,6 @@ export const BESIDE: readonly Case[] = [
   {
     there: [operation({ cancel: true })],
     patch: { spec: { cancel: false } },
-    says: "spec.cancel: cannot be taken back. Make a new MySQLOperation.",
+    says: "spec.cancel: a cancellation cannot be reverted. Create a new MySQLOperation.",
   },
 ];

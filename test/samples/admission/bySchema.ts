@@ -10,119 +10,119 @@ const pooled = (pool: object) => cluster({ readReplicas: [{ name: "eu", ...pool 
 const MISTYPED: readonly Case[] = [
   {
     create: cluster({ storage: { size: "200GB" } }),
-    says: "spec.storage.size: must be a size; got 200GB. Write it as 200Gi.",
+    says: "spec.storage.size: must be a size; got 200GB. Use a value such as 200Gi.",
   },
   {
     create: cluster({ storage: { autoGrow: { at: "100%", max: "2Ti" } } }),
-    says: "spec.storage.autoGrow.at: must be 10% to 99%; got 100%. Write it as 80%.",
+    says: "spec.storage.autoGrow.at: must be 10% to 99%; got 100%. Use a value such as 80%.",
   },
   {
     create: cluster({ storage: { autoGrow: { by: "much", max: "2Ti" } } }),
-    says: "spec.storage.autoGrow.by: must be a share or a size; got much. Write it as 20% or 50Gi.",
+    says: "spec.storage.autoGrow.by: must be a percentage or a size; got much. Use a value such as 20% or 50Gi.",
   },
   {
     create: cluster({ storage: { autoGrow: { max: "2TB" } } }),
-    says: "spec.storage.autoGrow.max: must be a size; got 2TB. Write it as 2Ti.",
+    says: "spec.storage.autoGrow.max: must be a size; got 2TB. Use a value such as 2Ti.",
   },
   {
     create: cluster({ storage: { emptyDir: { medium: "Memory", sizeLimit: "2GB" } } }),
-    says: "spec.storage.emptyDir.sizeLimit: must be a size; got 2GB. Write it as 2Gi.",
+    says: "spec.storage.emptyDir.sizeLimit: must be a size; got 2GB. Use a value such as 2Gi.",
   },
   {
     create: cluster({ logs: { slow: { over: "1m" } } }),
-    says: "spec.logs.slow.over: must be a whole number of ms or s; got 1m. Write it as 500ms.",
+    says: "spec.logs.slow.over: must be a whole number of ms or s; got 1m. Use a value such as 500ms.",
   },
   {
     create: cluster({ monitoring: { podMonitor: { interval: "500ms" } } }),
-    says: "spec.monitoring.podMonitor.interval: must be a whole number of s, m or h; got 500ms. Write it as 30s.",
+    says: "spec.monitoring.podMonitor.interval: must be a whole number of s, m or h; got 500ms. Use a value such as 30s.",
   },
   {
     create: extra({ name: "Logs" }),
-    says: "spec.storage.extra.name: must be small letters, digits and dashes; got Logs. Write it as logs.",
+    says: "spec.storage.extra.name: must be lowercase letters, digits and dashes; got Logs. Use a value such as logs.",
   },
   {
     create: extra({ size: "20GB" }),
-    says: "spec.storage.extra.size: must be a size; got 20GB. Write it as 20Gi.",
+    says: "spec.storage.extra.size: must be a size; got 20GB. Use a value such as 20Gi.",
   },
   {
     create: extra({ mountPath: "logs" }),
-    says: "spec.storage.extra.mountPath: must be a directory; got logs. Write it as /logs.",
+    says: "spec.storage.extra.mountPath: must be a directory; got logs. Use a value such as /logs.",
   },
   {
     create: cluster({ overrides: [{ ordinals: [0], storage: { size: "1TB" } }] }),
-    says: "spec.overrides.storage.size: must be a size; got 1TB. Write it as 200Gi.",
+    says: "spec.overrides.storage.size: must be a size; got 1TB. Use a value such as 200Gi.",
   },
   {
     create: either({ requests: { memory: "16GB" } }),
-    says: "spec.resources.requests.memory: must be a size; got 16GB. Write it as 16Gi.",
+    says: "spec.resources.requests.memory: must be a size; got 16GB. Use a value such as 16Gi.",
   },
   {
     create: either({ limits: { memory: "500m" } }),
-    says: "spec.resources.limits.memory: must be a size; got 500m. Write it as 16Gi.",
+    says: "spec.resources.limits.memory: must be a size; got 500m. Use a value such as 16Gi.",
   },
   {
     create: either({ requests: { "ephemeral-storage": "-2Gi" } }),
-    says: "spec.resources.requests.ephemeral-storage: must be a size; got -2Gi. Write it as 2Gi.",
+    says: "spec.resources.requests.ephemeral-storage: must be a size; got -2Gi. Use a value such as 2Gi.",
   },
   {
     create: either({ limits: { "ephemeral-storage": "2GB" } }),
-    says: "spec.resources.limits.ephemeral-storage: must be a size; got 2GB. Write it as 2Gi.",
+    says: "spec.resources.limits.ephemeral-storage: must be a size; got 2GB. Use a value such as 2Gi.",
   },
   {
     create: cluster({ failover: { heartbeat: "0.2s" } }),
-    says: "spec.failover.heartbeat: must be whole ms or s, up to 99999; got 0.2s. Write it as 150ms.",
+    says: "spec.failover.heartbeat: must be a whole number of ms or s, up to 99999; got 0.2s. Use a value such as 150ms.",
   },
   {
     create: cluster({ proxy: { check: { interval: "often" } } }),
-    says: "spec.proxy.check.interval: must be whole ms or s, up to 99999; got often. Write it as 1s.",
+    says: "spec.proxy.check.interval: must be a whole number of ms or s, up to 99999; got often. Use a value such as 1s.",
   },
   {
     create: cluster({ failover: { electionTimeout: "a second" } }),
-    says: "spec.failover.electionTimeout: must be whole ms or s, up to 99999; got a second. Write it as 1s.",
+    says: "spec.failover.electionTimeout: must be a whole number of ms or s, up to 99999; got a second. Use a value such as 1s.",
   },
   {
     create: cluster({ imageCatalog: "Our Images" }),
-    says: "spec.imageCatalog: must be the name of a ConfigMap; got Our Images. Use small letters, digits, dashes and dots.",
+    says: "spec.imageCatalog: must be the name of a ConfigMap; got Our Images. Use lowercase letters, digits, dashes and dots.",
   },
   {
     create: cluster({ update: { settle: "5 min" } }),
-    says: "spec.update.settle: must be a whole number of s, m or h; got 5 min. Write it as 5m.",
+    says: "spec.update.settle: must be a whole number of s, m or h; got 5 min. Use a value such as 5m.",
   },
   {
     create: cluster({ maintenance: { windows: [{ schedule: "0 3 * * 0", duration: "2 hrs" }] } }),
-    says: "spec.maintenance.windows.duration: must be a whole number of m or h; got 2 hrs. Write it as 2h.",
+    says: "spec.maintenance.windows.duration: must be a whole number of m or h; got 2 hrs. Use a value such as 2h.",
   },
   {
     create: cluster({ maintenance: { hours: [{ schedule: "0 7 * * 1-5", duration: "12 hrs" }] } }),
-    says: "spec.maintenance.hours.duration: must be a whole number of m or h; got 12 hrs. Write it as 12h.",
+    says: "spec.maintenance.hours.duration: must be a whole number of m or h; got 12 hrs. Use a value such as 12h.",
   },
   {
     create: cluster({ services: { replicas: { maxLag: "10 sec" } } }),
-    says: "spec.services.replicas.maxLag: must be a whole number of ms, s, m, h or d; got 10 sec. Write it as 10s.",
+    says: "spec.services.replicas.maxLag: must be a whole number of ms, s, m, h or d; got 10 sec. Use a value such as 10s.",
   },
   {
     create: cluster({ services: { replicas: { maxLag: 90 } } }),
-    says: "spec.services.replicas.maxLag: must be a whole number of ms, s, m, h or d; got 90. Write it as 10s.",
+    says: "spec.services.replicas.maxLag: must be a whole number of ms, s, m, h or d; got 90. Use a value such as 10s.",
   },
   ...[
     ["duration", "90d"],
     ["renewBefore", "30d"],
   ].map(([field = "", example]) => ({
     create: cluster({ tls: { [field]: "3 months" } }),
-    says: `spec.tls.${field}: must be a whole number of h or d; got 3 months. Write it as ${example}.`,
+    says: `spec.tls.${field}: must be a whole number of h or d; got 3 months. Use a value such as ${example}.`,
   })),
   {
     create: pooled({ name: "EU" }),
-    says: "spec.readReplicas.name: must be small letters, digits and dashes, a letter first; got EU. Choose another.",
+    says: "spec.readReplicas.name: must be lowercase letters, digits and dashes, starting with a letter; got EU. Choose another name.",
   },
   {
     create: pooled({ storage: { size: "1TB" } }),
-    says: "spec.readReplicas.storage.size: must be a size; got 1TB. Write it as 200Gi.",
+    says: "spec.readReplicas.storage.size: must be a size; got 1TB. Use a value such as 200Gi.",
   },
   // A rule that several fields share names only the last path segment. The API server adds the full path.
   {
     create: pooled({ resources: { limits: { memory: "2 Gi" } } }),
-    says: 'Invalid value: "": memory: must be a size; got 2 Gi. Write it as 16Gi.',
+    says: 'Invalid value: "": memory: must be a size; got 2 Gi. Use a value such as 16Gi.',
   },
   ...elsewhere(),
 ];
@@ -130,7 +130,7 @@ const MISTYPED: readonly Case[] = [
 /** Tests a name that would resolve to another namespace, in every kind that refers to objects by name. */
 function elsewhere(): readonly Case[] {
   const name = "../../web/secrets/tls";
-  const says = `must be a name in Kubernetes; got ${name}. Use small letters, digits, dashes and dots.`;
+  const says = `must be a valid Kubernetes name; got ${name}. Use lowercase letters, digits, dashes and dots.`;
   const shared = [
     cluster({ backup: { stores: [{ name: "main", ref: { name: "s", namespace: name } }] } }),
     of("MySQLBackupStore", { cluster: undefined, secretName: name, s3: { bucket: "shop" } }),
@@ -159,51 +159,51 @@ export const BY_SCHEMA: readonly Case[] = [
   },
   {
     create: cluster({ instances: 3, witness: {} }),
-    says: "spec.witness: needs an even number of instances; got 3. Remove it, or set 2 or 4.",
+    says: "spec.witness: requires an even number of instances; got 3. Remove it, or set 2 or 4.",
   },
   {
     there: [cluster()],
     patch: { spec: { topology: "group" } },
-    says: "spec.topology: cannot change to or from group; got raft -> group. Make a new cluster with replicaOf, promote it.",
+    says: "spec.topology: cannot change to or from group; got raft -> group. Create a replica cluster (replicaOf) and promote it.",
   },
   {
     create: cluster({ group: { multiPrimary: true } }),
-    says: "spec.group: needs topology group; got raft. Remove it.",
+    says: "spec.group: requires topology group; got raft. Remove it.",
   },
   {
     create: cluster({ topology: "async", failover: { wait: "500ms" } }),
-    says: "spec.failover.wait: must be a whole number of s, m or h; got 500ms. Write it as 30s.",
+    says: "spec.failover.wait: must be a whole number of s, m or h; got 500ms. Use a value such as 30s.",
   },
   {
     create: cluster({ topology: "async", failover: { zones: "required" } }),
-    says: "spec.failover.zones: needs topology raft; got async. Remove it.",
+    says: "spec.failover.zones: requires topology raft; got async. Remove it.",
   },
   {
     create: cluster({ topology: "group", instances: 4, witness: {} }),
-    says: "spec.witness: needs topology raft or async; got group. Remove it.",
+    says: "spec.witness: requires topology raft or async; got group. Remove it.",
   },
   {
     create: cluster({ topology: "group", readReplicas: [{ name: "reports" }] }),
-    says: "spec.readReplicas: needs topology raft or async; got group. Remove it.",
+    says: "spec.readReplicas: requires topology raft or async; got group. Remove it.",
   },
   {
     create: cluster({ topology: "group", encryption: { keyring: { secretName: "vault" } } }),
-    says: "spec.encryption: needs topology raft or async; got group. Remove it.",
+    says: "spec.encryption: requires topology raft or async; got group. Remove it.",
   },
   {
     create: cluster({ topology: "group", failover: { auto: false } }),
-    says: "spec.failover.auto: a group elects by itself; got false. Remove it.",
+    says: "spec.failover.auto: Group Replication always fails over automatically; got false. Remove it.",
   },
   {
     there: [cluster({ bootstrap: { init: { database: "app" } } })],
     patch: { spec: { bootstrap: { init: { database: "other" } } } },
-    says: "spec.bootstrap.init: fixed at creation. Make a new cluster.",
+    says: "spec.bootstrap.init: cannot be changed after creation. Create a new cluster.",
   },
   {
     create: cluster({
       backup: { stores: [{ name: "main", s3: { bucket: "b" }, pvc: { claimName: "c" } }] },
     }),
-    says: "spec.backup.stores[main]: takes one of s3, gcs, azure, pvc, nfs, ref; got s3, pvc. Keep one.",
+    says: "spec.backup.stores[main]: requires exactly one of s3, gcs, azure, pvc, nfs, ref; got s3, pvc. Set exactly one.",
   },
   {
     create: cluster({ failover: { electionTimeout: "300ms" } }),
@@ -214,78 +214,78 @@ export const BY_SCHEMA: readonly Case[] = [
   // Rules for the other kinds that depend on a single object.
   {
     create: cluster({ passwords: { overlap: "1 day" } }),
-    says: "spec.passwords.overlap: must be a whole number of h or d; got 1 day. Write it as 24h.",
+    says: "spec.passwords.overlap: must be a whole number of h or d; got 1 day. Use a value such as 24h.",
   },
   {
     create: cluster({ passwords: { symbols: "'" } }),
-    says: "spec.passwords.symbols: must be of !#%&*+,./:;<=>?@^_~-; got '. Leave the others out.",
+    says: "spec.passwords.symbols: may contain only !#%&*+,./:;<=>?@^_~-; got '. Remove the other characters.",
   },
   {
     create: cluster({ passwords: { rotate: "monthly" } }),
-    says: "spec.passwords.rotate: must be a whole number of h or d; got monthly. Write it as 90d.",
+    says: "spec.passwords.rotate: must be a whole number of h or d; got monthly. Use a value such as 90d.",
   },
   {
     create: cluster({ passwords: { policy: { reuse: "1y" } } }),
-    says: "spec.passwords.policy.reuse: must be a whole number of days below 10000; got 1y. Write it as 365d.",
+    says: "spec.passwords.policy.reuse: must be a whole number of days below 10000; got 1y. Use a value such as 365d.",
   },
   {
     create: cluster({ passwords: { policy: { lifetime: "12h" } } }),
-    says: "spec.passwords.policy.lifetime: must be a whole number of days below 10000; got 12h. Write it as 180d.",
+    says: "spec.passwords.policy.lifetime: must be a whole number of days below 10000; got 12h. Use a value such as 180d.",
   },
   {
     create: cluster({ passwords: { policy: { lockTime: "5m" } } }),
-    says: "spec.passwords.policy.lockTime: must be a whole number of days below 10000; got 5m. Write it as 1d.",
+    says: "spec.passwords.policy.lockTime: must be a whole number of days below 10000; got 5m. Use a value such as 1d.",
   },
   {
     create: of("MySQLUser", { name: "root" }),
-    says: "spec.name: reserved; got root. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     create: of("MySQLUser", {}, "porpoise-agent"),
-    says: "spec.name: reserved; got porpoise-agent. Avoid root, mysql.* and porpoise*.",
+    says: "spec.name: the name is reserved; got porpoise-agent. Avoid root, mysql.* and porpoise*.",
   },
   {
     create: of("MySQLUser", { name: "a b" }),
-    says: "spec.name: must be letters, digits and _ . - $; got a b. Choose another.",
+    says: "spec.name: must be letters, digits and _ . - $; got a b. Choose another name.",
   },
   {
     create: of("MySQLUser", {}, "a".repeat(33)),
-    says: "spec.name: must have at most 32 characters; got 33 of metadata.name. Set spec.name.",
+    says: "spec.name: must have at most 32 characters; got 33 from metadata.name. Set spec.name.",
   },
   {
     there: [of("MySQLUser", { name: "api" })],
     patch: { spec: { name: "web" } },
-    says: "spec.name: fixed at creation. Make a new MySQLUser.",
+    says: "spec.name: cannot be changed after creation. Create a new MySQLUser.",
   },
   {
     there: [of("MySQLUser", {})],
     patch: { spec: { cluster: "other" } },
-    says: "spec.cluster: fixed at creation. Make a new MySQLUser.",
+    says: "spec.cluster: cannot be changed after creation. Create a new MySQLUser.",
   },
   {
     there: [of("MySQLUser", {})],
     patch: { spec: { clusterNamespace: "platform" } },
-    says: "spec.clusterNamespace: fixed at creation. Make a new MySQLUser.",
+    says: "spec.clusterNamespace: cannot be changed after creation. Create a new MySQLUser.",
   },
   {
     create: of("MySQLUser", { hosts: ["10.1.%", "a b"] }),
-    says: "spec.hosts: must be a host name, an address, a network or %; got a b. Write it as 10.1.% or 10.1.0.0/255.255.0.0.",
+    says: "spec.hosts: must be a host name, an address, a network or %; got a b. Use a value such as 10.1.% or 10.1.0.0/255.255.0.0.",
   },
   {
     create: of("MySQLUser", { rotate: "5m" }),
-    says: "spec.rotate: must be whole hours or days; got 5m. Write it as 12h or 90d.",
+    says: "spec.rotate: must be whole hours or days; got 5m. Use a value such as 12h or 90d.",
   },
   {
     create: of("MySQLUser", { rotate: "90d", password: { secretName: "mine" } }),
-    says: "spec.rotate: needs a generated password; got 90d with password.secretName. Remove one of them.",
+    says: "spec.rotate: requires a generated password; got 90d with password.secretName. Remove one of them.",
   },
   {
     create: of("MySQLUser", { grants: [{ scope: "shop.*", preset: "owner", privileges: ["SELECT"] }] }),
-    says: "spec.grants: takes one of privileges, preset; got both on shop.*. Keep one.",
+    says: "spec.grants: requires exactly one of privileges, preset; got both on shop.*. Set exactly one.",
   },
   {
     create: of("MySQLUser", { grants: [{ scope: "shop.*", preset: "admin" }] }),
-    says: 'spec.grants.scope: preset admin is for the whole server; got shop.*. Set scope: "*.*".',
+    says: 'spec.grants.scope: preset admin requires global scope; got shop.*. Set scope: "*.*".',
   },
   {
     create: of("MySQLUser", { grants: [{ scope: "shop", privileges: ["SELECT"] }] }),
@@ -293,99 +293,99 @@ export const BY_SCHEMA: readonly Case[] = [
   },
   {
     create: of("MySQLUser", { grants: [{ scope: "shop.*", privileges: ["SELECT, INSERT"] }] }),
-    says: "spec.grants.privileges: must be the name of a privilege; got SELECT, INSERT. Write it as SELECT or CREATE VIEW, one an entry.",
+    says: "spec.grants.privileges: must be the name of a privilege; got SELECT, INSERT. Use a value such as SELECT or CREATE VIEW, one per entry.",
   },
   {
     create: of("MySQLUser", { roles: ["root"] }),
-    says: "spec.roles: reserved; got root. Avoid root, mysql.* and porpoise*.",
+    says: "spec.roles: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
   },
   {
     there: [of("MySQLDatabase", { name: "orders" })],
     patch: { spec: { name: "orders2" } },
-    says: "spec.name: fixed at creation. Make a new MySQLDatabase; delete this one with deletionPolicy: retain to keep its tables.",
+    says: "spec.name: cannot be changed after creation. Create a new MySQLDatabase; delete this one with deletionPolicy: retain to keep its tables.",
   },
   {
     create: of("MySQLDatabase", { name: "sys" }),
-    says: "spec.name: reserved; got sys. Avoid mysql, sys, information_schema, performance_schema and porpoise*.",
+    says: "spec.name: the name is reserved; got sys. Avoid mysql, sys, information_schema, performance_schema and porpoise*.",
   },
   {
     create: of("MySQLDatabase", { charset: "utf8mb4", collation: "latin1_bin" }),
-    says: "spec.collation: not of charset utf8mb4; got latin1_bin. Remove one of them, or make them agree.",
+    says: "spec.collation: must belong to charset utf8mb4; got latin1_bin. Remove one of them, or make them match.",
   },
   {
     create: of("MySQLBackup", { databases: ["shop"] }),
-    says: "spec.databases: needs method dump; got clone. Remove it, or set method: dump.",
+    says: "spec.databases: requires method dump; got clone. Remove it, or set method: dump.",
   },
   {
     create: of("MySQLBackup", { from: "anywhere" }),
-    says: "spec.from: must be replica, primary or an ordinal. Write it as replica or 2.",
+    says: "spec.from: must be replica, primary or an ordinal. Use a value such as replica or 2.",
   },
   {
     create: of("MySQLBackup", { path: "../../etc" }),
-    says: "spec.path: must be names with slashes between them; got ../../etc. Write it as shop/2026/monday.",
+    says: "spec.path: must be a relative path; got ../../etc. Use a value such as shop/2026/monday.",
   },
   {
     there: [of("MySQLBackup", { method: "dump" })],
     patch: { spec: { method: "clone" } },
-    says: "spec.method: fixed at creation. Make a new MySQLBackup.",
+    says: "spec.method: cannot be changed after creation. Create a new MySQLBackup.",
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "61 2 * * *" }),
-    says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got 61 2 * * *. Write it as 30 2 * * *.",
+    says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got 61 2 * * *. Use a value such as 30 2 * * *.",
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "0 0 2 * * *" }),
-    says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got 0 0 2 * * *. Leave out the seconds. Write it as 30 2 * * *.",
+    says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got 0 0 2 * * *. Leave out the seconds. Use a value such as 30 2 * * *.",
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "@daily" }),
-    says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got @daily. @daily is 0 0 * * *. Write it as 30 2 * * *.",
+    says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got @daily. @daily is 0 0 * * *. Use a value such as 30 2 * * *.",
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "0 2 * * MON" }),
-    says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got 0 2 * * MON. MON is 1, SUN is 0, JAN is 1. Write it as 30 2 * * *.",
+    says: "spec.schedule: must be minute, hour, day, month and weekday in numbers; got 0 2 * * MON. MON is 1, SUN is 0, JAN is 1. Use a value such as 30 2 * * *.",
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "30 2 * * *", keep: { for: "30 days" } }),
-    says: "spec.keep.for: must be a whole number of s, m, h or d; got 30 days. Write it as 30d.",
+    says: "spec.keep.for: must be a whole number of s, m, h or d; got 30 days. Use a value such as 30d.",
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "30 2 * * *", keep: {} }),
-    says: "spec.keep: needs last, for, daily, weekly or monthly; got none. Write one, or remove keep.",
+    says: "spec.keep: requires last, for, daily, weekly or monthly; got none. Set one, or remove keep.",
   },
   {
     create: of("MySQLRestore", { backup: "nightly", store: "main", path: "x" }),
-    says: "spec.backup: takes one of backup, store with path; got both. Keep one.",
+    says: "spec.backup: requires either backup, or store and path; got both. Set only one source.",
   },
   {
     create: of("MySQLRestore", { store: "main" }),
-    says: "spec.path: belongs to store; got store alone. Write both, or name a backup.",
+    says: "spec.path: store and path must be set together; got only store. Set both, or set backup.",
   },
   {
     create: of("MySQLRestore", { backup: "nightly", to: { latest: true, time: "2026-11-13T02:30Z" } }),
-    says: "spec.to: takes one of time, gtid, beforeGtid, latest; got 2 of them. Keep one.",
+    says: "spec.to: requires exactly one of time, gtid, beforeGtid, latest; got 2 of them. Set exactly one.",
   },
   {
     create: of("MySQLRestore", { backup: "nightly", to: { time: "yesterday" } }),
-    says: "spec.to.time: must be a time with its zone; got yesterday. Write it as 2026-11-13T02:30Z.",
+    says: "spec.to.time: must be a time with its zone; got yesterday. Use a value such as 2026-11-13T02:30Z.",
   },
   {
     there: [of("MySQLRestore", { backup: "nightly" })],
     patch: { spec: { backup: "weekly" } },
-    says: "spec.backup: fixed at creation. Make a new MySQLRestore.",
+    says: "spec.backup: cannot be changed after creation. Create a new MySQLRestore.",
   },
   {
     there: [of("MySQLRestore", { backup: "nightly", conclude: "accept" })],
     patch: { spec: { conclude: "revert" } },
-    says: "spec.conclude: is done and cannot be undone; got accept -> revert. Put it back.",
+    says: "spec.conclude: cannot be changed once it is set; got accept -> revert. Revert the change.",
   },
   {
     create: of("MySQLOperation", { type: "restart", switchover: {} }),
-    says: "spec.switchover: belongs to type switchover; got restart. Remove it.",
+    says: "spec.switchover: is valid only with type switchover; got restart. Remove it.",
   },
   {
     there: [of("MySQLOperation", { type: "restart" })],
     patch: { spec: { type: "stop" } },
-    says: "spec.type: fixed at creation. Make a new MySQLOperation.",
+    says: "spec.type: cannot be changed after creation. Create a new MySQLOperation.",
   },
 ];

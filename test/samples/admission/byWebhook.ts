@@ -69,27 +69,27 @@ export const BY_WEBHOOK: readonly Case[] = [
   // Fields without a type in the schema.
   {
     create: cluster({ resources: { requests: { cpu: "4 cores" } } }),
-    says: "spec.resources.requests.cpu: must be a number of cores; got 4 cores. Write it as 4 or 500m.",
+    says: "spec.resources.requests.cpu: must be a number of cores; got 4 cores. Use a value such as 4 or 500m.",
   },
   {
     create: cluster({ resources: { limits: { cpu: -1 } } }),
-    says: "spec.resources.limits.cpu: must be a number of cores; got -1. Write it as 4 or 500m.",
+    says: "spec.resources.limits.cpu: must be a number of cores; got -1. Use a value such as 4 or 500m.",
   },
   {
     create: cluster({ readReplicas: [{ name: "eu", resources: { requests: { cpu: true } } }] }),
-    says: "spec.readReplicas[0].resources.requests.cpu: must be a number of cores; got true. Write it as 4 or 500m.",
+    says: "spec.readReplicas[0].resources.requests.cpu: must be a number of cores; got true. Use a value such as 4 or 500m.",
   },
   {
     create: cluster({ readReplicas: [{ name: "eu", delay: "1 hour" }] }),
-    says: "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 1 hour. Write it as 1h.",
+    says: "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 1 hour. Use a value such as 1h.",
   },
   {
     create: cluster({ replicaOf: { cluster: "west", delay: "1 hour" } }),
-    says: "spec.replicaOf.delay: must be a whole number of s, m, h or d; got 1 hour. Write it as 1h.",
+    says: "spec.replicaOf.delay: must be a whole number of s, m, h or d; got 1 hour. Use a value such as 1h.",
   },
   {
     create: cluster({ readReplicas: [{ name: "eu", delay: 90 }] }),
-    says: "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 90. Write it as 1h.",
+    says: "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 90. Use a value such as 1h.",
   },
   {
     there: [cluster({ instances: 5 }, { status: TWO_DEAD })],
@@ -328,11 +328,11 @@ export const BY_WEBHOOK: readonly Case[] = [
   },
   {
     create: cluster({ bootstrap: { restore: { backup: "nightly", to: { gtid: "23" } } } }),
-    says: "spec.bootstrap.restore.to.gtid: must be a GTID set; got 23. Write it as uuid:23.",
+    says: "spec.bootstrap.restore.to.gtid: must be a GTID set; got 23. Use a value such as uuid:23.",
   },
   {
     create: cluster({ bootstrap: { restore: { backup: "nightly", to: { beforeGtid: "23" } } } }),
-    says: "spec.bootstrap.restore.to.beforeGtid: must be a single GTID; got 23. Write it as uuid:23.",
+    says: "spec.bootstrap.restore.to.beforeGtid: must be a single GTID; got 23. Use a value such as uuid:23.",
   },
   {
     create: cluster({
@@ -376,11 +376,11 @@ export const BY_WEBHOOK: readonly Case[] = [
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "*/90 * * * *" }),
-    says: "spec.schedule: steps cannot be greater than maximum value of part (60); got */90 * * * *. Write it as 30 2 * * *.",
+    says: "spec.schedule: steps cannot be greater than maximum value of part (60); got */90 * * * *. Use a value such as 30 2 * * *.",
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "30 2 * * *", timeZone: "Europe/Berlim" }),
-    says: "spec.timeZone: unknown time zone; got Europe/Berlim. Write it as Europe/Berlin.",
+    says: "spec.timeZone: unknown time zone; got Europe/Berlim. Use a value such as Europe/Berlin.",
   },
   {
     there: [well()],

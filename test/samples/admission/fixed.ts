@@ -52,14 +52,14 @@ const fixed = (kind: string, rest: object, fields: Fields): Case[] =>
   Object.entries(fields).map(([field, [before, after]]) => ({
     there: [of(kind, { ...rest, [field]: before })],
     patch: { spec: { [field]: after } },
-    says: `spec.${field}: fixed at creation. Make a new ${kind}.`,
+    says: `spec.${field}: cannot be changed after creation. Create a new ${kind}.`,
   }));
 
 const fixedStorage = (fields: Fields): Case[] =>
   Object.entries(fields).map(([field, [before, after]]) => ({
     there: [cluster({ storage: { [field]: before } })],
     patch: { spec: { storage: { [field]: after } } },
-    says: `spec.storage.${field}: fixed at creation. Make a new cluster${field === "dataSource" ? "" : " with replicaOf, promote it"}.`,
+    says: `spec.storage.${field}: cannot be changed after creation. Create a ${field === "dataSource" ? "new cluster" : "replica cluster (replicaOf) and promote it"}.`,
   }));
 
 export const FIXED: readonly Case[] = [
@@ -73,12 +73,12 @@ export const FIXED: readonly Case[] = [
   {
     there: [cluster({ serverIdBase: 100 })],
     patch: { spec: { serverIdBase: 200 } },
-    says: "spec.serverIdBase: fixed at creation. Make a new cluster with replicaOf, promote it.",
+    says: "spec.serverIdBase: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it.",
   },
   {
     there: [cluster({ encryption: { keyring: { secretName: "key" } } })],
     patch: { spec: { encryption: { keyring: { secretName: "other" } } } },
-    says: "spec.encryption: fixed at creation. Make a new cluster with replicaOf, promote it.",
+    says: "spec.encryption: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it.",
   },
 ];
 
@@ -86,10 +86,10 @@ export const FIXED: readonly Case[] = [
 export const MISPLACED: readonly Case[] = [
   ...Object.entries(BLOCKS).map(([block, [details]]) => ({
     create: of("MySQLOperation", { type: "stop", [block]: details }),
-    says: `spec.${block}: belongs to type ${block}; got stop. Remove it.`,
+    says: `spec.${block}: is valid only with type ${block}; got stop. Remove it.`,
   })),
   ...["failover", "rebuild", "upgrade", "reconfigure", "rotate", "fence", "unfence"].map((type) => ({
     create: of("MySQLOperation", { type }),
-    says: `spec.${type}: type ${type} needs it. Write the block ${type}.`,
+    says: `spec.${type}: is required for type ${type}. Add the ${type} block.`,
   })),
 ];

@@ -25,15 +25,15 @@ export const GROUPS: readonly Case[] = [
 export const OF_GROUPS = [
   {
     what: "a change to or from [Group Replication](topologies.md#group-replication)",
-    says: "spec.topology: cannot change to or from group; got raft -> group. Make a new cluster with replicaOf, promote it.",
+    says: "spec.topology: cannot change to or from group; got raft -> group. Create a replica cluster (replicaOf) and promote it.",
   },
   {
     what: "Group Replication settings with another topology",
-    says: "spec.group: needs topology group; got raft. Remove it.",
+    says: "spec.group: requires topology group; got raft. Remove it.",
   },
   {
     what: "a witness with Group Replication",
-    says: "spec.witness: needs topology raft or async; got group. Remove it.",
+    says: "spec.witness: requires topology raft or async; got group. Remove it.",
   },
   {
     what: "Group Replication on a series other than 9.7",
@@ -49,14 +49,14 @@ export const OF_GROUPS = [
   },
   {
     what: "read replicas with Group Replication",
-    says: "spec.readReplicas: needs topology raft or async; got group. Remove it.",
+    says: "spec.readReplicas: requires topology raft or async; got group. Remove it.",
   },
   {
     what: "encryption at rest with Group Replication",
-    says: "spec.encryption: needs topology raft or async; got group. Remove it.",
+    says: "spec.encryption: requires topology raft or async; got group. Remove it.",
   },
   {
     what: "disabling automatic failover with Group Replication",
-    says: "spec.failover.auto: a group elects by itself; got false. Remove it.",
+    says: "spec.failover.auto: Group Replication always fails over automatically; got false. Remove it.",
   },
 ];

@@ -45,7 +45,7 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "a witness with an odd number of instances",
-    says: "spec.witness: needs an even number of instances; got 3. Remove it, or set 2 or 4.",
+    says: "spec.witness: requires an even number of instances; got 3. Remove it, or set 2 or 4.",
   },
   {
     what: "an election timeout that is too short",
@@ -53,34 +53,34 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "a malformed failover wait",
-    says: "spec.failover.wait: must be a whole number of s, m or h; got 500ms. Write it as 30s.",
+    says: "spec.failover.wait: must be a whole number of s, m or h; got 500ms. Use a value such as 30s.",
   },
   {
     what: "cross-zone acknowledgements with asynchronous replication",
-    says: "spec.failover.zones: needs topology raft; got async. Remove it.",
+    says: "spec.failover.zones: requires topology raft; got async. Remove it.",
   },
   ...OF_GROUPS,
   ...OF_OUTSIDE,
   ...OF_STORAGE,
   {
     what: "an invalid image catalog name",
-    says: "spec.imageCatalog: must be the name of a ConfigMap; got Our Images. Use small letters, digits, dashes and dots.",
+    says: "spec.imageCatalog: must be the name of a ConfigMap; got Our Images. Use lowercase letters, digits, dashes and dots.",
   },
   {
     what: "a malformed delay between restarts",
-    says: "spec.update.settle: must be a whole number of s, m or h; got 5 min. Write it as 5m.",
+    says: "spec.update.settle: must be a whole number of s, m or h; got 5 min. Use a value such as 5m.",
   },
   {
     what: "a malformed maintenance window duration",
-    says: "spec.maintenance.windows.duration: must be a whole number of m or h; got 2 hrs. Write it as 2h.",
+    says: "spec.maintenance.windows.duration: must be a whole number of m or h; got 2 hrs. Use a value such as 2h.",
   },
   {
     what: "a malformed duration of operating hours",
-    says: "spec.maintenance.hours.duration: must be a whole number of m or h; got 12 hrs. Write it as 12h.",
+    says: "spec.maintenance.hours.duration: must be a whole number of m or h; got 12 hrs. Use a value such as 12h.",
   },
   {
     what: "a malformed slow query threshold",
-    says: "spec.logs.slow.over: must be a whole number of ms or s; got 1m. Write it as 500ms.",
+    says: "spec.logs.slow.over: must be a whole number of ms or s; got 1m. Use a value such as 500ms.",
   },
   {
     what: "an option that `logs` also sets",
@@ -88,7 +88,7 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "a malformed scrape interval",
-    says: "spec.monitoring.podMonitor.interval: must be a whole number of s, m or h; got 500ms. Write it as 30s.",
+    says: "spec.monitoring.podMonitor.interval: must be a whole number of s, m or h; got 500ms. Use a value such as 30s.",
   },
   {
     what: "an unknown mysqld_exporter collector, unless you use a custom image",
@@ -100,19 +100,19 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "an invalid threshold for automatic volume expansion",
-    says: "spec.storage.autoGrow.at: must be 10% to 99%; got 100%. Write it as 80%.",
+    says: "spec.storage.autoGrow.at: must be 10% to 99%; got 100%. Use a value such as 80%.",
   },
   {
     what: "an invalid increment for automatic volume expansion",
-    says: "spec.storage.autoGrow.by: must be a share or a size; got much. Write it as 20% or 50Gi.",
+    says: "spec.storage.autoGrow.by: must be a percentage or a size; got much. Use a value such as 20% or 50Gi.",
   },
   {
     what: "an invalid name for an extra volume",
-    says: "spec.storage.extra.name: must be small letters, digits and dashes; got Logs. Write it as logs.",
+    says: "spec.storage.extra.name: must be lowercase letters, digits and dashes; got Logs. Use a value such as logs.",
   },
   {
     what: "an invalid mount path for an extra volume",
-    says: "spec.storage.extra.mountPath: must be a directory; got logs. Write it as /logs.",
+    says: "spec.storage.extra.mountPath: must be a directory; got logs. Use a value such as /logs.",
   },
   {
     what: "changing the StorageClass of a single instance, which has no clone donor",
@@ -153,7 +153,7 @@ export const OF_CLUSTERS: readonly Row[] = [
   },
   {
     what: "a change to an immutable field",
-    says: "spec.storage.accessModes: fixed at creation. Make a new cluster with replicaOf, promote it.",
+    says: "spec.storage.accessModes: cannot be changed after creation. Create a replica cluster (replicaOf) and promote it.",
   },
   {
     what: "the deletion of a protected cluster",
@@ -166,46 +166,49 @@ export const OF_CLUSTERS: readonly Row[] = [
 ];
 
 export const OF_VALUES: readonly Row[] = [
-  { what: "an invalid size", says: "spec.storage.size: must be a size; got 200GB. Write it as 200Gi." },
+  {
+    what: "an invalid size",
+    says: "spec.storage.size: must be a size; got 200GB. Use a value such as 200Gi.",
+  },
   {
     what: "an invalid CPU quantity",
-    says: "spec.resources.requests.cpu: must be a number of cores; got 4 cores. Write it as 4 or 500m.",
+    says: "spec.resources.requests.cpu: must be a number of cores; got 4 cores. Use a value such as 4 or 500m.",
   },
   {
     what: "a duration that is not in whole milliseconds or seconds",
-    says: "spec.failover.heartbeat: must be whole ms or s, up to 99999; got 0.2s. Write it as 150ms.",
+    says: "spec.failover.heartbeat: must be a whole number of ms or s, up to 99999; got 0.2s. Use a value such as 150ms.",
   },
   {
     what: "a certificate lifetime that is not in hours or days",
-    says: "spec.tls.duration: must be a whole number of h or d; got 3 months. Write it as 90d.",
+    says: "spec.tls.duration: must be a whole number of h or d; got 3 months. Use a value such as 90d.",
   },
   {
     what: "a renewal period that is not in hours or days",
-    says: "spec.tls.renewBefore: must be a whole number of h or d; got 3 months. Write it as 30d.",
+    says: "spec.tls.renewBefore: must be a whole number of h or d; got 3 months. Use a value such as 30d.",
   },
   {
     what: "a quotation mark among the symbols for passwords",
-    says: "spec.passwords.symbols: must be of !#%&*+,./:;<=>?@^_~-; got '. Leave the others out.",
+    says: "spec.passwords.symbols: may contain only !#%&*+,./:;<=>?@^_~-; got '. Remove the other characters.",
   },
   {
     what: "hours or years in a password policy",
-    says: "spec.passwords.policy.lifetime: must be a whole number of days below 10000; got 12h. Write it as 180d.",
+    says: "spec.passwords.policy.lifetime: must be a whole number of days below 10000; got 12h. Use a value such as 180d.",
   },
   {
     what: "an invalid replication lag limit",
-    says: "spec.services.replicas.maxLag: must be a whole number of ms, s, m, h or d; got 10 sec. Write it as 10s.",
+    says: "spec.services.replicas.maxLag: must be a whole number of ms, s, m, h or d; got 10 sec. Use a value such as 10s.",
   },
   {
     what: "an invalid replication delay",
-    says: "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 1 hour. Write it as 1h.",
+    says: "spec.readReplicas[0].delay: must be a whole number of s, m, h or d; got 1 hour. Use a value such as 1h.",
   },
   {
     what: "an upper-case pool name",
-    says: "spec.readReplicas.name: must be small letters, digits and dashes, a letter first; got EU. Choose another.",
+    says: "spec.readReplicas.name: must be lowercase letters, digits and dashes, starting with a letter; got EU. Choose another name.",
   },
   {
     what: "a name that points into another namespace",
-    says: "spec.tls.secretName: must be a name in Kubernetes; got ../../web/secrets/tls. Use small letters, digits, dashes and dots.",
+    says: "spec.tls.secretName: must be a valid Kubernetes name; got ../../web/secrets/tls. Use lowercase letters, digits, dashes and dots.",
   },
 ];
 
@@ -303,19 +306,19 @@ export const OF_OPERATIONS: readonly Row[] = [
   },
   {
     what: "a block that belongs to another type",
-    says: "spec.switchover: belongs to type switchover; got restart. Remove it.",
+    says: "spec.switchover: is valid only with type switchover; got restart. Remove it.",
   },
   {
     what: "a type without its block",
-    says: "spec.rebuild: type rebuild needs it. Write the block rebuild.",
+    says: "spec.rebuild: is required for type rebuild. Add the rebuild block.",
   },
   {
     what: "changing an existing operation",
-    says: "spec.type: fixed at creation. Make a new MySQLOperation.",
+    says: "spec.type: cannot be changed after creation. Create a new MySQLOperation.",
   },
   {
     what: "reverting `cancel`",
-    says: "spec.cancel: cannot be taken back. Make a new MySQLOperation.",
+    says: "spec.cancel: a cancellation cannot be reverted. Create a new MySQLOperation.",
   },
   {
     what: "a failover while the cluster has a primary and a quorum",

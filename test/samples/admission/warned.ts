@@ -119,7 +119,7 @@ export const WARNED: readonly Case[] = [
   },
   {
     create: of("MySQLBackupSchedule", { schedule: "0 2 30 2 *" }),
-    says: "advice: 0 2 30 2 * never matches a date, so no backups will be taken. Write it as 30 2 * * *.",
+    says: "advice: 0 2 30 2 * never matches a date, so no backups will be taken. Use a value such as 30 2 * * *.",
   },
   {
     create: cluster({ topology: "async" }),
