@@ -1,7 +1,7 @@
 /**
- * Our kinds as Pepr knows them. Pepr keeps one global registry keyed by class name and throws when a class is
- * registered twice, so the registration has one home that webhooks/index.ts and capabilities/index.ts both
- * import. Each is only a key for `When(...)`: the typed objects are those of api/.
+ * Registers Porpoise's kinds with Pepr. Pepr has one global registry keyed by class name and throws on a
+ * duplicate, so registration happens only here. The classes are only keys for `When(...)`; the object types
+ * are in api/.
  */
 import { RegisterKind, a } from "pepr";
 
@@ -15,7 +15,6 @@ export class MySQLReadPoolKind extends a.GenericKind {}
 export class MySQLRestoreKind extends a.GenericKind {}
 export class MySQLOperationKind extends a.GenericKind {}
 
-/** By the name of the kind. */
 export const KINDS = {
   MySQLCluster: MySQLClusterKind,
   MySQLUser: MySQLUserKind,

@@ -21,11 +21,11 @@ import { WatchBoard } from "./kube/watches";
 
 type CreateServer = (options: https.ServerOptions, listener?: unknown) => https.Server;
 
-/** Pepr's server, once it was made. */
+/** Undefined until Pepr has created its HTTPS server. */
 export let serving: Serving | undefined;
-/** Told what happens to the server's certificate; pepr.ts puts the log here. */
+/** Receives the result of each certificate reload. `startModule` installs a listener that logs it. */
 export const hears: { serving: ServingOptions["told"] } = { serving: () => undefined };
-/** Every watch of this process. */
+/** Tracks the health of every watch in this process. */
 export const watches = new WatchBoard(() => Date.now());
 
 const createServer = https.createServer.bind(https) as CreateServer;

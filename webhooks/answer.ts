@@ -1,21 +1,24 @@
-/** From problems to what the API server is told. Pure; index.ts alone speaks Pepr. */
+/** Converts validation problems into an admission decision, without depending on Pepr. */
 import { formatDenial, formatWarnings, type Problem } from "../api/kinds/problem";
 
 export type Answer =
   | { readonly allowed: true; readonly warnings: string[] }
   | {
       readonly allowed: false;
-      /** HTTP's own: whose fault it is, the object's or admission's. */
+      /** The HTTP status, which distinguishes an invalid object from a failure of the webhook. */
       readonly code: typeof REFUSED | typeof BROKEN;
       readonly message: string;
       readonly warnings: string[];
     };
 
 const REFUSED = 422;
-/** Counted as a failure, not as a denial (metrics.ts). */
+/** The admission metrics count this status as a failure, not as a denial. */
 export const BROKEN = 500;
 
-/** Refused with every error at once, or allowed; advice and plan are warnings either way. */
+/**
+ * Denies the request if there are errors, and lists all of them. Advice and the plan are always returned as
+ * warnings.
+ */
 export function answer(problems: readonly Problem[]): Answer {
   const message = formatDenial(problems);
   return message === undefined
@@ -24,8 +27,8 @@ export function answer(problems: readonly Problem[]): Answer {
 }
 
 /**
- * The answer of a review, also when it breaks: Pepr would deny with "Action failed with error: {}", which
- * tells the user nothing (pepr.md, Admission).
+ * Runs a review and turns an exception into a readable denial. Pepr would report only "Action failed with
+ * error: {}" (pepr.md, Admission).
  */
 export async function safely(
   review: () => Promise<readonly Problem[]> | readonly Problem[],

@@ -14,7 +14,7 @@ const examples = ["", "services"].flatMap((folder) =>
     .map((name) => path.join(folder, name)),
 );
 
-/** Paths of the object that the schema does not know: the API server would refuse or prune them. */
+/** Returns the paths that the schema does not define, which the API server would reject or prune. */
 function unknownFields(value: unknown, schema: Schema | undefined, at: string): string[] {
   if (schema === undefined) return [at];
   if (Array.isArray(value))
@@ -26,7 +26,7 @@ function unknownFields(value: unknown, schema: Schema | undefined, at: string): 
   );
 }
 
-test.each(examples)("%s is accepted without a word", (file) => {
+test.each(examples)("example %s is admitted without errors or warnings", (file) => {
   for (const object of loadAll(readFileSync(path.join(ROOT, "examples", file), "utf8")) as MySQLCluster[]) {
     if (object.kind !== "MySQLCluster") continue;
     expect(unknownFields(object.spec, schemaOf(crd).properties?.["spec"], "spec")).toEqual([]);

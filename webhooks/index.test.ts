@@ -1,4 +1,4 @@
-/** Pepr's own request classes around the rules: what it is asked and what it would answer. */
+/** Tests the admission handlers with Pepr's own request classes. */
 import { PeprMutateRequest, PeprValidateRequest } from "pepr";
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
@@ -23,7 +23,7 @@ function request(
     name: "shop",
     operation,
     userInfo: { username: "ada" },
-    // null, not absent: so the API server sends it.
+    // The API server sends null instead of omitting the field.
     object: next === undefined ? null : structuredClone(next),
     oldObject: previous === undefined ? null : structuredClone(previous),
   } as unknown as Admission;
@@ -43,14 +43,14 @@ const nightly = (annotations: Record<string, string> = {}): ApiObject => ({
   spec: { cluster: "shop" },
 });
 
-test("creation: finalizer and label are set", async () => {
+test("sets the finalizer and the cluster label on a new cluster", async () => {
   expect(await mutated(MySQLCluster, request("CREATE", shop()))).toMatchObject({
     finalizers: ["porpoise.dev/cleanup"],
     labels: { "porpoise.dev/cluster": "shop" },
   });
 });
 
-test("creation of an act: also who asked for it, whatever he says himself", async () => {
+test("records the authenticated user on a new backup, replacing a forged annotation", async () => {
   const forged = nightly({ "porpoise.dev/requested-by": "bob" });
   expect(await mutated(MySQLBackup, request("CREATE", forged))).toMatchObject({
     finalizers: ["porpoise.dev/cleanup"],
@@ -59,21 +59,21 @@ test("creation of an act: also who asked for it, whatever he says himself", asyn
   });
 });
 
-test("update of an act: who asked for it stays, and what a user took away is not put back", async () => {
+test("keeps the requester when a backup is updated, and does not restore a removed finalizer", async () => {
   const [before, after] = [nightly({ "porpoise.dev/requested-by": "bob" }), nightly({ note: "x" })];
   const metadata = await mutated(MySQLBackup, request("UPDATE", after, before));
   expect(metadata?.annotations).toEqual({ note: "x", "porpoise.dev/requested-by": "bob" });
   expect(metadata?.finalizers).toEqual([]);
 });
 
-test("creation: allowed, with advice", async () => {
+test("allows a two-instance cluster and returns advice as a warning", async () => {
   expect(await create({ instances: 2 })).toMatchObject({
     allowed: true,
     warnings: ["advice: 2 instances, no witness: no automatic failover. Add witness: {}."],
   });
 });
 
-test("creation: denied with the exact text", async () => {
+test("denies an invalid cluster with status 422 and the rule's message", async () => {
   expect(await create({ logs: { resources: { limits: { cpu: "1" } } } })).toMatchObject({
     allowed: false,
     statusCode: 422,
@@ -82,7 +82,7 @@ test("creation: denied with the exact text", async () => {
   });
 });
 
-test("update: the plan comes as warnings", async () => {
+test("returns the plan of a cluster update as warnings", async () => {
   const update = request("UPDATE", shop({ config: { max_connections: 800 } }), shop());
   expect(await review(update)).toMatchObject({
     allowed: true,
@@ -90,7 +90,7 @@ test("update: the plan comes as warnings", async () => {
   });
 });
 
-test("deletion: a protected cluster stays", async () => {
+test("denies the deletion of a protected cluster", async () => {
   const deletion = request("DELETE", undefined, shop({ deletion: { protect: true } }));
   expect(await reviewDeletion(MySQLCluster)(new PeprValidateRequest(deletion))).toMatchObject({
     allowed: false,
@@ -98,7 +98,7 @@ test("deletion: a protected cluster stays", async () => {
   });
 });
 
-test("a rule that breaks denies and says so, not {}", async () => {
+test("denies with status 500 and a readable message when a rule throws", async () => {
   const broken = shop({ resources: { limits: { memory: "much" } } });
   const { allowed, statusCode, statusMessage } = await review(request("CREATE", broken));
   expect([allowed, statusCode]).toEqual([false, 500]);

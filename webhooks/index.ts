@@ -10,7 +10,7 @@ import type { Admission } from "./common/admission";
 import { limitedReader, type Source } from "./common/reader";
 
 const nobody = () => Promise.reject(new Error("nobody to ask"));
-/** Whom the rules' facts are asked of; pepr.ts puts the API server here. */
+/** The source from which admission rules read other objects. `startModule` connects it to the API server. */
 export const facts: { source: Source } = { source: { get: nobody, list: nobody } };
 
 type Request = PeprValidateRequest<a.GenericKind>;
@@ -24,7 +24,7 @@ export function bindAdmission({ When }: Capability, kind: PorpoiseKindName, rule
   When(model).IsDeleted().Validate(reviewDeletion(rules));
 }
 
-/** Finalizer, label, and who asks for an act. */
+/** The handler sets the finalizer, the cluster label and the annotations that only admission may write. */
 export function setDefaults({
   defaults,
   annotate,
@@ -48,7 +48,7 @@ export function setDefaults({
   };
 }
 
-/** Denials, or the plan as warnings. */
+/** The handler denies an invalid object, or allows it and returns the plan as warnings. */
 export function reviewRequest({ review }: Admission): (request: Request) => ReturnType<typeof respond> {
   return async (request) => {
     const next = request.Raw as unknown as ApiObject;
@@ -58,7 +58,7 @@ export function reviewRequest({ review }: Admission): (request: Request) => Retu
   };
 }
 
-/** What is protected is not deleted. */
+/** The handler denies the deletion of a protected object. */
 export function reviewDeletion({
   reviewDeletion: review,
 }: Admission): (request: Request) => ReturnType<typeof respond> {
@@ -69,7 +69,7 @@ export function reviewDeletion({
     );
 }
 
-/** The API server sends oldObject: null with a creation, whatever Pepr's type says. */
+/** On creation, the API server sends `oldObject: null`, although Pepr's type does not allow null. */
 function previousOf(request: { readonly OldResource?: unknown }): ApiObject | undefined {
   return (request.OldResource ?? undefined) as ApiObject | undefined;
 }

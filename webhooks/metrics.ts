@@ -1,7 +1,6 @@
 /**
- * What admission was asked and what it answered, in Prometheus' words. Counted where requests come in and
- * answers go out, so nothing is missed that Pepr answers by itself; Pepr's own summaries stay 0 (pepr.md,
- * HTTPS server).
+ * Prometheus metrics for admission. They are counted at the HTTP server, so they include the requests that
+ * Pepr handles itself. Pepr's own summaries stay at 0 (pepr.md, HTTPS server).
  */
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
@@ -16,7 +15,7 @@ interface Review {
   };
 }
 
-/** Distinct values of a label that requests decide; what comes later is "other". */
+/** Limits the distinct values of a label that is derived from requests. */
 const VALUES_MAX = 60;
 
 export class AdmissionMetrics {
@@ -28,7 +27,7 @@ export class AdmissionMetrics {
   private readonly denials: Counter<"kind" | "rule">;
   private readonly warnings: Counter<"kind" | "severity">;
 
-  /** @param certificateEnds end of the certificate that is served, seconds since 1970 */
+  /** @param getCertificateExpiry returns the served certificate's expiry as Unix time in seconds */
   constructor(certificateEnds: () => number) {
     const registers = [this.registry];
     this.requests = new Counter({
@@ -70,7 +69,7 @@ export class AdmissionMetrics {
       });
   }
 
-  /** Counts every request to a webhook that this server gets from now on. */
+  /** Counts every webhook request that the server receives from now on. */
   follow(server: Pick<Server, "prependListener">): void {
     server.prependListener("request", (request: IncomingMessage, response: ServerResponse) => {
       const webhook = /^\/(mutate|validate)\//.exec(request.url ?? "")?.[1];
@@ -82,13 +81,14 @@ export class AdmissionMetrics {
     const startMs = performance.now();
     const body = bodyOf(response);
     response.on("close", () => {
-      // Express has parsed the request by now and left it here.
+      // Express has stored the parsed body on the request by now.
       const asked = (request as IncomingMessage & { readonly body?: Review }).body?.request;
       const kind = this.kinds(asked?.kind?.kind ?? "unknown");
       this.seconds.observe({ webhook, kind }, (performance.now() - startMs) / 1_000);
       const answer = response.statusCode === 200 ? parsed(body())?.response : undefined;
       const operation = asked?.operation ?? "unknown";
-      // Prometheus sees a counter rise only if it was there before: the first failure is to wake somebody.
+      // Prometheus detects an increase only in an existing series. Starting at 0 lets the first failure
+      // trigger an alert.
       this.requests.inc({ webhook, kind, operation, result: "failed" }, 0);
       const result = resultOf(answer);
       this.requests.inc({ webhook, kind, operation, result });
@@ -112,8 +112,8 @@ export class AdmissionMetrics {
 }
 
 /**
- * The field a denial is about, without what a user writes into it: "spec.config" of
- * "spec.config.max_connections: …"; "object" where it is about the whole.
+ * Returns the `rule` label of a denial: the field path without user-chosen keys, such as "spec.config" for
+ * "spec.config.max_connections: …". Returns "object" if the denial names no field.
  */
 export function ruleOf(line: string): string {
   const path = /^((?:spec|metadata|status)[\w.\-[\]/]*):\s/.exec(line)?.[1];
@@ -126,7 +126,7 @@ function resultOf(answer: Review["response"]): string {
   return answer.allowed ? "allowed" : "denied";
 }
 
-/** The value itself while there are few of them. */
+/** The limiter passes the first `max` distinct values through and maps the rest to "other". */
 function bounded(max: number): (value: string) => string {
   const seen = new Set<string>();
   return (value) => {
@@ -135,7 +135,7 @@ function bounded(max: number): (value: string) => string {
   };
 }
 
-/** Keeps what is written as the answer; it is small. */
+/** Admission responses are small enough to keep in memory. */
 function bodyOf(response: ServerResponse): () => string {
   const chunks: Buffer[] = [];
   const end = response.end.bind(response) as (...rest: unknown[]) => ServerResponse;
