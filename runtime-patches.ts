@@ -1,11 +1,12 @@
 /**
- * Repairs of the libraries below us; must be the first import of pepr.ts (docs/design/pepr.md, HTTPS server).
+ * Patches Pepr and its Kubernetes client. It must be the first import of pepr.ts (docs/design/pepr.md,
+ * HTTPS server).
  *
- * 1. Pepr's HTTPS server (capabilities/installation/serving.ts): idle connections, renewed certificates, the
- *    end.
- * 2. kubernetes-fluent-client makes a new undici Agent for each call, so a new TLS connection that stays up
- *    to 10 minutes (500 calls, 500 sockets, measured). One Agent for each set of credentials is enough.
- * 3. Its watches tell nobody when they die: each is followed from its start, for the health probes.
+ * 1. Pepr's HTTPS server gets a longer idle timeout, certificate reloading and a graceful shutdown
+ *    (capabilities/installation/serving.ts).
+ * 2. kubernetes-fluent-client creates an undici Agent per call, whose TLS connection stays open for up to 10
+ *    minutes, so 500 calls leave 500 sockets. The patch shares one Agent per set of credentials.
+ * 3. The client's watches can die unnoticed, so the health probes track each watch from its start.
  */
 import https from "node:https";
 import {

@@ -40,7 +40,7 @@ export async function safely(
     return {
       allowed: false,
       code: BROKEN,
-      message: `Porpoise could not check this: ${what}. This is a bug; please report it.`,
+      message: `Porpoise could not validate this request: ${what}. This is a bug; please report it.`,
       warnings: [],
     };
   }

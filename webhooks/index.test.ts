@@ -102,5 +102,7 @@ test("denies with status 500 and a readable message when a rule throws", async (
   const broken = shop({ resources: { limits: { memory: "much" } } });
   const { allowed, statusCode, statusMessage } = await review(request("CREATE", broken));
   expect([allowed, statusCode]).toEqual([false, 500]);
-  expect(statusMessage).toMatch(/^Porpoise could not check this: not a quantity: "much".*report it\.$/);
+  expect(statusMessage).toMatch(
+    /^Porpoise could not validate this request: not a quantity: "much".*report it\.$/,
+  );
 });

@@ -9,7 +9,7 @@ import { safely, type Answer } from "./answer";
 import type { Admission } from "./common/admission";
 import { limitedReader, type Source } from "./common/reader";
 
-const nobody = () => Promise.reject(new Error("nobody to ask"));
+const nobody = () => Promise.reject(new Error("the Kubernetes client is not configured yet"));
 /** The source from which admission rules read other objects. `startModule` connects it to the API server. */
 export const facts: { source: Source } = { source: { get: nobody, list: nobody } };
 

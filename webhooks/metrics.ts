@@ -32,32 +32,32 @@ export class AdmissionMetrics {
     const registers = [this.registry];
     this.requests = new Counter({
       name: "porpoise_admission_requests_total",
-      help: "Admission requests by their answer: allowed, denied, failed (no answer, or none that judges)",
+      help: "Admission requests by result: allowed, denied or failed (no response, or an internal error)",
       labelNames: ["webhook", "kind", "operation", "result"],
       registers,
     });
     this.seconds = new Histogram({
       name: "porpoise_admission_seconds",
-      help: "From the request's arrival to its answer",
+      help: "Time from receiving an admission request to sending the response",
       labelNames: ["webhook", "kind"],
       buckets: [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10],
       registers,
     });
     this.denials = new Counter({
       name: "porpoise_admission_denials_total",
-      help: "Reasons of denials by the field they are about; one request may have several",
+      help: "Validation errors by field; one denied request can have several",
       labelNames: ["kind", "rule"],
       registers,
     });
     this.warnings = new Counter({
       name: "porpoise_admission_warnings_total",
-      help: "Lines of plan and advice that accepted requests were answered with",
+      help: "Plan and advice warnings returned by admission",
       labelNames: ["kind", "severity"],
       registers,
     });
     const name = "porpoise_webhook_served_certificate_expiration_timestamp_seconds";
     const gauges = {
-      [name]: "Unix time at which the certificate that this process serves ends",
+      [name]: "Unix time at which the webhook certificate served by this process expires",
       porpoise_webhook_served_certificate_end_seconds: `Former name of ${name}`,
     };
     for (const [each, help] of Object.entries(gauges))
