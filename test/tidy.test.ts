@@ -68,10 +68,15 @@ const ALLOWED: readonly (readonly [folder: string, allowed: readonly string[]])[
   ["test/", ["test/", "testkit/", "cli/", "webhooks/", "docs/", ...TOOLS]],
 ];
 
+/** The files that assemble the module. They may import every layer of capabilities/, and the webhooks. */
+const ASSEMBLY =
+  /^capabilities\/(\w+|\w+\/index|(core\/)?installation\/(startModule|startController|peprCapability|backgroundTasks))(\.ts)?$/;
+
 describe("dependencies point one way", () => {
   const ruled = sources.filter((path) => shipped.includes(path) || /^(test|testkit)\//.test(path));
   test.each(ruled.filter((path) => ALLOWED.some(([folder]) => path.startsWith(folder))))("%s", (path) => {
-    const [, allowed] = ALLOWED.find(([folder]) => path.startsWith(folder)) ?? ["", []];
+    const [, folders] = ALLOWED.find(([folder]) => path.startsWith(folder)) ?? ["", []];
+    const allowed = ASSEMBLY.test(path) ? [...folders, "webhooks", "runtime-patches"] : folders;
     const ours = importsOf(path).flatMap((target) => inRepo(path, target) ?? []);
     expect(ours.filter((target) => !allowed.some((folder) => target.startsWith(folder)))).toEqual([]);
   });
@@ -151,7 +156,7 @@ describe("the controller's layers import downwards, and no feature knows another
   const FEATURE = LAYERS.length;
   const placeOf = (path: string): { readonly folder: string; readonly layer: number } => {
     const [, first = "", second = "", ...more] = path.split("/");
-    if (second === "") return { folder: "", layer: FEATURE + 1 };
+    if (ASSEMBLY.test(path)) return { folder: "", layer: FEATURE + 1 };
     const folder = first === FAMILY && more.length > 0 ? `${first}/${second}` : first;
     const layer = LAYERS.indexOf(folder);
     return { folder, layer: layer < 0 ? FEATURE : layer };
@@ -225,7 +230,7 @@ describe("only the rim knows its library", () => {
   const HOME: readonly (readonly [library: RegExp, homes: RegExp])[] = [
     [
       /^pepr$|^kubernetes-fluent-client/,
-      /^(pepr|kinds|runtime-patches)\.ts$|^webhooks\/index(\.test)?\.ts$|^(capabilities\/index|kube\/client)\.ts$/,
+      /^(pepr|kinds|runtime-patches)\.ts$|^webhooks\/index(\.test)?\.ts$|^(capabilities\/(core\/)?installation\/(startModule|peprCapability)|kube\/client)\.ts$/,
     ],
     [
       /^mysql2/,

@@ -4,7 +4,7 @@ import type { Observed } from "./observed";
 export interface ReconcilerDependencies<Name extends string = string> {
   /** The reconcilers that must run first. This one still runs if they fail or are skipped. */
   readonly after?: readonly Name[];
-  /** The fields that `reconcile` reads. A direct or indirect dependency must write each of them. */
+  /** The fields that `reconcile` reads. Using `context.members` counts as reading `instances`. */
   readonly reads?: readonly (keyof Observed)[];
   /** The fields that `reconcile` returns. Any reconciler may add to `foreign` without declaring it. */
   readonly writes?: readonly (keyof Observed)[];
@@ -65,12 +65,12 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
     writes: ["volumes", "exchanged", "growsWhileHeld"],
   },
   certified: { after: ["members"], reads: ["tls", "instances"], writes: ["rotation", "certified"] },
-  endpoints: { after: ["members"], writes: ["unpublished"] },
+  endpoints: { after: ["members"], reads: ["instances"], writes: ["unpublished"] },
   declared: { after: ["members"], reads: ["applicationHost", "credentials", "instances"] },
   filling: { after: ["members"], reads: ["instances"], writes: ["filling"] },
   upgradeCheck: {
     after: ["members"],
-    reads: ["credentials"],
+    reads: ["credentials", "instances"],
     writes: ["upgradeCheck", "needsCurrentAgents"],
   },
   operations: {
@@ -78,18 +78,18 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
     reads: ["credentials", "instances", "exchange", "site", "rotation", "filling", "upgradeCheck"],
     writes: ["operation", "instances", "needsCurrentAgents"],
   },
-  restores: { after: ["operations"], reads: ["credentials", "instances", "operation"] },
-  backups: { after: ["members"], reads: ["instances", "exchange"], writes: ["backups"] },
+  restores: { after: ["operations"], reads: ["credentials", "instances", "operation"], writes: ["exchange"] },
+  backups: { after: ["restores"], reads: ["instances", "exchange"], writes: ["backups"] },
   archive: { after: ["backups"], reads: ["instances"], writes: ["archive"] },
   monitoring: { writes: ["monitoring"] },
   proxy: { writes: ["proxies"] },
 
   // These remove or restart pods, so requested operations go first. Scale-in needs the pools' current sizes.
-  retirement: { after: ["pools", "operations"], reads: ["instances", "exchange"], writes: ["retirement"] },
-  resources: { after: ["members"], writes: ["resizes"] },
+  retirement: { after: ["pools", "restores"], reads: ["instances", "exchange"], writes: ["retirement"] },
+  resources: { after: ["operations"], reads: ["instances"], writes: ["resizes"] },
   hours: {
     after: ["archive", "retirement"],
-    reads: ["backups", "exchange", "operation", "filling", "restoring", "archive", "retirement"],
+    reads: ["instances", "backups", "exchange", "operation", "filling", "restoring", "archive", "retirement"],
     writes: ["hours"],
   },
   rollout: {
@@ -107,22 +107,27 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
 
 export type ReconcilerName = keyof typeof RECONCILER_DEPENDENCIES;
 
-/** Sorts the graph topologically. Throws on a cycle, or on a field that is read before it is written. */
+/**
+ * Sorts the graph topologically. Throws on a cycle, on a field that is read before it is written, and on a
+ * reader that does not depend, directly or indirectly, on every earlier writer of the field.
+ */
 export function resolveReconcilerOrder<Name extends string>(graph: DependencyGraph<Name>): readonly Name[] {
-  // The fields that are available once each reconciler has run. Insertion order is execution order.
-  const resolved = new Map<Name, ReadonlySet<keyof Observed>>();
-  const visit = (name: Name, path: readonly Name[]): ReadonlySet<keyof Observed> => {
+  // Maps each reconciler to its transitive dependencies. Insertion order is execution order.
+  const resolved = new Map<Name, ReadonlySet<Name>>();
+  const visit = (name: Name, path: readonly Name[]): ReadonlySet<Name> => {
     const known = resolved.get(name);
     if (known) return known;
     if (path.includes(name)) throw new Error(`reconciler dependency cycle: ${[...path, name].join(" -> ")}`);
-    const { after = [], reads = [], writes = [] } = graph[name];
-    const inputs = after.flatMap((dependency) => [...visit(dependency, [...path, name])]);
-    const missing = reads.find((field) => !inputs.includes(field));
-    if (missing)
-      throw new Error(`reconciler ${name} reads ${missing}, but none of its dependencies writes it`);
-    const available = new Set([...inputs, ...writes]);
-    resolved.set(name, available);
-    return available;
+    const { after = [], reads = [] } = graph[name];
+    const dependencies = new Set(after.flatMap((other) => [other, ...visit(other, [...path, name])]));
+    for (const field of reads) {
+      const writers = [...resolved.keys()].filter((other) => graph[other].writes?.includes(field));
+      if (writers.length === 0) throw new Error(`reconciler ${name} reads ${field} before it is written`);
+      const missing = writers.find((writer) => !dependencies.has(writer));
+      if (missing) throw new Error(`reconciler ${name} reads ${field}, so it must depend on ${missing}`);
+    }
+    resolved.set(name, dependencies);
+    return dependencies;
   };
   for (const name of Object.keys(graph) as Name[]) visit(name, []);
   return [...resolved.keys()];

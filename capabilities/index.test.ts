@@ -1,0 +1,76 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { LABEL } from "../api/kinds/labels";
+import type { Watchable, WatchListener } from "../kube/port";
+import { WatchBoard } from "../kube/watches";
+import * as capabilities from "./index";
+import { createPeprCapability } from "./installation/peprCapability";
+import { CONTROLLER_RIGHTS, describeWatches } from "./rights";
+import { createWatchCache } from "./watching";
+
+test("each kind has one mutating and two validating Pepr bindings, in the capability that owns it", () => {
+  const actual = Object.values(capabilities)
+    .map(createPeprCapability)
+    .flatMap(({ name, bindings }) =>
+      bindings.map(
+        ({ event, kind, isMutate }) => `${name} ${kind.kind} ${isMutate ? "mutate" : "validate"} ${event}`,
+      ),
+    );
+  const expected = [
+    ["core MySQLCluster", "CREATEORUPDATE"],
+    ["accounts MySQLUser", "CREATE"],
+    ["accounts MySQLDatabase", "CREATE"],
+    ["backup MySQLBackup", "CREATEORUPDATE"],
+    ["backup MySQLBackupSchedule", "CREATE"],
+    ["backup MySQLBackupStore", "CREATE"],
+    ["backup MySQLRestore", "CREATEORUPDATE"],
+    ["scaling MySQLReadPool", "CREATE"],
+    ["operations MySQLOperation", "CREATEORUPDATE"],
+  ].flatMap(([owner, event]) => [
+    `${owner} mutate ${event}`,
+    `${owner} validate CREATEORUPDATE`,
+    `${owner} validate DELETE`,
+  ]);
+  expect(actual.sort()).toEqual(expected.sort());
+});
+
+test("the capabilities watch exactly the kinds that the controller has permission to watch", () => {
+  const permitted = CONTROLLER_RIGHTS.filter(({ verbs }) => verbs.includes("watch")).flatMap(
+    ({ apiVersion, kinds }) => kinds.map((kind) => `${apiVersion} ${kind}`),
+  );
+  const watched = describeWatches().map(({ query }) => `${query.apiVersion} ${query.kind}`);
+  expect(new Set(watched)).toEqual(new Set(permitted));
+});
+
+test("a kind that several capabilities watch has one informer, and an event enqueues its cluster once", async () => {
+  const listeners: WatchListener[] = [];
+  const source: Watchable = {
+    page: async () => ({ items: [], resourceVersion: "1" }),
+    watch(query, _from, listener) {
+      if (query.kind === "Deployment") listeners.push(listener);
+      listener.open();
+      return new Promise((resolve) => listener.signal.addEventListener("abort", () => resolve()));
+    },
+  };
+  const enqueue = vi.fn();
+  const cache = createWatchCache(source, {
+    watches: describeWatches(),
+    namespaces: [],
+    refusals: { refused: vi.fn(), granted: vi.fn() },
+    log: { info: vi.fn(), warn: vi.fn(), error: vi.fn() },
+    board: new WatchBoard(() => 0),
+    enqueue,
+  });
+  cache.start();
+  onTestFinished(() => cache.stop());
+  expect(await cache.whenSynced(5_000)).toBe(true);
+  expect(listeners).toHaveLength(1);
+
+  const metadata = {
+    name: "shop-proxy",
+    namespace: "retail",
+    resourceVersion: "2",
+    labels: { [LABEL.cluster]: "shop" },
+  };
+  listeners[0]?.event({ type: "ADDED", object: { apiVersion: "apps/v1", kind: "Deployment", metadata } });
+  expect(enqueue.mock.calls).toEqual([["retail/shop", "now"]]);
+});
