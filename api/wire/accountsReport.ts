@@ -1,4 +1,4 @@
-/** What a leader says of declared accounts and databases (users.ts). */
+/** The leader's report on the declared accounts and databases (users.ts). */
 import { array, fallback, pipe, transform } from "valibot";
 import { fields, flag, mark, maybe, oneOf, sentence, text, type MessageOf } from "./schema";
 
@@ -6,43 +6,42 @@ const TEXT_MAX = 1_024;
 const HOSTS_MAX = 32;
 const words = sentence(TEXT_MAX);
 
-/** What the server has of one object. */
+/** The state in MySQL of one MySQLUser or MySQLDatabase. */
 const DECLARED_STATE = fields({
   owner: text,
   /**
-   * applied: all of it is so in MySQL. absent: nothing of it is there. refused: `why` says what is not so.
+   * `applied`: MySQL matches the declaration. `absent`: it does not exist in MySQL. `refused`: `why` gives
+   * the problem.
    */
   state: oneOf("applied", "absent", "refused"),
-  /** In MySQL's words, or ours; a sentence. */
+  /** An error message from MySQL or from the agent. */
   why: maybe(words),
-  /**
-   * Of a user: MySQL has the wanted passwords on every host, whatever else it refuses.
-   */
+  /** For a user: the desired passwords are set on every host, even if something else was rejected. */
   hasPasswords: mark,
-  /** Of a user: for which it exists. */
+  /** For a user: the hosts for which the account exists. */
   hosts: maybe(
     pipe(
       array(words),
       transform((hosts) => hosts.slice(0, HOSTS_MAX)),
     ),
   ),
-  /** What somebody had changed in MySQL and was put right last; RFC 3339. */
+  /** The most recent manual change in MySQL that the agent reverted, and when (RFC 3339). */
   corrected: maybe(fields({ at: words, what: words })),
 });
 export type DeclaredState = MessageOf<typeof DECLARED_STATE>;
 
-/** One entry for each object; what has another form counts as none. */
+/** One entry for each object. Malformed entries are dropped. */
 const states = pipe(
   array(fallback(maybe(DECLARED_STATE), undefined)),
   transform((entries) => entries.filter((entry) => entry !== undefined)),
 );
 
 export const ACCOUNTS_REPORT = fields({
-  /** Of the document that is carried out; absent = this agent has none. */
+  /** The revision of the document that is being applied. Absent if this agent has none. */
   revision: maybe(words),
-  /** Whether mysqld was compared with all of it since it came. */
+  /** Whether the whole document has been compared with MySQL since it arrived. */
   isComplete: flag,
-  /** Why nothing of it is carried out now; the end of a sentence. */
+  /** What prevents the document from being applied, as a phrase that follows "Waiting for". */
   waitsFor: maybe(words),
   users: states,
   databases: states,

@@ -23,7 +23,7 @@ export const AGENT_PORT = 9443;
 export const HEALTH_PORT = 8080;
 export const MYSQL_PORT = 3306;
 /**
- * MySQL's administrative interface. Members replicate and copy through it where port 3306 shows a certificate
- * that is not the cluster's own (docs/adr/0017-an-entrance-for-members.md).
+ * MySQL's administrative interface. Members replicate and clone through it if port 3306 presents an
+ * externally signed certificate (docs/adr/0017-an-entrance-for-members.md).
  */
 export const ADMIN_PORT = 33062;

@@ -1,13 +1,14 @@
 /**
- * The archive of binary logs, as it lies in a store: the contract between the program that writes it, the one
- * that restores to a moment, and the controller.
+ * The storage format of the binary log archive, shared by the archiver, point-in-time recovery and the
+ * controller.
  *
- * It is one history, whoever led: what the cluster has committed, in the order of the primary's binary log.
- * It consists of pieces, numbered from 1 without a hole, in `<clusterId>/log/`. A piece is a binary log of
- * its own: its head, then whole transactions. Its data are stored first, then `<number>.json`, which nobody
- * replaces: of two writers one finds it there, and begins anew with what it says.
+ * The archive is one history across failovers: the cluster's committed transactions in the order of the
+ * primary's binary log. It consists of segments in `<clusterId>/log/`, numbered consecutively from 1. Each
+ * segment is a standalone binary log with a header and complete transactions. Its data is stored first, then
+ * `<number>.json`, which is never overwritten. If two archivers race, the loser finds that file and resumes
+ * from it.
  *
- * When the history forks, the numbering continues and the pieces name a new timeline (docs/adr/0044).
+ * When the history forks, the numbering continues and the segments name a new timeline (docs/adr/0044).
  */
 import type { ArchiveGap } from "./archiveState";
 import type { Manifest, StoreConfig } from "./backups";
@@ -18,64 +19,65 @@ export const ARCHIVE_FOLDER = "log";
 
 export const REACHED = "reached.json";
 
-/** `0000000042`: names sort as the pieces follow each other. */
+/** Pads the number, as in `0000000042`, so that names sort in segment order. */
 export const pieceNumber = (number: number): string => String(number).padStart(10, "0");
 
 /** `<number>.json`, format 1. */
 export interface ArchivedPiece {
   readonly format: 1;
   readonly number: number;
-  /** Name of its data beside it, as `0000000042-5f3a1c.binlog.zst`. */
+  /** The name of the data object in the same folder, such as `0000000042-5f3a1c.binlog.zst`. */
   readonly data: string;
-  /** As stored. */
+  /** The stored size. */
   readonly bytes: number;
   readonly sha256: string;
-  /** Of encrypted data: 32 hexadecimal digits. */
+  /** The initialisation vector of encrypted data, as 32 hexadecimal digits. */
   readonly iv?: string;
   /**
-   * All that the archive knew of before this piece: what it began after, too. It is `before`, `lost` and
-   * `gtids` of the piece before it; less only in the first piece of a timeline, which has `lost`.
+   * All transactions that precede this segment, including those from before archiving began. It is the union
+   * of the previous segment's `before`, `lost` and `gtids`. It is smaller only in the first segment of a
+   * timeline, which has `lost`.
    */
   readonly before: GtidText;
-  /** What it holds; "" only where there is nothing to tell but a hole. */
+  /** The segment's transactions. Empty only if the segment just records a gap. */
   readonly gtids: GtidText;
   /**
-   * The hole right before its first transaction: only a backup that holds all of it leads across. Absent =
-   * none.
+   * The transactions missing immediately before this segment. Only a backup that contains all of them bridges
+   * the gap.
    */
   readonly lost?: GtidText;
-  /** All holes up to here, this piece's own included, the oldest first. Absent = none. */
+  /** All gaps so far, including this segment's, oldest first. Absent if there are none. */
   readonly gaps?: readonly ArchiveGap[];
   /** Absent in timeline 1. */
   readonly timeline?: Timeline;
   /** The last transaction of `before` and `lost`. Absent when it is unknown, and in pieces before 0.4.0. */
   readonly previous?: CommitStamp;
   /**
-   * When its first and last transaction were committed, as 2026-11-21T02:30:00.123456Z; without any, when it
-   * was made.
+   * The commit times of the first and last transaction, such as 2026-11-21T02:30:00.123456Z. An empty segment
+   * uses its creation time.
    */
   readonly firstCommit: string;
   readonly lastCommit: string;
-  /** Of the server that wrote it. */
+  /** The UUID and version of the server that wrote the log. */
   readonly serverUuid: string;
   readonly version: string;
-  /** Both as in a backup's manifest. */
+  /** This field and `path` have the same meaning as in a backup manifest. */
   readonly encrypted?: Manifest["encrypted"];
   readonly path?: string;
 }
 
 /**
- * `reached.json`, format 1, replaced when something was committed, and now and then while nothing is: at `at`
- * the primary had committed `gtids` and no more, and the pieces up to `number` have them (0: there is no
- * piece yet, and a backup has them all). So a moment in a quiet hour can be restored, too. Where a policy of
- * the store forbids to replace it, each has a name of its own: `reached-<at>.json`.
+ * `reached.json`, format 1. It records that at time `at` the primary had committed exactly `gtids`, and that
+ * the segments up to `number` contain them (0 means that there is no segment yet and a backup contains them).
+ * It is rewritten after commits and periodically while idle, so that a point in an idle period can also be
+ * restored. If the store forbids overwriting, each marker is named `reached-<at>.json`.
  */
 export interface ArchiveReached {
   readonly format: 1;
   readonly at: string;
   readonly gtids: GtidText;
   readonly number: number;
-  /** Of an encrypted archive: both as in a backup's manifest. */
+  /** In an encrypted archive, this field and `path` have the same meaning as in a backup manifest. */
   readonly encrypted?: Manifest["encrypted"];
   readonly path?: string;
 }
@@ -85,31 +87,31 @@ interface ServerAddress {
   readonly port: number;
 }
 
-/** What `backup.js archive` is told. It runs until it is ended. */
+/** The configuration of `backup.js archive`, which runs until it is terminated. */
 export interface ArchiveConfig {
   readonly store: StoreConfig;
-  /** File with the key: 64 hexadecimal digits. Absent = not encrypted. */
+  /** The file with the encryption key as 64 hexadecimal digits. Absent if the archive is not encrypted. */
   readonly key?: string;
   readonly clusterId: string;
-  /** Whoever leads: the Service of the primary. */
+  /** The primary's Service. */
   readonly source: ServerAddress & {
-    /** The host is all members: the one that is open for writes is read. */
+    /** The host resolves to all members, and the writable one is used. */
     readonly isEveryone?: true;
-    /** Its certificate has to have the host's name: the authority signs for others, too. */
+    /** The certificate must match the host name, because the CA also signs for other servers. */
     readonly isNamed?: true;
   };
   /**
-   * Names with the addresses of all members: they are asked for binary logs that the primary does not have,
-   * since it was copied a moment ago. Absent = nobody is.
+   * Hosts that resolve to all members. They are searched for binary logs that a recently cloned primary does
+   * not have. If absent, only the primary is read.
    */
   readonly members?: readonly ServerAddress[];
   /** Folder with `repl-username` and `repl-password` of Secret `<c>-system`. */
   readonly account: string;
-  /** Folder with the `ca.crt` of Secret `<c>-agent`; nothing else of it is read. */
+  /** The folder with `ca.crt` from Secret `<c>-agent`. No other key of that Secret is read. */
   readonly tls: string;
-  /** An empty folder for what is on its way. */
+  /** An empty folder for segments that have not been uploaded yet. */
   readonly scratch: string;
   readonly intervalMs: number;
-  /** How far back every moment can be restored; what no such moment needs is deleted. */
+  /** The recovery window. Segments that no point in the window needs are deleted. */
   readonly keepMs: number;
 }

@@ -1,4 +1,4 @@
-/** What the archive's pod says of itself, every interval, in an annotation of its own. */
+/** The status that the archiver writes to an annotation on its pod after each interval. */
 import { custom, fallback, pipe, transform } from "valibot";
 import {
   count,
@@ -16,7 +16,7 @@ import {
 
 export const ARCHIVE_ANNOTATION = "porpoise.dev/archive";
 
-/** It becomes part of a condition's message. */
+/** The problem becomes part of a condition's message. */
 const PROBLEM_MAX = 1_000;
 
 const moment = custom<string>(
@@ -32,39 +32,39 @@ const FORK_CAUSES = ["diverged", "unverified"] as const;
 export type ForkCause = (typeof FORK_CAUSES)[number];
 
 /**
- * Where the history has a hole: the members had purged these transactions before they were archived, or the
- * history has forked, or its key has changed. Only a
- * backup that holds all of them leads across.
+ * A gap in the archive: the members purged these transactions before they were archived, the history forked,
+ * or the encryption key changed. Only a backup that contains all of them bridges the gap.
  */
 const ARCHIVE_GAP = fields({
   gtids: text,
-  /** The last moment that is archived before it; absent = nothing was. */
+  /** The last archived time before the gap. Absent if nothing had been archived. */
   after: maybe(moment),
-  /** When the archive went on. */
+  /** When archiving resumed. */
   until: moment,
-  /** Of the piece behind it. */
+  /** The number of the first segment after the gap. */
   number: count,
-  /**
-   * Nothing is missing: from here on the archive is encrypted with another key, or no longer, or only now.
-   */
+  /** No transactions are missing, but encryption was enabled, disabled or switched to another key here. */
   isOtherKey: mark,
   /** A new timeline starts at `until`. Only a backup that began after that closes the gap. */
   fork: maybe(fields({ timeline: count, cause: oneOf(...FORK_CAUSES) })),
 });
 export type ArchiveGap = MessageOf<typeof ARCHIVE_GAP>;
 
-/** Whoever may write to the pod may write anything there. What is less important counts as not there. */
+/**
+ * Anyone who can modify the pod can write this annotation, so it is validated. Invalid non-essential fields
+ * are ignored.
+ */
 export const ARCHIVE_STATE = fields({
-  /** Earliest and latest moment that a restore can reach without a gap between them; absent = none yet. */
+  /** The start and end of the continuous recovery window. Absent if there is none yet. */
   from: maybe(moment),
   to: maybe(moment),
-  /** When this was so. */
+  /** When this state was recorded. */
   at: moment,
-  /** Of the newest transaction that is archived: after it nothing has changed until `to`. */
+  /** The commit time of the newest archived transaction. Nothing changed between then and `to`. */
   lastCommit: maybe(moment),
-  /** Of all pieces. */
+  /** The total size of all segments. */
   bytes: fallback(number, 0),
-  /** Why it does not go on, in a sentence; absent = it does. */
+  /** Why archiving has stopped. Absent while it is working. */
   problem: fallback(
     maybe(
       pipe(
@@ -74,11 +74,11 @@ export const ARCHIVE_STATE = fields({
     ),
     undefined,
   ),
-  /** The last hole in the history that no backup leads across. */
+  /** The most recent gap that no backup bridges. */
   gap: fallback(maybe(ARCHIVE_GAP), undefined),
   /**
-   * Paths of the backups that a restore to a moment of the last `keepMs` needs: they must stay. Absent = not
-   * known yet.
+   * The paths of the backups that the recovery window needs, which must not be deleted. Absent if not known
+   * yet.
    */
   needs: fallback(maybe(listOf(text)), undefined),
 });

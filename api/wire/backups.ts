@@ -1,24 +1,23 @@
 /**
- * What the controller hands to the Jobs of a backup and a restore, what these answer, and what they store:
- * the contract between `capabilities/backup`, `backup/` and the agent of a restored cluster.
+ * The configuration, results and stored formats of backup and restore Jobs. This is the contract between
+ * `capabilities/backup`, `backup/` and the agent of a restored cluster.
  */
 import type { GtidText } from "../mysql/gtid";
 import type { CommitStamp } from "./timeline";
 
 /**
- * A place for backups, as the controller hands it to a Job: in a JSON file, with paths of the Job's pod.
- * `credentials` is a folder with a file for each key of the user's Secret; without it the cloud's own
- * identity of the pod counts.
+ * A backup location as a Job receives it, with paths inside the Job's pod. `credentials` is the folder where
+ * the user's Secret is mounted. Without it, the Job uses the pod's cloud identity.
  */
 export type StoreConfig = S3Config | GcsConfig | AzureConfig | DirectoryConfig;
 
 export interface S3Config {
   readonly kind: "s3";
   readonly bucket: string;
-  /** The folder that all keys are below; "" for none. */
+  /** The prefix of all object keys, or "" for none. */
   readonly prefix: string;
   readonly region?: string;
-  /** Absent: Amazon's own. */
+  /** Defaults to Amazon S3. */
   readonly endpoint?: string;
   readonly pathStyle?: boolean;
   /** PEM file with the CA of the endpoint. */
@@ -38,7 +37,9 @@ export interface AzureConfig {
   readonly kind: "azure";
   readonly container: string;
   readonly prefix: string;
-  /** As https://shop.blob.core.windows.net; absent: from the credentials' name of the account. */
+  /**
+   * For example https://shop.blob.core.windows.net. Defaults to the URL of the account in the credentials.
+   */
   readonly endpoint?: string;
   readonly credentials?: string;
 }
@@ -49,20 +50,20 @@ export interface DirectoryConfig {
   readonly path: string;
 }
 
-// ------------------------------------------------------------ what a backup is
+// Stored backup formats
 
 /** One object of a backup, as it is stored. */
 export interface BackupPart {
   readonly name: string;
   readonly bytes: number;
   readonly sha256: string;
-  /** Of an encrypted part: 32 hexadecimal digits. */
+  /** The initialisation vector of an encrypted part, as 32 hexadecimal digits. */
   readonly iv?: string;
 }
 
 /**
- * `manifest.json`, stored last, so that a backup without it is none. Format 1 is of a copy. Format 3 is of a
- * snapshot: it has no parts, and a release that knows only copies refuses it.
+ * `manifest.json`. It is stored last, so a backup without it is incomplete. Format 1 is a physical backup.
+ * Format 3 is a snapshot, which has no parts and is rejected by releases without snapshot support.
  */
 export interface Manifest {
   readonly format: 1 | 3;
@@ -71,42 +72,38 @@ export interface Manifest {
   readonly namespace: string;
   /** Name of the MySQLBackup. */
   readonly backup: string;
-  /** All that it holds. */
+  /** All transactions in the backup. */
   readonly gtids: GtidText;
   /** Identifies its history. Absent before 0.4.0, and when the source's binary log could not be read. */
   readonly lastTransaction?: CommitStamp;
-  /** MySQL's, as 9.7.4. */
+  /** The MySQL version, such as 9.7.4. */
   readonly version: string;
   /** The instance that it was read from. */
   readonly source: string;
   readonly begunAt: string;
   readonly endedAt: string;
-  /** Unpacked. */
+  /** The uncompressed size. */
   readonly dataBytes: number;
   readonly storedBytes: number;
   readonly parts: readonly BackupPart[];
-  /**
-   * What mysqld must be started with to read these data, where it is not MySQL's default
-   * (`lower_case_table_names` …).
-   */
+  /** Non-default options that mysqld needs in order to read the data, such as `lower_case_table_names`. */
   readonly options: Readonly<Record<string, string>>;
-  /** `keyId` tells one key from another; `mac` proves the rest of the manifest, and with it every part. */
+  /** `keyId` identifies the key. `mac` authenticates the rest of the manifest, and through it every part. */
   readonly encrypted?: { readonly cipher: "aes-256-ctr"; readonly keyId: string; readonly mac: string };
-  /** Of an encrypted backup: where it was stored. */
+  /** The path at which an encrypted backup was stored. */
   readonly path?: string;
-  /**
-   * Of a cluster with `spec.encryption`: by which key its data can be opened, without telling anything of it.
-   */
+  /** With `spec.encryption`: identifies the key that decrypts the data, without revealing it. */
   readonly closedBy?: { readonly salt: string; readonly keyId: string };
-  /** Of format 3: the VolumeSnapshot that has the data, in the cluster's namespace. */
+  /** In format 3: the VolumeSnapshot that holds the data, in the cluster's namespace. */
   readonly snapshot?: string;
 }
 
-/** One stream of statements in a dump: its parts follow each other, and joined they are one zstd stream. */
+/** One stream of statements in a dump. Its parts concatenate to a single zstd stream. */
 export interface DumpFile {
   /**
-   * `accounts`: they come first, since a view may need its definer. `structure`: all tables and views without
-   * rows, for views that need another database. `grants`: on tables and routines, which must be there.
+   * `accounts` come first, because a view may need its definer. `structure` has all tables and views without
+   * rows, for views that refer to another database. `grants` apply to tables and routines, which must already
+   * exist.
    */
   readonly holds: "accounts" | "structure" | "database" | "grants";
   readonly database?: string;
@@ -115,31 +112,28 @@ export interface DumpFile {
 }
 
 /**
- * `manifest.json` of a dump: format 2, so that what reads copies refuses it. Its files are loaded in their
- * order.
+ * The `manifest.json` of a dump. It is format 2, so that readers of physical backups reject it. Files are
+ * loaded in order.
  */
 export interface DumpManifest extends Omit<Manifest, "format"> {
   readonly format: 2;
   readonly files: readonly DumpFile[];
   /**
-   * Accounts that the cluster's own Secret made: they must not open another cluster by their former
-   * passwords.
+   * The accounts created from the cluster's own Secret. Their old passwords must not give access to another
+   * cluster.
    */
   readonly administrators: readonly string[];
   /**
-   * Accounts, as user@host, that are gone and that views or programs have as definer: MySQL takes no view on
-   * such a view.
+   * Dropped accounts (user@host) that are still the definer of a view or stored program. MySQL cannot create
+   * a view on top of such a view.
    */
   readonly lostDefiners: readonly string[];
 }
 
-/** Of a MySQLBackup: each method has a folder of its own, so that nobody takes one for the other. */
+/** Each backup method has its own folder, so that the formats cannot be confused. */
 export const BACKUP_FOLDERS = { clone: "base", dump: "dump", snapshot: "snapshot" } as const;
 
-/**
- * Where a backup lies below its store's prefix: `<clusterId>/base/<yyyymmddThhmmssZ>-<first 8 of the
- * MySQLBackup's UID>`.
- */
+/** Returns the path below the store's prefix: `<clusterId>/base/<yyyymmddThhmmssZ>-<UID prefix>`. */
 export function backupPath(
   clusterId: string,
   begunAt: Date,
@@ -150,33 +144,32 @@ export function backupPath(
   return `${clusterId}/${BACKUP_FOLDERS[method]}/${time}-${uid.slice(0, 8)}`;
 }
 
-// ------------------------------------------------------------ what a Job is told: a JSON file
+// Job configuration, passed as a JSON file
 
-/** The user's key for the master keys of the data. */
+/** Locates the user's key, which encrypts the master keys. */
 export interface JobEncryption {
-  /** For messages. */
+  /** The Secret's name and key, used in messages. */
   readonly secretName: string;
   readonly key: string;
   /** Folder with `current`, and `former` while it is being replaced. */
   readonly secret: string;
-  /** A folder in memory. */
+  /** A memory-backed folder for the plaintext keyring. */
   readonly folder: string;
 }
 
-/** What all of them take. */
 export interface JobConfig {
   readonly store: StoreConfig;
-  /** File with the key: 64 hexadecimal digits. Absent = not encrypted. */
+  /** The file with the encryption key as 64 hexadecimal digits. Absent if backups are not encrypted. */
   readonly key?: string;
-  /** The most it reads or sends; absent = no limit but that of the clone. */
+  /** The transfer rate limit. If absent, only the clone's own limit applies. */
   readonly bytesPerSecond?: number;
-  /** Parts that are sent at once; default 1. */
+  /** The number of parts to upload concurrently. Defaults to 1. */
   readonly parallel?: number;
   /** Program and leading arguments of mysqld; default `["mysqld"]`. */
   readonly mysqld?: readonly string[];
-  /** Of an encrypted cluster. */
+  /** Set if the cluster is encrypted at rest. */
   readonly encryption?: JobEncryption;
-  /** The same of MySQL's clients. */
+  /** The executables and leading arguments of the MySQL clients. */
   readonly clients?: { readonly mysql?: readonly string[]; readonly mysqldump?: readonly string[] };
 }
 
@@ -186,38 +179,38 @@ export interface BackupConfig extends JobConfig {
   readonly clusterId: string;
   /** Name of the MySQLBackup. */
   readonly backup: string;
-  /** As `backupPath` makes it; a Job that is tried again keeps it. */
+  /** The result of `buildBackupPath`. A retried Job uses the same path. */
   readonly path: string;
   readonly source: {
     readonly instance: string;
     readonly host: string;
     readonly port: number;
-    /** Whose clients wait for the copy's reads: sets the limit of the clone (api/mysql/clone.ts). */
+    /** The source's role, which determines the clone's bandwidth limit (api/mysql/clone.ts). */
     readonly serves: "replica" | "primary";
-    /** Its certificate has to have the host's name: the authority signs for others, too. */
+    /** The certificate must match the host name, because the CA also signs for other servers. */
     readonly isNamed?: true;
   };
   /** Folder with `repl-username` and `repl-password` of Secret `<c>-system`. */
   readonly account: string;
-  /** Folder with the `ca.crt` of Secret `<c>-agent`; nothing else of it is read. */
+  /** The folder with `ca.crt` from Secret `<c>-agent`. No other key of that Secret is read. */
   readonly tls: string;
-  /** An empty folder with room for the data. */
+  /** An empty folder with enough space for the data. */
   readonly scratch: string;
-  /** Absent: packed. */
+  /** Backups are compressed by default. */
   readonly compression?: "none";
 }
 
-/** For `dump`. */
+/** The configuration of the `dump` command. */
 export interface DumpConfig extends BackupConfig {
-  /** Absent: all but the server's own. */
+  /** Defaults to all databases except the system databases. */
   readonly databases?: readonly string[];
 }
 
-/** How far a restore goes beyond its backup: one of them, as in `spec.to` of a MySQLRestore. */
+/** The target of a point-in-time recovery. Exactly one field is set, as in `spec.to` of a MySQLRestore. */
 export interface RestoreTarget {
-  /** Everything committed up to this moment. */
+  /** Everything committed up to this time. */
   readonly time?: string;
-  /** Everything up to this transaction, it included. */
+  /** Everything up to and including this transaction. */
   readonly gtid?: string;
   /** Everything before this transaction. */
   readonly beforeGtid?: string;
@@ -227,164 +220,169 @@ export interface RestoreTarget {
 
 export interface RestoreConfig extends JobConfig {
   /**
-   * The backup, or the folder of a cluster; absent = that of `clusterId`. Of a cluster's it is the newest
-   * that `to` allows.
+   * The path of a backup, or of a cluster's folder, in which case the newest backup that `to` allows is used.
+   * Defaults to the folder of `clusterId`.
    */
   readonly path?: string;
   readonly clusterId?: string;
-  /** How far the archive is replayed after it; absent = not at all. */
+  /** How far to replay the archive after the backup. If absent, nothing is replayed. */
   readonly to?: RestoreTarget;
   /** Transactions that the replay leaves out. */
   readonly skipGtids?: GtidText;
-  /** Where the data volume of the instance is mounted that begins with these data. */
+  /** The mount path of the data volume to restore onto. */
   readonly data: string;
-  /**
-   * The folder of that volume for the data, beside those in use (POD_PATHS.prepared); absent = the data
-   * directory itself.
-   */
+  /** Restores into POD_PATHS.prepared, alongside the live data, instead of into the data directory. */
   readonly beside?: boolean;
   /**
-   * Of a snapshot: where a volume is mounted that was made of it. It may be the data volume itself: then
-   * nothing is copied.
+   * The mount path of a volume created from the snapshot. If it is the data volume itself, nothing is copied.
    */
   readonly snapshot?: string;
   /**
-   * They are of a member that joins its cluster again: it founds none, and keeps the accounts that it finds.
+   * The data is for a member that rejoins its cluster, so it does not bootstrap a new one and keeps the
+   * restored accounts.
    */
   readonly joins?: boolean;
   /**
-   * Of a dump: what mysqld makes the data with, as the new cluster will have it. Absent = as the old one had
-   * it.
+   * For a dump: the new cluster's options for initialising the data directory. Defaults to those of the
+   * source.
    */
   readonly options?: Readonly<Record<string, string>>;
-  /** Of a dump: the new cluster follows the one that it was made of, so it counts that one's GTIDs as its own. */
+  /**
+   * For a dump: the new cluster replicates from the dump's source, so it marks the source's GTIDs as
+   * executed.
+   */
   readonly follows?: boolean;
 }
 
 /**
- * How a Job reaches the cluster's primary: a folder with the Secret of the account that the controller made
+ * How a Job connects to the primary. `login` is the mounted Secret of an account that the controller created
  * for it.
  */
 interface OnPrimary extends Pick<JobConfig, "clients"> {
   readonly login: string;
-  /** Names what lies beside the databases in use (api/wire/setAside.ts). */
+  /** The restore's ID, used in the names of its staging databases (api/wire/setAside.ts). */
   readonly id: string;
 }
 
 /**
- * For `databases`: some databases of a backup, beside those in use. `data` is an empty folder with room for
- * the whole backup.
+ * The configuration of the `databases` command, which restores selected databases alongside the live ones.
+ * `data` is an empty folder with enough space for the whole backup.
  */
 export interface DatabasesConfig extends RestoreConfig, OnPrimary {
   readonly databases: readonly string[];
-  /** The member whose volume has the least room. */
+  /** The member whose volume has the least free space. */
   readonly room?: { readonly instance: string; readonly freeBytes: number };
 }
 
 /**
- * For `exchange`. take: the restored databases are taken into use; revert: those from before are, and the
- * others go; accept: those from before go; giveUp: the restored ones go, which were never in use.
+ * The configuration of the `exchange` command. The steps are:
+ * - `take`: swap the restored databases in.
+ * - `revert`: swap the previous databases back and drop the restored ones.
+ * - `accept`: drop the previous databases.
+ * - `giveUp`: drop restored databases that were never swapped in.
  */
 export interface ExchangeConfig extends OnPrimary {
   readonly step: "take" | "revert" | "accept" | "giveUp";
 }
 
-/** What `exchange` answers. */
+/** The result of the `exchange` command. */
 export type ExchangeResult =
   | {
-      /** What MySQL refuses to make again, in sentences: views, triggers, routines, events. */
+      /** A message for each view, trigger, routine or event that MySQL failed to recreate. */
       readonly refused: readonly string[];
     }
   | { readonly error: string };
 
-/** SQL that people have written, as a Job finds it. */
+/** Where a Job finds user-supplied SQL. */
 export interface SqlSource {
-  /** For messages: `ConfigMap schema`. */
+  /** The name used in messages, such as `ConfigMap schema`. */
   readonly title: string;
-  /** A mounted folder: its files, in the order of their names. */
+  /** A mounted folder whose files are run in name order. */
   readonly folder?: string;
   /** An object of the store, below its prefix. */
   readonly path?: string;
-  /** What it says is in no message. */
+  /** If true, messages never quote the SQL. */
   readonly isSecret?: boolean;
 }
 
-/** For `init`: the data of a new cluster, made from SQL. */
+/** The configuration of the `init` command, which creates a new cluster's data from SQL. */
 export interface InitConfig extends Omit<JobConfig, "store" | "key"> {
-  /** Absent where no SQL lies in one. */
+  /** Absent if no SQL source is in a store. */
   readonly store?: StoreConfig;
   /** Where the data volume of the first instance is mounted. */
   readonly data: string;
-  /** What mysqld makes the data with, as the cluster will have it. */
+  /** The cluster's options for initialising the data directory. */
   readonly options: Readonly<Record<string, string>>;
-  /** As Secret `<c>-app` names them. */
+  /** The database and account named in Secret `<c>-app`. */
   readonly database: string;
   readonly owner: string;
-  /** Of the database; absent = the server's. */
+  /** The database's character set and collation. They default to the server's. */
   readonly charset?: string;
   readonly collation?: string;
   readonly sql: readonly SqlSource[];
 }
 
-/** What keeps the newest `last` backups, and all that are younger than `forMs`; all absent = all. */
+/**
+ * Keeps the newest `last` backups and all that are younger than `forMs`. An empty policy keeps everything.
+ */
 export interface Retention {
   readonly last?: number;
   readonly forMs?: number;
-  /** The newest one of each of the last so many days, weeks, months that have any. */
+  /** Keeps the newest backup of each of the last N days, weeks or months that have a backup. */
   readonly daily?: number;
   readonly weekly?: number;
   readonly monthly?: number;
 }
 
-// ------------------------------------------------------------ what a Job answers
+// Job results
 
 /** The termination message, as JSON. */
 export type JobResult =
   | {
       readonly path: string;
-      /** Absent where it is too long for a message; the manifest has it. */
+      /** Absent if too long for a termination message. The manifest always has it. */
       readonly gtids?: GtidText;
       readonly version: string;
       readonly dataBytes: number;
       readonly storedBytes: number;
       readonly begunAt: string;
       readonly endedAt: string;
-      /** Of a restore beyond the backup: when the last transaction that it holds was committed. */
+      /** After a point-in-time recovery: the commit time of the last restored transaction. */
       readonly restoredTo?: string;
       /**
-       * Of a restore: who can log in with the password of the backup, as user@host. The last one may be "and
-       * 7 more".
+       * After a restore: the accounts (user@host) that keep their password from the backup. The last entry
+       * may be a summary such as "and 7 more".
        */
       readonly accounts?: readonly string[];
     }
   | { readonly error: string };
 
-// ------------------------------------------------------------ what the agent of a restored cluster finds
+// Files for the agent of a restored cluster
 
 /**
- * `restored.json` on the data volume (api/wire/paths.ts), written when a mysqld has opened the data. The
- * first member of the new cluster then forms it alone, with the accounts of the present Secrets, and the
- * other members clone it.
+ * `restored.json` on the data volume (api/wire/paths.ts), written once mysqld has opened the restored data.
+ * The first member then bootstraps the new cluster with the accounts from the current Secrets, and the other
+ * members clone it.
  */
 export interface RestoredData {
   readonly format: 1;
   readonly path: string;
-  /** The cluster that the backup was made of. */
+  /** The ID of the backup's source cluster. */
   readonly clusterId: string;
   readonly gtids: GtidText;
-  /** Of a restore beyond the backup: when its last transaction was committed, where the archive knows it. */
+  /** After a point-in-time recovery: the commit time of the last transaction, if the archive records it. */
   readonly restoredTo?: string;
-  /** What its Job was asked for, as a text: one that is tried again finds it done. */
+  /** The serialised request, from which a retried Job recognises that the work is done. */
   readonly asked?: string;
   /** The accounts in the data, as user@host, so that a repeated Job reports them too. */
   readonly accounts?: readonly string[];
   readonly restoredAt: string;
 }
 
-// ------------------------------------------------------------ Jobs that only look at a store, or tidy it up
+// Jobs that inspect or prune a store
 
 /**
- * For `delete`: all that is at the path, also what a killed backup has left there. For `list`: without a
+ * `delete` removes everything at `path`, including the remains of an interrupted backup. `list` takes no
  * path.
  */
 export interface StoreJobConfig {
@@ -392,12 +390,12 @@ export interface StoreJobConfig {
   readonly path?: string;
 }
 
-/** What `list` answers. */
+/** The result of the `list` command. */
 export type ListResult =
   | {
-      /** Complete ones. */
+      /** The number of complete backups. */
       readonly backups: number;
-      /** Of all objects. */
+      /** The total size of all objects. */
       readonly bytes: number;
     }
   | { readonly error: string };

@@ -1,11 +1,11 @@
-/** What `backup.js clone` is told. */
+/** The configuration of `backup.js clone`, which copies the data of another cluster. */
 import type { BackupConfig, RestoreConfig } from "./backups";
 
-/** The data of another cluster. `account` and `tls` are that one's. */
+/** `account` and `tls` belong to the source cluster. */
 export interface CloneConfig
   extends
     Pick<BackupConfig, "source" | "account" | "tls" | "clusterId" | "mysqld" | "encryption">,
     Pick<RestoreConfig, "data" | "beside"> {
-  /** Asked whether all of the copy is committed; absent = it is the source. */
+  /** The server that confirms that everything cloned is committed. Defaults to `source`. */
   readonly primary?: { readonly host: string; readonly port: number; readonly isEveryone?: true };
 }

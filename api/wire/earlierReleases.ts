@@ -1,25 +1,27 @@
 /**
- * Agents of two released commits run beside this release's during an upgrade: 23bafbb and c43395c4. What they
- * lack shows in what they do not say. Beyond what is asked here:
- *   23bafbb: no /v1/accounts and no /v1/restore; of its status it does not say `certificates`, `ports` (its
- *   mysqld lets members in at 3306) and `purged`; it publishes no second family of addresses
- *   both: no /v1/passwords
- * test/releasedMessages.test.ts has their messages and their checks. Pure.
+ * Detects the features of agents from 0.1.0 and 0.2.0, which run alongside current agents during an upgrade.
+ * A missing field indicates a missing feature. In addition to the checks below:
+ * - 0.1.0 has no /v1/accounts or /v1/restore. Its status has no `certificates`, `purged` or `ports` (members
+ * connect to port 3306), and it does not publish a second address family.
+ * - Neither release has /v1/passwords.
+ *
+ * test/releasedMessages.test.ts contains their messages and validators. Pure.
  */
 import type { MemberStatus, OnlineOptions } from "./memberStatus";
 import type { RestoreAnswer } from "./restore";
 
 /**
- * 23bafbb does not tell that nobody may lead: a restore in place would keep the cluster closed for nothing.
+ * 0.1.0 does not report that elections are suspended, so an in-place restore would stop the cluster and never
+ * proceed.
  */
 export const saysWhetherClosed = ({ closed }: Pick<MemberStatus, "closed">): boolean => closed !== undefined;
 
-/** 23bafbb knows accounts again by SHA-256 alone, and would make them all anew. */
+/** 0.1.0 recognises unchanged accounts only by SHA-256, and would recreate all of them. */
 export const readsScrypt = (status: Pick<MemberStatus, "readsScrypt">): boolean =>
   status.readsScrypt === true;
 
-/** Both leave options that nobody asks for any more as they are. */
+/** 0.1.0 and 0.2.0 do not reset options that were removed from the spec. */
 export const takesOptionsBack = ({ takesBack }: OnlineOptions): boolean => takesBack === true;
 
-/** c43395c4 exchanges the accounts with the data. */
+/** 0.2.0 swaps the accounts along with the data. */
 export const keepsAccounts = (answer: RestoreAnswer): boolean => answer.keepsAccounts === true;

@@ -1,4 +1,6 @@
-/** One HTTPS request and its answer, as agents and controller ask an agent, and agents the API server. */
+/**
+ * Sends one HTTPS request. It is used for requests to agents, and for the agents' requests to the API server.
+ */
 import type { IncomingHttpHeaders } from "node:http";
 import * as https from "node:https";
 import type { Duplex } from "node:stream";
@@ -7,7 +9,7 @@ export interface Reply {
   readonly status: number;
   readonly body: string;
   readonly headers: IncomingHttpHeaders;
-  /** With status 101, after a request with `Upgrade`: the connection, which is the caller's from now on. */
+  /** The upgraded connection after status 101. The caller owns it. */
   readonly socket?: Duplex;
 }
 
@@ -20,17 +22,18 @@ export interface Sending {
   readonly body?: string | Buffer;
   readonly timeoutMs: number;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Of the server's certificate; absent = as `agent` has it. */
+  /** The name expected in the server's certificate. Defaults to the setting of `agent`. */
   readonly servername?: string;
-  /** Of the answer. */
+  /** The maximum size of the response. */
   readonly mostBytes?: number;
 }
 
 const REPLY_BYTES_MAX = 4 << 20;
 
 /**
- * Whatever fails ends its connection. @throws Error with a `code`, "ETIMEDOUT" when the time is out;
- * `reused` = it came over a connection that had been used before
+ * Any failure closes the connection.
+ * @throws Error with a `code` ("ETIMEDOUT" on timeout), and `reused` set if the connection had been used
+ * before.
  */
 export function exchange(agent: https.Agent, sending: Sending): Promise<Reply> {
   const { address, port, method, path, body, timeoutMs, servername, mostBytes = REPLY_BYTES_MAX } = sending;

@@ -1,6 +1,6 @@
 /**
- * POST /v1/raft in a cluster with `topology: group`: what each member tells the others of itself, several
- * times a second. One way and without a guarantee of arrival; the newest counts.
+ * With `topology: group`, each member reports its state to the others through POST /v1/raft several times per
+ * second. Messages are one-way and may be lost. The newest one wins.
  */
 import {
   count,
@@ -24,41 +24,41 @@ export const GROUP_ACCOUNT = fields({
   type: literal("groupAccount"),
   clusterId: text,
   from: name,
-  /** The highest it knows. */
+  /** The highest term that the member has seen. */
   term: count,
   standing: oneOf("down", "out", "joins", "in", "lost"),
-  /** All that it has executed or received; absent = nobody can tell. */
+  /** All transactions that the member has executed or received. Absent if unknown. */
   has: maybe(gtids),
-  /** It has given up its data for a copy. */
+  /** The member has discarded its data in order to be cloned. */
   isCopying: mark,
-  /** What its binary logs no longer have. */
+  /** The transactions purged from the member's binary logs. */
   purged: maybe(gtids),
-  /** The group as it last knew it. */
+  /** The last group view that the member saw. */
   group: maybe(LAST_GROUP),
-  /** Whom its group lists, whatever their state. */
+  /** The members that its group lists, in any state. */
   lists: maybe(listOf(name)),
   primary: maybe(name),
-  /** Every member of its group takes writes: who joins has to know. */
+  /** The group is in multi-primary mode, which a joining member must know. */
   isMulti: mark,
-  /** Clients may write there. */
+  /** The member accepts client writes. */
   writes: mark,
-  /** Of the replicas' account: it entered the group with a former one. */
+  /** The member joined the group with replication credentials that have since been replaced. */
   isOutdated: mark,
-  /** It makes accounts, or changes the mode: nobody joins meanwhile. */
+  /** The member is creating accounts or changing the group's mode. No member may join meanwhile. */
   isBusy: mark,
-  /** It asks to begin a group. */
+  /** The member's proposal to bootstrap a group. */
   asks: maybe(
     fields({ term: count, since: maybe(fields({ term: count, view: count })), needed: listOf(name) }),
   ),
   agreedTo: maybe(name),
-  /** Of its mysqld; by it the group names its members. */
+  /** The server UUID, by which Group Replication identifies the member. */
   serverUuid: maybe(text),
-  /** It is primary and gives that up: who comes next was not chosen by a failure. */
+  /** The member is a primary that is stepping down, so the next change of primary is a switchover. */
   handsOver: mark,
-  /** Reads may be served there. */
+  /** The member can serve reads. */
   serving: flag,
   lagMs: number,
-  /** Of its pod. */
+  /** The pod's IP address. */
   address: text,
 });
 export type GroupAccount = MessageOf<typeof GROUP_ACCOUNT>;

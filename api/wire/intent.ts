@@ -1,4 +1,4 @@
-/** PUT /v1/intent: what the controller wants of a cluster. Sent to every agent. */
+/** PUT /v1/intent: the desired state of a cluster, which the controller sends to every agent. */
 import { check, pipe, transform } from "valibot";
 import {
   count,
@@ -22,13 +22,13 @@ const WANTED_MEMBER = pipe(
   fields({
     /** Instance name, e.g. "shop-0". */
     name,
-    /** voter: acknowledges and votes. witness: votes, holds no data. learner: replicates, does neither. */
-    role: oneOf("voter", "witness", "learner"),
-    /** Of a learner: its pool, whose Service `<c>-<pool>` leads to it. */
-    pool: maybe(name),
     /**
-     * Of a learner: it applies what the primary committed this long ago; such a one is not in `<c>-replicas`.
+     * A voter acknowledges commits and votes. A witness votes but holds no data. A learner only replicates.
      */
+    role: oneOf("voter", "witness", "learner"),
+    /** A learner's pool, which is served by Service `<c>-<pool>`. */
+    pool: maybe(name),
+    /** A learner's replication delay. A delayed learner is not in `<c>-replicas`. */
     delayMs: maybe(
       pipe(
         count,
@@ -53,30 +53,29 @@ const namedTwice = (members: readonly WantedMember[]): string | undefined =>
 
 const FENCED_INSTANCE = fields({
   name,
-  /** Who asked for it, for people. */
+  /** The user who requested the fence, for display. */
   by: text,
   /** RFC 3339. */
   since: text,
 });
 export type FencedInstance = MessageOf<typeof FENCED_INSTANCE>;
 
-/** What a member prints of MySQL's logs, a line of JSON for each entry (`spec.logs`). */
+/** The MySQL logs that a member prints, as one line of JSON per entry (`spec.logs`). */
 const PRINTED_LOGS = fields({
   slow: maybe(flag),
   /** Every statement. */
   general: maybe(flag),
-  /** Of the general log: who came and went, and what changed more than rows. */
+  /** A subset of the general log: connects, disconnects, and statements that change more than rows. */
   audit: maybe(flag),
-  /** Statements as they were sent. Absent = without their values. */
+  /** Prints statements with their literal values, which are omitted by default. */
   values: maybe(flag),
-  /** All that the pod prints is JSON. Absent = each line begins with the name of the program. */
+  /** Prints all of the pod's output as JSON. By default each line starts with the process name. */
   json: maybe(flag),
   /** MySQL's error log is not printed. */
   errorsOff: maybe(flag),
 });
 export type PrintedLogs = MessageOf<typeof PRINTED_LOGS>;
 
-/** All in milliseconds. */
 const TIMING = fields({
   heartbeatMs: count,
   /** Upper part of the election timeout's range; see agent/raft/timing.ts. */
@@ -87,15 +86,15 @@ export type Timing = MessageOf<typeof TIMING>;
 /** Each agent keeps the highest (epoch, generation). */
 export const INTENT = fields({
   /**
-   * metadata.creationTimestamp of the MySQLCluster in ms: one made anew over kept volumes counts from 1
-   * again.
+   * The MySQLCluster's creation time in milliseconds. It is needed because a cluster recreated on retained
+   * volumes restarts at generation 1.
    */
   epoch: count,
   /** metadata.generation of the MySQLCluster. */
   generation: count,
-  /** UUID the controller made for this cluster; GTID source of the barriers. */
+  /** The UUID that the controller generated for this cluster. It is also the GTID source of the barriers. */
   clusterId: uuid,
-  /** Every instance the cluster is to have. At least one voter. */
+  /** All desired members, including at least one voter. */
   members: pipe(
     listOf(WANTED_MEMBER),
     check((members) => members.some(({ role }) => role === "voter"), "has no voter"),
@@ -104,68 +103,64 @@ export const INTENT = fields({
       ({ input }) => `names ${namedTwice(input)} twice`,
     ),
   ),
-  /** Cluster ids that this cluster had before a recovery after loss of the majority, oldest first. */
+  /** The cluster's IDs before quorum recoveries, oldest first. */
   formerClusterIds: listOf(uuid),
   /** True once the controller has seen the cluster with a primary: never bootstrap it again. */
   initialised: flag,
   timing: TIMING,
-  /** `spec.failover.auto`: false = elections only by TimeoutNow or command. */
+  /** `spec.failover.auto`. If false, only TimeoutNow or a command starts an election. */
   autoFailover: flag,
-  /** `spec.failover.onDivergence: rebuild`; absent = false: a diverged replica waits for a person. */
+  /** `spec.failover.onDivergence: rebuild`. By default a diverged replica waits for an administrator. */
   rebuildDiverged: maybe(flag),
-  /** `spec.failover.catchUpDelay`; absent = as the leader finds that writers bear it. */
+  /** `spec.failover.catchUpDelay`. By default the leader adapts the delay to the write load. */
   catchUpDelayMs: maybe(count),
-  /** `spec.failover.drainDelay`; absent = the agent's default. */
+  /** `spec.failover.drainDelay`. If absent, the agent's default applies. */
   drainDelayMs: maybe(count),
-  /** `spec.bootstrap.restore`: nobody founds the cluster without the data of its backup. Absent = false. */
+  /** `spec.bootstrap.restore`: only a member with the restored data may bootstrap the cluster. */
   restored: maybe(flag),
-  /** `spec.stopped`: the leader closes its gate and gives up leadership, nobody stands. Absent = false. */
+  /** `spec.stopped`: the leader stops accepting writes and steps down, and no member starts an election. */
   stopped: maybe(flag),
-  /** `spec.readOnly`: who leads from now on lets nobody write. Absent = false. */
+  /** `spec.readOnly`: any leader from now on rejects client writes. */
   readOnly: maybe(flag),
   /**
-   * `spec.failover.zones`, and where each instance is, by name; one that is not named is where nobody knows.
-   * Absent = whoever votes acknowledges.
+   * `spec.failover.zones`, and the zone of each instance whose zone is known. If absent, every voter
+   * acknowledges commits.
    */
   zones: maybe(fields({ rule: oneOf("preferred", "required"), of: mapOf(name) })),
-  /**
-   * `spec.topology: async`: commits wait for no replica. `waitMs`: `spec.failover.wait`. Absent = raft.
-   */
+  /** Set for `spec.topology: async`, where commits wait for no replica. `waitMs` is `spec.failover.wait`. */
   lossy: maybe(fields({ waitMs: count })),
-  /** `spec.group.consistency`: what a read in the group may miss. Absent = MySQL's default. */
+  /** `spec.group.consistency`. If absent, MySQL's default applies. */
   consistency: maybe(oneOf("eventual", "beforeOnPrimaryFailover", "before", "after", "beforeAndAfter")),
   /**
-   * `spec.group.multiPrimary`: every member takes writes, and `<c>-primary` leads to one or all of them.
-   * Absent = one member alone takes them.
+   * Set for `spec.group.multiPrimary`: whether `<c>-primary` routes to one member or to all. Absent in
+   * single-primary mode.
    */
   writers: maybe(oneOf("one", "all")),
-  /**
-   * What the cluster was last seen to hold: a group does not begin with less. Absent = nobody has seen it.
-   */
+  /** The cluster's last observed GTID set, if any. A group is never bootstrapped with less. */
   published: maybe(gtids),
-  /** `spec.replicaOf`: another cluster whose data this one follows, or is about to. Absent = none. */
+  /** `spec.replicaOf`: the source from which this cluster replicates or is about to replicate. */
   site: maybe(FOLLOWED_SITE),
-  /** `spec.rootAccess: remote`: root may log in from the network. Absent = false. */
+  /** `spec.rootAccess: remote`: root may log in over the network. */
   remoteRoot: maybe(flag),
   /**
-   * When new master keys were last asked for (`MySQLOperation rotate`); absent = never, or the data are not
-   * encrypted.
+   * When a master key rotation was last requested (`MySQLOperation rotate`). Absent if never, or without
+   * encryption.
    */
   keyRotation: maybe(name),
-  /** Whose mysqld is to be off while its pod runs; absent = nobody's. */
+  /** The instances whose mysqld must stay stopped while their pods run. */
   fenced: maybe(listOf(FENCED_INSTANCE)),
   /**
-   * A Service has IPv4 and IPv6, or not the family of the pods' own address: each has a slice for both.
-   * Absent = false.
+   * Publishes EndpointSlices for both IPv4 and IPv6, because a Service is dual-stack or does not use the
+   * pods' primary address family.
    */
   bothFamilies: maybe(flag),
-  /** Absent = the error log alone, as text. */
+  /** By default only the error log is printed, as text. */
   logs: maybe(PRINTED_LOGS),
-  /** Replicas that lag by more are taken out of `<c>-replicas`. */
+  /** Replicas with more replication lag are removed from `<c>-replicas`. */
   maxLagMs: count,
   /** When the primary serves reads in `<c>-replicas` (`spec.services.replicas.usePrimary`). */
   usePrimary: oneOf("never", "fallback", "always"),
-  /** `[mysqld]` options that MySQL takes online: name → value, already rendered (SET GLOBAL). */
+  /** The dynamic `[mysqld]` options, with values already rendered for SET GLOBAL. */
   onlineConfig: mapOf(text),
 });
 export type Intent = MessageOf<typeof INTENT>;

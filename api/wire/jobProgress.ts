@@ -1,4 +1,4 @@
-/** How far the Job of a backup or a restore is, in an annotation of its pod. */
+/** The progress that a backup or restore Job writes to an annotation on its pod. */
 import { custom } from "valibot";
 import { fields, maybe, must, sentence, wordOf, type MessageOf } from "./schema";
 
@@ -9,13 +9,13 @@ const amount = custom<number>(
   must("a number, 0 or more"),
 );
 
-/** Whoever may write to the pod may write anything there. */
+/** Anyone who can modify the pod can write this annotation, so it is validated. */
 export const JOB_PROGRESS = fields({
   phase: wordOf<"starting" | "copying" | "checking" | "storing" | "fetching" | "loading" | "replaying">(),
   bytes: amount,
   totalBytes: amount,
   bytesPerSecond: amount,
-  /** Where it is, as "table 3 of 17, shop.orders". */
+  /** The current item, such as "table 3 of 17, shop.orders". */
   part: maybe(sentence(160)),
 });
 export type JobProgress = MessageOf<typeof JOB_PROGRESS>;

@@ -1,6 +1,7 @@
 /**
- * What `backup.js link` is told. It reads what another site has committed, and serves it to the leader of its
- * own cluster in MySQL's replication protocol. It keeps no state, and runs until it is ended.
+ * The configuration and queries of `backup.js link`. The link reads a source's committed transactions and
+ * serves them to its own cluster's primary over the MySQL replication protocol. It is stateless and runs
+ * until it is terminated.
  */
 import type { ArchiveConfig } from "./archive";
 import type { Destination, Outside } from "./outside";
@@ -27,62 +28,65 @@ export interface FromOutside {
 
 /** At least one of `live` and `archive`. */
 export interface FromCluster {
-  /** Whoever leads the other site, with the folders of that site's account and authority. */
+  /** The source's primary, and the folders with the source's account and CA. */
   readonly live?: Pick<ArchiveConfig, "source" | "account" | "tls">;
-  /** Read for as long as no primary there can give what is missing. */
+  /** The source's archive, which is read while its primary cannot supply the missing transactions. */
   readonly archive?: Pick<ArchiveConfig, "store" | "key" | "clusterId">;
-  /** Names of the accounts of the other site's agents: what changes them alone stays there. */
+  /** The source's agent accounts. Statements that affect only these accounts are not replicated. */
   readonly agents: readonly string[];
 }
 
 export interface Listening {
-  /** Where it listens. */
   readonly listen: { readonly host?: string; readonly port: number };
-  /** The same of the own cluster: who may ask, and what the link shows. With `tls.crt` and `tls.key`. */
+  /**
+   * This cluster's folders: the account that may connect, and the CA with the link's `tls.crt` and `tls.key`.
+   */
   readonly own: { readonly account: string; readonly tls: string };
 }
 
-/** Beside MySQL's ports, in the link's own pod. */
+/** The link has its own pod, so it can use MySQL's port. */
 export const LINK_PORT = 3306;
 
-/** The leader's agent asks by a statement of this word and a question as JSON. The answer is one value. */
+/** The leader's agent queries the link with this keyword followed by JSON. The result is a single value. */
 export const ASK = "ASK ";
 
 export const LINK_QUESTION = variant("about", [
-  /** OUTSIDE_STATE; with `check` also whether that server is fit. */
+  /** Returns the external server's state. With `check`, it also runs the migration checks. */
   fields({ about: literal("outside"), check: flag }),
-  /** OUTSIDE_ROWS, in one session that lasts as long as the connection to the link. */
+  /**
+   * Runs statements on the external server, in a session that lasts as long as the connection to the link.
+   */
   fields({ about: literal("rows"), statements: listOf(text) }),
-  /** FEED */
+  /** Returns the feed's status. */
   fields({ about: literal("feed"), withSource: maybe(flag) }),
-  /** FAR_PRIMARY, once it has executed these or the time is up. */
+  /** Returns the remote primary's state once it has executed `gtids`, or after `forMs`. */
   fields({ about: literal("far"), gtids, forMs: count }),
 ]);
 export type LinkQuestion = MessageOf<typeof LINK_QUESTION>;
 
-/** Of each statement, all values as texts; NULL is left out. */
+/** The rows of each statement, with all values as strings. NULL values are omitted. */
 export const OUTSIDE_ROWS = fields({ answers: listOf(listOf(mapOf(text))) });
 
 export const FEED = fields({
   /** For `withSource`: the source's executed GTID set, or why it cannot be read. Absent for an archive. */
   source: maybe(fields({ gtids: maybe(gtids), error: maybe(text) })),
-  /** The archive is read. Absent: the other's primary, or nothing. */
+  /** Present while the link is reading from the archive. */
   archive: maybe(
     fields({
-      /** All that was committed by then has been passed on (RFC 3339); absent = nobody knows yet. */
+      /** Everything committed by this time (RFC 3339) has been forwarded. Absent if not known yet. */
       until: maybe(text),
     }),
   ),
 });
 export type Feed = MessageOf<typeof FEED>;
 
-/** The primary of a cluster in another Kubernetes, as the account of its replicas sees it. */
+/** The state of a primary in another Kubernetes cluster, as visible to the replication account. */
 export const FAR_PRIMARY = fields({
   gtids,
   purged: gtids,
-  /** Of `porpoise.site`, read after these; none where it lets nobody read them. */
+  /** The rows of `porpoise.site`, read after the GTID sets. Empty if the table is not readable. */
   rows: listOf(mapOf(text)),
-  /** Its cluster's ids, while that asks for the writes. */
+  /** The remote cluster's IDs, while it is requesting the writer role. */
   asks: listOf(text),
   isReadOnly: flag,
 });

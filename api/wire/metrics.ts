@@ -1,9 +1,9 @@
 /**
- * What `metrics.js` is told: the program beside mysqld_exporter, by which one address has the metrics of a
- * whole cluster. The controller writes it, the pod reads it as a file.
+ * The configuration of `metrics.js`, which runs alongside mysqld_exporter and serves a whole cluster's
+ * metrics on one endpoint. The controller writes it, and the pod reads it as a file.
  */
 
-/** Where Prometheus asks; the port that everybody knows mysqld_exporter by. */
+/** The port that Prometheus scrapes. It is mysqld_exporter's well-known port. */
 export const METRICS_PORT = 9104;
 /** mysqld_exporter itself, on the pod's loopback. */
 export const EXPORTER_PORT = 9105;
@@ -13,30 +13,30 @@ export const METRICS_PATHS = {
   config: "/etc/porpoise/metrics",
   /** Secret of the exporter's account. */
   account: "/etc/porpoise/account",
-  /** The same of the account that people's queries run as. */
+  /** The Secret of the account that runs custom queries. */
   queriesAccount: "/etc/porpoise/queries-account",
-  /** `ca.crt`, by which the members are known. */
+  /** The `ca.crt` that verifies the members' certificates. */
   tls: "/etc/porpoise/agent-tls",
   /** One folder for each source of queries: 0, 1, … */
   queries: "/etc/porpoise/queries",
-  /** In memory: the exporter's login, as it reads one. */
+  /** A memory-backed folder for the exporter's option file. */
   login: "/run/porpoise",
 } as const;
 
 export const LOGIN_FILE = `${METRICS_PATHS.login}/my.cnf`;
 
 /**
- * Variable of the exporter's container whose value is "$": it puts the environment's values in the place of
- * `$NAME` in its login.
+ * An environment variable with the value "$". The exporter expands `$NAME` in its option file, so this
+ * escapes a dollar sign.
  */
 export const DOLLAR_VARIABLE = "PORPOISE_DOLLAR";
 
 export interface MonitoredMember {
   readonly instance: string;
   readonly host: string;
-  /** Absent: it has no MySQL. */
+  /** Absent for a member without MySQL. */
   readonly port?: number;
-  /** Of the agent's plain port. */
+  /** The agent's plain HTTP port. */
   readonly healthPort: number;
 }
 
@@ -44,11 +44,10 @@ export interface MetricsConfig {
   readonly namespace: string;
   readonly cluster: string;
   readonly members: readonly MonitoredMember[];
-  /** Where Prometheus asks. */
+  /** The address that Prometheus scrapes. */
   readonly listen: { readonly host?: string; readonly port: number };
-  /** Of mysqld_exporter; absent = only the agents' metrics are told. */
+  /** If absent, only the agents' metrics are served. */
   readonly exporter?: ExporterConfig;
-  /** People's queries; absent = there are none. */
   readonly queries?: QueriesConfig;
 }
 
@@ -56,11 +55,11 @@ export interface ExporterConfig {
   readonly url: string;
   /** Folder with `username` and `password`. */
   readonly account: string;
-  /** By which the members' certificates are checked. */
+  /** The CA file that verifies the members' certificates. */
   readonly authority: string;
   /** Where the exporter reads its login. */
   readonly login: string;
-  /** Of what is the same on all members one is asked; absent = there is no such collector. */
+  /** The collectors to run on every member and on only one. Absent if no collector is cluster-wide. */
   readonly collectors?: { readonly each: readonly string[]; readonly once: readonly string[] };
 }
 

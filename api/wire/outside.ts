@@ -1,57 +1,65 @@
-/** A server that Porpoise does not run, and that a cluster follows (`spec.replicaOf.endpoints`). */
+/**
+ * An external server that Porpoise does not manage, from which a cluster replicates
+ * (`spec.replicaOf.endpoints`).
+ */
 import type { InitConfig } from "./backups";
 import { fields, flag, gtids, listOf, maybe, text, type MessageOf } from "./schema";
 
-/** In place of a cluster id, where rows and intents name the writer. */
+/** Stands in for a cluster ID where site rows and intents name an external server as the writer. */
 export const OUTSIDE_ID = "00000000-0000-0000-0000-000000000000";
 
 export interface Outside {
-  /** The first that answers is read. */
+  /** The first endpoint that responds is used. */
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
-  /** Folder with `username` and `password`; `password-<name>` for accounts that come along. */
+  /** The folder with `username` and `password`, and `password-<name>` for migrated accounts. */
   readonly account: string;
   readonly verify: "identity" | "ca" | "none";
-  /** A PEM file; absent = the public authorities. */
+  /** A PEM file. Defaults to the public CAs. */
   readonly ca?: string;
 }
 
-/** What the data of the outside have to fit. */
+/** The settings of the cluster that receives the migrated data. */
 export interface Destination {
   /** "9.7" */
   readonly series: string;
   readonly lowerCaseTableNames: string;
-  /** The application's account: views and programs become its own. */
+  /** The application's account, which becomes the definer of views and stored programs. */
   readonly owner: string;
-  /** Absent = all. */
+  /** Defaults to all databases. */
   readonly databases?: readonly string[];
-  /** Accounts that come along, as `api@%`. */
+  /** The accounts to migrate, such as `api@%`. */
   readonly users?: readonly string[];
 }
 
-/** What `backup.js move-in` is told: it makes the first data of a cluster. */
+/**
+ * The configuration of `backup.js move-in`, which copies a cluster's initial data from an external server.
+ */
 export interface MoveInConfig extends Pick<
   InitConfig,
   "data" | "options" | "mysqld" | "clients" | "encryption"
 > {
   readonly outside: Outside;
   readonly destination: Destination;
-  /** Nobody follows it afterwards, so it needs no binary log. */
+  /** A one-off copy without replication, for which the source needs no binary log. */
   readonly isOnce?: boolean;
 }
 
-/** What a server has committed. The link answers that for MariaDB as well. */
+/** The link also answers this query for MariaDB. */
 export const READ_EXECUTED = "SELECT @@global.gtid_executed gtids";
 
 export const OUTSIDE_STATE = fields({
-  /** All that the endpoints which answer have committed; read after whether they are closed. */
+  /** The transactions committed on all reachable endpoints. They are read after the read-only state. */
   gtids,
-  /** One of them answers, and takes writes. */
+  /** Whether a reachable endpoint accepts writes. */
   isWritable: flag,
-  /** Why more may be committed, as the end of a sentence "waits for"; absent = all are read-only. */
+  /**
+   * What must happen before commits stop, as a phrase that follows "Waiting for". Absent if all are
+   * read-only.
+   */
   open: maybe(text),
-  /** Also to their administrators. */
+  /** Whether the endpoints are read-only for administrators too. */
   isSealed: flag,
-  /** Of a check, a sentence or two each: what stands in the way, and what is good to know. */
+  /** The blockers and the informational notes from the migration checks. */
   obstacles: maybe(listOf(text)),
   notes: maybe(listOf(text)),
 });

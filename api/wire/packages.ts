@@ -1,24 +1,25 @@
 /**
- * Our programs where no image of ours is: packed into ConfigMaps, and unpacked by an init container. An
- * installation brings them to its own namespace, and the controller to those of clusters. Pure.
+ * Without a Porpoise image, the program bundles are delivered in ConfigMaps and unpacked by an init
+ * container. The installer creates them in its own namespace, and the controller copies them to the clusters'
+ * namespaces. Pure.
  */
 import { LABEL, MANAGER } from "../kinds/labels";
 
-/** `module`: controller and admission; `agent`: what runs beside mysqld; `backup`: the program of Jobs. */
+/** `module` is the controller and admission, `agent` runs alongside mysqld, and `backup` runs in Jobs. */
 export type PackageName = "module" | "agent" | "backup";
 
-/** A package, named by what is in it. */
+/** A bundle, identified by its content. */
 export interface ProgramPackage {
   readonly name: PackageName;
-  /** SHA-256 of all pieces, joined. */
+  /** The SHA-256 of the concatenated chunks. */
   readonly digest: string;
-  /** How many ConfigMaps it takes. */
+  /** The number of chunks, each of which is a ConfigMap. */
   readonly pieces: number;
 }
 
 export interface PackagePiece {
   readonly configMap: string;
-  /** The ConfigMap's one key, and the file in a pod. */
+  /** The ConfigMap's only key, which is also the file name in a pod. */
   readonly file: string;
 }
 
@@ -32,19 +33,18 @@ export function piecesOf({ name, digest, pieces }: ProgramPackage): readonly Pac
   }));
 }
 
-/** Where a container finds the pieces. */
 export const PACKAGES_FOLDER = "/porpoise-packages";
 /**
- * Where they are unpacked, for who runs on the same image. Not POD_PATHS.bin: a former image of ours, which
- * serves as well, has its Node.js there.
+ * The target folder for containers that run on the same image as the init container. It differs from
+ * POD_PATHS.bin, because an older Porpoise image, which can also be used, has its Node.js there.
  */
 export const UNPACKED_FOLDER = "/porpoise-bin";
 
 /**
- * The init container's own program. It stands in the pod's template, not in a ConfigMap: so who may write
- * ConfigMaps alone cannot change what runs. A package is compressed; in it, a line with names and sizes comes
- * before the files. Each file appears whole or not at all: an older agent may be running. Node.js is copied
- * in pieces, as by images/install.ts.
+ * The init container's script. It is in the pod template, so that write access to ConfigMaps is not enough to
+ * change what runs. A bundle is compressed, and starts with a line that lists its files and sizes. Files are
+ * replaced atomically, because an older agent may be running. Node.js is copied in chunks, as in
+ * images/install.ts.
  */
 const UNPACK = `const fs = require("node:fs"), { createHash } = require("node:crypto");
 const [from, to, ...asked] = process.argv.slice(1);
@@ -76,7 +76,7 @@ for (const one of asked) {
 }
 `;
 
-/** Unpacks these into the folder `to`, with the Node.js of the container's image where that is asked for. */
+/** Unpacks the bundles into `to`. With `withNode`, it also copies the Node.js of the container's image. */
 export const unpackCommand = (
   to: string,
   packages: readonly ProgramPackage[],
@@ -87,7 +87,7 @@ export const unpackCommand = (
   ...packages.map(({ name, digest }) => `${name}:${digest}`),
 ];
 
-/** An object that holds one piece. Nobody changes it: another release has other names. */
+/** The ConfigMap holds one chunk. It is immutable, because each release uses new names. */
 export function packageConfigMap(piece: PackagePiece, { data, namespace }: PackageContent) {
   return {
     ...{ apiVersion: "v1", kind: "ConfigMap" },
@@ -106,7 +106,7 @@ interface PackageContent {
   readonly namespace: string;
 }
 
-/** The pieces of these packages, as files of one folder of a pod. */
+/** Mounts the chunks of these bundles in one folder. */
 export const packageVolume = (packages: readonly ProgramPackage[]) => ({
   name: "packages",
   projected: {

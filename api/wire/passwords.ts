@@ -1,11 +1,10 @@
 /**
- * Every member's agent is told the passwords of declared accounts, and lets each in once at its own mysqld.
- * Port 9443:
- *   POST /v1/passwords  ToldPasswords → PasswordsAnswer
+ * POST /v1/passwords (port 9443) sends the passwords of declared accounts to every agent, which logs each
+ * account in once on its own mysqld.
  */
 import { count, fields, name, secret, text, type MessageOf } from "./schema";
 
-/** Of `caching_sha2_password`, as MySQL stores them. */
+/** Recognises a stored `caching_sha2_password` hash. */
 const isHash = (value: unknown): boolean =>
   typeof value === "string" && /^\$A\$005\$[./A-Za-z0-9]{63}$/.test(value);
 
@@ -18,10 +17,10 @@ export const hashes = (least: number) =>
     `${least} to ${HASHES_MAX} hashes of passwords`,
   );
 
-/** Some more passwords; those that it knows stay. */
+/** Adds passwords to those that the agent already has. */
 export const TOLD_PASSWORDS = fields({
   clusterId: name,
-  /** By hash, as in WantedUser. */
+  /** The keys are the hashes in DesiredUser. */
   passwords: secret<Record<string, string>>(
     (value) =>
       typeof value === "object" &&
@@ -33,7 +32,7 @@ export const TOLD_PASSWORDS = fields({
 export type ToldPasswords = MessageOf<typeof TOLD_PASSWORDS>;
 
 export const PASSWORDS_ANSWER = fields({
-  /** Names the agent's process, which forgets all when it ends. */
+  /** Identifies the agent process, which keeps the passwords only in memory. */
   since: text,
   known: count,
 });

@@ -1,6 +1,4 @@
-/**
- * Where things lie inside the MySQL pod; the contract between the controller's pod template and the agent.
- */
+/** The paths and environment of a MySQL pod. This is the contract between the pod template and the agent. */
 
 export const POD_PATHS = {
   /** emptyDir filled by the init container: node, supervisor.js, agent.js. */
@@ -10,15 +8,15 @@ export const POD_PATHS = {
   datadir: "/data/mysql",
   agentState: "/data/agent",
   discarded: "/data/discarded",
-  /** What a restore has left for the first start (api/wire/backups.ts, RestoredData). */
+  /** The marker that a restore leaves for the first start (api/wire/backups.ts). */
   restored: "/data/restored.json",
-  /** The same of a member that joins its cluster again: only the restore reads it. */
+  /** The equivalent marker for a member that rejoins its cluster. Only the restore Job reads it. */
   refilled: "/data/refilled.json",
-  /** Data that a restore in place has prepared beside those in use. */
+  /** The data that an in-place restore has prepared alongside the live data. */
   prepared: "/data/restore/prepared",
-  /** Says that they are whole (api/wire/backups.ts, RestoredData). */
+  /** The marker that shows that the prepared data is complete (api/wire/backups.ts). */
   preparedNote: "/data/restore/prepared.json",
-  /** Data from before a restore in place, kept until it is concluded. */
+  /** The data from before an in-place restore, kept until the restore is concluded. */
   former: "/data/restore/former",
   /** emptyDir: sockets, pid files. */
   run: "/run/mysqld",
@@ -36,16 +34,18 @@ export const POD_PATHS = {
   agentTls: "/etc/porpoise/agent-tls",
   /** Secrets, one directory each: system/, root/, app/ with the keys below. */
   secrets: "/etc/porpoise/secrets",
-  /** Of an encrypted cluster: the user's key as `current`, and `former` while it is being replaced. */
+  /**
+   * In an encrypted cluster: the user's key as `current`, and the previous key as `former` during a change.
+   */
   keyringSecret: "/etc/porpoise/keyring",
-  /** emptyDir in memory: the master keys in clear, for mysqld. */
+  /** A memory-backed emptyDir with the plaintext master keys for mysqld. */
   keyring: "/run/keyring",
 } as const;
 
 /** The subdirectory of `POD_PATHS.run` that holds the option file for MySQL's client programs. */
 export const CLIENT_OPTIONS_DIRECTORY = "client";
 
-/** Without one of them no pod starts. */
+/** A pod does not start if any of these keys is missing. */
 export const SECRET_KEYS = {
   system: ["username", "password", "repl-username", "repl-password"],
   root: ["username", "password"],
@@ -59,9 +59,11 @@ export const POD_ENV = {
   instance: "PORPOISE_INSTANCE",
   /** "witness" on the witness: no mysqld is started; absent on all others. */
   role: "PORPOISE_ROLE",
-  /** disk: a replica acknowledges what is on its disk; absent = what it has received. */
+  /**
+   * With "disk", a replica acknowledges a transaction once it is on disk. By default it does so on receipt.
+   */
   durability: "PORPOISE_DURABILITY",
-  /** "group": the members form a group by Group Replication. Absent = they elect by Raft. */
+  /** "group" selects Group Replication. By default the members elect a primary with Raft. */
   topology: "PORPOISE_TOPOLOGY",
   pod: "PORPOISE_POD",
   podIp: "PORPOISE_POD_IP",
@@ -70,9 +72,9 @@ export const POD_ENV = {
   serverId: "PORPOISE_SERVER_ID",
   /** Memory limit of the container in bytes; sizes the defaults of my.cnf. */
   memory: "PORPOISE_MEMORY_BYTES",
-  /** Milliseconds that the supervisor gives the agent and mysqld to end in; what is left then is killed. */
+  /** How long the supervisor waits for the agent and mysqld to exit before it kills them. */
   shutdownLimit: "PORPOISE_SHUTDOWN_LIMIT_MS",
-  /** JSON, EncryptionEnv; absent = the data are not encrypted. */
+  /** An EncryptionEnv as JSON. Absent if the data is not encrypted. */
   encryption: "PORPOISE_ENCRYPTION",
 } as const;
 

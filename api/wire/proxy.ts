@@ -1,6 +1,6 @@
 /**
- * What `guide.js` is told: the program beside a proxy that sends clients where the agents say. The controller
- * writes it, the pod reads it as a file.
+ * The configuration of `guide.js`, the sidecar that routes a proxy's clients according to the agents'
+ * reports. The controller writes it, and the pod reads it as a file.
  */
 
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
@@ -13,17 +13,17 @@ export const PROXY_PORTS = {
   split: 3308,
   /** As `write`; each connection begins with the PROXY protocol. */
   announced: 3309,
-  /** Of the program beside it. */
+  /** The routing sidecar's HTTP port. */
   guide: 8404,
-  /** Of the proxy itself: /metrics, /healthz. */
+  /** The proxy's own /metrics and /healthz. */
   metrics: 8405,
-  /** Loopback: where MySQL Router asks the program beside it. */
+  /** The loopback port on which the sidecar answers MySQL Router's metadata queries. */
   asked: 8406,
 } as const;
 
 type Type = NonNullable<NonNullable<MySQLClusterSpec["proxy"]>["type"]>;
 
-/** What each has for clients besides `write` and `read`. */
+/** The client ports that each proxy offers in addition to `write` and `read`. */
 export const FURTHER_DOORS: Readonly<Record<Type, readonly ("split" | "announced")[]>> = {
   none: [],
   haproxy: ["announced"],
@@ -34,19 +34,23 @@ export const FURTHER_DOORS: Readonly<Record<Type, readonly ("split" | "announced
 /** Folders of the pod. */
 export const PROXY_PATHS = {
   config: "/etc/porpoise/proxy",
-  /** In memory, for both containers. */
+  /** A memory-backed folder that both containers share. */
   run: "/run/porpoise",
 } as const;
 
-/** Sockets in one folder: for orders, and of the room where clients wait (proxy/haproxy). */
+/**
+ * The sockets in `PROXY_PATHS.run`: the admin socket, and those that make HAProxy queue clients
+ * (proxy/haproxy).
+ */
 export const ORDERS = "proxy.sock";
 export const WAITING_ROOM = { entrance: "entrance.sock", inside: "inside.sock" } as const;
 
-/** Its names of the two groups of servers. */
 export const GROUPS = ["write", "read"] as const;
 export type Group = (typeof GROUPS)[number];
 
-/** Addresses in the pod, "host:port": where Router asks, and what it is told. */
+/**
+ * Addresses in the pod, as "host:port": the metadata server (`asked`), and the two backends that it reports.
+ */
 export interface RouterConfig {
   readonly asked: string;
   readonly write: string;
@@ -59,21 +63,21 @@ export const ADMIN = { user: "porpoise", passwordFile: "admin-password" } as con
 /** An account, for a proxy that checks passwords itself. */
 export interface ProxyAccount {
   readonly name: string;
-  /** One or two, in clear text: each lets its client in. */
+  /** One or two plaintext passwords, each of which is valid. */
   readonly passwords: readonly string[];
-  /** It comes encrypted or not at all. */
+  /** The account must connect over TLS. */
   readonly needsTls?: true;
 }
 
-/** Key of the Secret `<c>-proxy`, and the file that our program reads: a list of ProxyAccount. */
+/** The key in Secret `<c>-proxy` that holds a list of ProxyAccount for the sidecar. */
 export const ACCOUNTS = "accounts.json";
 
 interface Common {
-  /** Nobody else's agent is believed, whatever address it has got. */
+  /** Agents of other clusters are ignored, even if one has taken over a member's address. */
   readonly clusterId: string;
-  /** Names under which the agents are found: one for each, or one that has the addresses of all. */
+  /** The agents' host names: one for each, or one that resolves to all of them. */
   readonly hosts: readonly string[];
-  /** Of the agents' plain port. */
+  /** The agents' plain HTTP port. */
   readonly healthPort: number;
   readonly mysqlPort: number;
   /** Where the proxy's sockets are. */
@@ -83,20 +87,20 @@ interface Common {
 
 export interface HaproxyGuide extends Common {
   readonly proxy: "haproxy";
-  /** What it looks at by itself at those that are read, in its own words. */
+  /** HAProxy's health check options for read servers. */
   readonly check: string;
-  /** MySQL Router is there, too. */
+  /** Set if the pod also runs MySQL Router. */
   readonly router?: RouterConfig;
 }
 
 export interface ProxysqlGuide extends Common {
   readonly proxy: "proxysql";
-  /** Folders of the Secrets with the accounts, and with the certificate that it shows. */
+  /** The folders of the Secrets with the accounts and with ProxySQL's server certificate. */
   readonly accounts: string;
   readonly tls: string;
-  /** Variables that its user has set: it passes over those that it does not know. */
+  /** The variables that the user has set. The sidecar checks them, because ProxySQL ignores unknown ones. */
   readonly variables: readonly string[];
-  /** To each member. */
+  /** The connection limit for each member. */
   readonly maxConnections: number;
   /** Every account must log in over TLS. */
   readonly requiresTls?: boolean;

@@ -1,5 +1,6 @@
 /**
- * POST /v1/publish: a leader without the Kubernetes API asks a peer to write a data Service's EndpointSlice.
+ * POST /v1/publish: a leader that cannot reach the Kubernetes API asks a peer to write an EndpointSlice for
+ * it.
  */
 import { fields, matching, maybe, name, positive, shortListOf, text, type MessageOf } from "./schema";
 
@@ -10,21 +11,19 @@ const FORMER_MAX = 100;
 const PUBLISHED_ENDPOINT = fields({ instance: name, pod: name, ip: name, node: maybe(text) });
 export type PublishedEndpoint = MessageOf<typeof PUBLISHED_ENDPOINT>;
 
-/** The slice as the leader of `term` wants it. */
+/** The EndpointSlice that the leader of `term` requests. */
 export const PUBLISH_REQUEST = fields({
   /**
-   * "primary", "replicas", or the name of a pool of read replicas; with ".second" its slice for the other
-   * family.
+   * "primary", "replicas" or the name of a pool. The suffix ".second" selects the slice for the second
+   * address family.
    */
   service: matching(/^[a-z][-a-z0-9]{0,14}(\.second)?$/, "primary, replicas or a pool"),
   term: positive,
   leader: name,
   endpoints: shortListOf(PUBLISHED_ENDPOINT, ENDPOINTS_MAX),
-  /**
-   * Terms of one cluster say nothing about another's: after the recovery of a lost majority there are two.
-   */
+  /** Terms are comparable only within one cluster ID, and a quorum recovery assigns a new ID. */
   clusterId: maybe(text),
-  /** Ids this cluster had before: what stands there under one of them has ended. */
+  /** The cluster's earlier IDs. A slice written under one of them is obsolete. */
   formerClusterIds: maybe(shortListOf(text, FORMER_MAX)),
 });
 export type PublishRequest = MessageOf<typeof PUBLISH_REQUEST>;

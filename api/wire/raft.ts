@@ -1,7 +1,7 @@
 /**
- * POST /v1/raft: what members send each other, one way and without a guarantee of arrival
- * (agent/raft/types.ts, 5). Mutual TLS proves that a peer sent it; its schema proves that it is a message. A
- * malformed one could fail an assertion in the core.
+ * POST /v1/raft: the messages between members, which are one-way and may be lost (agent/raft/types.ts, 5).
+ * Mutual TLS authenticates the sender. The schemas validate the content, because a malformed message could
+ * fail an assertion in the core.
  */
 import { custom, pipe, transform } from "valibot";
 import {
@@ -34,24 +34,24 @@ export type Term = number;
 
 /** Why a leader gives up its term and asks another member to stand for election. */
 export type HandOverCause = "transfer" | "mysqld-died" | "stalled";
-/** Why a member came to power. */
+/** Why an election took place. */
 export type ElectionCause = HandOverCause | "leader-silent";
 
-/** Voters and their arithmetic. Ordered by (term, version): see `configNewer`. */
+/** The voters and the acknowledgement quorum. Configurations are ordered by (term, version). */
 const CONFIGURATION = fields({
   term: count,
   version: count,
   voters: members,
   /** Voters that hold no data (I6: they never acknowledge). */
   witnesses: members,
-  /** Acknowledgements a commit waits for. */
+  /** The number of acknowledgements that a commit waits for. */
   k: count,
-  /** Commits wait for nobody (`topology: async`). Absent = false. */
+  /** Commits wait for no acknowledgement (`topology: async`). */
   lossy: maybe(flag),
 });
 export type Configuration = MessageOf<typeof CONFIGURATION>;
 
-/** What a candidate shows: compared by `dominates`, never by file and position. */
+/** Summarises a candidate's log. Logs are compared by term and GTID set, never by file and position. */
 const LOG_SUMMARY = fields({
   /** The highest barrier in `received`. */
   lastTerm: count,
@@ -59,11 +59,11 @@ const LOG_SUMMARY = fields({
 });
 export type LogSummary = MessageOf<typeof LOG_SUMMARY>;
 
-/** How fit a follower is to serve reads. */
+/** A follower's ability to serve reads. */
 const HEALTH = fields({
-  /** Reads may be served: mysqld runs, follows, is open for connections. */
+  /** Whether mysqld is running, replicating and accepting connections. */
   serving: flag,
-  /** Infinity = unknown: JSON.stringify makes it null. */
+  /** Infinity if the lag is unknown, which JSON.stringify encodes as null. */
   lagMs: pipe(
     custom<number | null>((value) => value === null || Number.isFinite(value), must("a number, or null")),
     transform((ms) => ms ?? Infinity),
@@ -72,11 +72,11 @@ const HEALTH = fields({
 });
 export type Health = MessageOf<typeof HEALTH>;
 
-/** Before a hand-over: these voters are to receive from the successor (agent/raft/turnAhead.ts). */
+/** Before a switchover, these voters must start replicating from the target (agent/raft/turnAhead.ts). */
 const TURN = fields({
   to: memberId,
   members,
-  /** They do: now the successor is to lead the primary's Service to itself. */
+  /** The voters have done so, and the target must now point the primary Service at itself. */
   isDue: maybe(flag),
 });
 export type Turn = MessageOf<typeof TURN>;
@@ -86,20 +86,19 @@ const ENVELOPE = { clusterId: text, from: memberId };
 /** Shared by pre-vote and vote requests. */
 const CANDIDACY = {
   ...ENVELOPE,
-  /** The term asked for (in a pre-vote: not entered yet). */
+  /** The requested term. In a pre-vote, the candidate has not entered it yet. */
   term: count,
   standing: LOG_SUMMARY,
   configTerm: count,
   configVersion: count,
   /** The last term the candidate won, for voters that abstain. */
   won: count,
-  /** Why it stands for election, for people. */
+  /** Why the candidate is standing. It is informational only. */
   cause: wordOf<ElectionCause>(),
   /** The leader's term when that leader asked for this candidacy (TimeoutNow); 0 otherwise. */
   transfer: count,
 };
 
-/** By type. */
 export const RAFT_MESSAGES = {
   /** Sent by a member without a configuration to everyone the intent names. */
   hello: fields({
@@ -107,11 +106,11 @@ export const RAFT_MESSAGES = {
     ...ENVELOPE,
     /** Its mysqld runs on fresh data: no GTID was ever executed or received. */
     empty: flag,
-    /** A witness's process. */
+    /** Whether the sender is a witness. */
     dataless: flag,
   }),
 
-  /** The first configuration; taken only by a member without one. */
+  /** The first configuration. Only a member without a configuration accepts it. */
   bootstrap: fields({ type: literal("bootstrap"), ...ENVELOPE, config: CONFIGURATION }),
 
   preVote: fields({ type: literal("preVote"), ...CANDIDACY }),
@@ -126,9 +125,9 @@ export const RAFT_MESSAGES = {
     askedTerm: count,
     granted: flag,
     /**
-     * The voter's configuration where the candidate's is older. Without it one loss could end all elections:
-     * the member with the newer set lacks the stamp of a leader that died early, and the one with the stamp
-     * lacks the set.
+     * The voter's configuration, if the candidate's is older. Without this, one failure could block all
+     * elections: the member with the newer GTID set could lack the configuration of a short-lived leader,
+     * while the member with that configuration lacks the GTID set.
      */
     config: maybe(CONFIGURATION),
   }),
@@ -138,23 +137,24 @@ export const RAFT_MESSAGES = {
     type: literal("heartbeat"),
     ...ENVELOPE,
     term: count,
-    /** Number of the round; echoed by the answer. The lease counts from the round's sending. */
+    /** The round number, which the reply echoes. The lease starts when the round is sent. */
     round: count,
     config: CONFIGURATION,
-    /** Whether semi-sync is on: for this an abstainer waits before it re-points. */
+    /** Whether semi-sync is enabled. An abstaining member waits for this before it changes its source. */
     receivable: flag,
     open: flag,
     /**
-     * A marker, or in a hand-over the whole set, that the leader waits for: a follower that does not know
-     * whether it holds it looks, and answers at once.
+     * The marker that the leader is waiting for, or its whole GTID set during a switchover. A follower that
+     * does not know whether it has received it checks and replies immediately.
      */
     marker: maybe(gtids),
     /** The set the leader was elected with. */
     electedSet: gtids,
     serverUuid: text,
     /**
-     * Empty for a member that has them already (serverUuids.ts). Without a limit: each cut and each clone
-     * adds one forever, and a cluster that refuses its own heartbeats has no leader.
+     * Empty if the recipient already has them (serverUuids.ts). The list is unbounded, because each
+     * truncation and clone adds a UUID permanently, and a cluster that rejected its own heartbeats would have
+     * no leader.
      */
     knownUuids: listOf(text),
     /** The donor for a member that must be cloned: a healthy follower, else the leader. */
@@ -166,9 +166,9 @@ export const RAFT_MESSAGES = {
     addresses: mapOf(text),
     /** Without this leader, too few members would be left to elect another. */
     needed: flag,
-    /** Voters with data that are not to acknowledge to it (agent/raft/zones.ts); absent = none. */
+    /** The voters with data that must not acknowledge this leader's commits (agent/raft/zones.ts). */
     silent: maybe(members),
-    /** What the leader held a moment ago: a member that has executed it has caught up. */
+    /** A recent GTID set of the leader. A member that has executed it has caught up. */
     held: maybe(text),
     turn: maybe(TURN),
   }),
@@ -176,32 +176,36 @@ export const RAFT_MESSAGES = {
   heartbeatReply: fields({
     type: literal("heartbeatReply"),
     ...ENVELOPE,
-    /** The follower's term: higher than the leader's = step down. */
+    /** The follower's term. The leader steps down if it is higher than its own. */
     term: count,
     round: count,
-    /** The term whose leader the follower's receiver is connected to; 0 = none. */
+    /** The term of the leader from which the follower is replicating, or 0 for none. */
     receiving: count,
-    /** It has done what `turn` asks: it receives from this member, or is this one and has the Service. */
+    /**
+     * Confirms `turn`: the follower replicates from this member, or is this member and has taken over the
+     * Service.
+     */
     via: maybe(memberId),
     abstain: flag,
     /** Last received set the follower saw (a hint for transfers, never for safety). */
     received: gtids,
-    /** Without a limit, as knownUuids. */
+    /** Unbounded, like `knownUuids`. */
     serverUuids: listOf(text),
-    /** The configuration on the follower's disk; 0, 0 = none. */
+    /** The configuration on the follower's disk. Both numbers are 0 if it has none. */
     configTerm: count,
     configVersion: count,
-    /** A witness's process. */
+    /** Whether the sender is a witness. */
     dataless: flag,
-    /** A receiver of its mysqld runs with semi-sync on, or may. */
+    /** Whether the follower's receiver is, or may be, running with semi-sync enabled. */
     acknowledging: flag,
-    /** For so long after the heartbeat it votes for no other. */
+    /** How long after the heartbeat the follower will not vote for another member. */
     patienceMs: number,
     /**
-     * An election now could count on its vote: it is not ending, and mysqld runs, so it knows what it holds.
+     * Whether the follower could vote now: it is not shutting down, and mysqld is running, so it knows its
+     * GTID set.
      */
     canVote: flag,
-    /** For the replicas' slice; never for safety. */
+    /** Used for the replicas' EndpointSlice, never for safety. */
     health: HEALTH,
   }),
 
@@ -210,7 +214,10 @@ export const RAFT_MESSAGES = {
     ...ENVELOPE,
     term: count,
     cause: wordOf<HandOverCause>(),
-    /** The sender has voted for the receiver in the next term, if that holds these. Absent = it has not. */
+    /**
+     * If present, the sender has voted for the recipient in the next term, provided that it has these
+     * transactions.
+     */
     votedIf: maybe(gtids),
   }),
 
@@ -219,7 +226,7 @@ export const RAFT_MESSAGES = {
     type: literal("markerRequest"),
     ...ENVELOPE,
     term: count,
-    /** When, by the follower's clock; the answer has it again. */
+    /** The request time on the follower's clock, which the reply echoes. */
     asked: number,
   }),
   markerReply: fields({
@@ -228,7 +235,7 @@ export const RAFT_MESSAGES = {
     term: count,
     /** The marker's GTID: a member that holds it holds all that was in the leader's binary log before it. */
     marker: gtids,
-    /** Of the request. */
+    /** The value from the request. */
     asked: number,
   }),
 } as const;

@@ -1,12 +1,12 @@
-/** POST /v1/recover: a person recovers a cluster that has lost its majority, in two steps. */
+/** POST /v1/recover: an administrator recovers a cluster from quorum loss, in two steps. */
 import { fields, listOf, literal, must, number, secret, text, variant, type MessageOf } from "./schema";
 
 export const RECOVER_REQUEST = variant(
   "step",
   [
-    /** What would be done, what may be lost. Changes nothing. */
+    /** Describes the recovery and the possible data loss, without changing anything. */
     fields({ step: literal("plan") }),
-    /** This member alone becomes a new cluster, which the others join by being rebuilt. */
+    /** Makes this member the only member of a new cluster. The others rejoin by being rebuilt. */
     fields({
       step: literal("execute"),
       token: secret<string>((value) => typeof value === "string" && value !== "", "the token of the plan"),
@@ -17,18 +17,20 @@ export const RECOVER_REQUEST = variant(
 );
 export type RecoverRequest = MessageOf<typeof RECOVER_REQUEST>;
 
-/** For a person to read. */
+/** The plan that the administrator reviews. */
 export const RECOVER_PLAN = fields({
-  /** Names this plan in the second step; good for RECOVER_PLAN_MS and only while what it shows stays so. */
+  /**
+   * Identifies the plan in the second step. It expires after RECOVERY_PLAN_TTL_MS, or when the facts change.
+   */
   token: text,
   /** The cluster id that the new cluster will have. */
   clusterId: text,
   term: number,
-  /** The highest barrier in what this member holds. */
+  /** The highest barrier in this member's GTID set. */
   lastTerm: number,
-  /** GTIDs. */
+  /** The GTID set that this member has received. */
   received: text,
-  /** Member ids of the voters that answer, and of those that do not; this member itself is in the first. */
+  /** The member IDs of the reachable voters, including this member, and of the unreachable ones. */
   reachable: listOf(text),
   missing: listOf(text),
   /** Names what may be lost, in one sentence. */

@@ -1,4 +1,4 @@
-/** A file is replaced as a whole: whoever reads it finds the old content or the new one. */
+/** Replaces a file atomically: a reader sees either the old content or the new content. */
 import { constants } from "node:fs";
 import { open, rename } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -8,12 +8,13 @@ const { O_WRONLY, O_CREAT, O_TRUNC, O_DSYNC } = constants;
 
 export interface Replacing {
   /**
-   * What is on the disk when this resolves. `content`: after a power cut it is the old content or the new
-   * one. `contentAndName`: it is the new one. `nothing`: it may be neither, and is made again.
+   * What survives a power failure after the promise resolves. With `content`, the file has the old or the new
+   * content. With `contentAndName`, it has the new content. With `nothing`, it may have neither and must be
+   * regenerated.
    */
   readonly synced: "nothing" | "content" | "contentAndName";
   readonly mode?: number;
-  /** Where it is written first. Several processes that write one file need one each. */
+  /** The temporary file. Processes that write the same file each need their own. */
   readonly temporary?: string;
 }
 
@@ -27,7 +28,7 @@ export async function replaceFile(
   try {
     await handle.writeFile(content);
   } finally {
-    handle.close().catch(() => undefined); // What was written is written: nothing is left that could fail.
+    handle.close().catch(() => undefined); // The write has already completed, so a close error does not matter.
   }
   await rename(temporary, file);
   if (synced === "contentAndName") await syncPath(dirname(file));

@@ -1,34 +1,35 @@
 /** POST /v1/restore: the controller restores one member's volume in place. */
 import { fields, flag, literal, mark, matching, maybe, must, oneOf, variant, type MessageOf } from "./schema";
 
-/** prepared: what a Job has restored. former: what was there before, to take a restore back. */
+/**
+ * `prepared` is the data that a Job restored. `former` is the previous data, kept so that the restore can be
+ * reverted.
+ */
 const dataBeside = oneOf("prepared", "former");
 
 /**
- * Exchanges the data directory by data that lie beside it, and sets that aside. The member then begins alone
- * as cluster `clusterId`. Only while the cluster is closed (Intent.stopped).
+ * Swaps the data directory with an inactive one. The member then starts as the only member of cluster
+ * `clusterId`. It is allowed only while the intent has `stopped` set.
  */
 const RESTORE_SWAP = fields({
   step: literal("swap"),
   take: dataBeside,
-  /** They are those of the cluster that this one follows, and keep its accounts. */
+  /** The data comes from this cluster's replication source, and keeps the source's accounts. */
   follows: maybe(flag),
   clusterId: matching(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, "a UUID"),
 });
 export type RestoreSwap = MessageOf<typeof RESTORE_SWAP>;
 
-/** Deletes what lies beside the data in use. */
+/** Deletes an inactive data directory. */
 const RESTORE_DISCARD = fields({ step: literal("discard"), what: dataBeside });
 
 export const RESTORE_REQUEST = variant("step", [RESTORE_SWAP, RESTORE_DISCARD], must("swap or discard"));
 export type RestoreRequest = MessageOf<typeof RESTORE_REQUEST>;
 
 export const RESTORE_ANSWER = fields({
-  /** false while the agent ends for it; its status then tells the new cluster's id. */
+  /** False while the agent is restarting for the swap. Its status then reports the new cluster ID. */
   done: flag,
-  /**
-   * Of an exchange: the other data get the accounts that there are now (earlierReleases.ts).
-   */
+  /** After a swap, the current accounts are applied to the new data (earlierReleases.ts). */
   keepsAccounts: mark,
 });
 export type RestoreAnswer = MessageOf<typeof RESTORE_ANSWER>;

@@ -1,12 +1,12 @@
 /**
- * GET /route on an agent's plain port: where clients are to go, as this member knows it. A proxy asks again
- * and again with the tag of the last answer (`?after=`), and is answered when something has changed, at the
- * latest after ROUTE_HOLD_MS: so it hears of an election in the moment of the election.
+ * GET /route on an agent's plain port returns this member's view of where clients should connect. A proxy
+ * long-polls it with the tag of the last response (`?after=`). The agent responds when the route changes, or
+ * after ROUTE_LONG_POLL_MS, so the proxy learns of an election immediately.
  */
 import { count, fields, flag, listOf, maybe, name, shortListOf, text, type MessageOf } from "./schema";
 
 export const ROUTE_PATH = "/route";
-/** A proxy finds out as soon that an agent is silent. */
+/** This also bounds the time that a proxy needs to notice an unresponsive agent. */
 export const ROUTE_HOLD_MS = 2_500;
 
 const MEMBERS_MAX = 100;
@@ -17,24 +17,24 @@ const PLACE = fields({ instance: name, ip: name });
 export type Place = MessageOf<typeof PLACE>;
 
 export const ROUTE = fields({
-  /** Changes with anything below. */
+  /** Changes whenever another field does. */
   tag: text,
   instance: name,
   /** "" until the member belongs to a cluster. */
   clusterId: text,
-  /** Ids that cluster had before: what was said under one of them is over. */
+  /** The cluster's earlier IDs. Routes reported under them are obsolete. */
   formerClusterIds: shortListOf(text, FORMER_MAX),
   /** 0 until the first election. */
   term: count,
-  /** Its mysqld takes writes, and will for the time of its lease. */
+  /** Whether the member accepts writes, which it will do for the duration of its lease. */
   leads: flag,
-  /** Its mysqld may be read. */
+  /** Whether the member serves reads. */
   serves: flag,
-  /** Of its pod. */
+  /** The pod's IP address. */
   ip: text,
-  /** Only while it leads: whom `<c>-replicas` leads to. Absent = it has not decided yet. */
+  /** The endpoints of `<c>-replicas`. Only the leader reports them, once it has selected them. */
   readers: maybe(shortListOf(PLACE, MEMBERS_MAX)),
-  /** Where the other agents are, as far as it knows. */
+  /** The known addresses of the other agents. */
   others: listOf(name),
 });
 export type Route = MessageOf<typeof ROUTE>;
