@@ -1,23 +1,25 @@
 /**
- * The agent's HTTP protocol, typed once for both ends: the controller and the CLI on one, the agent on the
- * other.
+ * The agent's HTTP API. The agent, the controller and the CLI share the types in this folder.
  *
- * Port 9443 (mutual TLS; all but GET /v1/ping want the agents' certificate, which is the controller's, too):
- *   PUT /v1/intent Intent → IntentAnswer; idempotent, monotonic in (epoch, generation); 409 for an older
- *                      one, and for one of another cluster than the volume's
- *   GET  /v1/status                 → MemberStatus
- *   GET  /v1/gone/9.7               → GoneAnswer: what is used here and that series no longer has
- *   POST /v1/transfer  Transfer     → TransferAnswer; leadership is handed over, or the reason why not
- *   POST /v1/recover   RecoverPlanRequest → RecoverPlan, RecoverExecuteRequest → Recovered; 409 with a reason
- *   POST /v1/verify, /v1/checksum → verification.ts
- *   POST /v1/site      SiteRequest → SiteAnswer; the writer of two clusters changes; 409 with a reason
- *   POST /v1/restore   RestoreRequest → RestoreAnswer; a restore in place on this volume; 409 with a reason
- *   PUT  /v1/agent     the agent's bundle, header x-sha256 → RenewAnswer; mysqld runs on; 409 with a reason
- *   POST /v1/raft      a message of agent/raft (peers only), 204
- *   GET  /v1/raft      with `Upgrade`: a connection for such messages (agent/peers/wire.ts), 101
- *   POST /v1/publish PublishRequest → 204; a leader without the Kubernetes API asks a peer to write for it
- *   Port 8080 (plain, read-only): /livez /readyz /primary /replica (200 or 503), /metrics, /status
- *   (MemberStatus), /route (route.ts, for proxies).
+ * Port 9443 uses mutual TLS. Every endpoint except GET /v1/ping requires the agents' certificate, which the
+ * controller also holds. A request that conflicts with the agent's state gets a 409 with the reason.
+ *
+ *   PUT  /v1/intent    Sets the desired state (intent.ts). Idempotent, and monotonic in (epoch, generation).
+ *                      An older intent, or one for a different cluster than the volume's, gets a 409.
+ *   GET  /v1/status    Returns the member's status (memberStatus.ts).
+ *   GET  /v1/gone/9.7  Lists features in use that the given series has removed (upgradeCheck.ts).
+ *   POST /v1/transfer  Starts a switchover, or returns why it cannot (transfer.ts).
+ *   POST /v1/recover   Plans or executes a quorum recovery (recovery.ts).
+ *   POST /v1/verify    Compares the members' data, using POST /v1/checksum (verification.ts).
+ *   POST /v1/site      Moves the writer role between two clusters (site.ts).
+ *   POST /v1/restore   Performs a step of an in-place restore on this volume (restore.ts).
+ *   PUT  /v1/agent     Replaces the agent's bundle, checked against header x-sha256, while mysqld keeps running.
+ *   POST /v1/raft      Delivers a Raft message from a peer (raft.ts). Returns 204.
+ *   GET  /v1/raft      With `Upgrade`, opens a connection for Raft messages (agent/peers/wire.ts). Returns 101.
+ *   POST /v1/publish   Writes an EndpointSlice for a leader that cannot reach the Kubernetes API. Returns 204.
+ *
+ * Port 8080 is plain HTTP and read-only. It serves /livez, /readyz, /primary and /replica (200 or 503),
+ * /metrics, /status, and /route for proxies (route.ts).
  */
 export const AGENT_PORT = 9443;
 export const HEALTH_PORT = 8080;

@@ -50,7 +50,7 @@ export interface ArchivedPiece {
   readonly gaps?: readonly ArchiveGap[];
   /** Absent in timeline 1. */
   readonly timeline?: Timeline;
-  /** The last transaction of `before` and `lost`. Absent when it is unknown, and in pieces before 0.4.0. */
+  /** The last transaction of `before` and `lost`. Absent when it is unknown, and in segments before 0.4.0. */
   readonly previous?: CommitStamp;
   /**
    * The commit times of the first and last transaction, such as 2026-11-21T02:30:00.123456Z. An empty segment

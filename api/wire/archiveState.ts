@@ -21,7 +21,7 @@ const PROBLEM_MAX = 1_000;
 
 const moment = custom<string>(
   (value) => typeof value === "string" && /^\d{4}-\d\d-\d\dT/.test(value) && !Number.isNaN(Date.parse(value)),
-  must("a moment"),
+  must("a timestamp"),
 );
 
 /**

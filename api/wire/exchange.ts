@@ -59,7 +59,7 @@ export function exchange(agent: https.Agent, sending: Sending): Promise<Reply> {
       response.on("error", fail);
       response.on("data", (chunk: Buffer) => {
         size += chunk.length;
-        if (size > mostBytes) fail(new Error(`the reply of ${address} is too large`));
+        if (size > mostBytes) fail(new Error(`the response from ${address} is too large`));
         chunks.push(chunk);
       });
       response.on("end", () => {
@@ -77,5 +77,7 @@ function jsonHeaders(body: string | Buffer): Record<string, string> {
 }
 
 export function timedOut(address: string, timeoutMs: number): Error {
-  return Object.assign(new Error(`no answer of ${address} within ${timeoutMs} ms`), { code: "ETIMEDOUT" });
+  return Object.assign(new Error(`no response from ${address} within ${timeoutMs} ms`), {
+    code: "ETIMEDOUT",
+  });
 }

@@ -14,7 +14,7 @@ export const hashes = (least: number) =>
   secret<string[]>(
     (value) =>
       Array.isArray(value) && value.length >= least && value.length <= HASHES_MAX && value.every(isHash),
-    `${least} to ${HASHES_MAX} hashes of passwords`,
+    `${least} to ${HASHES_MAX} password hashes`,
   );
 
 /** Adds passwords to those that the agent already has. */
@@ -26,7 +26,7 @@ export const TOLD_PASSWORDS = fields({
       typeof value === "object" &&
       value !== null &&
       Object.entries(value).every(([hash, password]) => isHash(hash) && typeof password === "string"),
-    "passwords by their hashes",
+    "a map from hashes to passwords",
   ),
 });
 export type ToldPasswords = MessageOf<typeof TOLD_PASSWORDS>;
