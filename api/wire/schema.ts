@@ -1,8 +1,8 @@
 /**
- * What the schemas of the messages are made of. One schema gives the type and the check of both ends. Fields
- * that it does not name are left out: a later release may send more. Pure.
+ * Building blocks for message schemas. One schema provides the type and the validation for both ends. Unknown
+ * fields are dropped, because a later release may send more. Pure.
  *
- * An error is a sentence: which field, what it must be, what came. Of a secret it never says what came.
+ * An error names the field, the expected value and the actual value. It never includes the value of a secret.
  */
 import {
   array,
@@ -28,17 +28,15 @@ import { isMap } from "../kinds/isMap";
 
 export { literal, optional as maybe, variant, type GenericSchema } from "valibot";
 
-/** What a schema lets through. */
 export type MessageOf<Schema extends GenericSchema> = Frozen<InferOutput<Schema>>;
 
-/** Nobody changes a message. */
 type Frozen<T> = T extends readonly (infer Item)[]
   ? readonly Frozen<Item>[]
   : T extends object
     ? { readonly [Key in keyof T]: Frozen<T[Key]> }
     : T;
 
-/** The message in `body`, or what is wrong with it, in one sentence. */
+/** Returns the validated message, or an error string. */
 export function messageIn<Schema extends GenericSchema>(
   schema: Schema,
   body: unknown,
@@ -48,7 +46,7 @@ export function messageIn<Schema extends GenericSchema>(
   return issues === undefined ? (output as MessageOf<Schema>) : sentenceOf(issues[0]);
 }
 
-/** The same of JSON. JavaScript's own error would quote the text. */
+/** Like `parseWireMessage`, for JSON text. It hides the JSON parser's error, which would quote the text. */
 export function messageInText<Schema extends GenericSchema>(
   schema: Schema,
   json = "",
@@ -78,19 +76,19 @@ function shown(value: unknown): string {
   return JSON.stringify(typeof value === "string" ? value.slice(0, SHOWN_MAX) : value);
 }
 
-/** `expected`: as "a text". */
+/** @param expected a noun phrase such as "a string" */
 export const must =
   (expected: string) =>
   ({ input }: Pick<Issue, "input">): string =>
     `must be ${expected}; got ${shown(input)}`;
 
-/** The same of passwords, hashes and keys. */
+/** Omits the value, for passwords, hashes and keys. */
 const mustHidden =
   (expected: string) =>
   ({ input }: Pick<Issue, "input">): string =>
     `must be ${expected}; got ${input === undefined ? "nothing" : "something else, which is not shown"}`;
 
-// ------------------------------------------------------------ values
+// Scalar schemas
 
 export const text = string(must("a text"));
 export const flag = boolean(must("true or false"));
@@ -104,7 +102,7 @@ export const positive = custom<number>(
   (value) => Number.isSafeInteger(value) && Number(value) > 0,
   must("a whole number above 0"),
 );
-/** JSON has no others: JSON.stringify writes null for Infinity. */
+/** JSON has only finite numbers: JSON.stringify writes null for Infinity. */
 export const number = custom<number>(Number.isFinite, must("a number"));
 
 const orOf = (words: PicklistOptions): string =>
@@ -113,25 +111,24 @@ const orOf = (words: PicklistOptions): string =>
 export const oneOf = <const Words extends PicklistOptions>(...words: Words) =>
   picklist(words, must(orOf(words)));
 
-/** One of these words, or one that a later release has added. */
+/** Accepts any string, because a later release may add values. */
 export const wordOf = <Words extends string>() =>
   custom<Words>((value) => typeof value === "string", must("a text"));
 
 export const matching = (pattern: RegExp, expected: string) =>
   custom<string>((value) => typeof value === "string" && pattern.test(value), must(expected));
 
-/** `fits` sees a value that no error shows. */
+/** Validates a value that errors must not show. */
 export const secret = <T>(fits: (value: unknown) => boolean, expected: string) =>
   custom<T>(fits, mustHidden(expected));
 
-/** Longer ones are cut. */
 export const sentence = (most: number) =>
   pipe(
     text,
     transform((long) => long.slice(0, most)),
   );
 
-// ------------------------------------------------------------ what is made of them
+// Composite schemas
 
 export const listOf = <Item extends GenericSchema>(item: Item) => array(item, must("a list"));
 
@@ -141,7 +138,7 @@ export const shortListOf = <Item extends GenericSchema>(item: Item, most: number
 export const mapOf = <Value extends GenericSchema>(value: Value) =>
   pipe(custom<object>(isMap, must("a map")), record(string(), value));
 
-/** An object with these fields, and others, which are ignored. */
+/** Other fields are ignored. */
 export const fields = <const Entries extends ObjectEntries>(entries: Entries) =>
   object(entries, (issue) => {
     const missing = issue.path?.[0].key;
@@ -149,7 +146,10 @@ export const fields = <const Entries extends ObjectEntries>(entries: Entries) =>
     return schema === undefined ? must("an object")(issue) : wordsFor(schema, issue);
   });
 
-/** Valibot finds a missing field in the object that lacks it. What it must be, its own schema says. */
+/**
+ * Valibot reports a missing field against the parent object. This uses the message of the field's own schema
+ * instead.
+ */
 function wordsFor(schema: object, issue: Issue): string {
   const { message } = schema as { readonly message?: unknown };
   return typeof message === "function"
@@ -157,7 +157,7 @@ function wordsFor(schema: object, issue: Issue): string {
     : must("there")(issue);
 }
 
-/** true, or not there: false is the same. */
+/** Normalises false to undefined. */
 export const mark = optional(
   pipe(
     flag,

@@ -1,4 +1,4 @@
-/** Whatever comes in the place of a password, a hash or a token: no error repeats any of it. */
+/** Validation errors must never echo a value that was sent as a password, hash or token. */
 import { describe, expect, test } from "vitest";
 import { TOLD_PASSWORDS } from "./passwords";
 import { RECOVER_REQUEST } from "./recovery";
@@ -8,7 +8,7 @@ import { WANTED_ACCOUNTS } from "./users";
 const HASH = `$A$005$${"x".repeat(63)}`;
 const SECRET = "hunter2";
 
-/** `fits`: what is right there, for the proof that nothing else is wrong. */
+/** `fits` is a valid value, which shows that the rest of the message is valid. */
 const PLACES = [
   {
     place: "hashes of a user",
@@ -53,15 +53,14 @@ const PLACES = [
 ] as const;
 
 describe.each(PLACES)("$place", ({ field, schema, fits, message }) => {
-  test("are taken when they are right", () =>
-    expect(messageIn(schema, message(fits))).toEqual(message(fits)));
+  test("accepts a valid value", () => expect(messageIn(schema, message(fits))).toEqual(message(fits)));
 
   test.each(
     [
       [undefined, 5, null, true, {}, [SECRET], [[SECRET]], [HASH, SECRET], [HASH, HASH, HASH]],
       [{ [SECRET]: HASH }, { [HASH]: [SECRET] }, { [SECRET]: SECRET }, [{ password: SECRET }]],
     ].flat(),
-  )("%j in its place is refused by name alone, or taken", (wrong) => {
+  )("does not echo %j in an error", (wrong) => {
     const answer = messageIn(schema, message(wrong));
     if (typeof answer !== "string") return expect(answer).toEqual(message(wrong));
     expect(answer).toMatch(`${field} must be `);

@@ -1,21 +1,24 @@
 /**
- * Names of databases that a MySQLRestore keeps beside those in use. No client gets rights on them by a grant
- * on the original. Pure.
+ * Names the databases that a MySQLRestore keeps alongside the live ones. A grant on the original database
+ * does not match these names. Pure.
  */
 
 import { fnv1a } from "../kinds/fnv1a";
 
-/** restored: brought back, and not in use yet. former: in use until then. */
+/** `restored` is not in use yet. `former` is the database that it replaced. */
 export type Aside = "restored" | "former";
 
-/** MySQL's bound. */
+/** MySQL's limit for a database name. */
 const LENGTH_MAX = 64;
-/** Of the object's UID: as much as tells one restore from another. */
+/** This much of the UID is enough to distinguish restores. */
 const ID_LENGTH = 8;
 
 export const restoreId = (uid: string): string => uid.slice(0, ID_LENGTH);
 
-/** `porpoise_former_4b0c1a5e_shop`. A long name is cut, and told from others by its digest. */
+/**
+ * Returns a name such as `porpoise_former_4b0c1a5e_shop`. A long name is truncated and made unique with a
+ * digest.
+ */
 export function asideName(id: string, which: Aside, database: string): string {
   const whole = `porpoise_${which}_${id}_${database}`;
   if ([...whole].length <= LENGTH_MAX) return whole;

@@ -1,6 +1,6 @@
 /**
- * Two clusters with the same data, of which one takes writes (docs/design/protocol.md, Standby clusters).
- * POST /v1/site: what the controller asks of the leader of either while the writer changes.
+ * Replication between two clusters, of which one is the writer (docs/design/protocol.md, Standby clusters).
+ * The controller sends POST /v1/site to the leader of either cluster to move the writer role.
  */
 import { formatWriterEpoch, parseWriterEpoch } from "../kinds/siteRole";
 import { OUTSIDE_STATE } from "./outside";
@@ -21,15 +21,15 @@ import {
 
 const uuid = matching(/^[0-9a-f-]{36}$/i, "a UUID");
 
-/** The other cluster takes the writes by force, or is about to: this one has not given them. */
+/** The other cluster has taken, or is about to take, the writer role by forced promotion. */
 export const DEPOSED = fields({ epoch: count, writer: uuid });
 export type Deposed = MessageOf<typeof DEPOSED>;
 
 const DEPOSED_LINE = "# deposed ";
 
 /**
- * For my.cnf, the one file that every pod gets anew before it starts: a site that comes back knows it before
- * the controller can reach it.
+ * The notice goes into my.cnf, the only file that every pod receives fresh before it starts. A cluster that
+ * comes back therefore sees it before the controller can reach its agents.
  */
 export const deposedLine = ({ epoch, writer }: Deposed): string =>
   `${DEPOSED_LINE}${JSON.stringify({ epoch, writer })}\n`;
@@ -51,35 +51,38 @@ export function writerEpochIn(myCnf: string): number {
   return parseWriterEpoch(line?.slice(WRITER_EPOCH_LINE.length));
 }
 
-/** Of the intent: whom this cluster follows. */
+/** The part of the intent that describes this cluster's replication source. */
 export const FOLLOWED_SITE = fields({
-  /** Its cluster id; absent = not known yet. */
+  /** The source's cluster ID. Absent if not known yet. */
   clusterId: maybe(uuid),
-  /** Where the own link listens; absent = there is none now. */
+  /** The address of this cluster's link. Absent while there is none. */
   host: maybe(text),
   port: maybe(count),
   /**
-   * This cluster has no history of its own yet, and begins as a follower. Absent: it becomes one only when it
-   * gives the writes away.
+   * This cluster has no history yet and starts as a replica cluster. Otherwise it becomes one only by giving
+   * up the writer role.
    */
   begins: maybe(flag),
   deposed: maybe(DEPOSED),
-  /** How long after the other it executes a transaction; absent = at once. */
+  /** The replication delay, if any. */
   delayMs: maybe(count),
-  /** It is in another Kubernetes, and the link reaches its primary. */
+  /** The source is in another Kubernetes cluster, and the link connects to its primary. */
   isFar: maybe(flag),
-  /** The link may read its archive. */
+  /** The link can read the source's archive. */
   hasArchive: maybe(flag),
-  /** Of a server outside: those that are followed; absent = all. */
+  /** For an external server: the databases to replicate. Defaults to all. */
   databases: maybe(listOf(text)),
 });
 export type FollowedSite = MessageOf<typeof FOLLOWED_SITE>;
 
-/** A leader goes on wanting the writes for so long after each word: longer than between two runs. */
+/**
+ * How long a leader keeps requesting the writer role after each request. It exceeds the interval between
+ * reconciles.
+ */
 export const WANTED_MS = 15_000;
 
 export const SITE_REQUEST = variant("do", [
-  /** Takes no more writes for so long, and then again. Answers what it has committed. */
+  /** Pauses writes for `forMs` and returns the committed transactions. */
   fields({ do: literal("close"), forMs: count }),
   /**
    * Takes writes again at once. With `confirmedEpoch` it opens an unconfirmed leader, provided that its last
@@ -87,71 +90,93 @@ export const SITE_REQUEST = variant("do", [
    */
   fields({ do: literal("reopen"), confirmedEpoch: maybe(count) }),
   /**
-   * Names the other as the writer. From then on this one opens only when it is named again. `own`: what the
-   * other's agents have written for themselves while it followed.
+   * Records the other cluster as the writer. This cluster accepts no writes until it is named the writer
+   * again. `own` holds the internal transactions that the other cluster's agents wrote while it was a
+   * replica.
    */
   fields({ do: literal("give"), to: uuid, own: maybe(gtids) }),
-  /** Waits until it has executed these, and whether that has made it the writer. */
+  /** Waits until `gtids` are executed, and reports whether that made this cluster the writer. */
   fields({ do: literal("await"), gtids, forMs: count }),
-  /** Executes what has come, and names itself the writer in this epoch, without the other's word. */
+  /**
+   * Applies what has been received, then becomes the writer in this epoch without the other cluster's
+   * consent.
+   */
   fields({ do: literal("take"), epoch: count }),
-  /** Counts these as executed, by an empty transaction for each: as many as fit in so long. */
+  /** Marks `gtids` as executed with empty transactions, as many as fit into `forMs`. */
   fields({ do: literal("note"), gtids, forMs: count }),
-  /** To one that was deposed: what the new writer has answered. It gives up the rest, and follows. */
+  /**
+   * Sends the new writer's GTID sets to a forcibly demoted cluster, which discards its extra transactions and
+   * replicates.
+   */
   fields({ do: literal("return"), gtids, purged: gtids, base: gtids }),
-  /** Of one that follows a server outside: asks that, with `check` also whether it is fit. */
+  /** Queries the external source's state. With `check`, it also runs the migration checks. */
   fields({ do: literal("ask"), check: flag }),
-  /** For so long it takes the writes as soon as that server is closed, and all of it has come. 0 ends it. */
+  /**
+   * For `forMs`, becomes the writer as soon as the external source is read-only and fully replicated. 0
+   * cancels.
+   */
   fields({ do: literal("cutOver"), forMs: count }),
-  /** For so long it asks a cluster in another Kubernetes for the writes. 0 ends it. */
+  /** For `forMs`, requests the writer role from a remote cluster. 0 cancels. */
   fields({ do: literal("want"), forMs: count }),
-  /** What that cluster's leader would answer to `await`. */
+  /** Returns the remote cluster's equivalent of the response to `await`. */
   fields({ do: literal("far"), gtids, forMs: count }),
 ]);
 export type SiteRequest = MessageOf<typeof SITE_REQUEST>;
 
-/** What the leader says of it. */
+/** The leader's report on replication between the clusters. */
 export const SITE_STATUS = fields({
   /**
-   * writes; closed: for a moment, while the writer changes; gives: it names the other; follows; returns: it
-   * was deposed, and does not have the row yet that says so; unconfirmed: its data name it as the writer but
-   * may be outdated, so it is read-only.
+   * - `writes`: this cluster is the writer.
+   * - `closed`: writes are paused for a switchover.
+   * - `gives`: it is recording the other cluster as the writer.
+   * - `follows`: it is a replica cluster.
+   * - `returns`: it was forcibly demoted and has not yet replicated the row that records this.
+   * - `unconfirmed`: its data names it as the writer but may be outdated, so it is read-only.
    */
   phase: text,
-  /** Of the last change of the writer; 0 = there was none. */
+  /** The epoch of the last change of writer, or 0 if there was none. */
   epoch: count,
-  /** Cluster id of the writer; absent = this cluster has never been one of two. */
+  /** The writer's cluster ID. Absent if this cluster has never been paired. */
   writer: maybe(text),
   /** The ID of a third cluster to which `writer` has since passed the writer role. */
   successor: maybe(text),
-  /** It has executed all that its link has brought, and is connected. */
+  /** Whether the cluster is connected to its link and has applied everything received. */
   isCurrent: maybe(flag),
-  /** How far it is behind the writer; absent = not known. */
+  /** The replication lag behind the writer. Absent if unknown. */
   lagMs: maybe(count),
-  /** Transactions that have come, and are not executed yet. */
+  /** The number of transactions received but not yet applied. */
   backlog: maybe(count),
-  /** Why it does not follow, in a sentence. */
+  /** Why replication has stopped. */
   problem: maybe(text),
   /** The problem is a transaction that the applier cannot execute. */
   hasApplierError: maybe(flag),
   /** Transactions that the source is known to have and this cluster lacks. */
   missingGtids: maybe(gtids),
-  /** For how long nothing has come by the link, as far as this leader has looked. */
+  /** How long this leader has observed nothing arriving through the link. */
   silentMs: maybe(count),
-  /** It has all that the other had committed by then (RFC 3339); absent = this leader has not seen it. */
+  /**
+   * The cluster has everything that the source committed by this time (RFC 3339). Absent if this leader does
+   * not know.
+   */
   hasUntil: maybe(text),
-  /** The last time that one of the two took the writes by force, and from whom. */
+  /** The most recent forced promotion of either cluster, and the writer that it replaced. */
   taken: maybe(fields({ epoch: count, former: text })),
-  /** What it has given up when it returned, in a sentence. */
+  /** Describes the transactions that the cluster discarded when it rejoined. */
   givenUp: maybe(text),
-  /** It follows by the archive; `until`: it has what was committed by then (RFC 3339), as far as is known. */
+  /**
+   * Present while replicating from the archive. The cluster has everything committed by `until` (RFC 3339),
+   * if known.
+   */
   archive: maybe(fields({ until: maybe(text) })),
-  /** Of a writer: the cluster in another Kubernetes, or why nothing is known of it. */
+  /** On a writer: the state of the remote cluster, or why it is unknown. */
   far: maybe(fields({ phase: maybe(text), asks: maybe(flag), problem: maybe(text) })),
 });
 export type SiteStatus = MessageOf<typeof SITE_STATUS>;
 
-/** The other has taken the writes of this cluster by force, after all that this one knows. Pure. */
+/**
+ * Returns a notice if the other cluster's status shows a forced promotion over this cluster, in a newer
+ * epoch. Pure.
+ */
 export function depositionIn(
   { epoch, writer, taken }: SiteStatus,
   own: { readonly ids: readonly string[]; readonly epoch: number },
@@ -162,39 +187,49 @@ export function depositionIn(
 
 export const SITE_ANSWER = fields({
   status: SITE_STATUS,
-  /** All that it has committed. */
+  /** All committed transactions. */
   gtids,
-  /** Of `await`, `take` and `note`: so many transactions are missing; 0 = none. */
+  /** For `await`, `take` and `note`: the number of transactions still missing. */
   missing: count,
   /** The UUIDs under which its own cluster commits. Agents before 0.4.0 do not send them. */
   clusterUuids: maybe(listOf(text)),
-  /** What its binary logs no longer have. */
+  /** The transactions purged from the binary logs. */
   purged: maybe(gtids),
-  /** What it had as a follower, when it last took the writes by force. */
+  /** The transactions that the cluster had at its last forced promotion. */
   base: maybe(gtids),
-  /** Of `return`: what the writer has to note before this one follows, in this order. */
+  /**
+   * For `return`: the sets that the writer must mark as executed, in order, before this cluster can
+   * replicate.
+   */
   toNote: maybe(listOf(gtids)),
-  /** Of `return`: what only it has cannot be undone. */
+  /** For `return`: the cluster's extra transactions cannot be undone, so it must be cloned. */
   needsCopy: maybe(flag),
-  /** Of `ask` and `cutOver`; `missing` is what it lacks of that. */
+  /** For `ask` and `cutOver`: the external server's state. `missing` is then relative to that server. */
   outside: maybe(OUTSIDE_STATE),
-  /** Of `far`: that cluster asks for the writes. */
+  /** For `far`: the remote cluster is requesting the writer role. */
   asks: maybe(flag),
 });
 export type SiteAnswer = MessageOf<typeof SITE_ANSWER>;
 
-/** Written by the cluster that gives the writes away; with epoch 0, by one that begins as a follower. */
+/**
+ * A row of `porpoise.site`. The cluster that gives up the writer role writes it. A new replica cluster writes
+ * epoch 0.
+ */
 export interface SiteRow {
   readonly epoch: number;
   readonly writer: string;
-  /** Who took writes before, or has begun to follow. */
+  /** The previous writer, or the cluster that started as a replica. */
   readonly former: string;
   /**
-   * Absent: given. `taken`: by force, written by the new writer. `undone`: by the former one, at its return.
+   * Absent for a switchover. The new writer records `taken` after a forced promotion, and the former writer
+   * records `undone` when it rejoins.
    */
   readonly how?: "taken" | "undone";
-  /** `taken`: what it had as a follower; `undone`: what only it had. */
+  /**
+   * For `taken`: the transactions that the new writer had. For `undone`: those that only the former writer
+   * had.
+   */
   readonly gtids?: string;
-  /** `undone`: for people. */
+  /** For `undone`: a description for users. */
   readonly note?: string;
 }

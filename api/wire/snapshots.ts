@@ -1,20 +1,23 @@
-/** What the Jobs are told that open a volume made of a VolumeSnapshot. */
+/** The configuration of the Jobs that open a volume created from a VolumeSnapshot. */
 import type { BackupConfig, JobConfig } from "./backups";
 
-/** For `snapshot`: proves one, on a volume that was made of it. That volume is `scratch`. */
+/** The `snapshot` command verifies a snapshot, using a volume created from it and mounted at `scratch`. */
 export interface SnapshotConfig extends BackupConfig {
   /** Name of the VolumeSnapshot. */
   readonly snapshot: string;
-  /** The instance whose volume it is of; `source` is any that can say how its data are made. */
+  /**
+   * The instance whose volume was snapshotted. `source` can be any instance that can report the data's
+   * settings.
+   */
   readonly takenOf: string;
 }
 
-/** For `adopt`: the data volume was made of a VolumeSnapshot that somebody has of a MySQL server. */
+/** The `adopt` command prepares a data volume created from a user's own VolumeSnapshot of a MySQL server. */
 export interface AdoptConfig extends Omit<JobConfig, "store" | "key"> {
   /** Name of the VolumeSnapshot. */
   readonly snapshot: string;
   /** Where the data volume of the first instance is mounted. */
   readonly data: string;
-  /** What mysqld needs to read the data, as the cluster will have it. */
+  /** The cluster's options that mysqld needs in order to read the data. */
   readonly options: Readonly<Record<string, string>>;
 }

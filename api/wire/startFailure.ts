@@ -1,16 +1,16 @@
-/** Why mysqld does not start, from its log. Pure. */
+/** Extracts the cause of a failed start from mysqld's error log. Pure. */
 
 /** Messages that follow every failed start, and do not name its cause. */
 const CONSEQUENCE =
   /Aborting$|initialization aborted|Failed to initialize (DD|builtin)|Data Dictionary initialization failed|designated data directory|log-bin/i;
 /**
- * Of a start that goes well, too: data that were copied or restored have no list of warm pages, and before
- * 9.6 nobody needs the component of MD5().
+ * Errors that also occur in a successful start. Cloned or restored data has no buffer pool dump, and the
+ * MD5() component is not needed before 9.6.
  */
 const HARMLESS = /Cannot open '.*ib_buffer_pool'|component_classic_hashing/;
 const LENGTH_MAX = 400;
 
-/** mysqld's own words, without times and numbers; undefined when it said nothing. */
+/** Returns mysqld's messages without timestamps and codes, or undefined if it logged no relevant error. */
 export function startFailure(complaints: readonly string[]): string | undefined {
   const texts = complaints.map(textOf).filter((text) => !HARMLESS.test(text));
   const causes = texts.filter((text) => !CONSEQUENCE.test(text));

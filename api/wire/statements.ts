@@ -1,17 +1,19 @@
-/** GET /v1/statements: which statements cost an instance most in the last hour. Without their values. */
+/**
+ * GET /v1/statements: an instance's most expensive statements of the last hour, without their literal values.
+ */
 import { fields, flag, listOf, maybe, number, text, type MessageOf } from "./schema";
 
-/** All of a statement that differs by its values alone, in one database. */
+/** The totals for one statement digest in one database. */
 const STATEMENT_COST = fields({
-  /** MySQL's name for it: DIGEST in performance_schema. */
+  /** The DIGEST in performance_schema. */
   digest: text,
-  /** Where it ran; absent = no database was chosen. */
+  /** The default database. Absent if none was selected. */
   database: maybe(text),
-  /** Without values, cut at 1,000 characters. */
+  /** The normalised statement, truncated to 1,000 characters. */
   text,
   count: number,
   seconds: number,
-  /** Of a single one, since mysqld started. */
+  /** The longest single execution since mysqld started. */
   longestSeconds: number,
   rowsExamined: number,
   rowsSent: number,
@@ -20,9 +22,9 @@ const STATEMENT_COST = fields({
 export type StatementCost = MessageOf<typeof STATEMENT_COST>;
 
 export const STATEMENTS = fields({
-  /** RFC 3339: from when on it was counted, an hour ago at most. */
+  /** The start of the measured period (RFC 3339), at most an hour ago. */
   since: text,
-  /** What all statements took, also those that are not listed. */
+  /** The total time of all statements, including those not listed. */
   seconds: number,
   /** The most expensive ones, by time, rows or errors. */
   statements: listOf(STATEMENT_COST),
@@ -31,9 +33,9 @@ export const STATEMENTS = fields({
 });
 export type Statements = MessageOf<typeof STATEMENTS>;
 
-/** GET /v1/statements/DIGEST: one as it was sent, which has values, and how MySQL would run it. */
+/** GET /v1/statements/DIGEST: a sample statement with its literal values, and its execution plan. */
 export const STATEMENT_EXAMPLE = fields({
-  /** The slowest one that MySQL remembers; absent = it has forgotten it. */
+  /** The slowest sample that MySQL has kept. Absent if it no longer has one. */
   example: maybe(text),
   plan: maybe(text),
   /** Why there is no plan. */

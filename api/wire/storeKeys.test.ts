@@ -1,4 +1,4 @@
-/** Only what a store reads of a Secret is lent to Jobs elsewhere; whatever it reads is. */
+/** Jobs in other namespaces receive exactly the Secret keys that the store reads. */
 import { expect, test } from "vitest";
 import { readsKey } from "./storeKeys";
 
@@ -15,4 +15,6 @@ test.each<[Parameters<typeof readsKey>[0], string, string, boolean]>([
   ["azure", "env", "AZURE_STORAGE_ACCOUNT=shop\nAZURE_STORAGE_KEY=x", true],
   ["azure", "password", "x", false],
   ["directory", "password", "x", false],
-])("%s, %s", (kind, name, value, expected) => expect(readsKey(kind, name, value)).toBe(expected));
+])("decides whether a store of kind %s reads the Secret key %s", (kind, name, value, expected) =>
+  expect(readsKey(kind, name, value)).toBe(expected),
+);

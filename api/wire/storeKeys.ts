@@ -1,10 +1,10 @@
 /**
- * What a store reads of its Secret, in whatever spelling people and other tools have it. A name is written as
- * `accesskeyid`. A Job of another namespace is lent these keys, and nothing else that the Secret may hold.
+ * The Secret keys from which a store reads its credentials, covering the names that users and other tools
+ * give them. Names are normalised, as in `accesskeyid`. Only these keys are copied for a Job in another
+ * namespace.
  */
 import type { StoreConfig } from "./backups";
 
-/** Of S3, by what is read. */
 export const S3_KEYS = {
   accessKey: ["awsaccesskeyid", "accesskeyid", "accesskey", "s3accesskey", "rootuser", "username"],
   secretKey: [
@@ -15,7 +15,6 @@ export const S3_KEYS = {
   region: ["awsregion", "awsdefaultregion", "region"],
 } as const;
 
-/** Of Azure. */
 export const AZURE_KEYS = {
   account: [
     ...["azurestorageaccount", "azurestorageaccountname", "azureaccountname", "azureblobaccount"],
@@ -32,8 +31,8 @@ export const AZURE_KEYS = {
 export const plainKey = (name: string): string => name.toLowerCase().replace(/[^a-z0-9]/g, "");
 
 /**
- * `aws_access_key_id = …`, `AZURE_STORAGE_KEY=…`: a line of a file of credentials, as the clouds' tools and
- * Velero have them.
+ * Matches a line of a credentials file as used by cloud CLIs and Velero: `aws_access_key_id = …`,
+ * `AZURE_STORAGE_KEY=…`.
  */
 export const CREDENTIAL_LINE = /^[ \t]*(\w+)[ \t]*=[ \t]*(\S+)[ \t]*$/gm;
 
@@ -42,7 +41,7 @@ const NAMES: Readonly<Partial<Record<StoreConfig["kind"], ReadonlySet<string>>>>
   azure: new Set(Object.values(AZURE_KEYS).flat()),
 };
 
-/** Whether a store of this kind reads the key, or one that a file under that name holds. */
+/** Returns true if the Secret entry is a credential for this kind of store, or a file that contains one. */
 export function readsKey(kind: StoreConfig["kind"], name: string, value: string): boolean {
   if (kind === "gcs") return isCloudKey(value);
   const known = NAMES[kind];
@@ -51,7 +50,7 @@ export function readsKey(kind: StoreConfig["kind"], name: string, value: string)
   return [...value.matchAll(CREDENTIAL_LINE)].some(([, one = ""]) => known.has(plainKey(one)));
 }
 
-/** Google's keys are files of JSON, whatever their names. */
+/** Google credentials are JSON files and can have any name. */
 function isCloudKey(value: string): boolean {
   try {
     return typeof (JSON.parse(value) as { readonly type?: unknown } | null)?.type === "string";

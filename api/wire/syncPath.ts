@@ -1,7 +1,6 @@
-/** Files and folders that must outlive a power cut. */
 import { open } from "node:fs/promises";
 
-/** What was written is on the disk; of a folder: its names. */
+/** Flushes a file's content or a directory's entries to disk, so that they survive a power failure. */
 export async function syncPath(path: string): Promise<void> {
   const handle = await open(path, "r");
   try {

@@ -10,7 +10,7 @@ export interface CommitStamp {
   readonly committedAt: string;
 }
 
-/** A run of pieces that belong to one history. Timeline 1 is implicit: its pieces name no timeline. */
+/** A run of segments that belong to one history. Timeline 1 is implicit: its segments name no timeline. */
 export interface Timeline {
   readonly id: number;
   /** When the archiver started it, by the primary's clock. */

@@ -1,4 +1,4 @@
-/** POST /v1/transfer: a leader is asked to hand over. */
+/** POST /v1/transfer: requests a switchover from the leader. */
 import { pipe, transform } from "valibot";
 import {
   fields,
@@ -17,15 +17,14 @@ import {
 const REASON_MAX = 200;
 
 export const TRANSFER = fields({
-  /** Instance name; undefined = the best one. */
+  /** The target instance. Defaults to the best candidate. */
   to: maybe(text),
   reason: pipe(
     name,
     transform((reason) => reason.slice(0, REASON_MAX)),
   ),
   /**
-   * Not while long transactions or a backup's locks would be lost by it, for a minute at most. Absent = at
-   * once.
+   * Defers the switchover for up to a minute while it would interrupt long transactions or a backup's locks.
    */
   spare: maybe(flag),
 });
@@ -37,13 +36,13 @@ export const TRANSFER_ANSWER = variant(
     fields({
       accepted: literal(true),
       term: number,
-      /** Long transactions and locks that are cut off, in words; absent = none. */
+      /** Describes the long transactions and locks that the switchover interrupts, if any. */
       loses: maybe(text),
     }),
     fields({
       accepted: literal(false),
       reason: text,
-      /** It is to be asked again: `reason` is what it waits for. */
+      /** The caller should retry. `reason` says what the leader is waiting for. */
       waits: mark,
     }),
   ],

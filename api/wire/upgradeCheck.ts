@@ -1,4 +1,7 @@
-/** GET /v1/gone/<series>: what of the member's accounts and data a MySQL of that series no longer has. */
+/**
+ * GET /v1/gone/<series>: the features that the member's accounts and data use and that the series has
+ * removed.
+ */
 import { fields, listOf, maybe, text, type MessageOf } from "./schema";
 
 const UPGRADE_FINDING = fields({
@@ -9,7 +12,7 @@ const UPGRADE_FINDING = fields({
 export type UpgradeFinding = MessageOf<typeof UPGRADE_FINDING>;
 
 export const GONE_ANSWER = fields({
-  /** A phrase each, with who uses it and what to do; none = nothing is gone. */
+  /** One message for each removed feature, with the affected objects and the remedy. */
   gone: listOf(text),
   /** The same with details. Absent from agents before 0.4.0, whose check is incomplete. */
   findings: maybe(listOf(UPGRADE_FINDING)),

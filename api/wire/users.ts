@@ -1,31 +1,30 @@
 /**
- * The accounts and databases that people declare (MySQLUser, MySQLDatabase), between the controller and the
- * leader's agent (docs/adr/0011). Port 9443:
- *   GET /v1/accounts                  → AccountsReport
- *   PUT /v1/accounts  WantedAccounts  → AccountsReport; 409 with a reason where this member does not lead
- * The agent keeps the document in memory only: a new leader is sent it anew.
+ * The controller sends the declared accounts and databases (MySQLUser, MySQLDatabase) to the leader's agent
+ * (docs/adr/0011). On port 9443, PUT /v1/accounts takes a DesiredAccounts document, or returns 409 if the
+ * member is not the leader. Both PUT and GET return an AccountsReport. The agent keeps the document only in
+ * memory, so it is sent again to each new leader.
  *
- * What becomes part of a statement and cannot be quoted there, the names of privileges, has letters only.
+ * Privilege names cannot be quoted in SQL, so they are restricted to letters, spaces and underscores.
  */
 import { check, pipe } from "valibot";
 import { count, fields, flag, listOf, mark, matching, maybe, name, oneOf, type MessageOf } from "./schema";
 import { hashes } from "./passwords";
 
 /**
- * An account that the agents make of a Secret of the cluster, while one password follows another. Its state
- * is among the users'.
+ * An account that the agents create from one of the cluster's Secrets, sent during a password rotation. Its
+ * state is reported with the users.
  */
 const WANTED_LOGIN = fields({
   /** "Secret shop-app" */
   owner: name,
-  /** In MySQL. */
+  /** The account name in MySQL. */
   name,
-  /** As of a user. */
+  /** The password hashes, as for a user. */
   hashes: hashes(1),
 });
 export type WantedLogin = MessageOf<typeof WANTED_LOGIN>;
 
-/** Of people's passwords: those of declared users, and of accounts that were made in MySQL. */
+/** The policy applies to declared users and to accounts created directly in MySQL. */
 const PASSWORD_POLICY = fields({
   minLength: maybe(count),
   history: maybe(count),
@@ -37,13 +36,13 @@ const PASSWORD_POLICY = fields({
 export type PasswordPolicy = MessageOf<typeof PASSWORD_POLICY>;
 
 const OWNED_OBJECT = {
-  /** "namespace/name" of the object; noted in MySQL beside what it made. */
+  /** The resource's "namespace/name", which is recorded in MySQL as the owner. */
   owner: name,
-  /** In MySQL. */
+  /** The name in MySQL. */
   name,
-  /** false = to be dropped, where this owner made it. */
+  /** If false, the account or database is dropped, provided that this owner created it. */
   present: flag,
-  /** Whether it takes over what is there already. */
+  /** Whether to take over an existing account or database. */
   adopt: flag,
 };
 
@@ -59,7 +58,7 @@ const WANTED_GRANT = fields({
 export type WantedGrant = MessageOf<typeof WANTED_GRANT>;
 export type Preset = NonNullable<WantedGrant["preset"]>;
 
-/** 0 = none. */
+/** 0 means no limit. */
 const ACCOUNT_LIMITS = fields({
   connections: count,
   queriesPerHour: count,
@@ -75,18 +74,18 @@ const WANTED_USER = pipe(
       listOf(name),
       check((hosts) => hosts.length > 0, "names no host"),
     ),
-    /** Hashes as MySQL stores them: of the password, and of a second one that works as well. */
+    /** The stored hashes of the password and of an optional secondary password. */
     hashes: hashes(0),
     require: oneOf("none", "ssl", "x509"),
     /**
-     * With x509: the one client certificate that opens the account, "/CN=…"; absent = any of the cluster's
-     * CA.
+     * With x509: the required certificate subject, "/CN=…". By default any certificate from the cluster's CA
+     * is accepted.
      */
     subject: maybe(matching(/^\/CN=[A-Za-z0-9_.$-]+$/, "as /CN=name")),
-    /** Nobody replaces its password in time: the policy's lifetime applies to it. */
+    /** The password is not rotated automatically, so the policy's lifetime applies. */
     expires: mark,
     grants: listOf(WANTED_GRANT),
-    /** Names of roles, all of host %. */
+    /** Role names, all with host %. */
     roles: listOf(name),
     limits: ACCOUNT_LIMITS,
     locked: flag,
@@ -100,23 +99,22 @@ export type WantedUser = MessageOf<typeof WANTED_USER>;
 
 const WANTED_DATABASE = fields({
   ...OWNED_OBJECT,
-  /** Absent = the server's default, or as it is. */
+  /** If absent, a new database uses the server's default and an existing one is unchanged. */
   charset: maybe(name),
   collation: maybe(name),
-  /** New tables are encrypted; absent = as the server has it. */
+  /** Whether new tables are encrypted. Defaults to the server's setting. */
   encrypted: maybe(flag),
   readOnly: flag,
 });
 export type WantedDatabase = MessageOf<typeof WANTED_DATABASE>;
 
-/** What is wanted; a whole each time. What is not in it is left alone. */
+/** The complete desired state. Accounts and databases that it does not list are not modified. */
 export const WANTED_ACCOUNTS = fields({
   clusterId: name,
-  /** Names this document; the report says which one is carried out. */
+  /** Identifies this document. The report says which revision is being applied. */
   revision: name,
   users: listOf(WANTED_USER),
   databases: listOf(WANTED_DATABASE),
-  /** Absent = none. */
   policy: maybe(PASSWORD_POLICY),
   /** MySQL Router may accept plain-text logins, and has to know which accounts require TLS. */
   behindRouter: mark,

@@ -1,17 +1,18 @@
 /**
- * Equal data on all members, looked at while clients write (MySQLOperation verify).
+ * Verifies that all members have the same data, while clients keep writing (MySQLOperation verify).
  *
- *   POST /v1/verify    to the leader: begins, or goes on, and says how far it is. It ends when nobody asks
- *   POST /v1/checksum  between agents: one part of one table
+ * - POST /v1/verify to the leader starts or continues a run and returns its progress. A run stops if it is
+ * not polled.
+ * - POST /v1/checksum between agents checksums one chunk of a table.
  */
 import { count, fields, flag, gtids, listOf, maybe, name, text, type MessageOf } from "./schema";
 
 export const VERIFY_REQUEST = fields({
-  /** Another one begins anew. */
+  /** A different ID starts a new run. */
   id: name,
-  /** Absent = all. */
+  /** Defaults to all databases. */
   databases: maybe(listOf(name)),
-  /** The leader is compared with the server outside that it follows, not with the members. */
+  /** Compares the leader with its external source instead of with the other members. */
   outside: maybe(flag),
 });
 export type VerifyRequest = MessageOf<typeof VERIFY_REQUEST>;
@@ -19,26 +20,26 @@ export type VerifyRequest = MessageOf<typeof VERIFY_REQUEST>;
 const FINDING = fields({
   /** "app.orders" */
   table: text,
-  /** Which part of it, in words that show no text of a row. */
+  /** Describes the chunk without revealing text from its rows. */
   part: text,
-  /** What is wrong there, as the end of a sentence. */
+  /** The problem, as a clause to print after a colon. */
   what: text,
 });
 export type VerifyFinding = MessageOf<typeof FINDING>;
 
 export const VERIFY_REPORT = fields({
-  /** Instances whose data are compared, the leader first. */
+  /** The instances being compared, with the leader first. */
   instances: listOf(text),
   tables: count,
   tablesDone: count,
   rows: count,
-  /** The table that it is at. */
+  /** The current table. */
   at: maybe(text),
   different: listOf(FINDING),
   /** What could not be compared. */
   skipped: listOf(FINDING),
   done: flag,
-  /** Why it ended before it was done. */
+  /** Why the run stopped early. */
   failure: maybe(text),
 });
 export type VerifyReport = MessageOf<typeof VERIFY_REPORT>;
@@ -46,20 +47,20 @@ export type VerifyReport = MessageOf<typeof VERIFY_REPORT>;
 export const CHECKSUM_REQUEST = fields({
   database: name,
   table: name,
-  /** Values of the primary key: behind this row … up to and with that one; absent = no end there. */
+  /** The primary key bounds: `after` is exclusive and `upTo` is inclusive. An absent bound is open. */
   after: maybe(listOf(text)),
   upTo: maybe(listOf(text)),
-  /** Only once it has executed these. */
+  /** The member computes the checksum only after it has executed these transactions. */
   gtids,
-  /** It waits no longer for them. */
+  /** How long to wait for `gtids`. */
   waitMs: count,
 });
 export type ChecksumRequest = MessageOf<typeof CHECKSUM_REQUEST>;
 
 export const CHECKSUM_ANSWER = fields({
-  /** It has not executed the set in time. */
+  /** The member did not execute `gtids` in time. */
   late: maybe(flag),
-  /** Columns and key, as a digest; absent = there is no such table. */
+  /** A digest of the columns and the key. Absent if the table does not exist. */
   shape: maybe(text),
   rows: maybe(text),
   sum: maybe(text),
