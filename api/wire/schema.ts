@@ -86,11 +86,11 @@ export const must =
 const mustHidden =
   (expected: string) =>
   ({ input }: Pick<Issue, "input">): string =>
-    `must be ${expected}; got ${input === undefined ? "nothing" : "something else, which is not shown"}`;
+    `must be ${expected}; got ${input === undefined ? "nothing" : "an invalid value (redacted)"}`;
 
 // Scalar schemas
 
-export const text = string(must("a text"));
+export const text = string(must("a string"));
 export const flag = boolean(must("true or false"));
 export const name = custom<string>((value) => typeof value === "string" && value !== "", must("a name"));
 export const gtids = custom<GtidText>(isGtids, must("a set of GTIDs"));
@@ -113,7 +113,7 @@ export const oneOf = <const Words extends PicklistOptions>(...words: Words) =>
 
 /** Accepts any string, because a later release may add values. */
 export const wordOf = <Words extends string>() =>
-  custom<Words>((value) => typeof value === "string", must("a text"));
+  custom<Words>((value) => typeof value === "string", must("a string"));
 
 export const matching = (pattern: RegExp, expected: string) =>
   custom<string>((value) => typeof value === "string" && pattern.test(value), must(expected));
@@ -133,7 +133,7 @@ export const sentence = (most: number) =>
 export const listOf = <Item extends GenericSchema>(item: Item) => array(item, must("a list"));
 
 export const shortListOf = <Item extends GenericSchema>(item: Item, most: number) =>
-  pipe(listOf(item), maxLength(most, must(`a list of ${most} at most`)));
+  pipe(listOf(item), maxLength(most, must(`a list of at most ${most} items`)));
 
 export const mapOf = <Value extends GenericSchema>(value: Value) =>
   pipe(custom<object>(isMap, must("a map")), record(string(), value));
@@ -154,7 +154,7 @@ function wordsFor(schema: object, issue: Issue): string {
   const { message } = schema as { readonly message?: unknown };
   return typeof message === "function"
     ? String(message({ ...issue, path: undefined }))
-    : must("there")(issue);
+    : must("present")(issue);
 }
 
 /** Normalises false to undefined. */

@@ -11,7 +11,7 @@ const SECRET = "hunter2";
 /** `fits` is a valid value, which shows that the rest of the message is valid. */
 const PLACES = [
   {
-    place: "hashes of a user",
+    place: "a user's password hashes",
     field: "users[0].hashes",
     schema: WANTED_ACCOUNTS,
     fits: [HASH],
@@ -27,7 +27,7 @@ const PLACES = [
     }),
   },
   {
-    place: "hashes of a login",
+    place: "a login's password hashes",
     field: "logins[0].hashes",
     schema: WANTED_ACCOUNTS,
     fits: [HASH],
@@ -44,7 +44,7 @@ const PLACES = [
     message: (passwords: unknown) => ({ clusterId: "c", passwords }),
   },
   {
-    place: "token of a recovery",
+    place: "the recovery token",
     field: "token",
     schema: RECOVER_REQUEST,
     fits: SECRET,

@@ -85,7 +85,7 @@ export const SITE_REQUEST = variant("do", [
   /** Pauses writes for `forMs` and returns the committed transactions. */
   fields({ do: literal("close"), forMs: count }),
   /**
-   * Takes writes again at once. With `confirmedEpoch` it opens an unconfirmed leader, provided that its last
+   * Resumes writes immediately. With `confirmedEpoch` it opens an unconfirmed leader, provided that its last
    * site row still has that epoch.
    */
   fields({ do: literal("reopen"), confirmedEpoch: maybe(count) }),

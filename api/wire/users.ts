@@ -50,7 +50,7 @@ const preset = oneOf("readOnly", "readWrite", "owner", "monitor", "cdc", "admin"
 
 const WANTED_GRANT = fields({
   /** shop.*, shop.orders, *.* */
-  scope: matching(/^[^.]+\.[^.]+$/, "as shop.* or shop.orders"),
+  scope: matching(/^[^.]+\.[^.]+$/, "a scope such as shop.* or shop.orders"),
   privileges: maybe(listOf(matching(/^[A-Za-z][A-Za-z_ ]*$/, "the name of a privilege"))),
   preset: maybe(preset),
   grantOption: maybe(flag),
@@ -72,7 +72,7 @@ const WANTED_USER = pipe(
     ...OWNED_OBJECT,
     hosts: pipe(
       listOf(name),
-      check((hosts) => hosts.length > 0, "names no host"),
+      check((hosts) => hosts.length > 0, "must list at least one host"),
     ),
     /** The stored hashes of the password and of an optional secondary password. */
     hashes: hashes(0),
@@ -81,7 +81,7 @@ const WANTED_USER = pipe(
      * With x509: the required certificate subject, "/CN=…". By default any certificate from the cluster's CA
      * is accepted.
      */
-    subject: maybe(matching(/^\/CN=[A-Za-z0-9_.$-]+$/, "as /CN=name")),
+    subject: maybe(matching(/^\/CN=[A-Za-z0-9_.$-]+$/, "a subject such as /CN=name")),
     /** The password is not rotated automatically, so the policy's lifetime applies. */
     expires: mark,
     grants: listOf(WANTED_GRANT),
