@@ -1,10 +1,10 @@
 /**
- * What the API server has of our clusters, by watches: one informer a kind (and namespace, where they are
- * limited). A namespace that refuses them (403) is no reason to know nothing of the others.
+ * A watch-based cache of the clusters' objects, with one informer per kind, and per namespace if the operator
+ * is limited to some. A namespace that denies access (403) does not affect the others.
  *
- * Of Secrets the watch brings no more than that they are there and in which version: anybody may give his own
- * our label, and nobody's are to lie in this memory without need. What the clusters' own hold is read when a
- * run needs it (secretMemory.ts).
+ * Secrets are watched by metadata only, because anyone can put the cluster label on a Secret, and no Secret
+ * should be in memory unnecessarily. The contents of the clusters' own Secrets are read when a reconcile
+ * needs them (secretCache.ts).
  */
 import { LABEL } from "../api/kinds/labels";
 import { MYSQLBACKUPSTORE_KIND } from "../api/kinds/mysqlbackupstore";
@@ -19,13 +19,13 @@ import type { Query, Watchable } from "./port";
 
 const SECRET = { apiVersion: "v1", kind: "Secret" } as const;
 
-/** Of our own kinds, those that a cluster at rest is looked at by. */
+/** The Porpoise kinds that are needed to reconcile a cluster in steady state. */
 const OURS: readonly Query[] = [MYSQLCLUSTER_KIND, MYSQLBACKUPSTORE_KIND].map((kind) => ({
   ...{ apiVersion: API_VERSION, kind },
   trim: withOwnWords,
 }));
 
-/** Of Kubernetes' kinds, what has a cluster's label. */
+/** Selects the objects of a built-in kind that have the cluster label. */
 const ofClusters = ({ apiVersion, kind }: WatchedKind): Query => ({
   ...{ apiVersion, kind, labelled: [LABEL.cluster] },
   ...(kind === SECRET.kind && { metadataOnly: true, trim: nameOnly }),
@@ -35,23 +35,23 @@ export type WatchedKind = Pick<Query, "apiVersion" | "kind">;
 
 export interface CacheOptions {
   readonly hooks: InformerHooks;
-  /** Kubernetes' kinds of which clusters have objects. */
+  /** The built-in kinds of which clusters own objects. */
   readonly kinds: readonly WatchedKind[];
-  /** These only tell: nobody is answered from what is known of them. */
+  /** Queries that only trigger the hooks. Reads are never served from them. */
   readonly told: readonly Query[];
 }
 
-/** Whether one of them brings all of these already: Secrets of clusters, and not those of others. */
+/** True if one of the `known` queries already selects everything that this query does. */
 const isAmong = (known: readonly Query[], { kind, labelled = [] }: Query): boolean =>
   known.some((one) => one.kind === kind && (one.labelled ?? []).every((label) => labelled.includes(label)));
 
 export class Cache {
   private readonly informers: readonly Informer[];
-  /** They only tell: nobody is answered from them. */
+  /** Informers that only trigger the hooks. */
   private readonly heralds: readonly Informer[];
   private readonly secrets = new SecretMemory();
 
-  /** @param namespaces empty = all */
+  /** @param namespaces an empty list means all namespaces */
   constructor(source: Watchable, namespaces: Namespaces, { hooks, kinds, told }: CacheOptions) {
     const gone = (object: KubeObject): void => {
       if (object.kind === SECRET.kind) this.secrets.forget(object);
@@ -66,7 +66,7 @@ export class Cache {
     this.heralds = heralds.map((query) => new Informer(source, query, hooks));
   }
 
-  /** An object was read or written: what a Secret holds is known until a watch says that it has changed. */
+  /** Caches a Secret that was just read or written, until a watch reports that it has changed. */
   remember(object: KubeObject | undefined): void {
     if (object?.kind === SECRET.kind) this.secrets.take(object);
   }
@@ -79,7 +79,7 @@ export class Cache {
     [...this.informers, ...this.heralds].forEach((informer) => informer.stop());
   }
 
-  /** Every watch of this namespace is open. Without one, what is known of it may be old. */
+  /** True if every watch of this namespace is open. Otherwise the cache may be stale. */
   syncedIn(namespace: string | undefined): boolean {
     return this.informers.every(
       ({ query, synced }) =>
@@ -87,7 +87,7 @@ export class Cache {
     );
   }
 
-  /** Waits until every watch is open or refused. @returns false when one is not within `limitMs` */
+  /** Waits until every watch is open or denied. Returns false on timeout. */
   async whenSynced(limitMs: number): Promise<boolean> {
     const endMs = Date.now() + limitMs;
     const isSettled = () => this.informers.every(({ synced, refused }) => synced || refused);
@@ -95,7 +95,7 @@ export class Cache {
     return isSettled();
   }
 
-  /** null = there is none; undefined = the API server has to be asked. */
+  /** Returns null if the object does not exist, and undefined if it must be fetched from the API server. */
   get(ref: Ref): KubeObject | null | undefined {
     const found = this.of(ref).map((informer) => informer.get(ref.namespace, ref.name));
     const object = found.find((one) => one !== null);
@@ -103,13 +103,15 @@ export class Cache {
     return found.includes(undefined) || !this.isWhole(ref) ? undefined : null;
   }
 
-  /** Whether everything of that kind is watched: then what is not there does not exist. */
+  /** True if the kind is watched without a label selector, so that a cache miss proves absence. */
   private isWhole({ apiVersion, kind }: Pick<Ref, "apiVersion" | "kind">): boolean {
     const found = this.of({ apiVersion, kind });
     return found.length > 0 && found.every(({ query }) => query.labelled === undefined);
   }
 
-  /** undefined = such a list is not to be had from here. Of Secrets it has the clusters' own. */
+  /**
+   * Returns undefined if the cache cannot serve the query. A list of Secrets contains only the clusters' own.
+   */
   list(query: Query): readonly KubeObject[] | undefined {
     const informers = this.of(query);
     const cluster = query.labels?.[LABEL.cluster];
@@ -134,7 +136,7 @@ export class Cache {
   }
 }
 
-/** undefined = one of them is not known. */
+/** Returns undefined if any object is missing. */
 function allOf<T extends KubeObject>(objects: readonly (T | undefined)[]): T[] | undefined {
   const known = objects.filter((object) => object !== undefined);
   return known.length === objects.length ? known : undefined;

@@ -1,9 +1,9 @@
 /**
- * The API server, in our words. The narrow rim through which the controller reads and writes Kubernetes.
+ * The Kubernetes API client through which the controller does all its reads and writes.
  *
- * Not kubernetes-fluent-client: its field manager is fixed, it has no time limit and no optimistic lock
- * (pepr.md, Client). Credentials come from @kubernetes/client-node; the requests are plain HTTPS over kept
- * connections, each with a time limit.
+ * kubernetes-fluent-client is not used, because it has a fixed field manager, no timeouts and no optimistic
+ * locking (pepr.md, Client). Credentials come from @kubernetes/client-node, and requests are plain HTTPS over
+ * persistent connections, each with a timeout.
  */
 import { createHash } from "node:crypto";
 import https from "node:https";
@@ -37,7 +37,7 @@ const CLUSTER_SCOPED = new Set([
   "Node",
 ]);
 
-/** Plural of a kind in URLs, by Kubernetes' own rule; every kind we touch follows it. */
+/** Pluralises a kind by Kubernetes' default rule, which every kind used here follows. */
 function plural(kind: string): string {
   const lower = kind.toLowerCase();
   if (lower.endsWith("s")) return `${lower}es`;
@@ -45,10 +45,9 @@ function plural(kind: string): string {
 }
 
 /**
- * Path of a kind's collection, or of one object in it. Names come from people's objects, too.
+ * Returns the API path of a collection or an object. Names may come from users' resources.
  *
- * @throws KubeError when a name would lead elsewhere: `../../other/secrets/key` is another namespace's
- * Secret.
+ * @throws KubeError if a name would escape its path segment, as `../../other/secrets/key` would.
  */
 export function pathOf({ apiVersion, kind, namespace, name }: Omit<Ref, "name"> & { name?: string }): string {
   const root = apiVersion.includes("/") ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
@@ -57,7 +56,7 @@ export function pathOf({ apiVersion, kind, namespace, name }: Omit<Ref, "name"> 
   return `${root}${scope}/${plural(kind)}${name === undefined ? "" : segment(name)}`;
 }
 
-/** What Kubernetes takes as a name in a path, by its own rule; besides, `?` and `#` would end the path. */
+/** Applies Kubernetes' rule for names in paths, and also rejects `?` and `#`, which would end the path. */
 function segmentOf(name: string, kind: string): string {
   if (name !== "" && name !== "." && name !== ".." && !/[/%?#\\\s]/.test(name))
     return encodeURIComponent(name);
@@ -71,7 +70,7 @@ interface Call {
   readonly what: string;
   readonly contentType?: string;
   readonly accept?: string;
-  /** Of the answer. */
+  /** The maximum response size. */
   readonly mostBytes?: number;
   readonly timeoutMs?: number;
   readonly body?: object;
@@ -82,26 +81,27 @@ const BY_NAME = "application/strategic-merge-patch+json";
 const APPLY = "application/apply-patch+yaml"; // JSON is YAML
 
 const metadataOf = (kind: string): string => `application/json;as=${kind};g=meta.k8s.io;v=v1`;
-/** HTTP's own status for it. */
 const TOO_LARGE = 413;
 const UNPROCESSABLE = 422;
 
 /**
- * An overloaded server asks to be left alone: every call waits, and the refused one is sent again so often.
+ * When an overloaded server sends Retry-After, all requests pause, and the rejected one is retried up to this
+ * many times.
  */
 const RETRIES = 3;
 const RETRY_AFTER_MAX_MS = 30_000;
 /**
- * A watch that says nothing for so long is opened anew where it was: it may be dead. Mostly it is not:
- * bookmarks come as etcd tells its progress, on some clusters every ten minutes, and nobody promises any.
+ * A watch that is idle for this long may be dead, so it is reopened at its last resourceVersion. Usually it
+ * is not dead: bookmarks depend on etcd's progress notifications, which come every ten minutes on some
+ * clusters and are not guaranteed.
  */
 const WATCH_SILENCE_MS = 90_000;
 
-/** Where a person asks, and no controller. */
+/** Options for interactive clients such as the kubectl plugin. */
 export interface Manners {
-  /** For each call; 0 = no limit. */
+  /** The timeout of each request. 0 disables it. */
   readonly timeoutMs?: number;
-  /** Hears what admission says to a change that it lets pass. */
+  /** Called with each admission warning for an accepted change. */
   readonly warned?: (text: string) => void;
   /** Called with the method and path of each request. */
   readonly onRequest?: (request: string) => void;
@@ -111,17 +111,17 @@ export interface Manners {
 
 export class HttpKube implements Kube, Watchable {
   private agents = new Map<string, https.Agent>();
-  /** ms since 1970. */
+  /** Unix time in milliseconds. */
   private pausedUntilMs = 0;
 
-  /** @param config credentials; in a pod, its service account's. */
+  /** @param config the credentials, which in a pod are those of its service account */
   constructor(
     private readonly config: KubeConfig,
     private readonly fieldManager: string = MANAGER,
     private readonly manners: Manners = {},
   ) {}
 
-  /** From KUBECONFIG, else ~/.kube/config, else the pod's service account. */
+  /** Loads KUBECONFIG, falling back to ~/.kube/config and then to the pod's service account. */
   static fromEnvironment(fieldManager?: string): HttpKube {
     const config = new KubeConfig();
     config.loadFromDefault();
@@ -150,7 +150,7 @@ export class HttpKube implements Kube, Watchable {
     return (await this.send({ method: "POST", path, body: object, what: `try ${describeRef(ref)}` })) as T;
   }
 
-  /** @param mostBytes a larger object fails */
+  /** @param mostBytes the maximum size of the object */
   async get<T extends KubeObject>(ref: Ref, mostBytes?: number): Promise<T | undefined> {
     const call: Call = { method: "GET", path: pathOf(ref), what: `get ${describeRef(ref)}`, mostBytes };
     return (await absentOn(404, this.send(call))) as T | undefined;
@@ -182,7 +182,7 @@ export class HttpKube implements Kube, Watchable {
 
   async resize(pod: Ref, container: ContainerSize): Promise<void> {
     const path = `${pathOf(pod)}/resize?fieldManager=${this.fieldManager}`;
-    // By their names: a merge patch would replace the whole list of containers.
+    // A strategic merge patch matches containers by name, whereas a JSON merge patch would replace the list.
     const call = { method: "PATCH", path, contentType: BY_NAME } as const;
     await this.send({
       ...call,
@@ -218,7 +218,7 @@ export class HttpKube implements Kube, Watchable {
     const body = { apiVersion: "v1", kind: "DeleteOptions", ...options };
     const call: Call = { method: "DELETE", path: pathOf(ref), body, what: `delete ${describeRef(ref)}` };
     const gone = absentOn(404, this.send(call));
-    // 409: the precondition does not hold, the object that was meant is gone.
+    // 409 means that the UID precondition failed, so the intended object is already gone.
     await (uid === undefined ? gone : absentOn(409, gone));
   }
 
@@ -239,7 +239,7 @@ export class HttpKube implements Kube, Watchable {
     };
     const { resourceVersion, continue: rest } = list.metadata;
     const { apiVersion, kind } = query;
-    // Items of a list carry neither apiVersion nor kind; where they do, it is that of their metadata.
+    // List items have no apiVersion or kind, or those of PartialObjectMetadata.
     const items = (list.items ?? []).map((item) => ({ ...item, apiVersion, kind }));
     const page = { items, resourceVersion, bytes: body.length };
     return { ...page, ...(rest !== undefined && rest !== "" && { next: rest }) };
@@ -256,7 +256,10 @@ export class HttpKube implements Kube, Watchable {
     await alone(options, (own) => follow(url, own, { what, heard, silenceMs: WATCH_SILENCE_MS }));
   }
 
-  /** Lines of a pod's log; `query` is Kubernetes' own, as { container: "mysql", follow: "true" }. */
+  /**
+   * Streams a pod's log. `query` has the API's parameters, for example { container: "mysql", follow: "true"
+   * }.
+   */
   async log(pod: Ref, query: Readonly<Record<string, string>>, heard: TextListener): Promise<void> {
     const what = `read the log of ${describeRef(pod)}`;
     const path = `${pathOf(pod)}/log?${new URLSearchParams(query)}`;
@@ -266,12 +269,12 @@ export class HttpKube implements Kube, Watchable {
     await alone(options, (own) => readText(url, own, { heard, refused }));
   }
 
-  /** What is no object of a kind, as /version. */
+  /** Reads a JSON endpoint that is not a resource, such as /version. */
   read(path: string, timeoutMs?: number): Promise<unknown> {
     return this.send({ method: "GET", path, what: `read ${path}`, timeoutMs });
   }
 
-  /** What is no JSON, as the metrics of a pod. */
+  /** Reads an endpoint that is not JSON, such as a pod's metrics. */
   async text(path: string, timeoutMs?: number): Promise<string> {
     const call: Call = { method: "GET", path, what: `read ${path}`, accept: "*/*", timeoutMs };
     return (await this.ask(call)).body;
@@ -287,7 +290,7 @@ export class HttpKube implements Kube, Watchable {
       try {
         return await this.sendOnce(call);
       } catch (error) {
-        // A call that is refused so was not carried out: it may be sent again whatever it is.
+        // A request that is rejected with Retry-After was not executed, so it is safe to resend.
         const waitMs = error instanceof KubeError ? error.retryAfterMs : undefined;
         if (waitMs === undefined || tries > RETRIES) throw error;
         this.pausedUntilMs = Math.max(this.pausedUntilMs, Date.now() + Math.min(waitMs, RETRY_AFTER_MAX_MS));
@@ -323,10 +326,10 @@ export class HttpKube implements Kube, Watchable {
     this.manners.onRequest?.(`${call.method} ${call.path}`);
     const isPlain = server.startsWith("http:");
     const credentials: https.RequestOptions = {};
-    // As kubectl does: without TLS nobody is shown who asks.
+    // Like kubectl, send no credentials without TLS.
     if (!isPlain) await this.config.applyToHTTPSOptions(credentials);
     const { ca, cert, key, headers, auth, rejectUnauthorized, servername } = credentials;
-    // The library's own agent finds the way through a proxy; it is new for each call.
+    // With a proxy, use the library's agent, which is created for each request.
     const agent =
       (proxyUrl ?? "") === "" && !isPlain
         ? this.agentFor({ ca, cert, key, rejectUnauthorized, servername })
@@ -340,7 +343,7 @@ export class HttpKube implements Kube, Watchable {
     };
   }
 
-  /** One kept pool of connections for each set of credentials. */
+  /** Keeps one connection pool per set of credentials. */
   private agentFor(options: https.AgentOptions): https.Agent {
     const key = createHash("sha256").update(JSON.stringify(options)).digest("hex");
     const agent = this.agents.get(key) ?? new https.Agent({ ...options, keepAlive: true, maxSockets: 16 });
@@ -355,7 +358,7 @@ interface Prepared {
   readonly payload?: string;
 }
 
-/** With a connection that is not from the pool: it would hold a place there for minutes. */
+/** Runs a long request outside the pool, where it would occupy a connection for minutes. */
 async function alone(
   options: https.RequestOptions,
   act: (own: https.RequestOptions) => Promise<void>,
@@ -389,7 +392,7 @@ function contentHeaders(call: Call, payload: string | undefined): Record<string,
   };
 }
 
-/** The server's own sentence; a Status never repeats the object that was sent. */
+/** Returns the message of a Status response, which never includes the submitted object. */
 function refusal({ status, body }: Pick<Answer, "status" | "body">): string {
   try {
     const { message } = JSON.parse(body) as { message?: string };

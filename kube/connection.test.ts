@@ -1,6 +1,5 @@
 /**
- * Calls and watches by a kubeconfig file, to a server and by a proxy on this machine; kubectl takes the same
- * files.
+ * Sends requests and watches to a local server and proxy, using kubeconfig files that kubectl also accepts.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import http from "node:http";
@@ -17,7 +16,7 @@ let authority: TestAuthority;
 let directory: string;
 let server: https.Server;
 let proxy: http.Server;
-/** What was asked of the server, and of the proxy. */
+/** The requests that the server and the proxy have received. */
 let asked: string[];
 let connected: string[];
 
@@ -65,7 +64,7 @@ afterAll(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** By a kubeconfig whose cluster says this beside the CA; a user with a token. */
+/** Creates a client from a kubeconfig with these cluster fields, the CA and a token. */
 function kubeBy(cluster: object, withCa = true): HttpKube {
   const ca = Buffer.from(authority.certificate).toString("base64");
   const file = join(directory, "config");
@@ -86,7 +85,7 @@ const here = (path = ""): string => `https://127.0.0.1:${portOf(server)}${path}`
 const named = { "tls-server-name": "kubernetes.localhost" };
 const retail = { apiVersion: "v1", kind: "Namespace", name: "retail" };
 
-/** One call and one watch. @returns the names that they told */
+/** Returns the object names from one GET and one watch. */
 async function ask(kube: HttpKube): Promise<(string | undefined)[]> {
   const seen: string[] = [];
   const got = await kube.get(retail);
@@ -98,8 +97,8 @@ async function ask(kube: HttpKube): Promise<(string | undefined)[]> {
   return [got?.metadata.name, ...seen];
 }
 
-describe("as kubectl", () => {
-  test("a server below a path, as Rancher's: each call goes there", async () => {
+describe("kubeconfig handling matches kubectl", () => {
+  test("keeps a server's path prefix, as Rancher needs", async () => {
     for (const path of ["/k8s/clusters/c-x", "/k8s/clusters/c-x/"])
       expect(await ask(kubeBy({ server: here(path), "insecure-skip-tls-verify": true }, false))).toEqual([
         "retail",
@@ -110,7 +109,7 @@ describe("as kubectl", () => {
     expect(asked).toEqual([...wanted, ...wanted]);
   });
 
-  test("tls-server-name is whom the certificate must be for", async () => {
+  test("verifies the certificate against tls-server-name", async () => {
     expect(await ask(kubeBy({ server: here(), ...named }))).toEqual(["retail", "retail"]);
     await expect(ask(kubeBy({ server: here() }))).rejects.toThrow("127.0.0.1");
     await expect(ask(kubeBy({ server: here(), "tls-server-name": "other.example" }))).rejects.toThrow(
@@ -118,14 +117,14 @@ describe("as kubectl", () => {
     );
   });
 
-  test("insecure-skip-tls-verify takes any certificate", async () => {
+  test("accepts any certificate with insecure-skip-tls-verify", async () => {
     expect(await ask(kubeBy({ server: here(), "insecure-skip-tls-verify": true }, false))).toEqual([
       "retail",
       "retail",
     ]);
   });
 
-  test("proxy-url: by the proxy alone, which learns no token", async () => {
+  test("tunnels through proxy-url without revealing the token to the proxy", async () => {
     const url = `http://127.0.0.1:${portOf(proxy)}`;
     const by = { server: here("/k8s/clusters/c-x"), ...named, "proxy-url": url };
     expect(await ask(kubeBy(by))).toEqual(["retail", "retail"]);
@@ -133,15 +132,15 @@ describe("as kubectl", () => {
     expect(asked[0]).toBe("Bearer t0ken /k8s/clusters/c-x/api/v1/namespaces/retail");
   });
 
-  test("the same by HTTPS_PROXY", async () => {
-    // The proxy leads each name to the server here.
+  test("tunnels through HTTPS_PROXY", async () => {
+    // The proxy connects every host name to the local server.
     vi.stubEnv("HTTPS_PROXY", `127.0.0.1:${portOf(proxy)}`);
     expect(await ask(kubeBy({ server: "https://kubernetes.localhost" }))).toEqual(["retail", "retail"]);
     expect(connected).toEqual(Array(2).fill("kubernetes.localhost:443"));
   });
 });
 
-describe("which addresses HTTPS_PROXY is for", () => {
+describe("HTTPS_PROXY and NO_PROXY", () => {
   const proxyOf = (server: string, direct?: string) =>
     proxyFor(server, { HTTPS_PROXY: "bastion:8888", ...(direct !== undefined && { no_proxy: direct }) });
 
@@ -151,7 +150,7 @@ describe("which addresses HTTPS_PROXY is for", () => {
     ["https://10.9.8.7:6443", "10.9.9.0/24,10.0.0.0/16,10.9.8.7:443"],
     ["https://notexample.org", "example.org"],
     ["https://[fd00::1]", "10.0.0.0/8,fd01::/16"],
-  ])("%s, NO_PROXY=%s: by it", (server, direct) =>
+  ])("uses the proxy for %s with NO_PROXY=%s", (server, direct) =>
     expect(proxyOf(server, direct)).toBe("http://bastion:8888"),
   );
 
@@ -166,7 +165,10 @@ describe("which addresses HTTPS_PROXY is for", () => {
     ["https://127.0.0.1:6443", undefined],
     ["https://localhost:6443", undefined],
     ["http://api.example", undefined],
-  ])("%s, NO_PROXY=%s: straight", (server, direct) => expect(proxyOf(server, direct)).toBeUndefined());
+  ])("connects directly to %s with NO_PROXY=%s", (server, direct) =>
+    expect(proxyOf(server, direct)).toBeUndefined(),
+  );
 
-  test("without one, straight", () => expect(proxyFor("https://api.example", {})).toBeUndefined());
+  test("connects directly if HTTPS_PROXY is not set", () =>
+    expect(proxyFor("https://api.example", {})).toBeUndefined());
 });

@@ -1,16 +1,16 @@
-/** The way to the API server that a kubeconfig describes, as kubectl takes it. */
+/** Resolves the API server's URL and proxy from a kubeconfig, as kubectl does. */
 import https from "node:https";
 import { BlockList, isIP } from "node:net";
 import type { KubeConfig } from "@kubernetes/client-node";
 
-/** URL of a call. The API server may be below a path: Rancher's are at /k8s/clusters/<id>. */
+/** Keeps any path prefix of the server, such as Rancher's /k8s/clusters/<id>. */
 export function urlOf(server: string, path: string): URL {
   return new URL(`${server.replace(/\/+$/, "")}${path}`);
 }
 
 /**
- * An agent for one long answer, which would hold a place in the pool. One that goes through a proxy is no
- * pool.
+ * Returns an agent for one long request, which would otherwise occupy a pooled connection. A proxy agent is
+ * not pooled, so it is returned unchanged.
  */
 export function apart(agent: https.Agent): https.Agent {
   return agent.constructor === https.Agent ? new https.Agent(agent.options) : agent;
@@ -18,13 +18,10 @@ export function apart(agent: https.Agent): https.Agent {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The library's name for what a pod finds in itself. */
+/** The name that client-node gives to the in-cluster configuration. */
 const OWN_CLUSTER = "inCluster";
 
-/**
- * Clusters of a kubeconfig without a `proxy-url` are reached by HTTPS_PROXY, but for those that NO_PROXY
- * names.
- */
+/** Applies HTTPS_PROXY and NO_PROXY to the kubeconfig's clusters that have no `proxy-url`. */
 export function useProxy(config: KubeConfig, environment: Environment): void {
   config.clusters = config.clusters.map((cluster) => {
     if (cluster.name === OWN_CLUSTER || cluster.proxyUrl !== undefined) return cluster;
@@ -32,7 +29,7 @@ export function useProxy(config: KubeConfig, environment: Environment): void {
   });
 }
 
-/** The proxy that the environment names for an https address; undefined = none. Pure. */
+/** Returns the proxy that the environment sets for an HTTPS server, if any. */
 export function proxyFor(server: string, environment: Environment): string | undefined {
   const named = (name: string): string => environment[name] ?? environment[name.toLowerCase()] ?? "";
   const proxy = named("HTTPS_PROXY");
@@ -52,7 +49,7 @@ interface Entry {
 }
 
 /**
- * An entry of NO_PROXY: `*`, an address, a network (10.0.0.0/8), a name; a port may follow name and address.
+ * An entry is `*`, an address, a network (10.0.0.0/8) or a host name. Addresses and names may have a port.
  */
 function entryOf(written: string): Entry {
   const text = written.trim().toLowerCase();
@@ -65,7 +62,7 @@ function isMeant({ name, port }: Entry, host: string, hostPort: string): boolean
   if (name === "*" || name === host) return true;
   const [network = "", bits] = name.split("/");
   if (bits !== undefined) return isWithin(host, network, Number(bits));
-  // With and without a dot before it, a name means all below it.
+  // A name matches its subdomains, with or without a leading dot.
   return isIP(host) === 0 && host.endsWith(`.${name.replace(/^\*?\./, "")}`);
 }
 

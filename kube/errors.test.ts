@@ -1,4 +1,4 @@
-/** What the API server refuses for good is told in the status; what passes by itself is not. */
+/** Persistent API server rejections appear in the cluster's status, and transient errors do not. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { describeRef, refOf, type KubeObject } from "./objects";
 import { sample } from "../testkit/controller/fakes";
@@ -30,7 +30,7 @@ beforeEach(() => {
   };
 });
 
-/** Runs of the controller that fail, as the work queue has them come again. */
+/** Runs failing reconciles, as the work queue's retries would. */
 async function fail(times: number): Promise<void> {
   for (let i = 0; i < times; i++) await expect(w.run()).rejects.toThrow(refused?.reason);
 }
@@ -46,26 +46,29 @@ const HOLDING = [
 ] as const;
 
 describe("a new cluster", () => {
-  test.each(HOLDING)("%s: a quota forbids it; said once, and gone when it is mended", async (_, of, says) => {
-    refused = { of, status: 403, reason: QUOTA };
-    w.kube.put(sample());
-    await fail(4);
-    const stalled = w.condition("Stalled");
-    expect(stalled).toMatchObject({ status: "True", reason: "QuotaExceeded" });
-    expect(stalled.message).toContain(says + QUOTA);
-    expect(stalled.message).toContain("Raise the quota");
-    expect(w.condition("Ready")).toMatchObject({ status: "False", reason: "QuotaExceeded" });
-    expect(phase()).toBe("Failed");
-    expect(w.events("Refused")).toEqual([stalled.message]);
-    expect(w.kube.all("Event").find((event) => "count" in event && event.count !== 1)).toBeUndefined();
-    refused = undefined;
-    await w.run();
-    expect(w.condition("Stalled").status).toBe("False");
-    expect(phase()).toBe("Creating");
-    expect(w.sets()).toHaveLength(3);
-  });
+  test.each(HOLDING)(
+    "reports a quota that blocks a %s once, and recovers when it is raised",
+    async (_, of, says) => {
+      refused = { of, status: 403, reason: QUOTA };
+      w.kube.put(sample());
+      await fail(4);
+      const stalled = w.condition("Stalled");
+      expect(stalled).toMatchObject({ status: "True", reason: "QuotaExceeded" });
+      expect(stalled.message).toContain(says + QUOTA);
+      expect(stalled.message).toContain("Raise the quota");
+      expect(w.condition("Ready")).toMatchObject({ status: "False", reason: "QuotaExceeded" });
+      expect(phase()).toBe("Failed");
+      expect(w.events("Refused")).toEqual([stalled.message]);
+      expect(w.kube.all("Event").find((event) => "count" in event && event.count !== 1)).toBeUndefined();
+      refused = undefined;
+      await w.run();
+      expect(w.condition("Stalled").status).toBe("False");
+      expect(phase()).toBe("Creating");
+      expect(w.sets()).toHaveLength(3);
+    },
+  );
 
-  test("a policy forbids it: in its own words", async () => {
+  test("quotes the message of a policy that rejects an object", async () => {
     refused = { of: /StatefulSet retail\/shop-1/, status: 400, reason: POLICY };
     w.kube.put(sample());
     await fail(1);
@@ -78,7 +81,7 @@ describe("a new cluster", () => {
     });
   });
 
-  test("what no pod needs does not stop it", async () => {
+  test("is still created if no pod depends on the rejected object", async () => {
     refused = { of: /PodDisruptionBudget/, status: 403, reason: QUOTA };
     w.kube.put(sample());
     await fail(1);
@@ -93,7 +96,7 @@ describe("a new cluster", () => {
     [500, "etcdserver: leader changed"],
     [0, "no answer: timed out"],
     [403, "status unknown for quota: tiny, resources: services"],
-  ])("%i %s passes by itself", async (status, reason) => {
+  ])("is not stalled by the transient error %i %s", async (status, reason) => {
     refused = { of: /Service|StatefulSet/, status, reason };
     w.kube.put(sample());
     await fail(2);
@@ -103,8 +106,8 @@ describe("a new cluster", () => {
   });
 });
 
-describe("a cluster that runs", () => {
-  test("a refused object does not hide a failover", async () => {
+describe("a running cluster", () => {
+  test("still reports a failover while an object is rejected", async () => {
     await w.ready();
     refused = { of: /PodDisruptionBudget/, status: 403, reason: POLICY };
     w.change({ pdb: { maxUnavailable: 2 } });
@@ -115,7 +118,7 @@ describe("a cluster that runs", () => {
     expect(w.condition("Stalled").reason).toBe("Forbidden");
   });
 
-  test("a refused StatefulSet: no pod is restarted before it is applied, and that is what is waited for", async () => {
+  test("restarts no pod while a StatefulSet is rejected, and reports that StatefulSet", async () => {
     await w.ready();
     refused = { of: /StatefulSet retail\/shop-2/, status: 403, reason: POLICY };
     w.change({ resources: { requests: { memory: "2Gi" } } });
@@ -128,7 +131,7 @@ describe("a cluster that runs", () => {
     expect(w.condition("Stalled").message).toContain("StatefulSet retail/shop-2");
   });
 
-  test("the rules are not asked again for it: they refused nothing", async () => {
+  test("is not revalidated when it is stalled by an API server rejection", async () => {
     await w.ready();
     refused = { of: /Service retail\/shop$/, status: 403, reason: POLICY };
     w.kube.objects.delete("Service retail/shop");

@@ -1,68 +1,71 @@
-/** What an error of the API server says about whose fault it is, and what a person has to mend. Pure. */
+/** Classifies API server errors, and describes those that an administrator has to fix. */
 import { KubeError, WatchRefused } from "./port";
 
-/** HTTP status of a request or watch that failed; 0 = no answer came, undefined = the error is not of one. */
+/** Returns 0 if there was no response, and undefined if the error is not from a request or watch. */
 function statusOf(error: unknown): number | undefined {
   return error instanceof KubeError || error instanceof WatchRefused ? error.status : undefined;
 }
 
-/** 403: we have no right to it. Only whoever gives rights can mend that. */
+/** HTTP 403, which only a change of permissions can fix. */
 export function isRefusal(error: unknown): boolean {
   return statusOf(error) === 403;
 }
 
-/** 404 to a list or a watch: nobody has installed such a kind. */
+/** HTTP 404 on a list or watch means that the kind is not installed. */
 export function isAbsentKind(error: unknown): boolean {
   return statusOf(error) === 404;
 }
 
 /**
- * The API server answered that it will not do it: it is not done. Not 404 and 409: those a call gets, too,
- * whose first answer was lost.
+ * True if the request certainly had no effect. 404 and 409 do not count, because a retry also gets them when
+ * the first attempt succeeded but its response was lost.
  */
 export function isUndone(error: unknown): boolean {
   return [400, 403, 422].includes(statusOf(error) ?? 0);
 }
 
-/** Nobody answers, or nobody who can: the API server is away, starts, or is overloaded. */
+/** True if the API server is down, starting or overloaded. */
 export function isAway(error: unknown): boolean {
   const status = statusOf(error);
   return status !== undefined && (status === 0 || status === 429 || status >= 500);
 }
 
 /**
- * The same by an admission webhook that is not there: Kubernetes answers 500, and whoever runs it has to
- * bring it back. Other answers of that kind pass.
+ * Kubernetes returns 500 when an admission webhook is down. Unlike other server errors, this lasts until an
+ * administrator restores the webhook.
  */
 function isUnanswered(error: KubeError): boolean {
   return error.status >= 500 && /failed calling webhook/.test(error.reason);
 }
 
-/** A refusal that will be the same however often it is asked, as condition Stalled says it. */
+/** A rejection that retrying will not fix, as the Stalled condition reports it. */
 export interface Refusal {
   readonly reason: "QuotaExceeded" | "Forbidden";
-  /** One line: what was to be done, what the API server said, what to do. */
+  /** One line with the attempted action, the API server's message and the remedy. */
   readonly message: string;
 }
 
-/** Kubernetes' own words where a ResourceQuota is in the way. */
+/** Kubernetes' messages when a ResourceQuota blocks a request. */
 const OF_QUOTA = /exceeded quota|failed quota|insufficient quota/;
-/** A quota counts what a container does not say. */
+/** A quota covers a resource that a container does not specify. */
 const LACKING = /must specify/;
 /**
- * A 403 all the same: a quota that was made a moment ago has not been counted yet. A pod waits for its former
- * volume to go.
+ * These errors have status 403 but clear up: the usage of a new quota has not been computed yet, or a pod is
+ * waiting for its previous volume to be deleted.
  */
 const PASSING = /status unknown for quota|pvc \S+ is being deleted/;
 /**
- * Of the API server's own rules, which name no object: only a LimitRange gives a container a limit that the
- * spec does not.
+ * This validation error names no object, but only a LimitRange can give a container a limit that the spec
+ * does not set.
  */
 const OF_LIMITS = /must be less than or equal to (cpu|memory|ephemeral-storage) limit/;
-/** A policy may say as much as it likes; what to do comes after it. */
+/** A policy's message may have any length, and the remedy must still fit after it. */
 const REASON_MAX = 500;
 
-/** The same of a pod, which the controller of its StatefulSet was to make: by that one's own words. */
+/**
+ * Classifies the StatefulSet controller's message about a pod that it failed to create. Returns undefined if
+ * it is transient.
+ */
 export function refusalOfPod(said: string): Refusal | undefined {
   if (PASSING.test(said)) return undefined;
   const isOfQuota = OF_QUOTA.test(said);
@@ -80,8 +83,8 @@ function remedyFor(said: string, isOfQuota: boolean): string {
 }
 
 /**
- * Several causes stand in brackets, in another order each time: one sentence must not become a new event with
- * each.
+ * The API server lists causes in random order. Sorting them keeps the message stable, so that it does not
+ * create a new event each time.
  */
 function inOrder(said: string): string {
   return said.replace(/\[((?:spec|metadata)\..*)\]/s, (_, causes: string) => {
@@ -90,7 +93,7 @@ function inOrder(said: string): string {
   });
 }
 
-/** What of these errors does not pass by itself; undefined = all of it does. */
+/** Returns undefined if all the errors are transient. */
 export function refusalOf(errors: readonly unknown[]): Refusal | undefined {
   const lasting = errors
     .flatMap(requestsIn)
@@ -105,7 +108,6 @@ export function refusalOf(errors: readonly unknown[]): Refusal | undefined {
   return { reason: quota === "" ? "Forbidden" : "QuotaExceeded", message: `${quota} ${others}`.trim() };
 }
 
-/** The requests that failed, wherever they are wrapped. */
 function requestsIn(error: unknown): readonly KubeError[] {
   if (error instanceof KubeError) return [error];
   if (error instanceof AggregateError) return error.errors.flatMap(requestsIn);
@@ -113,8 +115,7 @@ function requestsIn(error: unknown): readonly KubeError[] {
 }
 
 /**
- * In an order of their own: who was answered first must not make another sentence, and another event, each
- * time.
+ * Sorts the errors, so that the order of the responses does not change the message and create a new event.
  */
 function told(errors: readonly KubeError[], remedy: string): string {
   if (errors.length === 0) return "";

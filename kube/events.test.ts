@@ -14,12 +14,12 @@ interface Event extends KubeObject {
   readonly message: string;
 }
 
-test("the same thing told again is the same event, counted; another cluster's and another sentence are not", async () => {
+test("increments the count of a repeated event, and creates a new one for another cluster or message", async () => {
   const kube = new FakeKube();
   const shop = sample();
   await recordEvents({ kube }, shop, [quorumLost], at(0));
   await recordEvents({ kube }, shop, [quorumLost], at(5));
-  // Another controller, which remembers nothing.
+  // A restarted controller has no memory of earlier events.
   await recordEvents({ kube }, structuredClone(shop), [quorumLost], at(9));
   await recordEvents(
     { kube },
@@ -38,7 +38,7 @@ test("the same thing told again is the same event, counted; another cluster's an
   ]);
 });
 
-test("each is a line of the log; one that cannot be stored fails nobody", async () => {
+test("logs each event, and does not fail if one cannot be stored", async () => {
   const lines: string[] = [];
   const line = (level: string) => (details: object, message: string) =>
     void lines.push(`${level} ${message} ${JSON.stringify(details)}`);

@@ -1,4 +1,4 @@
-/** Kubernetes events about an object of ours, each also a line of the log. */
+/** Records Kubernetes events about Porpoise resources, and logs each one. */
 import { createHash } from "node:crypto";
 import { type ClusterEvent, EVENTS } from "../api/kinds/events";
 import { MANAGER } from "../api/kinds/labels";
@@ -10,14 +10,14 @@ import { rfc3339 } from "./time";
 import type { Kube } from "./port";
 import { errorText } from "../api/kinds/errorText";
 
-/** Kubernetes refuses longer ones. */
+/** Kubernetes rejects longer messages. */
 const MESSAGE_MAX = 1_024;
 
 type About = Pick<ApiObject, "apiVersion" | "kind" | "metadata">;
 
 /**
- * The event as an object. Its name is that of its words: the same thing told again is the same object with a
- * higher count, over restarts too, until Kubernetes forgets it after an hour. Pure.
+ * The event's name is a hash of its content. A repeated event therefore increments the count of the same
+ * object, even across restarts, until Kubernetes deletes it after an hour.
  */
 export function eventObject(
   about: About,
@@ -44,19 +44,22 @@ export function eventObject(
   };
 }
 
-/** An event that somebody else told, as far as it is read. */
+/** The fields that Porpoise reads from other components' events. */
 export interface ToldEvent extends KubeObject {
   readonly type?: string;
   readonly reason?: string;
   readonly message?: string;
   readonly involvedObject?: { readonly uid?: string; readonly kind?: string; readonly name?: string };
-  /** When it was told last: one of them, by who told it. */
+  /** One of the next three fields has the time of the last occurrence, depending on the reporter. */
   readonly lastTimestamp?: string | null;
   readonly eventTime?: string | null;
   readonly series?: { readonly lastObservedTime?: string } | null;
 }
 
-/** What is told of objects, by fields as `involvedObject.uid`. Who may not read it knows all the rest. */
+/**
+ * Lists events by fields such as `involvedObject.uid`. Errors give an empty list, since events are only
+ * supplementary.
+ */
 export function readEvents(
   kube: Pick<Kube, "list">,
   namespace: string | undefined,
@@ -72,13 +75,12 @@ export const EVENT_RIGHTS: Right = {
   why: "reports what it does and counts repetitions; lists them because only events say why a pod does not start",
 };
 
-/** Where events are told. */
 export interface EventSink {
   readonly kube: Pick<Kube, "create" | "get" | "patch">;
   readonly log?: Log;
 }
 
-/** Tells the events; one that cannot be told is not worth a failed reconcile. */
+/** A failure to store an event is logged and does not fail the reconcile. */
 export async function recordEvents(
   { kube, log }: EventSink,
   about: About,

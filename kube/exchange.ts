@@ -1,6 +1,6 @@
 /**
- * One request of the API server and its whole answer, with a limit of time and of size: what tenants store
- * comes back in it.
+ * Sends one request to the API server and buffers the response. Time and size are limited, because responses
+ * contain tenants' data.
  */
 import http, { type IncomingMessage } from "node:http";
 import https from "node:https";
@@ -9,23 +9,22 @@ export interface Answer {
   readonly status: number;
   readonly body: string;
   readonly retryAfterMs?: number;
-  /** What admission said to it, in its order. */
+  /** Admission warnings, in order. */
   readonly warnings: readonly string[];
 }
 
-/** What an answer may take; without it, what the controller bears. */
+/** The defaults suit the controller. */
 export interface Limits {
   readonly mostBytes?: number;
-  /** 0 = no limit. */
+  /** 0 disables the timeout. */
   readonly timeoutMs?: number;
 }
 
-/** Longer than a slow webhook (10 s) is not worth waiting for: the work queue comes again. */
+/** Allows for a slow webhook (10 s). Waiting longer is pointless, because the work queue retries. */
 const CALL_TIMEOUT_MS = 15_000;
-/** No object is as large; a list that is comes in smaller parts (lists.ts). */
+/** No object is this large, and a list that is gets fetched in smaller pages (lists.ts). */
 const ANSWER_MAX_BYTES = 8 * 2 ** 20;
 
-/** The answer is larger than one is read. */
 export class TooLong extends Error {
   constructor(mostBytes: number) {
     super(`the answer is longer than ${mostBytes / 2 ** 20} MiB`);
@@ -33,7 +32,7 @@ export class TooLong extends Error {
   }
 }
 
-/** @throws TooLong; any error of the connection */
+/** @throws ResponseTooLargeError, or a connection error. */
 export function exchange(
   url: URL,
   payload: string | undefined,
@@ -69,11 +68,11 @@ export function exchange(
   });
 }
 
-/** `kubectl proxy` and some gateways on the same machine speak without TLS. */
+/** `kubectl proxy` and some local gateways use plain HTTP. */
 export const requestOf = ({ protocol }: URL): typeof https.request =>
   protocol === "http:" ? http.request : https.request;
 
-/** Each is `299 - "text"`; Kubernetes escapes quotes and backslashes in it. */
+/** Each header has the form `299 - "text"`, with quotes and backslashes escaped. */
 function warningsOf({ headersDistinct }: IncomingMessage): readonly string[] {
   const quoted = (headersDistinct["warning"] ?? []).flatMap((line) => [
     // Node reads headers as Latin-1.
@@ -84,7 +83,7 @@ function warningsOf({ headersDistinct }: IncomingMessage): readonly string[] {
   return quoted.map(([, text = ""]) => text.replace(/\\(.)/g, "$1"));
 }
 
-/** Seconds, as Kubernetes sends them with 429 and 503; undefined without. */
+/** Kubernetes sends Retry-After, in seconds, with 429 and 503. */
 function retryAfterMs({ statusCode, headers }: IncomingMessage): number | undefined {
   const seconds = Number(headers["retry-after"]);
   const asksForIt = statusCode === 429 || statusCode === 503;

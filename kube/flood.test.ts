@@ -1,6 +1,6 @@
 /**
- * One tenant stores thousands of large objects: what is read and kept of them has an end, and the others
- * notice nothing.
+ * When one tenant stores thousands of large objects, the controller's reads and memory stay bounded and other
+ * tenants are unaffected.
  */
 import { describe, expect, test } from "vitest";
 import { LABEL } from "../api/kinds/labels";
@@ -22,7 +22,7 @@ const object = (namespace: string, name: string, size = 0, kind = "Pod"): KubeOb
     data: "x".repeat(size),
   }) as KubeObject;
 
-/** An API server with these objects, whose answers have at most `most` characters. */
+/** A fake API server that serves these objects and fails on responses above a size limit. */
 class Server implements Watchable {
   readonly asked: { limit: number; next?: string }[] = [];
   constructor(
@@ -72,16 +72,16 @@ const many = (count: number, size: number, namespace = "sales") =>
   Array.from({ length: count }, (_, i) => object(namespace, `p${i}`, size));
 
 describe("a list", () => {
-  test("comes in parts of fifty, and in smaller ones where those would be too long", async () => {
+  test("is fetched in pages of 50, or smaller pages if those are too large", async () => {
     const small = await informed(many(120, 10));
     expect(small.server.asked.map(({ limit }) => limit)).toEqual([50, 50, 50]);
     const large = await informed(many(30, 1_000), 5_000);
     expect(large.listed).toHaveLength(30);
-    // 50 and 13 are too many; then it knows.
+    // Pages of 50 and 13 are too large. The size that worked is then reused.
     expect(large.server.asked.slice(0, 5).map(({ limit }) => limit)).toEqual([50, 13, 4, 4, 4]);
   });
 
-  test("has an end where its objects are kept whole, and none where little is kept of them", async () => {
+  test("has a size limit unless its objects are trimmed", async () => {
     const huge = many(60, 1_000_000);
     const read = (part: { limit: number; next?: string }) =>
       new Server(huge, 8_000_000).page({ kind: "Pod" } as Query, part);
@@ -91,7 +91,7 @@ describe("a list", () => {
     expect(await readAll(read, { trim }, () => false)).toHaveLength(60);
   });
 
-  test("that took so long that its rest is not known any more begins anew", async () => {
+  test("restarts when its continue token has expired", async () => {
     let expired = 1;
     const read = async ({ next }: { next?: string }): Promise<Page> => {
       if (next !== undefined && expired-- > 0) throw new Error("expired");
@@ -105,8 +105,8 @@ describe("a list", () => {
   });
 });
 
-describe("what is kept of a namespace", () => {
-  test("has an end: of what is over it the API server is asked, of others it is not", async () => {
+describe("a namespace's cache", () => {
+  test("falls back to the API server above its quota, without affecting other namespaces", async () => {
     const { informer } = await informed([...many(200, 90_000), object("retail", "shop-0-0", 10_000)]);
     expect(informer.size).toBe(201);
     expect(informer.get("sales", "p0")).toBeDefined();
@@ -116,7 +116,7 @@ describe("what is kept of a namespace", () => {
     expect(informer.of("retail", "shop")).toHaveLength(1);
   });
 
-  test("what is too large is still there by its name, and hides no other", async () => {
+  test("keeps the name of an oversized object and still serves the others", async () => {
     const cluster = (name: string, size: number) => ({
       ...object("sales", name, size, "MySQLCluster"),
       apiVersion: "porpoise.dev/v1",
@@ -138,7 +138,7 @@ describe("what is kept of a namespace", () => {
     expect(cache.get({ ...all, namespace: "sales", name: "none" })).toBeNull();
   });
 
-  test("has no object that is larger than any of ours", async () => {
+  test("does not store an oversized object", async () => {
     const { informer } = await informed([object("sales", "large", 1_000_000)]);
     expect(informer.get("sales", "large")).toBeUndefined();
   });
@@ -180,7 +180,7 @@ describe("Secrets", () => {
     return { cache, queries };
   }
 
-  test("are watched without what they hold; that is known when it was read, until they change", async () => {
+  test("are watched by metadata only, and cached from a read until they change", async () => {
     const app = secret("shop-app", "Tr0ub4dor");
     const { cache, queries } = await cached(app);
     expect(queries.filter(({ kind }) => kind === "Secret").every((query) => query.metadataOnly)).toBe(true);
@@ -193,7 +193,7 @@ describe("Secrets", () => {
     expect(cache.list(of)).toBeUndefined();
   });
 
-  test("that bear a cluster's label and are none of its own are never asked for", async () => {
+  test("are not fetched or cached merely because they have a cluster's label", async () => {
     const own = secret("shop-app", "Tr0ub4dor");
     const { cache } = await cached(own, ...Array.from({ length: 300 }, (_, i) => secret(`a${i}`, "x")));
     cache.remember(own);
@@ -202,7 +202,7 @@ describe("Secrets", () => {
     expect(cache.get({ ...of, name: "a1" })).toBeUndefined();
   });
 
-  test("a cluster finds its own among thousands that somebody labelled so", async () => {
+  test("of a cluster are found among a thousand others with its label", async () => {
     const kube = new FakeKube();
     for (let i = 0; i < 1_000; i++) kube.put(secret(`a${i}`, "x"));
     kube.put(secret("shop-app", "own"));
@@ -213,7 +213,7 @@ describe("Secrets", () => {
     expect([...found.keys()]).toEqual(["shop-app"]);
   });
 
-  test("of others do not make a password be forgotten that a log must hide", () => {
+  test("in other namespaces cannot evict a password from log redaction", () => {
     const secrecy = new Secrecy();
     secrecy.learn(secret("shop-app", "Tr0ub4dor&3"));
     for (let i = 0; i < 30_000; i++) secrecy.learn(secret(`a${i}`, `value-${i}`, { namespace: "sales" }));
@@ -224,7 +224,7 @@ describe("Secrets", () => {
   });
 });
 
-test("annotations of any size are not kept, ours are", () => {
+test("trimming keeps only Porpoise's annotations", () => {
   const annotations = { note: "x".repeat(200_000), "porpoise.dev/cluster-id": "id" };
   const { metadata, ...rest } = sample();
   const cluster = { ...rest, metadata: { ...metadata, annotations } };

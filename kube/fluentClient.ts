@@ -1,6 +1,7 @@
 /**
- * What runtime-patches.ts repairs of kubernetes-fluent-client: it has its own packages, and does not hand
- * them out. In a module that stands alone they are in the bundle (images/standalone.ts).
+ * Exposes the internals of kubernetes-fluent-client that runtime-patches.ts patches. The library has its own
+ * copies of its dependencies and does not export them. A standalone module bundles them
+ * (images/standalone.ts).
  */
 import { createRequire } from "node:module";
 import type { WatchEvents } from "./watches";

@@ -1,4 +1,4 @@
-/** What stands under one of a cluster's names and is not its own stays as it is, and is told. */
+/** An object that has one of a cluster's names but another owner is left unchanged and reported. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
 import { Applier } from "./apply";
@@ -16,7 +16,7 @@ const API: Readonly<Record<string, string>> = {
   EndpointSlice: "discovery.k8s.io/v1",
 };
 
-/** An object that somebody else made; of that cluster, or of none. */
+/** Builds an object that belongs to the given cluster, or to none. */
 function foreign(kind: string, name: string, cluster?: string): KubeObject {
   const labels = { app: "web", ...(cluster !== undefined && { "porpoise.dev/cluster": cluster }) };
   const metadata = { name, namespace: "retail", uid: `foreign-${name}`, labels };
@@ -31,7 +31,7 @@ beforeEach(() => {
 
 const stored = (object: KubeObject) => JSON.stringify(world.kube.find(describeRef(refOf(object))));
 
-/** A cluster that is made beside the object; twice, as the controller comes again. */
+/** Creates a cluster alongside the object and reconciles twice. Returns the object's original JSON. */
 async function madeBeside(object: KubeObject, spec: MySQLClusterSpec = {}): Promise<string> {
   world.kube.put(object);
   const before = stored(object);
@@ -58,8 +58,8 @@ const BESIDE = [
   ["PodDisruptionBudget", "shop"],
 ] as const;
 
-describe("a cluster made beside what was there before", () => {
-  test.each(HOLDING)("%s %s: it stays as it is, no pod is made", async (kind, name) => {
+describe("a new cluster with a pre-existing object", () => {
+  test.each(HOLDING)("leaves %s %s unchanged and creates no pods", async (kind, name) => {
     const object = foreign(kind, name);
     const before = await madeBeside(object);
     expect(stored(object)).toBe(before);
@@ -77,7 +77,7 @@ describe("a cluster made beside what was there before", () => {
     expect(world.events("Refused")).toHaveLength(1);
   });
 
-  test.each(BESIDE)("%s %s: it stays as it is, everything else is made", async (kind, name) => {
+  test.each(BESIDE)("leaves %s %s unchanged and creates everything else", async (kind, name) => {
     const object = foreign(kind, name);
     const before = await madeBeside(object);
     expect(stored(object)).toBe(before);
@@ -86,7 +86,7 @@ describe("a cluster made beside what was there before", () => {
     expect(world.cluster().status?.phase).toBe("Creating");
   });
 
-  test.each([...HOLDING, ...BESIDE])("%s %s gone: it goes on by itself", async (kind, name) => {
+  test.each([...HOLDING, ...BESIDE])("continues automatically once %s %s is deleted", async (kind, name) => {
     const object = foreign(kind, name);
     await madeBeside(object);
     await world.kube.delete(refOf(object));
@@ -99,7 +99,7 @@ describe("a cluster made beside what was there before", () => {
     });
   });
 
-  test("labelled by its owner, it is taken over", async () => {
+  test("adopts the object once it has the cluster's label", async () => {
     const object = foreign("ConfigMap", "shop-config");
     await madeBeside(object);
     const labels = { "porpoise.dev/cluster": "shop" };
@@ -110,7 +110,7 @@ describe("a cluster made beside what was there before", () => {
     expect(stored(object)).toContain("my.cnf");
   });
 
-  test("two at once are both told", async () => {
+  test("reports two conflicting objects together", async () => {
     world.kube.put(foreign("ConfigMap", "shop-config"));
     await madeBeside(foreign("Service", "shop"));
     expect(world.condition("Stalled").message).toMatch(
@@ -119,8 +119,8 @@ describe("a cluster made beside what was there before", () => {
   });
 });
 
-describe("a concern that failed", () => {
-  test("names the strangers that it met, and no pod is made on them", async () => {
+describe("when a reconciler fails", () => {
+  test("its foreign objects are still reported and block pod creation", async () => {
     world.kube.refused.add("Service retail/shop-replicas");
     world.kube.put(foreign("Service", "shop-primary"));
     world.kube.put(sample());
@@ -129,7 +129,7 @@ describe("a concern that failed", () => {
     expect(world.condition("Stalled").message).toContain("Service retail/shop-primary is not ours");
   });
 
-  test("did not come to see whose everything is: no pod is made before it did", async () => {
+  test("no pods are created until it has checked the ownership of its objects", async () => {
     world.kube.put(sample());
     const list = world.kube.list.bind(world.kube);
     world.kube.list = async (query) => {
@@ -143,7 +143,7 @@ describe("a concern that failed", () => {
     expect(world.sets()).toHaveLength(3);
   });
 
-  test("left a running cluster without its options: its StatefulSets stay, no pod is restarted", async () => {
+  test("a running cluster's StatefulSets and pods stay unchanged until the ConfigMap is applied", async () => {
     await world.ready({ config: { innodb_page_cleaners: 2 } });
     const sets = () => JSON.stringify(world.kube.all("StatefulSet").map(({ metadata }) => metadata));
     const before = sets();
@@ -157,7 +157,7 @@ describe("a concern that failed", () => {
     expect(world.condition("Available").status).toBe("True");
   });
 
-  test("what cannot be looked at holds the StatefulSets that are applied with it", async () => {
+  test("StatefulSets that depend on a failed object are not applied", async () => {
     world.kube.refused.add("ServiceAccount retail/shop");
     world.kube.put(sample());
     await expect(world.run()).rejects.toThrow("refused by the test");
@@ -165,12 +165,12 @@ describe("a concern that failed", () => {
   });
 });
 
-describe("another cluster's", () => {
+describe("a name conflict with another cluster", () => {
   test.each([
     ["Service", "shop-primary", "shop-primary"],
     ["Service", "shop-replicas", "shop-replicas"],
     ["Service", "shop-instances", "shop-instances"],
-  ])("%s %s", async (kind, name, owner) => {
+  ])("leaves %s %s unchanged and names its cluster", async (kind, name, owner) => {
     const object = foreign(kind, name, owner);
     const before = await madeBeside(object);
     expect(stored(object)).toBe(before);
@@ -179,7 +179,7 @@ describe("another cluster's", () => {
     );
   });
 
-  test("a pool's names: the instances and the other pools are made", async () => {
+  test("blocks only the affected read replica pool", async () => {
     world.kube.put(foreign("StatefulSet", "shop-eu-0", "shop-eu"));
     const object = foreign("Service", "shop-eu", "shop-eu");
     const before = await madeBeside(object, { readReplicas: [{ name: "eu" }, { name: "us" }] });
@@ -193,8 +193,8 @@ describe("another cluster's", () => {
   });
 });
 
-describe("a cluster that runs", () => {
-  test("its ConfigMap is another's now: no pod is restarted on it, what runs is looked after", async () => {
+describe("a running cluster", () => {
+  test("restarts no pods but is still managed when its ConfigMap becomes foreign", async () => {
     await world.ready();
     const object = foreign("ConfigMap", "shop-config");
     world.kube.put(object);
@@ -212,7 +212,7 @@ describe("a cluster that runs", () => {
     expect(world.cluster().status?.primary).toBe("shop-0");
   });
 
-  test("a rule that comes with a release does not end it for a Service beside it", async () => {
+  test("is not revalidated against newer rules when it is stalled by a foreign Service", async () => {
     await world.ready();
     world.kube.put(foreign("Service", "shop"));
     world.nowMs += 30_000;
@@ -228,7 +228,7 @@ describe("a cluster that runs", () => {
     expect(asked).toEqual([]);
   });
 
-  test("one of its own that lost the label gets it back", async () => {
+  test("restores the label of an object that it owns", async () => {
     await world.ready();
     const ref = { apiVersion: "v1", kind: "Service", namespace: "retail", name: "shop" };
     await world.kube.patch(ref, { metadata: { labels: { "porpoise.dev/cluster": null } } });
@@ -240,7 +240,7 @@ describe("a cluster that runs", () => {
     });
   });
 
-  test("the slice of a pool that goes is deleted only if it is the cluster's", async () => {
+  test("does not delete a foreign EndpointSlice when a pool is removed", async () => {
     await world.ready({ readReplicas: [{ name: "eu" }] });
     world.kube.put(foreign("EndpointSlice", "shop-eu"));
     world.change({});
@@ -253,7 +253,7 @@ describe("a cluster that runs", () => {
   test.each([
     ["without a label, in which its instance has its data, goes with it", undefined, 1, "goes with it"],
     ["of another cluster stays, and is said to", "other", 0, "stays"],
-  ])("where volumes go with their instance, one %s", async (_, owner, gone, said) => {
+  ])("with scaleIn: delete, %s", async (_, owner, gone, said) => {
     await world.ready();
     world.kube.put(foreign("PersistentVolumeClaim", "data-shop-2-0", owner));
     world.change({ instances: 2, storage: { scaleIn: "delete" } });
@@ -268,13 +268,13 @@ describe("a cluster that runs", () => {
   const AGENT = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-agent" };
   const agentSecret = () => JSON.stringify(world.kube.find("Secret retail/shop-agent"));
 
-  /** Restored: neither label nor owner. */
+  /** Removes the label and owner, as a restore from a backup would. */
   async function unlabel(name: string): Promise<void> {
     const bare = { labels: { "porpoise.dev/cluster": null }, ownerReferences: null };
     await world.kube.patch({ ...AGENT, name }, { metadata: bare });
   }
 
-  test("its agents' certificate that lost its label is renewed: its own CA signed it", async () => {
+  test("renews an unlabelled agent certificate that its own CA signed", async () => {
     await world.ready();
     await unlabel("shop-agent");
     const before = agentSecret();
@@ -288,7 +288,7 @@ describe("a cluster that runs", () => {
     expect(world.condition("Available").status).toBe("True");
   });
 
-  test("one that the user's CA signed is not written, and the agents are asked with it while it is good", async () => {
+  test("uses an unlabelled agent certificate from the user's CA until it expires, without overwriting it", async () => {
     await world.ready();
     await unlabel("shop-ca");
     await unlabel("shop-agent");
@@ -303,7 +303,7 @@ describe("a cluster that runs", () => {
     expect(world.condition("Available").status).toBe("Unknown");
   });
 
-  test("its certificate's Secret is another's now: it is read, and not written", async () => {
+  test("reads but does not write a TLS Secret that has become foreign", async () => {
     await world.ready();
     const object = foreign("Secret", "shop-tls");
     world.kube.put(object);
@@ -322,7 +322,7 @@ describe("a cluster that runs", () => {
     expect(world.condition("Available").status).toBe("True");
   });
 
-  test("deleted: slices of its names that are not its own stay", async () => {
+  test("leaves foreign EndpointSlices in place when it is deleted", async () => {
     await world.ready();
     world.kube.put(foreign("EndpointSlice", "shop-primary"));
     world.kube.put(foreign("EndpointSlice", "shop-replicas", "shop"));
@@ -345,7 +345,7 @@ describe("applier", () => {
     return { ...object, metadata: { name: "shop", namespace: "retail", labels }, spec } as KubeObject;
   };
 
-  test("what a watch knows is not asked for, and what is at rest costs nothing", async () => {
+  test("does not fetch objects that a watch has cached", async () => {
     const kube = new FakeKube();
     let gets = 0;
     let nowMs = 0;
@@ -371,7 +371,7 @@ describe("applier", () => {
     expect(gets).toBe(1);
   });
 
-  test.each(["ServiceAccount", "Role"])("rights are not bound to or by a foreign %s", async (kind) => {
+  test.each(["ServiceAccount", "Role"])("creates no RoleBinding for a foreign %s", async (kind) => {
     const kube = new FakeKube();
     kube.put(foreign(kind, "shop"));
     const all = ["ServiceAccount", "Role", "RoleBinding"].map((one) => ours(one));

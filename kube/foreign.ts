@@ -1,13 +1,12 @@
 /**
- * Whose an object is. Ours is what bears this cluster's label; whatever else stands under one of our names (a
- * Service that was there before, an ingress's certificate, an object of cluster shop-primary next to cluster
- * shop) is foreign: it is neither written, nor adopted, nor deleted, and condition Stalled says what is in
- * the way. Everything that the controller applies passes foreignObjectAt (apply.ts, tls/), everything that it
- * deletes by its name alone deleteOwn.
+ * Object ownership. An object belongs to a cluster if it has the cluster's label. Any other object with a
+ * name that the cluster needs is foreign: for example a pre-existing Service, an ingress's certificate, or an
+ * object of cluster shop-primary next to cluster shop. A foreign object is never written, adopted or deleted,
+ * and the Stalled condition reports it. The controller checks everything that it applies with
+ * findForeignObject (apply.ts, tls/), and uses deleteIfOwnedByCluster whenever it deletes by name alone.
  *
- * Two things without a label are ours by what they are: a certificate that the cluster's own CA signed
- * (tls/), and the volume in which the pod of one of its own StatefulSets has its data (instances/retire.ts,
- * operations/).
+ * Two kinds of unlabelled object also belong to the cluster: a certificate signed by its CA (tls/), and the
+ * data volume of a pod of one of its StatefulSets (instances/retire.ts, operations/).
  */
 import { LABEL } from "../api/kinds/labels";
 import { VOTERS, type GroupName } from "../api/kinds/members";
@@ -16,28 +15,28 @@ import { describeRef, refOf, type KubeObject, type Ref } from "./objects";
 import type { Kube } from "./port";
 
 /**
- * Whose pods run on an object: options, certificates, rights, a Service that publishes them. Said by what
- * wants the object.
+ * The pods that depend on an object, such as their configuration, certificates, permissions or Service. The
+ * reconciler that applies the object declares this.
  */
 export type Dependents = "every pod" | "no pod" | { readonly group: GroupName };
 
-/** An object under one of our names that is not ours. */
+/** An object that has a name which the cluster needs, but does not belong to the cluster. */
 export interface ForeignObject {
   readonly ref: Ref;
-  /** The cluster whose it is; absent = nobody's that we know. */
+  /** The other cluster that owns the object, if any. */
   readonly cluster?: string;
-  /** Whose pods would run on it: none of them is made or restarted. */
+  /** The pods that would depend on the object. They are not created or restarted. */
   readonly dependents: Dependents;
 }
 
-/** Whether pods of this group are among them. Pure. */
 export function includes(dependents: Dependents, group: GroupName): boolean {
   return typeof dependents === "string" ? dependents === "every pod" : dependents.group === group;
 }
 
 /**
- * The object that stands where `wanted` is to be, unless it is the same cluster's. One that lost its label
- * but is still owned by the same MySQLCluster goes with it anyway: it is ours, and gets the label back. Pure.
+ * Returns the stored object as foreign unless it belongs to the same cluster. An object that has lost its
+ * label but is still owned by the same MySQLCluster would be garbage-collected with it, so it is not foreign
+ * and gets its label back.
  */
 export function foreignObjectAt(
   stored: KubeObject | undefined,
@@ -57,12 +56,15 @@ function isOwnedAlike(stored: KubeObject, wanted: Pick<KubeObject, "metadata">):
   );
 }
 
-/** Whether one of them keeps the pods of this group from being made or restarted. Pure. */
+/** True if a foreign object prevents this group's pods from being created or restarted. */
 export function arePodsBlocked(foreign: readonly ForeignObject[] | undefined, group: GroupName): boolean {
   return foreign?.some(({ dependents }) => includes(dependents, group)) ?? false;
 }
 
-/** What condition Stalled says: each object, whose it is, what to do; undefined without any. Pure. */
+/**
+ * Returns the Stalled message with each object's owner and the remedy, or undefined if there are no foreign
+ * objects.
+ */
 export function foreignObjectsText(
   foreign: readonly ForeignObject[] | undefined,
   c: string,
@@ -74,8 +76,8 @@ export function foreignObjectsText(
 }
 
 /**
- * Deletes what bears the cluster's label; whatever else has that name stays. The object that was looked at,
- * no other.
+ * Deletes the object only if it has the cluster's label. The UID precondition protects a replacement that is
+ * created after the check.
  */
 export async function deleteOwn(kube: Pick<Kube, "get" | "delete">, ref: Ref, c: string): Promise<void> {
   const stored = await kube.get<KubeObject>(ref);
