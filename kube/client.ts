@@ -60,8 +60,8 @@ export function pathOf({ apiVersion, kind, namespace, name }: Omit<Ref, "name"> 
 function segmentOf(name: string, kind: string): string {
   if (name !== "" && name !== "." && name !== ".." && !/[/%?#\\\s]/.test(name))
     return encodeURIComponent(name);
-  const message = `no object can have this name; got ${JSON.stringify(name)}`;
-  throw new KubeError(UNPROCESSABLE, `path of ${kind}`, message);
+  const message = `${JSON.stringify(name)} is not a valid Kubernetes object name`;
+  throw new KubeError(UNPROCESSABLE, `look up ${kind}`, message);
 }
 
 interface Call {
@@ -147,7 +147,12 @@ export class HttpKube implements Kube, Watchable {
   async tryOut<T extends KubeObject>(object: T): Promise<T> {
     const ref = refOf(object);
     const path = `${pathOf({ ...ref, name: undefined })}?fieldManager=${this.fieldManager}&dryRun=All`;
-    return (await this.send({ method: "POST", path, body: object, what: `try ${describeRef(ref)}` })) as T;
+    return (await this.send({
+      method: "POST",
+      path,
+      body: object,
+      what: `dry-run create ${describeRef(ref)}`,
+    })) as T;
   }
 
   /** @param mostBytes the maximum size of the object */
@@ -309,7 +314,7 @@ export class HttpKube implements Kube, Watchable {
     const startMs = Date.now();
     const answer = await exchange(url, payload, options, limits).catch((cause: unknown) => {
       if (cause instanceof TooLong) throw new KubeError(TOO_LARGE, call.what, cause.message, { cause });
-      throw new KubeError(0, call.what, `no answer: ${errorText(cause)}`, { cause });
+      throw new KubeError(0, call.what, `no response: ${errorText(cause)}`, { cause });
     });
     this.manners.onResponse?.(`${call.method} ${call.path}`, answer.status, Date.now() - startMs);
     if (answer.status >= 300) {
@@ -322,7 +327,7 @@ export class HttpKube implements Kube, Watchable {
 
   private async prepare(call: Call): Promise<Prepared> {
     const { server, proxyUrl } = this.config.getCurrentCluster() ?? {};
-    if (server === undefined) throw new KubeError(0, call.what, "no cluster in the Kubernetes configuration");
+    if (server === undefined) throw new KubeError(0, call.what, "the kubeconfig has no current cluster");
     this.manners.onRequest?.(`${call.method} ${call.path}`);
     const isPlain = server.startsWith("http:");
     const credentials: https.RequestOptions = {};

@@ -76,8 +76,8 @@ describe("a new cluster", () => {
       status: "True",
       reason: "Forbidden",
       message:
-        `The API server refuses to apply StatefulSet retail/shop-1: ${POLICY}. ` +
-        "Change the rule or right that it names, or what the spec asks for; then it goes on by itself.",
+        `The API server rejected the request to apply StatefulSet retail/shop-1: ${POLICY}. ` +
+        "Fix the policy, webhook or permission named in this error, or change the spec; Porpoise retries automatically.",
     });
   });
 
@@ -94,7 +94,7 @@ describe("a new cluster", () => {
     [409, "the object has been modified"],
     [429, "too many requests"],
     [500, "etcdserver: leader changed"],
-    [0, "no answer: timed out"],
+    [0, "no response: timed out"],
     [403, "status unknown for quota: tiny, resources: services"],
   ])("is not stalled by the transient error %i %s", async (status, reason) => {
     refused = { of: /Service|StatefulSet/, status, reason };

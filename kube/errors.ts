@@ -69,17 +69,17 @@ const REASON_MAX = 500;
 export function refusalOfPod(said: string): Refusal | undefined {
   if (PASSING.test(said)) return undefined;
   const isOfQuota = OF_QUOTA.test(said);
-  const message = `${oneLine(inOrder(said))}. ${remedyFor(said, isOfQuota)}; then it goes on by itself.`;
+  const message = `${oneLine(inOrder(said))}. ${remedyFor(said, isOfQuota)}; the pod is then created automatically.`;
   return { reason: isOfQuota ? "QuotaExceeded" : "Forbidden", message };
 }
 
 function remedyFor(said: string, isOfQuota: boolean): string {
   if (OF_LIMITS.test(said))
-    return "A LimitRange of this namespace gives the limit: set spec.resources.limits";
-  if (!isOfQuota) return "Change the rule that it names, or what the spec asks for";
+    return "The limit comes from a LimitRange in this namespace: set spec.resources.limits";
+  if (!isOfQuota) return "Change the policy named in this error, or change the spec to comply with it";
   return LACKING.test(said)
-    ? "Set it in spec.resources"
-    : "Raise the quota, or ask for less in spec.resources";
+    ? "Set the required requests and limits in spec.resources"
+    : "Raise the quota, or request less in spec.resources";
 }
 
 /**
@@ -99,10 +99,13 @@ export function refusalOf(errors: readonly unknown[]): Refusal | undefined {
     .flatMap(requestsIn)
     .filter((error) => (isUndone(error) || isUnanswered(error)) && !PASSING.test(error.reason));
   const isOfQuota = ({ reason }: KubeError): boolean => OF_QUOTA.test(reason);
-  const quota = told(lasting.filter(isOfQuota), "Raise the quota, or delete what it counts and nobody needs");
+  const quota = told(
+    lasting.filter(isOfQuota),
+    "Raise the quota, or delete unused objects that count towards it",
+  );
   const others = told(
     lasting.filter((error) => !isOfQuota(error)),
-    "Change the rule or right that it names, or what the spec asks for",
+    "Fix the policy, webhook or permission named in this error, or change the spec",
   );
   if (lasting.length === 0) return undefined;
   return { reason: quota === "" ? "Forbidden" : "QuotaExceeded", message: `${quota} ${others}`.trim() };
@@ -120,7 +123,7 @@ function requestsIn(error: unknown): readonly KubeError[] {
 function told(errors: readonly KubeError[], remedy: string): string {
   if (errors.length === 0) return "";
   const each = errors.map(({ what, reason }) => `to ${what}: ${oneLine(inOrder(reason))}`);
-  return `The API server refuses ${[...new Set(each)].sort().join("; ")}. ${remedy}; then it goes on by itself.`;
+  return `The API server rejected the request ${[...new Set(each)].sort().join("; ")}. ${remedy}; Porpoise retries automatically.`;
 }
 
 const oneLine = (said: string): string => said.replace(/\s+/g, " ").replace(/\.$/, "").slice(0, REASON_MAX);

@@ -50,6 +50,6 @@ test("logs each event, and does not fail if one cannot be stored", async () => {
   await recordEvents({ kube, log }, sample(), [quorumLost], at(0));
   expect(lines).toEqual([
     `warn ${quorumLost.message} {"cluster":"retail/shop","reason":"QuorumLost"}`,
-    'warn event not stored {"cluster":"retail/shop","reason":"QuorumLost","error":"403"}',
+    'warn failed to record the event {"cluster":"retail/shop","reason":"QuorumLost","error":"403"}',
   ]);
 });

@@ -95,7 +95,7 @@ export async function recordEvents(
     else log?.info(details, message);
     await store(kube, eventObject(about, event, now)).catch((error: unknown) => {
       const why = errorText(error);
-      log?.warn({ ...details, error: why }, "event not stored");
+      log?.warn({ ...details, error: why }, "failed to record the event");
     });
   }
 }

@@ -70,7 +70,7 @@ describe("a new cluster with a pre-existing object", () => {
       message:
         `${kind} retail/${name} is not ours (no label porpoise.dev/cluster: shop): left alone. ` +
         "Delete it; or label it so, then it is overwritten and goes with the cluster. " +
-        "Until then no pod is made or restarted.",
+        "No pods are created or restarted until this is resolved.",
     });
     expect(world.condition("Ready")).toMatchObject({ status: "False", reason: "NameTaken" });
     expect(world.cluster().status?.phase).toBe("Failed");
@@ -189,7 +189,7 @@ describe("a name conflict with another cluster", () => {
       "porpoise.dev/cluster": "shop-eu",
     });
     expect(world.condition("Stalled").message).toContain("Service retail/shop-eu belongs to cluster shop-eu");
-    expect(world.condition("Stalled").message).not.toContain("no pod");
+    expect(world.condition("Stalled").message).not.toContain("No pods");
   });
 });
 
@@ -251,8 +251,8 @@ describe("a running cluster", () => {
   });
 
   test.each([
-    ["without a label, in which its instance has its data, goes with it", undefined, 1, "goes with it"],
-    ["of another cluster stays, and is said to", "other", 0, "stays"],
+    ["deletes an instance's unlabelled data volume", undefined, 1, "goes with it"],
+    ["keeps another cluster's volume and reports that", "other", 0, "stays"],
   ])("with scaleIn: delete, %s", async (_, owner, gone, said) => {
     await world.ready();
     world.kube.put(foreign("PersistentVolumeClaim", "data-shop-2-0", owner));
