@@ -10,7 +10,7 @@ const pod = (name: string, version: number): KubeObject => ({
   metadata: { name, namespace: "n", resourceVersion: String(version), labels: { [LABEL.cluster]: "shop" } },
 });
 
-/** A server whose lists and watches the test answers. */
+/** A fake API server whose lists and watches the test controls. */
 class Server implements Watchable {
   items: KubeObject[] = [];
   lists = 0;
@@ -68,7 +68,7 @@ async function begun(items: KubeObject[]) {
 
 const names = (objects: readonly KubeObject[]) => objects.map(({ metadata }) => metadata.name).sort();
 
-test("knows what was listed, then what the watch says", async () => {
+test("an informer caches the initial list and applies watch events", async () => {
   const { server, informer, changed } = await begun([pod("a", 1), pod("b", 2)]);
   expect(changed).toEqual([]);
   server.say("ADDED", pod("c", 11));
@@ -80,7 +80,7 @@ test("knows what was listed, then what the watch says", async () => {
   informer.stop();
 });
 
-test("a watch that breaks goes on where it was, and meanwhile nothing is known for sure", async () => {
+test("an informer resumes a broken watch at the last version and is not synced meanwhile", async () => {
   const { server, informer, failed } = await begun([pod("a", 1)]);
   server.say("BOOKMARK", { ...pod("", 20) });
   server.breaks(new Error("cut"));
@@ -92,7 +92,7 @@ test("a watch that breaks goes on where it was, and meanwhile nothing is known f
   informer.stop();
 });
 
-test("a watch that the server ends after a while is opened again, and nothing is unknown meanwhile", async () => {
+test("an informer stays synced while it reopens a watch that the server closed normally", async () => {
   const { server, informer, failed } = await begun([pod("a", 1)]);
   await new Promise((wake) => setTimeout(wake, 1_050));
   const seen: boolean[] = [];
@@ -103,7 +103,7 @@ test("a watch that the server ends after a while is opened again, and nothing is
   informer.stop();
 });
 
-test("a version that is too old is listed anew: what went meanwhile is told", async () => {
+test("an informer relists after a 410 and reports the changes that it missed", async () => {
   const { server, informer, changed } = await begun([pod("a", 1), pod("b", 2)]);
   server.items = [pod("b", 2), pod("c", 3)];
   server.breaks(new WatchRefused(410, "watch Pod"));
@@ -113,7 +113,7 @@ test("a version that is too old is listed anew: what went meanwhile is told", as
   informer.stop();
 });
 
-test("an object that leaves the cluster's label leaves the cluster", async () => {
+test("an informer reindexes an object whose cluster label changes", async () => {
   const { server, informer } = await begun([pod("a", 1)]);
   const other = pod("a", 11);
   server.say("MODIFIED", { ...other, metadata: { ...other.metadata, labels: { [LABEL.cluster]: "web" } } });

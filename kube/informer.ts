@@ -1,14 +1,13 @@
 /**
- * All objects of one kind as the API server has them, kept up to date by a watch: what a cluster at rest is
- * looked at by, so that thousands of them cost no calls. Whoever writes reads the API server itself
+ * Caches all objects of one kind and keeps them up to date with a watch, so that reconciling thousands of
+ * clusters in steady state needs no API requests. A reconcile that writes reads from the API server instead
  * (cachedRun.ts).
  *
- * A watch that ends is resumed where it ended; one that cannot be (410) is begun anew with a list. While
- * there is none, `synced` is false: what is known then may be old.
+ * A watch that ends is resumed at its last resourceVersion, or after a relist if that has expired (410).
+ * While no watch is open, `synced` is false and the cache may be stale.
  *
- * How much tenants store is theirs to say; how much of it is kept here is not. Of an object that is too
- * large, or of a namespace that has had its share, only the names are: whoever asks for one of them asks the
- * API server.
+ * Memory is bounded however much tenants store. For an oversized object, or one beyond its namespace's quota,
+ * only the name is cached, and readers must fetch it from the API server.
  */
 import { LABEL } from "../api/kinds/labels";
 import type { KubeObject } from "./objects";
@@ -18,37 +17,36 @@ import { nameOnly, withoutManagers } from "./trim";
 import { WatchRefused, type Page, type Query, type Watchable, type WatchEvent } from "./port";
 
 export interface InformerHooks {
-  /** Appeared, changed or went; not those of the first list. */
+  /** Called when an object is added, changed or deleted, except during the initial list. */
   changed(object: KubeObject): void;
-  /** A list brought a change that the watch had not told. */
+  /** Called when a relist finds a change that the watch missed. */
   missed?(query: Query): void;
-  /** Went; after `changed`. */
+  /** Called after `changed` when an object is deleted. */
   gone?(object: KubeObject): void;
-  /** One of the first list. */
+  /** Called for each object of the initial list. */
   listed?(object: KubeObject): void;
-  /** A list or watch failed; the next try comes by itself. */
+  /** Called when a list or watch fails. The informer retries automatically. */
   failed(query: Query, error: unknown): void;
-  /** A list, an event or a bookmark came. */
+  /** Called when a watch opens or delivers an event or bookmark. */
   alive?(query: Query): void;
 }
 
-/** Objects in one part of a list. */
 const PAGE = 50;
-/** In JSON. A pod has 10 KB, a cluster of many instances less than 100. */
+/** Measured as JSON. A pod takes 10 KB, and a cluster with many instances less than 100 KB. */
 const OBJECT_MAX = 100_000;
-/** Enough to open a watch again; what is known then is no older than this. */
+/** How long the cache counts as synced while a watch is reopened, and therefore how stale it can be. */
 const RESUME_MS = 5_000;
 const BACKOFF_MS = { first: 500, max: 15_000 } as const;
 /**
- * Without rights (403) or the kind (404) nothing is to be had until somebody gives them: it is seen within a
- * minute.
+ * Missing permissions (403) or a missing kind (404) need an administrator, so retrying once a minute is
+ * enough.
  */
 const REFUSED_MS = 60_000;
 
 interface Kept {
   readonly object: KubeObject;
   readonly bytes: number;
-  /** Not only its name. */
+  /** False if only the object's name is cached. */
   readonly isWhole: boolean;
 }
 
@@ -61,7 +59,8 @@ export class Informer {
   private version = "";
   private isOpen = false;
   /**
-   * ms since 1970; until then a watch that the server ended as it must (after minutes) is being opened again.
+   * The deadline (Unix milliseconds) for reopening a watch that the server closed normally, as it does every
+   * few minutes.
    */
   private resumesUntilMs = 0;
   private failures = 0;
@@ -73,12 +72,12 @@ export class Informer {
     private readonly hooks: InformerHooks,
   ) {}
 
-  /** What is known is what the API server has, but for what is on its way. */
+  /** True if the cache matches the API server, apart from events in flight. */
   get synced(): boolean {
     return this.isOpen || Date.now() < this.resumesUntilMs;
   }
 
-  /** The last try was refused for want of rights, or there is no such kind. */
+  /** True if the last attempt was forbidden or the kind does not exist. */
   get refused(): boolean {
     return this.isRefused;
   }
@@ -87,7 +86,7 @@ export class Informer {
     return this.objects.size;
   }
 
-  /** Begins; it never ends by itself. */
+  /** Runs until `stop` is called. */
   start(): void {
     void this.keep();
   }
@@ -96,24 +95,27 @@ export class Informer {
     this.stopping.abort();
   }
 
-  /** null = there is none; undefined = there is one that is not kept. */
+  /** Returns null if the object does not exist, and undefined if only its name is cached. */
   get(namespace: string | undefined, name: string): KubeObject | null | undefined {
     const kept = this.objects.get(keyOf(namespace, name));
     if (kept === undefined) return null;
     return kept.isWhole ? kept.object : undefined;
   }
 
-  /** undefined = not all of them are kept. */
+  /** Returns undefined unless all objects are fully cached. */
   all(): KubeObject[] | undefined {
     return wholeOf([...this.objects.values()]);
   }
 
-  /** All of them, those that are not kept by their names. */
+  /** Returns all objects, with name-only stubs for those that are not fully cached. */
   named(): KubeObject[] {
     return [...this.objects.values()].map(({ object }) => object);
   }
 
-  /** Objects with the cluster's label in this namespace; undefined = not all of them are kept. */
+  /**
+   * Returns the namespace's objects with this cluster label, or undefined unless all of them are fully
+   * cached.
+   */
   of(namespace: string | undefined, cluster: string): KubeObject[] | undefined {
     const keys = this.ofCluster.get(keyOf(namespace, cluster)) ?? [];
     return wholeOf([...keys].flatMap((key) => this.objects.get(key) ?? []));
@@ -143,13 +145,13 @@ export class Informer {
       },
       event: (event) => this.take(event),
     });
-    // A server that ends every watch at once (it shuts down) is not asked again at once.
+    // Back off if the server closes every watch immediately, as it does while shutting down.
     const isBrief = Date.now() - sinceMs < 1_000;
     this.failures = isBrief ? this.failures + 1 : 0;
     if (!isBrief) this.resumesUntilMs = Date.now() + RESUME_MS;
   }
 
-  /** 410: what happened meanwhile is not known any more. */
+  /** After a 410 the missed events are no longer available, so the next attempt relists. */
   private lost(error: unknown): void {
     if (this.stopping.signal.aborted) return;
     this.failures += 1;
@@ -186,7 +188,7 @@ export class Informer {
   private take({ type, object }: WatchEvent): void {
     this.hooks.alive?.(this.query);
     if (type === "ERROR") {
-      // Mostly 410 within the stream: begin anew.
+      // This is usually a 410 within the stream, which requires a relist.
       this.version = "";
       throw new Error(object.message ?? "watch ended with an error");
     }
@@ -224,7 +226,7 @@ export class Informer {
     this.link(key, object);
   }
 
-  /** @returns what it was */
+  /** Returns the removed object. */
   private forget(key: string): KubeObject | undefined {
     const kept = this.objects.get(key);
     if (!kept) return undefined;

@@ -1,21 +1,19 @@
 /**
- * Lists in parts that one can hold. How large objects are is their owners' choice: whoever fills a namespace
- * must not end the process for all others.
+ * Reads lists in pages of bounded size. Tenants choose how large their objects are, and one that fills a
+ * namespace must not exhaust the controller's memory.
  */
 import type { KubeObject } from "./objects";
 import type { Page, Query } from "./port";
 
-/** One part of a list: at most so many objects, from `next` on. */
+/** Reads at most `limit` objects, starting at the continue token `next`. */
 export type ReadPart = (options: { readonly limit: number; readonly next?: string }) => Promise<Page>;
 
-/** Objects of one part of a list that is read at once. */
 const PART = 500;
-/** Of objects that are kept whole: more than any cluster has. */
+/** Applies to untrimmed lists, and is more than any cluster needs. */
 const WHOLE_MAX_BYTES = 32 * 2 ** 20;
-/** The rest of a list is only known for some minutes: then it begins anew. */
+/** A continue token expires after a few minutes, and the list must then restart. */
 const BEGINNINGS = 3;
 
-/** A list was longer than one holds. */
 export class TooMuch extends Error {
   constructor(mostBytes: number) {
     super(`more than ${mostBytes / 2 ** 20} MiB of them; delete what nobody needs`);
@@ -24,8 +22,8 @@ export class TooMuch extends Error {
 }
 
 /**
- * A part as large as it may be: where `read` finds it too long (`isTooLong`), fewer objects at a time. What
- * comes says how many fit.
+ * Reads a page, and retries with fewer objects while the response is too large. The result's `limit` is the
+ * page size that worked.
  */
 export async function readFitting(
   read: ReadPart,
@@ -41,7 +39,10 @@ export async function readFitting(
   }
 }
 
-/** All of it, or the first `most`; trimmed as it comes, else no more than one holds. @throws TooMuch */
+/**
+ * Reads all objects or the first `most`, trimming each as it arrives.
+ * @throws ListTooLargeError if an untrimmed list exceeds the size limit.
+ */
 export async function readAll(
   read: ReadPart,
   { trim, most = Infinity, mostBytes = WHOLE_MAX_BYTES }: Pick<Query, "trim" | "most" | "mostBytes">,

@@ -21,31 +21,31 @@ const shown = () => JSON.stringify(lines);
 
 beforeEach(() => void (lines.length = 0));
 
-describe("secrecy", () => {
+describe("Secret redaction", () => {
   const base64 = (value: string) => Buffer.from(value).toString("base64");
   const secrecy = new Secrecy();
   secrecy.learn({
     data: { password: base64("Tr0ub4dor&3"), username: base64("application"), short: base64("abc") },
   });
 
-  test("a value is hidden in every form, names are not", () => {
+  test("redacts a password as plain text and as Base64, but not a user name", () => {
     const said = `refused: Tr0ub4dor&3 of application (${base64("Tr0ub4dor&3")}), abc`;
     expect(secrecy.hide(said)).toBe("refused: [hidden] of application ([hidden]), abc");
   });
 
-  test("an address is a name, unless it has a password", () => {
+  test("redacts a JDBC URL only if it contains a password", () => {
     const [plain, full] = ["jdbc:mysql://shop/app?sslMode=VERIFY_CA", "jdbc:mysql://shop/app?password=a%2Fb"];
     for (const address of [plain, full]) secrecy.learn({ data: { "jdbc-url": base64(address) } });
     expect(secrecy.hide(`${plain} ${full}`)).toBe(`${plain} [hidden]`);
   });
 
-  test("private keys, in clear and in Base64, known or not", () => {
+  test("redacts unknown private keys as plain text and as Base64", () => {
     const key =
       "-----BEGIN PRIVATE KEY-----\nMIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQg\n-----END PRIVATE KEY-----";
     expect(secrecy.hide(`got ${key} and ${base64(key)}!`)).toBe("got [hidden] and [hidden]!");
   });
 
-  test("however deep in a line's details, in errors too", () => {
+  test("redacts nested log fields and errors", () => {
     const error = new Error("mysql says Tr0ub4dor&3");
     discreet(log, secrecy).warn({ cluster: "a/b", error, list: ["Tr0ub4dor&3"], count: 2 }, "x Tr0ub4dor&3");
     expect(lines).toEqual([
@@ -58,7 +58,7 @@ describe("secrecy", () => {
   });
 });
 
-/** An API server that quotes what it refuses. */
+/** An API server that quotes a password in its error message. */
 class Talkative extends FakeKube {
   override async apply<T extends KubeObject>(object: T): Promise<T> {
     if (object.kind !== "ConfigMap") return super.apply(object);
@@ -67,7 +67,7 @@ class Talkative extends FakeKube {
   }
 }
 
-test("a Secret's value in an API server's refusal reaches neither log nor event nor status", async () => {
+test("a Secret value in an API server error is redacted in the log, events and status", async () => {
   const [kube, secrecy] = [new Talkative(), new Secrecy()];
   const api = redactedKube(kube, secrecy);
   const ports = {
@@ -99,7 +99,7 @@ test("a Secret's value in an API server's refusal reaches neither log nor event 
   expect(JSON.stringify(kube.find("Event e"))).not.toContain(password);
 });
 
-test("a decision is one line, a run that changes nothing is none; a failure names its concern and when it comes again", async () => {
+test("logs one line per decision, nothing for a no-op reconcile, and the failing reconciler on an error", async () => {
   const kube = new FakeKube();
   kube.put(sample());
   const metrics = makeMetrics({ depth: () => 0, oldestMs: () => 0, watches: () => [], namespaces: () => [] });

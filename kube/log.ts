@@ -1,8 +1,8 @@
 import type { Secret } from "./objects";
 /**
- * The controller's log: one line a decision, none for a run that changes nothing, each with component,
- * cluster (namespace/name), concern and reason where it has one. What the controller reads of Secrets never
- * comes out of it, whatever an error quotes.
+ * The controller's log. It has one line per decision and none for a reconcile that changes nothing. Each line
+ * has the keys component, cluster (namespace/name), concern and reason, where they apply. Values from Secrets
+ * are always redacted, even when an error quotes them.
  */
 
 export interface Log {
@@ -11,31 +11,31 @@ export interface Log {
   error(details: object, message: string): void;
 }
 
-/** Shorter values are words: hiding every "app" would hide the rest as well. */
+/** Shorter values are common words, and redacting every "app" would make the log unreadable. */
 const VALUE_MIN = 6;
-/** Longer ones are certificates and keys: found by their form. */
+/** Longer values are certificates and keys, which are recognised by their format. */
 const VALUE_MAX = 256;
-/**
- * Values of a Secret that are remembered, those it had before among them: an old password still opens what
- * runs.
- */
+/** Includes a Secret's previous values, because an old password may still be valid. */
 const OF_SECRET_MAX = 64;
-/** Of a namespace; then its longest unread Secrets go. Nobody makes the others' passwords be forgotten. */
+/**
+ * Above this, the namespace's least recently read Secrets are evicted. One tenant cannot evict another's
+ * passwords.
+ */
 const OF_NAMESPACE_MAX = 8_000;
 const HIDDEN = "[hidden]";
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g;
 /** "LS0tLS1CRUdJTi" is the Base64 of "-----BEGIN". */
 const ENCODED_KEY = /LS0tLS1CRUdJTi[A-Za-z0-9+/=]{40,}/g;
 
-/** Keys in Secrets that hold no secret, but words that a sentence needs. */
+/** Secret keys whose values are not sensitive and are needed in messages. */
 const PUBLIC = /(^|-)(username|user|host|port|provider|php-dsn|jdbc-url|endpoint|database|ca\.crt|tls\.crt)$/;
 
-/** Knows what must not be said. */
+/** Remembers the values of Secrets and removes them from text. */
 export class Secrecy {
   /** By namespace, then by the Secret's name. */
   private readonly values = new Map<string, Map<string, readonly string[]>>();
 
-  /** The Secret's values, in clear and in Base64, are hidden from now on. */
+  /** Redacts the Secret's values from now on, both as plain text and as Base64. */
   learn({ data = {}, metadata }: Pick<Secret, "data"> & Partial<Pick<Secret, "metadata">>): void {
     const { namespace = "", name = "" } = metadata ?? {};
     const secrets = this.values.get(namespace) ?? new Map<string, readonly string[]>();
@@ -51,7 +51,6 @@ export class Secrecy {
     }
   }
 
-  /** The text without them. */
   hide(text: string): string {
     let shown = text.replace(PRIVATE_KEY, HIDDEN).replace(ENCODED_KEY, HIDDEN);
     for (const secrets of this.values.values())
@@ -64,14 +63,13 @@ export class Secrecy {
 function secretsIn(data: Readonly<Record<string, string>>): string[] {
   return Object.entries(data).flatMap(([key, encoded]) => {
     const clear = Buffer.from(encoded, "base64").toString();
-    // A MySQLUser's jdbc-url has its login.
+    // A MySQLUser's jdbc-url includes its password.
     if (PUBLIC.test(key) && !clear.includes("password=")) return [];
     const forms = [clear, encoded];
     return forms.filter(({ length }) => length >= VALUE_MIN && length <= VALUE_MAX);
   });
 }
 
-/** The log with every text in it hidden where it must be. */
 export function discreet(log: Log, secrecy: Secrecy): Log {
   const clean = (details: object) => hidden(details, secrecy) as object;
   return {

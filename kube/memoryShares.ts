@@ -1,9 +1,6 @@
-/**
- * What is kept in memory of tenants' objects, each namespace's within its share: one that stores much costs
- * the others nothing.
- */
+/** Limits the memory used to cache each namespace's objects, so that one tenant cannot affect the others. */
 
-/** In JSON: the pods of some 800 instances. */
+/** Measured as JSON. This is enough for the pods of about 800 instances. */
 const SHARE = 8_000_000;
 
 export class Shares {
@@ -11,7 +8,7 @@ export class Shares {
 
   constructor(private readonly share = SHARE) {}
 
-  /** @returns whether so much more may be kept of the namespace; then it counts */
+  /** Reserves the bytes and returns true if they fit into the namespace's quota. */
   take(namespace: string, bytes: number): boolean {
     const total = (this.taken.get(namespace) ?? 0) + bytes;
     if (total > this.share) return false;

@@ -1,23 +1,21 @@
-/** The API server, with every request to it counted. */
+/** Wraps the Kubernetes client to record metrics for its requests. */
 import { wrapKube } from "./wrap";
 import { type Kube, KubeError } from "./port";
 
-/** A request and its answer. */
 export interface ApiCall {
   readonly verb: "apply" | "create" | "get" | "list" | "patch" | "patch-status" | "resize" | "delete";
   readonly kind: string;
-  /** HTTP status; 0 = no answer came. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number;
   readonly seconds: number;
 }
 
-/** `kube`, with each call told to `hear`. */
 export function meteredKube(kube: Kube, hear: (call: ApiCall) => void): Kube {
   const count = async <T>(
     verb: ApiCall["verb"],
     { kind }: { readonly kind: string },
     call: Promise<T>,
-    /** What the port's own answer says of the status. */
+    /** Derives the HTTP status from the client's return value. */
     statusOf: (answer: T) => number = () => 200,
   ): Promise<T> => {
     const startMs = performance.now();

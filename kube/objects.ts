@@ -11,7 +11,7 @@ export interface KubeObject {
   readonly metadata: Metadata;
 }
 
-/** An object of client-node's type T with our metadata: complete enough to apply. */
+/** client-node's type T with the required fields of KubeObject, so that it can be applied. */
 export type Built<T> = Omit<T, "apiVersion" | "kind" | "metadata"> & KubeObject;
 
 export type Pod = Built<V1Pod>;
@@ -19,11 +19,10 @@ export type StatefulSet = Built<V1StatefulSet>;
 
 export interface Secret extends KubeObject {
   readonly type?: string;
-  /** Base64, as the API server gives it. */
+  /** Base64-encoded, as the API server returns it. */
   readonly data?: Readonly<Record<string, string>>;
 }
 
-/** Names one object. */
 export interface Ref {
   readonly apiVersion: string;
   readonly kind: string;
@@ -31,13 +30,12 @@ export interface Ref {
   readonly namespace?: string;
 }
 
-/** The object's own reference. */
 export function refOf(object: KubeObject): Ref {
   const { name, namespace } = object.metadata;
   return { apiVersion: object.apiVersion, kind: object.kind, name, namespace };
 }
 
-/** One line for messages: "StatefulSet shop/shop-0". */
+/** Formats a reference for messages, for example "StatefulSet shop/shop-0". */
 export function describeRef({ kind, namespace, name }: Ref): string {
   return namespace === undefined ? `${kind} ${name}` : `${kind} ${namespace}/${name}`;
 }

@@ -1,6 +1,6 @@
-/** A JSON merge patch from one status to the next. Pure. */
+/** Computes JSON merge patches between two statuses. */
 
-/** What turns `before` into `after`: removed fields are null, lists whole; undefined when nothing changes. */
+/** Removed fields become null, and lists are replaced. Returns undefined if nothing has changed. */
 export function mergePatch(before: unknown, after: unknown): object | undefined {
   const from = fields(before);
   const to = fields(after);
@@ -18,7 +18,7 @@ export function mergePatch(before: unknown, after: unknown): object | undefined 
   return Object.keys(changes).length === 0 ? undefined : changes;
 }
 
-/** As JSON: the API server sorts an object's fields, and what is undefined is not there. */
+/** Ignores key order and undefined fields, neither of which the API server preserves. */
 function isSame(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) && Array.isArray(b))
     return a.length === b.length && a.every((item, index) => isSame(item, b[index]));

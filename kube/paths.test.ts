@@ -1,11 +1,11 @@
-/** Names in people's objects lead nowhere but to the object of that name, in the namespace that was asked. */
+/** A name from a user's resource can only address the object of that name in the requested namespace. */
 import { describe, expect, test } from "vitest";
 import { pathOf } from "./client";
 import { urlOf } from "./connection";
 
 const secret = (name: string, namespace = "shop") => ({ apiVersion: "v1", kind: "Secret", name, namespace });
 
-describe("a name that would lead elsewhere is refused", () => {
+describe("an API path rejects a name that would escape its segment", () => {
   const NAMES = [
     "../../web/secrets/tls",
     "..",

@@ -30,7 +30,7 @@ afterEach(() => {
   server.close();
 });
 
-test("lines come whole, however they are cut, and the last one without an end", async () => {
+test("reassembles pod log lines across chunks, including an unterminated last line", async () => {
   const lines: string[] = [];
   answer = (response) => {
     response.write("one\ntw");
@@ -41,7 +41,7 @@ test("lines come whole, however they are cut, and the last one without an end", 
   expect(asked).toEqual(["/api/v1/namespaces/retail/pods/shop-0-0/log?container=mysql&tailLines=3"]);
 });
 
-test("a refusal has the server's words", async () => {
+test("a rejected pod log request reports the server's message", async () => {
   answer = (response) => {
     response.statusCode = 400;
     response.end(JSON.stringify({ kind: "Status", message: "container is waiting to start" }));
@@ -51,7 +51,7 @@ test("a refusal has the server's words", async () => {
   await expect(refused).rejects.toMatchObject({ status: 400, reason: "container is waiting to start" });
 });
 
-test("a pod that is on no node yet has said nothing", async () => {
+test("an unscheduled pod has an empty log", async () => {
   answer = (response) => {
     response.statusCode = 204;
     response.end();
@@ -61,14 +61,14 @@ test("a pod that is on no node yet has said nothing", async () => {
   expect(lines).toEqual([]);
 });
 
-test("what is followed ends when nobody listens any longer", async () => {
+test("a followed pod log ends when its signal is aborted", async () => {
   const stop = new AbortController();
   answer = (response) => void response.write("one\n");
   await kube.log(POD, { follow: "true" }, { line: () => stop.abort(), signal: stop.signal });
   expect(stop.signal.aborted).toBe(true);
 });
 
-test("a connection that breaks is no end", async () => {
+test("a broken pod log connection is an error", async () => {
   answer = (response) => {
     response.write("one\n");
     setImmediate(() => response.destroy());

@@ -1,35 +1,35 @@
-/** The API server as the controller sees it: what can be asked of it, and how it refuses. */
+/** The interface to the Kubernetes API server, and its errors. */
 import type { V1ResourceRequirements } from "@kubernetes/client-node";
 import type { KubeObject, Ref } from "./objects";
 
 export interface Query {
   readonly apiVersion: string;
   readonly kind: string;
-  /** Absent = all namespaces. */
+  /** Defaults to all namespaces. */
   readonly namespace?: string;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Labels that must be there, whatever they say. */
+  /** Labels that must exist, with any value. */
   readonly labelled?: readonly string[];
-  /** Of the few fields that the API server selects by. */
+  /** A field selector. The API server supports only a few fields. */
   readonly fields?: Readonly<Record<string, string>>;
-  /** Metadata alone: what the objects hold does not come. */
+  /** Fetches only the objects' metadata. */
   readonly metadataOnly?: true;
-  /** The first so many are enough. */
+  /** The maximum number of objects to return. */
   readonly most?: number;
-  /** A longer list fails; without it, one that is kept whole fails when nobody could hold it. */
+  /** The maximum size of the list. Untrimmed lists have a default limit. */
   readonly mostBytes?: number;
-  /** What is kept of each object; the rest is forgotten as it comes. */
+  /** Reduces each object to the needed fields as it arrives. */
   readonly trim?: (object: KubeObject) => KubeObject;
 }
 
-/** A part of a list, and whence to go on: `next` with the list, `resourceVersion` with a watch. */
+/** `next` continues the list, and `resourceVersion` starts a watch. */
 export interface Page {
   readonly items: readonly KubeObject[];
   readonly resourceVersion: string;
   readonly next?: string;
-  /** How many objects at a time fit into an answer. */
+  /** The page size that fitted into a response. */
   readonly limit?: number;
-  /** Length of the answer. */
+  /** The size of the response. */
   readonly bytes?: number;
 }
 
@@ -39,15 +39,18 @@ export interface WatchEvent {
   readonly object: KubeObject & { readonly code?: number; readonly message?: string };
 }
 
-/** What an informer needs of the API server. */
+/** The API server operations that an informer needs. */
 export interface Watchable {
   page(query: Query, options: { readonly limit: number; readonly next?: string }): Promise<Page>;
-  /** Tells events from a resourceVersion on. @returns when the server ends it. @throws when it breaks. */
+  /**
+   * Delivers events from a resourceVersion onwards until the server closes the watch. @throws if the watch
+   * breaks.
+   */
   watch(query: Query, from: string, listener: WatchListener): Promise<void>;
 }
 
 export interface WatchListener {
-  /** The server has answered; events follow. */
+  /** Called when the server has accepted the watch. */
   open(): void;
   event(event: WatchEvent): void;
   /** Ends the watch. */
@@ -60,37 +63,37 @@ export interface ContainerSize {
 }
 
 export interface Kube {
-  /**
-   * Server-side apply as field manager "porpoise", forced: the object is ours. @returns what is stored now.
-   */
+  /** Performs a forced server-side apply as field manager "porpoise", and returns the stored object. */
   apply<T extends KubeObject>(object: T): Promise<T>;
-  /** @returns what is stored now; false when an object of that name exists already. */
+  /** Returns the stored object, or false if one with that name already exists. */
   create(object: KubeObject): Promise<KubeObject | false>;
-  /** undefined = there is none. */
+  /** Returns undefined if the object does not exist. */
   get<T extends KubeObject>(ref: Ref): Promise<T | undefined>;
   list<T extends KubeObject>(query: Query): Promise<T[]>;
-  /** JSON merge patch; with metadata.resourceVersion in it a lost race is a KubeError of status 409. */
+  /**
+   * Sends a JSON merge patch. If it has metadata.resourceVersion, a conflict is a KubeError with status 409.
+   */
   patch<T extends KubeObject>(ref: Ref, change: object): Promise<T>;
   /**
-   * Other CPU and memory for a container of a running pod, without a restart (Kubernetes 1.33 and later).
-   * That it was taken says not yet that the container has them.
+   * Changes a running container's CPU and memory without a restart (Kubernetes 1.33 and later). The change
+   * may not have taken effect when this resolves.
    */
   resize(pod: Ref, container: ContainerSize): Promise<void>;
   /**
-   * JSON merge patch of `.status`; lists are replaced whole. With the resourceVersion that was `read` a lost
-   * race is a KubeError of status 409. @returns what is stored now
+   * Sends a JSON merge patch of `.status`, which replaces lists, and returns the stored object. With
+   * `resourceVersion`, a conflict is a KubeError with status 409.
    */
   patchStatus(ref: Ref, status: object, read?: string): Promise<KubeObject>;
   /**
-   * An object that is already gone is no error, nor is another one of that name when `uid` is given.
-   * `graceSeconds`: of a pod, that also shortens the time of one that goes already. Default: its own.
+   * Succeeds if the object is already gone or, when `uid` is given, has been replaced. `graceSeconds`
+   * overrides a pod's grace period, and can shorten it for a pod that is already terminating.
    */
   delete(ref: Ref, uid?: string, graceSeconds?: number): Promise<void>;
-  /** Deletes the object alone: what it owns runs on, without an owner. The same errors as `delete`. */
+  /** Like `delete`, but orphans the object's dependents, which keep running. */
   release(ref: Ref, uid?: string): Promise<void>;
 }
 
-/** The API server refused or did not answer. `status` 0 = no answer. */
+/** The API server rejected a request, or did not respond (`status` 0). `what` describes the request. */
 export class KubeError extends Error {
   constructor(
     readonly status: number,
@@ -103,11 +106,10 @@ export class KubeError extends Error {
     this.retryAfterMs = options?.retryAfterMs;
   }
 
-  /** What the server asked for with 429 or 503. */
+  /** The Retry-After delay of a 429 or 503 response. */
   readonly retryAfterMs?: number;
 }
 
-/** The server refused the watch. */
 export class WatchRefused extends Error {
   constructor(
     readonly status: number,

@@ -1,6 +1,5 @@
 /**
- * People write quantities as they like, the API server keeps their value: a cluster at rest is not applied
- * anew for that.
+ * The API server normalises quantities. That must not make the controller reapply a cluster in steady state.
  */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
@@ -10,7 +9,7 @@ import type { KubeObject } from "./objects";
 import { FakeKube } from "../testkit/controller/fakes";
 import { PlayedCluster } from "../testkit/controller/playedCluster";
 
-/** As Kubernetes writes quantities: a whole number and the largest unit of the kind that was written. */
+/** Formats a quantity as Kubernetes does: an integer with the largest unit of the same family. */
 function stored(text: string): string {
   const exact = exactQuantity(text) ?? 0n;
   const units = /i$/.test(text)
@@ -20,7 +19,7 @@ function stored(text: string): string {
   return `${exact / factor}${unit}`;
 }
 
-/** An API server in that respect; an empty text is not stored. */
+/** A fake API server that normalises quantities and drops empty strings. */
 class Canonical extends FakeKube {
   override async apply<T extends KubeObject>(object: T): Promise<T> {
     return super.apply(canonical(object) as T);
@@ -58,7 +57,7 @@ const WRITTEN: MySQLClusterSpec = {
   ],
 };
 
-test("however it is written, nothing is applied at rest", async () => {
+test("does not reapply objects whose quantities the API server has normalised", async () => {
   const w = new PlayedCluster();
   const kube = new Canonical();
   Object.assign(w, { kube });
@@ -81,12 +80,12 @@ test.each([
   ["1e3", "1k", true],
   ["1G", "1Gi", false],
   ["2", "1", false],
-])("a request of %s, stored as %s", (wanted, found, isSame) => {
+])("compares a desired quantity of %s with a stored %s by value", (wanted, found, isSame) => {
   expect(holds({ requests: { cpu: found } }, { requests: { cpu: wanted } })).toBe(isSame);
   expect(holds({ divisor: found }, { divisor: wanted })).toBe(isSame);
 });
 
-test("elsewhere a text is a text", () => {
+test("compares fields that are not quantities as text", () => {
   expect(holds({ version: "1" }, { version: "1000m" })).toBe(false);
   expect(holds({ data: "x" }, { data: "" })).toBe(false);
 });

@@ -1,14 +1,12 @@
-/**
- * What the controller learns of Secrets while it speaks with the API server, and must not repeat (log.ts).
- */
+/** Keeps Secret values out of events and status messages (log.ts does the same for logs). */
 import type { Secrecy } from "./log";
 import { wrapKube } from "./wrap";
 import type { KubeObject, Ref } from "./objects";
 import { type Kube, KubeError } from "./port";
 
 /**
- * The API server, with every Secret that passes taken note of, and every event's sentence and every refusal,
- * which comes into the status, kept clean of them.
+ * Wraps the client so that every Secret that passes through is registered with the redactor, and event
+ * messages and API errors, which end up in the status, are redacted.
  */
 export function redactedKube(kube: Kube, secrecy: Secrecy): Kube {
   const noted = <T extends KubeObject | undefined>(object: T): T => {

@@ -17,7 +17,7 @@ beforeEach(() => {
   reach = new RefusedNamespaces(["retail", "shop"], log, () => nowMs);
 });
 
-test("a namespace that refuses is told at once, then after 5, 10, 20 … minutes, not at each look", () => {
+test("logs a forbidden namespace immediately, then at intervals of 5, 10, 20 and 40 minutes", () => {
   const saidAt: number[] = [];
   for (; nowMs <= 100 * MINUTE; nowMs += MINUTE / 2) {
     const before = lines.length;
@@ -31,11 +31,11 @@ test("a namespace that refuses is told at once, then after 5, 10, 20 … minutes
   });
 });
 
-test("it is back when all that was refused is given, and then may go again", () => {
+test("a namespace recovers once every denied request has succeeded, and can be denied again", () => {
   reach.refused("retail", "clusters", refusal);
   reach.refused("retail", "pods", refusal);
   reach.granted("retail", "clusters");
-  reach.granted("retail", "services"); // Was never refused.
+  reach.granted("retail", "services"); // This request was never denied.
   reach.granted("shop", "clusters");
   const refused = () => reach.states.filter((one) => one.refused).map(({ namespace }) => namespace);
   expect(refused()).toEqual(["retail"]);

@@ -1,18 +1,18 @@
 /**
- * Which of the chosen namespaces refuse us (403). A namespace that does not exist answers so, too, to whoever
- * has no right to all, and so does one that is being deleted: the rights in it are deleted with it. The
- * others go on, and a person is told: at once, then more and more seldom. It only listens: whoever asks, asks
- * on.
+ * Tracks which of the watched namespaces deny access (403). Without cluster-wide permissions, that includes a
+ * namespace that does not exist, or one that is being deleted along with its RoleBindings. The denial is
+ * logged immediately and then at growing intervals. This class only observes: callers keep retrying, and
+ * other namespaces are unaffected.
  */
 import { type Log } from "./log";
 import type { Namespaces } from "./scope";
 import { errorText } from "../api/kinds/errorText";
 
-/** The first time at once, then after five minutes, then twice as long each time, up to two hours. */
+/** The interval between repeated warnings. */
 const SAY_MS = { first: 300_000, max: 7_200_000 } as const;
 
 interface Refused {
-  /** What was asked for, each until it is granted. */
+  /** The denied requests. Each is removed when it succeeds. */
   readonly what: Set<string>;
   readonly sinceMs: number;
   sayAtMs: number;
@@ -27,19 +27,19 @@ export interface NamespaceState {
 export class RefusedNamespaces {
   private readonly refusals = new Map<string, Refused>();
 
-  /** @param namespaces empty = all: then nothing is ever told about one */
+  /** @param namespaces an empty list means all namespaces, in which case none is reported */
   constructor(
     private readonly namespaces: Namespaces,
     private readonly log: Log,
     private readonly nowMs: () => number,
   ) {}
 
-  /** Every chosen namespace. */
+  /** The state of every watched namespace. */
   get states(): NamespaceState[] {
     return this.namespaces.map((namespace) => ({ namespace, refused: this.refusals.has(namespace) }));
   }
 
-  /** `what` was asked for and refused. */
+  /** Records that the request `what` was denied. */
   refused(namespace: string, what: string, error: unknown): void {
     const nowMs = this.nowMs();
     const known = this.refusals.get(namespace) ?? {
@@ -60,7 +60,7 @@ export class RefusedNamespaces {
     );
   }
 
-  /** `what` was asked for and given. */
+  /** Records that the request `what` succeeded. */
   granted(namespace: string, what: string): void {
     const known = this.refusals.get(namespace);
     if (!known?.what.delete(what) || known.what.size > 0) return;

@@ -1,19 +1,19 @@
 /**
- * Objects that are stored otherwise than they were applied, because an admission webhook of the cluster
- * writes into them: another registry, a side-car of a mesh. That is its right. It is remembered what became
- * of the last apply: as long as that is there, nobody has changed anything, and nothing is applied again.
+ * Tracks objects that a mutating admission webhook changes when they are applied, for example to use another
+ * registry or to inject a service mesh sidecar. Such changes are legitimate, so an object is not reapplied
+ * while it still matches the result of the last apply.
  */
 import { createHash } from "node:crypto";
 import { sortedJson } from "../api/kinds/sortedJson";
 import { isMap } from "../api/kinds/isMap";
 
-/** Far more than a controller has objects; those of clusters that are gone fall out. */
+/** Far more than a controller manages. Entries of deleted clusters are eventually evicted. */
 const ENTRIES_MAX = 20_000;
 
 export class Rewritten {
   private readonly known = new Map<string, string>();
 
-  /** What is stored right after `wanted` was applied. */
+  /** Records the object as it was stored right after `desired` was applied. */
   note(key: string, stored: unknown, wanted: unknown): void {
     this.known.delete(key);
     this.known.set(key, digest(stored, wanted));
@@ -21,12 +21,11 @@ export class Rewritten {
     if (this.known.size > ENTRIES_MAX && oldest !== undefined) this.known.delete(oldest);
   }
 
-  /** It is stored as it was applied. */
+  /** Call this when the object was stored without mutations. */
   forget(key: string): void {
     this.known.delete(key);
   }
 
-  /** Whether `stored` is what became of `wanted` when that was applied last. */
   isOf(key: string, stored: unknown, wanted: unknown): boolean {
     const known = this.known.get(key);
     return known !== undefined && known === digest(stored, wanted);
@@ -38,7 +37,10 @@ const digest = (stored: unknown, wanted: unknown): string =>
     .update(sortedJson([wanted, where(stored, wanted)]) ?? "")
     .digest("hex");
 
-/** What is stored in the places that are wanted; a list that is longer or shorter, whole. Pure. */
+/**
+ * Returns the stored values of the fields that `desired` has. A list of a different length is returned in
+ * full.
+ */
 export function where(stored: unknown, wanted: unknown): unknown {
   if (Array.isArray(wanted) && Array.isArray(stored) && wanted.length === stored.length)
     return wanted.map((item, i) => where(stored[i], item));

@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { dropWatches, gathered, limitedTo, queriesIn, watchedNamespaces } from "./scope";
 import { KubeError, type Query } from "./port";
 
-test("all namespaces unless some are named", () => {
+test("watches all namespaces unless PORPOISE_NAMESPACES lists some", () => {
   expect(watchedNamespaces({})).toEqual([]);
   expect(watchedNamespaces({ PORPOISE_NAMESPACES: "retail, shop," })).toEqual(["retail", "shop"]);
 });
 
-test("a question about all namespaces is asked in each of ours, one about a namespace as it is", () => {
+test("expands an all-namespaces query to each watched namespace and leaves a namespaced query unchanged", () => {
   const query: Query = { apiVersion: "v1", kind: "Pod" };
   expect(queriesIn(query, [])).toEqual([query]);
   expect(queriesIn(query, ["a", "b"])).toEqual([
@@ -17,7 +17,7 @@ test("a question about all namespaces is asked in each of ours, one about a name
   expect(queriesIn({ ...query, namespace: "c" }, ["a"])).toEqual([{ ...query, namespace: "c" }]);
 });
 
-test("a list is that of all of them; everything else is the door's own", async () => {
+test("a limited client merges the watched namespaces' lists and delegates other methods", async () => {
   class Door {
     readonly asked: (string | undefined)[] = [];
     list({ namespace }: Query): Promise<never[]> {
@@ -51,12 +51,12 @@ const lists: readonly (readonly [
   ["one refuses, the other is overloaded: that is worse", [failed(403), failed(503)], /HTTP 503/],
   ["no token", [answered("x"), failed(401)], /HTTP 401/],
 ];
-test.each(lists)("a list over namespaces: %s", (_name, answers, outcome) => {
+test.each(lists)("merges lists across namespaces: %s", (_name, answers, outcome) => {
   if (outcome instanceof RegExp) expect(() => gathered(answers)).toThrow(outcome);
   else expect(gathered(answers)).toEqual(outcome);
 });
 
-test("who refused a list is told, and who gives it again", async () => {
+test("reports when a namespace denies a list and when it allows it again", async () => {
   const told: string[] = [];
   const lost = new Set(["retail"]);
   const door = {
@@ -79,7 +79,7 @@ test("who refused a list is told, and who gives it again", async () => {
   await expect(limited.list({ ...pods, namespace: "retail" })).rejects.toThrow("forbidden");
 });
 
-test("nothing is watched through Pepr, admission's bindings stay", () => {
+test("removes Pepr's watch bindings and keeps its admission bindings", () => {
   const [watch, review] = [{ isWatch: true }, { isWatch: false }];
   const bindings = [watch, review];
   dropWatches(bindings);

@@ -1,36 +1,35 @@
 /**
- * The namespaces that Porpoise looks after: all, or those of PORPOISE_NAMESPACES, where alone it then has
- * rights. Pure but for the lists it passes on.
+ * The namespaces that Porpoise watches: all of them, or those in PORPOISE_NAMESPACES, which are then the only
+ * ones where it has permissions.
  */
 import type { KubeObject } from "./objects";
 import { isRefusal } from "./errors";
 import { wrapKube } from "./wrap";
 import type { Kube, Query } from "./port";
 
-/** Empty = all. */
+/** An empty list means all namespaces. */
 export type Namespaces = readonly string[];
 
-/** As the Deployment has it. */
 export function watchedNamespaces(environment: Readonly<Record<string, string | undefined>>): Namespaces {
   const names = (environment["PORPOISE_NAMESPACES"] ?? "").split(",").map((name) => name.trim());
   return names.filter((name) => name !== "");
 }
 
-/** The same question for each namespace; one that names a namespace stays as it is. */
+/** Returns one query per watched namespace. A query that already has a namespace is unchanged. */
 export function queriesIn<Q extends { readonly namespace?: string }>(query: Q, namespaces: Namespaces): Q[] {
   if (query.namespace !== undefined || namespaces.length === 0) return [query];
   return namespaces.map((namespace) => ({ ...query, namespace }));
 }
 
-/** Told which namespace gave a list, and which refused it. */
+/** Is notified whenever a namespace allows or denies a list. */
 export interface RefusalListener {
   refused(namespace: string, what: string, error: unknown): void;
   granted(namespace: string, what: string): void;
 }
 
 /**
- * A door to Kubernetes through which "all namespaces" means those. One that refuses (403) is left out of a
- * list, and told: without its rights the others are looked after all the same.
+ * Wraps a client so that listing all namespaces lists only the watched ones. A namespace that denies access
+ * (403) is reported and skipped, so that the others are still managed.
  */
 export function limitedTo<K extends Pick<Kube, "list">>(
   kube: K,
@@ -56,7 +55,8 @@ export function limitedTo<K extends Pick<Kube, "list">>(
 }
 
 /**
- * What those gave that did not refuse. @throws any other error, or the refusal when there was nothing else
+ * Merges the lists of the namespaces that allowed access.
+ * @throws any error other than a 403, or the 403 if every namespace denied access.
  */
 export function gathered<T>(answers: readonly PromiseSettledResult<readonly T[]>[]): T[] {
   const errors = answers.flatMap((answer) => (answer.status === "rejected" ? [answer.reason as Error] : []));
@@ -66,16 +66,16 @@ export function gathered<T>(answers: readonly PromiseSettledResult<readonly T[]>
   return answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
 }
 
-/** What of Pepr's Binding decides whether it watches. */
+/** The part of Pepr's Binding that marks it as a watch. */
 interface Binding {
   readonly isWatch?: boolean;
 }
 
 /**
- * Pepr's watches are not opened: cache.ts does it all. Each would keep every object of its kind whole and
- * list all of them at once each minute, so a few thousand large ones of one tenant would end the process; it
- * needs the right to see everything and sorts out afterwards (pepr.md, Watches), and its client ends the
- * process when one namespace refuses for long.
+ * Stops Pepr from opening its own watches, because cache.ts replaces them. A Pepr watch keeps every object in
+ * full and relists them all each minute, so one tenant's few thousand large objects would exhaust the memory.
+ * It also needs cluster-wide permissions and filters afterwards (pepr.md, Watches), and its client exits the
+ * process when a namespace denies access for long.
  */
 export function dropWatches(bindings: Binding[]): void {
   const kept = bindings.filter(({ isWatch }) => isWatch !== true);

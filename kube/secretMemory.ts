@@ -1,14 +1,14 @@
 /**
- * What the clusters' own Secrets held when they were read last. A watch says only that a Secret has changed
- * (cache.ts), by its version: until it does, a cluster at rest is looked at without a call. Of Secrets that a
- * cluster does not use nothing is kept, whoever labels them as its own.
+ * Caches the contents of the clusters' own Secrets from their last read. The watch (cache.ts) delivers only a
+ * Secret's version, and until that changes a cluster in steady state needs no request. A Secret that the
+ * cluster does not use is never cached, even if it has the cluster's label.
  */
 import { LABEL } from "../api/kinds/labels";
 import { describeRef, type KubeObject, refOf, type Secret } from "./objects";
 import { Shares } from "./memoryShares";
 import { secretNames } from "../api/kinds/names";
 
-/** In Base64. Passwords and certificates have a few thousand characters. */
+/** Measured as Base64. Passwords and certificates take a few thousand characters. */
 const SECRET_MAX = 100_000;
 
 interface RememberedSecret {
@@ -20,7 +20,7 @@ export class SecretMemory {
   private readonly known = new Map<string, RememberedSecret>();
   private readonly shares = new Shares();
 
-  /** It was read, or written. */
+  /** Caches a Secret that was just read or written. */
   take(secret: Secret): void {
     this.forget(secret);
     if (!isOwn(secret)) return;
@@ -30,13 +30,12 @@ export class SecretMemory {
     this.known.set(keyOf(secret), { secret, bytes });
   }
 
-  /** The whole Secret, where it is known in this version. */
+  /** Returns the full Secret if this version of it is cached. */
   get(stored: KubeObject): Secret | undefined {
     const { secret } = this.known.get(keyOf(stored)) ?? {};
     return secret?.metadata.resourceVersion === stored.metadata.resourceVersion ? secret : undefined;
   }
 
-  /** It has changed, or is gone. */
   forget(stored: KubeObject): void {
     const key = keyOf(stored);
     const known = this.known.get(key);
@@ -48,7 +47,7 @@ export class SecretMemory {
 
 const keyOf = (secret: KubeObject): string => describeRef(refOf(secret));
 
-/** Whether it is one of those that a cluster makes or reads as its own. */
+/** True if the Secret has a cluster's label and is one of those that the cluster creates or reads. */
 export function isOwn({ metadata }: KubeObject): boolean {
   const cluster = metadata.labels?.[LABEL.cluster];
   return cluster !== undefined && secretNames(cluster).includes(metadata.name);

@@ -1,4 +1,4 @@
-/** One watch over HTTP: lines of JSON that come until somebody ends it. */
+/** Reads streaming responses line by line: watch events and pod logs. */
 import type { IncomingMessage } from "node:http";
 import type https from "node:https";
 import { requestOf } from "./exchange";
@@ -8,17 +8,18 @@ export interface Stream {
   readonly what: string;
   readonly heard: WatchListener;
   /**
-   * Without an event for so long it ends: whoever reads opens it anew, and sees whether somebody is there.
+   * The stream ends after this long without an event, so that the caller reopens it and detects a dead
+   * connection.
    */
   readonly silenceMs: number;
 }
 
-/** A server that is there answers a watch at once, whether or not it has something to tell. */
+/** A healthy server sends the response headers immediately, even if it has no events. */
 const ANSWER_MS = 30_000;
 
 /**
- * Reads events until the server ends the answer, is silent, or `heard.signal` says so. @throws when the
- * connection breaks.
+ * Reads events until the server closes the stream, the stream is idle or the listener's signal is aborted.
+ * @throws if the connection breaks.
  */
 export function follow(url: URL, options: https.RequestOptions, stream: Stream): Promise<void> {
   const { what, heard, silenceMs } = stream;
@@ -30,7 +31,7 @@ export function follow(url: URL, options: https.RequestOptions, stream: Stream):
     request.on("error", reject);
     request.on("response", (response) => {
       response.on("error", reject);
-      // A connection that is cut in the middle of the answer says no more than this.
+      // A connection that breaks in the middle of the response emits only "close".
       response.on("close", () =>
         response.complete ? resolve() : reject(new Error(`${what}: the connection was cut`)),
       );
@@ -59,13 +60,13 @@ export function follow(url: URL, options: https.RequestOptions, stream: Stream):
   });
 }
 
-/** Text that comes in lines until the server ends it, or `signal` does; a refusal is its `refused`. */
+/** Receives lines until the server closes the stream or `signal` is aborted. */
 export interface TextListener {
   line(text: string): void;
   readonly signal?: AbortSignal;
 }
 
-/** @throws when the connection breaks; what `refused` makes of an answer that is no text */
+/** @throws if the connection breaks, or the error that `refused` builds from an error response. */
 export function readText(
   url: URL,
   options: https.RequestOptions,
@@ -78,7 +79,7 @@ export function readText(
     request.on("response", (response) => {
       response.on("error", ended);
       const status = response.statusCode ?? 0;
-      // 204: of a pod that is on no node yet.
+      // The log of an unscheduled pod returns 204.
       if (status === 200 || status === 204) {
         response.on("end", resolve);
         return readLines(response, (line) => heard.line(line), "last too");
@@ -91,7 +92,9 @@ export function readText(
   });
 }
 
-/** A watch that is cut leaves half an event; a text's last line may have no end. */
+/**
+ * `flushAtEnd` delivers an unterminated last line. That suits text, but in a watch it would be half an event.
+ */
 function readLines(response: IncomingMessage, heard: (line: string) => void, last?: "last too"): void {
   let rest = "";
   response.setEncoding("utf8");

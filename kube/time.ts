@@ -1,4 +1,4 @@
-/** To the second, as Kubernetes writes times. */
+/** Formats a time to the second, as Kubernetes does. */
 export function rfc3339(time: Date): string {
   return time.toISOString().replace(/\.\d+Z$/, "Z");
 }

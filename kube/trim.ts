@@ -1,21 +1,20 @@
 /**
- * What is kept of an object, by its kind. What its owner may write as he likes (annotations, labels, a
- * Secret's keys) is of any size, and of use to nobody here. Pure.
+ * Reduces objects to the fields that are worth caching. User-controlled fields (annotations, labels and a
+ * Secret's data) can have any size and are not needed.
  */
 import { LABEL } from "../api/kinds/labels";
 import type { KubeObject, Metadata } from "./objects";
 
-/** Our labels and annotations bear this. */
 const OURS = /^porpoise\.dev\//;
 
-/** Half of an object is who owns which field; nobody here asks. */
+/** managedFields is half of an object's size and is never read. */
 export function withoutManagers(object: KubeObject): KubeObject {
   const metadata: Metadata & { managedFields?: unknown } = { ...object.metadata };
   delete metadata.managedFields;
   return { ...object, metadata };
 }
 
-/** Which object it is, in which version, and of which cluster. */
+/** Keeps the object's name, UID, version and cluster label. */
 export function nameOnly({ apiVersion, kind, metadata }: KubeObject): KubeObject {
   const cluster = metadata.labels?.[LABEL.cluster];
   const named = pick(metadata, "name", "namespace", "uid", "resourceVersion") as Metadata;
@@ -23,7 +22,7 @@ export function nameOnly({ apiVersion, kind, metadata }: KubeObject): KubeObject
   return { apiVersion, kind, metadata: { ...named, ...labels } };
 }
 
-/** All of it but other people's labels and annotations. */
+/** Drops the labels and annotations that are not Porpoise's. */
 export function withOwnWords(object: KubeObject): KubeObject {
   const { metadata } = withoutManagers(object);
   const ours = (words: Readonly<Record<string, string>>): Record<string, string> =>
@@ -36,12 +35,12 @@ export function withOwnWords(object: KubeObject): KubeObject {
   return { ...object, metadata: { ...metadata, ...words } };
 }
 
-/** Of a MySQLCluster whether it has changed, and how it is. */
+/** Keeps a MySQLCluster's identity and phase. */
 export function phaseOnly(object: KubeObject): KubeObject {
   return { ...nameOnly(object), ...statusOf(object, "phase") };
 }
 
-/** Of a MySQLOperation which cluster it is about, how far it is, and when it goes. */
+/** Keeps a MySQLOperation's target cluster, progress and expiry. */
 export function openOrNot(object: KubeObject): KubeObject {
   const { spec = {} } = object as Partial<Record<"spec", object>>;
   return {
@@ -51,7 +50,7 @@ export function openOrNot(object: KubeObject): KubeObject {
   } as KubeObject;
 }
 
-/** With what tells that it has changed, or goes. */
+/** Keeps the identity and the fields that show a change or a deletion. */
 function dated(object: KubeObject): KubeObject {
   const { apiVersion, kind, metadata } = nameOnly(object);
   const dates = pick(object.metadata, "generation", "creationTimestamp", "deletionTimestamp");
@@ -63,7 +62,6 @@ function statusOf(object: KubeObject, ...fields: readonly string[]): object {
   return status === undefined ? {} : { status: pick(status, ...fields) };
 }
 
-/** These fields, where they are there. */
 function pick(object: object, ...fields: readonly string[]): object {
   return Object.fromEntries(Object.entries(object).filter(([field]) => fields.includes(field)));
 }

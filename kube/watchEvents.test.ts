@@ -12,7 +12,7 @@ const pod = (phase: string, progress: number, annotations: Readonly<Record<strin
   status: { phase },
 });
 
-test("how far a program is wakes nobody, how its pod stands does; of other pods everything is news", () => {
+test("a Job pod triggers a reconcile on a phase change but not on progress, and other pods always do", () => {
   const program = { [ANNOTATION.job]: "{}" };
   const isNews = newsOfPrograms();
   const pods = [pod("Running", 1, program), pod("Running", 2, program), pod("Succeeded", 3, program)];

@@ -1,4 +1,4 @@
-/** Which cluster an event is about, and whether it is news. Pure but for what newsOf remembers. */
+/** Maps watch events to clusters, and decides whether and when they trigger a reconcile. */
 import { createHash } from "node:crypto";
 import { ANNOTATION, LABEL } from "../api/kinds/labels";
 
@@ -13,14 +13,14 @@ export interface WatchedObject {
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
   };
-  /** Of our own kinds. */
+  /** Read only for Porpoise's own kinds. */
   readonly spec?: { readonly cluster?: unknown; readonly clusterNamespace?: string };
 }
 
 /**
- * "namespace/name" of the cluster that an object is, belongs to, or is about: the one answer to that. A
- * MySQLOperation, or a MySQLUser, may be about a cluster of another namespace; what the controller and the
- * agents make has the cluster's label.
+ * Returns "namespace/name" of the cluster that an object is, belongs to or refers to. A MySQLOperation or
+ * MySQLUser may refer to a cluster in another namespace. Objects created by the controller and the agents
+ * have the cluster label.
  */
 export function clusterOf({ kind, metadata, spec }: WatchedObject): string | undefined {
   if (metadata?.namespace === undefined) return undefined;
@@ -31,13 +31,13 @@ export function clusterOf({ kind, metadata, spec }: WatchedObject): string | und
   return name === undefined ? undefined : `${metadata.namespace}/${name}`;
 }
 
-/** How soon a cluster is looked at: at once; after a failover; after a hand-over, whatever else changes. */
+/** When to reconcile: immediately, after a failover, or after a switchover regardless of other changes. */
 export type Haste = "now" | "afterFailover" | "afterHandOver";
 
 /**
- * Agents write slices in the midst of a failover, and a primary whose pod is deleted hands over. The
- * controller has nothing to add to that: its lists and status would only compete with the election for a
- * machine, or for the API server.
+ * Agents write EndpointSlices during a failover, and a primary whose pod is deleted switches over. The
+ * controller has no part in either, and reconciling would only compete with the election for CPU and the API
+ * server.
  */
 export function hasteOf({ kind, metadata }: WatchedObject): Haste {
   if (kind === "EndpointSlice") return "afterFailover";
@@ -46,9 +46,9 @@ export function hasteOf({ kind, metadata }: WatchedObject): Haste {
 }
 
 /**
- * Whether a pod is news to its cluster. That of a program (a Job, the archive) tells its progress every
- * other second for hours, or for as long as the cluster exists: only how it stands is news, and the progress
- * is read when the cluster is looked at anyway.
+ * Returns a filter that is true if a pod's change needs a reconcile. Job and archiver pods report progress
+ * every two seconds, for hours or indefinitely, so only their phase and deletion count. Progress is read at
+ * the next reconcile anyway.
  */
 export function newsOfPrograms(): (object: WatchedObject) => boolean {
   const seen = new Map<string, string>();
@@ -65,12 +65,12 @@ export function newsOfPrograms(): (object: WatchedObject) => boolean {
   };
 }
 
-/** Objects of which newsOf remembers how they were. */
 const SEEN_MAX = 50_000;
 
 /**
- * A watch also brings back what we write into the status ourselves: without this, every status patch would be
- * the next reconcile (pepr.md, Watches). News is what a user or another controller changed.
+ * Returns a filter that is true only for changes by users or other controllers. A watch also delivers the
+ * controller's own status patches, each of which would otherwise trigger another reconcile (pepr.md,
+ * Watches).
  */
 export function newsOf(): (object: WatchedObject) => boolean {
   const seen = new Map<string, string>();
@@ -84,7 +84,7 @@ export function newsOf(): (object: WatchedObject) => boolean {
     const known = seen.get(key);
     seen.delete(key);
     seen.set(key, facts);
-    // The longest unheard of stand first; one that is forgotten is news once more.
+    // Evict the least recently seen object. Its next event then counts as a change.
     const [oldest] = seen.keys();
     if (seen.size > SEEN_MAX && oldest !== undefined) seen.delete(oldest);
     return known !== facts;

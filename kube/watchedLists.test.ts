@@ -10,7 +10,7 @@ const user = (namespace: string, name: string): KubeObject => ({
   metadata: { name, namespace, resourceVersion: "1" },
 });
 
-/** Watches of one kind in these namespaces; "deaf" refuses its watch. */
+/** Watches one kind in these namespaces. The namespace "deaf" rejects its watch. */
 async function watched(namespaces: readonly string[], there: readonly KubeObject[]) {
   const heard: WatchListener[] = [];
   const server: Watchable = {
@@ -38,7 +38,7 @@ async function watched(namespaces: readonly string[], there: readonly KubeObject
   return { names, heard, stop: () => lists.stop() };
 }
 
-test("those of a namespace, or all; of another kind nothing is known", async () => {
+test("lists a watched kind by namespace or in full, and returns undefined for other kinds", async () => {
   const { names, heard, stop } = await watched([], [user("retail", "a"), user("sales", "b")]);
   expect([names("MySQLUser", "retail"), names("MySQLUser"), names("MySQLDatabase")]).toEqual([
     ["a"],
@@ -50,7 +50,7 @@ test("those of a namespace, or all; of another kind nothing is known", async () 
   stop();
 });
 
-test("a namespace that is not looked after, or whose watch is refused, is not known", async () => {
+test("returns undefined for a namespace that is not watched or whose watch is rejected", async () => {
   const { names, stop } = await watched(["retail", "deaf"], [user("retail", "a")]);
   expect(names("MySQLUser", "retail")).toEqual(["a"]);
   for (const namespace of ["deaf", "elsewhere", undefined])

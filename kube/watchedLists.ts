@@ -1,6 +1,6 @@
 /**
- * Lists of some kinds that cost the API server nothing, however long they are and however often they are
- * asked for: watches keep them up to date. What was written a moment ago may not be among them yet.
+ * Serves lists of selected kinds from watches, so that they put no load on the API server however long or
+ * frequent they are. Very recent writes may be missing.
  */
 import { Informer, type InformerHooks } from "./informer";
 import type { KubeObject } from "./objects";
@@ -10,7 +10,7 @@ import type { Query, Watchable } from "./port";
 export class WatchedLists {
   private readonly informers: readonly Informer[];
 
-  /** @param namespaces empty = all */
+  /** @param namespaces an empty list means all namespaces */
   constructor(
     source: Watchable,
     queries: readonly Query[],
@@ -31,8 +31,8 @@ export class WatchedLists {
   }
 
   /**
-   * Those of one namespace, or of all that are looked after. undefined = not known now: the API server has to
-   * be asked.
+   * Lists one namespace or all watched ones. Returns undefined if the list must be fetched from the API
+   * server.
    */
   list(kind: string, namespace: string | undefined): readonly KubeObject[] | undefined {
     const own = this.informers.filter(

@@ -1,34 +1,33 @@
 /**
- * When each watch was last heard of. Pepr's /healthz says OK for ever, and its watches have been seen dead
- * beside it (pepr.md, Watches): a list, an event or a connection is a sign of life, and relists make one a
+ * Tracks when each watch was last active. Pepr's /healthz always reports OK, even when its watches are dead
+ * (pepr.md, Watches). A list, an event or a connection counts as activity, and relists provide one every
  * minute.
  */
 
 export interface WatchAge {
-  /** Path of the collection; a second watch of it has "#2". */
+  /** The collection's path. A second watch of the same collection has the suffix "#2". */
   readonly watch: string;
   readonly ageMs: number;
-  /** Objects that only a relist brought: the stream had lost them. */
+  /** The number of changes that the stream missed and a relist found. */
   readonly missed: number;
   /**
-   * The last word was that we have no right to it (403), or that there is no such kind: it tells nothing, but
-   * is not dead.
+   * True if the last attempt was forbidden (403) or the kind does not exist. Such a watch is idle but not
+   * dead.
    */
   readonly refused: boolean;
 }
 
-/** As kubernetes-fluent-client's Watcher has them. */
+/** The event emitter of kubernetes-fluent-client's Watcher. */
 export interface WatchEvents {
   on(event: string, listener: (argument: unknown) => void): unknown;
 }
 
-/** What whoever keeps a watch tells of it. */
 export interface WatchSigns {
-  /** A list, an event or a connection came. */
+  /** Reports a list, an event or a connection. */
   alive(): void;
-  /** A list brought a change that the stream had not. */
+  /** Reports a change that a relist found and the stream missed. */
   missed(): void;
-  /** The API server refused it (403), or knows no such kind. */
+  /** Reports that the watch is forbidden (403) or the kind does not exist. */
   refused(): void;
 }
 
@@ -39,10 +38,10 @@ interface WatchState {
   refused: boolean;
 }
 
-/** What kubernetes-fluent-client says of a list or watch that was refused; it has no code. */
+/** kubernetes-fluent-client's errors have no status code, so the message has to be matched. */
 const REFUSED = /\b(list|watch) failed: 403\b/;
 
-/** Pepr's own store, which we do not use: it is listed every ten minutes, and nobody misses it. */
+/** Pepr's store is unused and is listed only every ten minutes, so its watch is not tracked. */
 const STORE = /peprstores?(list)?$/i;
 
 export class WatchBoard {
@@ -50,12 +49,11 @@ export class WatchBoard {
 
   constructor(private readonly nowMs: () => number) {}
 
-  /** A watch begins; from now on it must be heard of. */
+  /** Starts tracking a watch, which must report activity from now on. */
   begin(name: string): WatchSigns {
     return this.heard(this.add(name));
   }
 
-  /** A Watcher of kubernetes-fluent-client begins. */
   follow(events: WatchEvents): void {
     const watch = this.add(`watch ${this.known.length + 1}`);
     const { alive, missed, refused } = this.heard(watch);
@@ -75,7 +73,7 @@ export class WatchBoard {
       events.on(failed, (error) => {
         if (REFUSED.test(String(error))) refused();
       });
-    // The first list is all misses: nothing was known before it.
+    // Every object of the first list is a cache miss.
     events.on("cache_miss", () => {
       if (lists > 1) missed();
     });

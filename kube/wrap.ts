@@ -1,7 +1,6 @@
 import type { Kube } from "./port";
-/** Ports that do some things otherwise, and pass on all the rest: also what is added to them one day. */
+/** Wrappers that override some methods and delegate all others, including any that are added later. */
 
-/** `port` with these methods in place of its own. */
 export function withMethods<T extends object>(port: T, own: Partial<T>): T {
   return new Proxy(port, {
     get(target, name) {
@@ -13,6 +12,5 @@ export function withMethods<T extends object>(port: T, own: Partial<T>): T {
   });
 }
 
-/** The API server with these methods in place of its own. */
 export const wrapKube = <K extends Partial<Kube>>(kube: K, own: Partial<Kube>): K =>
   withMethods(kube, own as Partial<K>);
