@@ -36,7 +36,7 @@ const PAGE = 50;
 const OBJECT_MAX = 100_000;
 /** How long the cache counts as synced while a watch is reopened, and therefore how stale it can be. */
 const RESUME_MS = 5_000;
-const BACKOFF_MS = { first: 500, max: 15_000 } as const;
+const BACKOFF_MS = { initialMs: 500, maxMs: 15_000 } as const;
 /**
  * Missing permissions (403) or a missing kind (404) need an administrator, so retrying once a minute is
  * enough.
@@ -162,8 +162,8 @@ export class Informer {
   }
 
   private async pause(): Promise<void> {
-    const maxMs = this.isRefused ? REFUSED_MS : BACKOFF_MS.max;
-    const full = Math.min(maxMs, BACKOFF_MS.first * 2 ** Math.min(this.failures, 10));
+    const maxMs = this.isRefused ? REFUSED_MS : BACKOFF_MS.maxMs;
+    const full = computeBackoffMs({ ...BACKOFF_MS, maxMs }, this.failures);
     const waitMs = this.failures === 0 ? 0 : full / 2 + Math.random() * (full / 2);
     await new Promise((wake) => setTimeout(wake, waitMs).unref());
   }

@@ -16,7 +16,7 @@ const BEGINNINGS = 3;
 
 export class TooMuch extends Error {
   constructor(mostBytes: number) {
-    super(`more than ${mostBytes / 2 ** 20} MiB of them; delete what nobody needs`);
+    super(`the list is larger than ${mostBytes / 2 ** 20} MiB; delete unused objects of this kind`);
     this.name = "TooMuch";
   }
 }

@@ -19,8 +19,8 @@ describe("an API path rejects a name that would escape its segment", () => {
     "a b",
   ];
   test.each(NAMES)("%j", (name) => {
-    expect(() => pathOf(secret(name))).toThrow("no object can have this name");
-    expect(() => pathOf(secret("tls", name))).toThrow("no object can have this name");
+    expect(() => pathOf(secret(name))).toThrow("is not a valid Kubernetes object name");
+    expect(() => pathOf(secret("tls", name))).toThrow("is not a valid Kubernetes object name");
   });
 });
 

@@ -9,14 +9,14 @@ import type { Namespaces } from "./scope";
 import { errorText } from "../api/kinds/errorText";
 
 /** The interval between repeated warnings. */
-const SAY_MS = { first: 300_000, max: 7_200_000 } as const;
+const SAY_MS = { initialMs: 300_000, maxMs: 7_200_000 } as const;
 
 interface Refused {
   /** The denied requests. Each is removed when it succeeds. */
   readonly what: Set<string>;
   readonly sinceMs: number;
-  sayAtMs: number;
-  waitMs: number;
+  nextWarningAtMs: number;
+  warnings: number;
 }
 
 export interface NamespaceState {
@@ -45,18 +45,18 @@ export class RefusedNamespaces {
     const known = this.refusals.get(namespace) ?? {
       what: new Set(),
       sinceMs: nowMs,
-      sayAtMs: nowMs,
-      waitMs: SAY_MS.first,
+      nextWarningAtMs: nowMs,
+      warnings: 0,
     };
     this.refusals.set(namespace, known);
     known.what.add(what);
-    if (nowMs < known.sayAtMs) return;
-    known.sayAtMs = nowMs + known.waitMs;
-    known.waitMs = Math.min(SAY_MS.max, known.waitMs * 2);
+    if (nowMs < known.nextWarningAtMs) return;
+    known.nextWarningAtMs = nowMs + computeBackoffMs(SAY_MS, known.warnings);
+    known.warnings += 1;
     const forSeconds = Math.round((nowMs - known.sinceMs) / 1_000);
     this.log.warn(
       { namespace, refused: [...known.what], forSeconds, error: errorText(error) },
-      "namespace is left out: it refuses us (403). Its rights are gone, it does not exist, or it is being deleted (docs/security.md)",
+      "skipping a namespace because access is forbidden (403): the operator has no permissions in it, or it does not exist or is being deleted (docs/security.md)",
     );
   }
 
@@ -66,6 +66,6 @@ export class RefusedNamespaces {
     if (!known?.what.delete(what) || known.what.size > 0) return;
     this.refusals.delete(namespace);
     const forSeconds = Math.round((this.nowMs() - known.sinceMs) / 1_000);
-    this.log.info({ namespace, forSeconds }, "namespace is looked after again");
+    this.log.info({ namespace, forSeconds }, "access to the namespace is restored");
   }
 }

@@ -43,13 +43,13 @@ const lists: readonly (readonly [
   Parameters<typeof gathered<string>>[0],
   readonly string[] | RegExp,
 ])[] = [
-  ["all answer", [answered("x"), answered("y")], ["x", "y"]],
-  ["one refuses", [failed(403), answered("y")], ["y"]],
-  ["one refuses, the other is empty", [failed(403), answered()], []],
-  ["all refuse", [failed(403), failed(403)], /HTTP 403/],
-  ["no answer from one", [answered("x"), failed(0)], /HTTP 0/],
-  ["one refuses, the other is overloaded: that is worse", [failed(403), failed(503)], /HTTP 503/],
-  ["no token", [answered("x"), failed(401)], /HTTP 401/],
+  ["all succeed", [answered("x"), answered("y")], ["x", "y"]],
+  ["one is forbidden", [failed(403), answered("y")], ["y"]],
+  ["one is forbidden and the other is empty", [failed(403), answered()], []],
+  ["all are forbidden", [failed(403), failed(403)], /HTTP 403/],
+  ["one does not respond", [answered("x"), failed(0)], /HTTP 0/],
+  ["a 503 takes precedence over a 403", [failed(403), failed(503)], /HTTP 503/],
+  ["one is unauthorised", [answered("x"), failed(401)], /HTTP 401/],
 ];
 test.each(lists)("merges lists across namespaces: %s", (_name, answers, outcome) => {
   if (outcome instanceof RegExp) expect(() => gathered(answers)).toThrow(outcome);

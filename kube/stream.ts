@@ -25,7 +25,7 @@ export function follow(url: URL, options: https.RequestOptions, stream: Stream):
   const { what, heard, silenceMs } = stream;
   return new Promise((resolve, reject) => {
     const request = requestOf(url)(url, { ...options, signal: heard.signal });
-    const unanswered = () => request.destroy(new Error(`${what}: no answer for ${ANSWER_MS} ms`));
+    const unanswered = () => request.destroy(new Error(`${what}: no response within ${ANSWER_MS / 1_000} s`));
     let limit = setTimeout(unanswered, Math.min(ANSWER_MS, silenceMs));
     request.on("close", () => clearTimeout(limit));
     request.on("error", reject);
@@ -33,7 +33,7 @@ export function follow(url: URL, options: https.RequestOptions, stream: Stream):
       response.on("error", reject);
       // A connection that breaks in the middle of the response emits only "close".
       response.on("close", () =>
-        response.complete ? resolve() : reject(new Error(`${what}: the connection was cut`)),
+        response.complete ? resolve() : reject(new Error(`${what}: the connection closed unexpectedly`)),
       );
       if (response.statusCode !== 200) {
         reject(new WatchRefused(response.statusCode ?? 0, what));
@@ -82,10 +82,10 @@ export function readText(
       // The log of an unscheduled pod returns 204.
       if (status === 200 || status === 204) {
         response.on("end", resolve);
-        return readLines(response, (line) => heard.line(line), "last too");
+        return readLines(response, (line) => heard.line(line), { flushAtEnd: true });
       }
       const lines: string[] = [];
-      readLines(response, (line) => lines.push(line), "last too");
+      readLines(response, (line) => lines.push(line), { flushAtEnd: true });
       response.on("end", () => reject(refused(status, lines.join("\n"))));
     });
     request.end();
@@ -95,7 +95,11 @@ export function readText(
 /**
  * `flushAtEnd` delivers an unterminated last line. That suits text, but in a watch it would be half an event.
  */
-function readLines(response: IncomingMessage, heard: (line: string) => void, last?: "last too"): void {
+function readLines(
+  response: IncomingMessage,
+  heard: (line: string) => void,
+  { flushAtEnd = false } = {},
+): void {
   let rest = "";
   response.setEncoding("utf8");
   response.on("data", (chunk: string) => {
@@ -104,6 +108,6 @@ function readLines(response: IncomingMessage, heard: (line: string) => void, las
     for (const line of lines) if (line !== "") heard(line);
   });
   response.on("end", () => {
-    if (last && rest !== "") heard(rest);
+    if (flushAtEnd && rest !== "") heard(rest);
   });
 }
