@@ -12,6 +12,6 @@ test("docs/kubectl.md mentions every command", () => {
 });
 
 test("the status example in docs/kubectl.md matches the real output", () => {
-  const printed = readFileSync(join(__dirname, "status", "testdata", "whole.txt"), "utf8");
+  const printed = readFileSync(join(__dirname, "status", "testdata", "healthy.txt"), "utf8");
   expect(page).toContain(printed);
 });

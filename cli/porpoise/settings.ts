@@ -1,4 +1,5 @@
 /** Installation settings. Each can be given as a flag or as an environment variable. */
+import { PART_IMAGES } from "../../api/mysql/images";
 import { misused } from "../plugin/frame/failure";
 import type { Switch, ValuesOf } from "../plugin/frame/switches";
 import type { InstallOptions } from "../../scripts/install/manifest";
@@ -12,12 +13,36 @@ const text = (value: string, help: string, defaultText?: string) =>
 /** Each flag overrides the variable that `flagToEnvVariable` returns. */
 export const SETTINGS = {
   image: text("IMAGE", "Porpoise image in your own registry. Without one, Porpoise runs on --node-image."),
-  "node-image": text("IMAGE", "Node.js image that runs Porpoise if --image is not set."),
-  "mysql-image": text("IMAGE", "Repository of the MySQL images. The release series is used as the tag."),
-  "exporter-image": text("IMAGE", "mysqld_exporter image, for clusters with spec.monitoring."),
-  "haproxy-image": text("IMAGE", "HAProxy image, for clusters with spec.proxy."),
-  "router-image": text("IMAGE", "MySQL Router image, for clusters whose spec.proxy.type is router."),
-  "proxysql-image": text("IMAGE", "ProxySQL image, for clusters whose spec.proxy.type is proxysql."),
+  "node-image": text(
+    "IMAGE",
+    "Node.js image that runs Porpoise if --image is not set.",
+    PART_IMAGES.node.standard,
+  ),
+  "mysql-image": text(
+    "IMAGE",
+    "Repository of the MySQL images. The release series is used as the tag.",
+    PART_IMAGES.mysql.standard,
+  ),
+  "exporter-image": text(
+    "IMAGE",
+    "mysqld_exporter image, for clusters with spec.monitoring.",
+    PART_IMAGES.exporter.standard,
+  ),
+  "haproxy-image": text(
+    "IMAGE",
+    "HAProxy image, for clusters with spec.proxy.",
+    PART_IMAGES.haproxy.standard,
+  ),
+  "router-image": text(
+    "IMAGE",
+    "MySQL Router image, for clusters whose spec.proxy.type is router.",
+    PART_IMAGES.router.standard,
+  ),
+  "proxysql-image": text(
+    "IMAGE",
+    "ProxySQL image, for clusters whose spec.proxy.type is proxysql.",
+    PART_IMAGES.proxysql.standard,
+  ),
   namespaces: text("NAMES", "Comma-separated namespaces to watch. Defaults to all namespaces."),
   "cluster-domain": text("DOMAIN", "DNS domain of the Kubernetes cluster.", "cluster.local"),
   "api-server-ports": text(
@@ -46,7 +71,7 @@ export function environmentOf(settings: Settings, environment: Environment): Env
   };
 }
 
-/** @throws Failure that names both the flag and the variable */
+/** @throws CliError that names both the flag and the variable */
 export function optionsOf(environment: Environment): InstallOptions {
   try {
     return readOptions(environment);

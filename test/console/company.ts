@@ -37,14 +37,14 @@ export class Company extends PlayedApi {
 
   constructor() {
     super();
-    const { cluster, backups, schedules, users, events } = factsIn("whole.yaml");
+    const { cluster, backups, schedules, users, events } = factsIn("healthy.yaml");
     for (const seen of [backups, schedules, users, events])
       for (const object of "all" in seen ? seen.all : []) this.put(object);
     this.put({ ...cluster, spec: { ...cluster.spec, backup: { stores: [STORE] } } } as KubeObject);
     for (let day = 1; day < 8; day += 1) this.put(nightly(NOON - day * DAY));
     this.put(switchover);
     this.put(STANDARD);
-    const trouble = factsIn("trouble.yaml").cluster;
+    const trouble = factsIn("degraded.yaml").cluster;
     this.put(renamed(trouble, "web", "storefront"));
   }
 

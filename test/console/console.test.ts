@@ -26,7 +26,7 @@ const SHOP = "cluster/retail/shop";
 /** Each page, with a text that shows that it has loaded. */
 const PAGES: readonly (readonly [route: string, text: string])[] = [
   ["", "storefront"],
-  [SHOP, "Commits a second"],
+  [SHOP, "Commits per second"],
   ["cluster/storefront/web", "Action: bring back"],
   ["new", "apiVersion"],
   [`${SHOP}/change`, "No changes yet"],
@@ -70,7 +70,7 @@ test("the cluster page's layout does not shift while it loads", async () => {
   });
   await here.go(SHOP);
   await page.reload();
-  await page.getByText("Commits a second").waitFor();
+  await page.getByText("Commits per second").waitFor();
   await page.waitForFunction(() => /\d/.test(document.querySelector(".curve strong")?.textContent ?? ""));
   expect(await page.evaluate(() => (window as unknown as { moved: number }).moved)).toBeLessThan(0.05);
 });
@@ -137,7 +137,7 @@ describe("a user with full permissions", () => {
     await page.getByText("storefront").waitFor();
     await tabTo(page, "shop");
     await page.keyboard.press("Enter");
-    await page.getByText("Commits a second").waitFor();
+    await page.getByText("Commits per second").waitFor();
     await tabTo(page, "Switch over");
     await page.keyboard.press("Enter");
     await page.getByText("the replica furthest ahead").waitFor();
@@ -147,7 +147,7 @@ describe("a user with full permissions", () => {
     await page.getByText("to: shop-2").waitFor();
     await tabTo(page, "Switch over");
     await page.keyboard.press("Enter");
-    await page.getByText("Under way").waitFor();
+    await page.getByText("In progress").waitFor();
     await page.getByText("shop-1 -> shop-2 in term 13").waitFor();
     expect(company.all("MySQLOperation")).toHaveLength(2);
   });
@@ -163,7 +163,7 @@ describe("a user with full permissions", () => {
     await page.getByLabel("Volume size per instance").fill("200Gi");
     await page.getByText("add: ledger-0, ledger-1, ledger-2").waitFor();
     await page.getByRole("button", { name: "Create" }).click();
-    await page.getByText("Under way").waitFor();
+    await page.getByText("In progress").waitFor();
     expect(company.find("MySQLCluster retail/ledger")).toMatchObject({
       spec: { storage: { size: "200Gi" } },
     });
@@ -181,7 +181,7 @@ describe("a user with full permissions", () => {
     await page.getByLabel("Memory per instance").fill("4Gi");
     await page.getByText(/^restart: /).waitFor();
     await page.getByRole("button", { name: "Apply the change" }).click();
-    await page.getByText("Commits a second").waitFor();
+    await page.getByText("Commits per second").waitFor();
     expect(company.find("MySQLCluster retail/shop")).toMatchObject({
       spec: { config: { max_connections: 800 }, resources: { requests: { memory: "4Gi" } } },
     });
@@ -195,7 +195,7 @@ describe("a user with full permissions", () => {
     await page.getByLabel("Databases").fill("orders, customers");
     await page.getByText("- customers").waitFor();
     await page.getByRole("button", { name: "Back up now" }).click();
-    await page.getByText("Under way").waitFor();
+    await page.getByText("In progress").waitFor();
     expect(company.all("MySQLBackup").at(-1)).toMatchObject({ spec: { databases: ["orders", "customers"] } });
   });
 
@@ -211,7 +211,7 @@ describe("a user with full permissions", () => {
     await page.getByRole("link", { name: "Restore to this time" }).click();
     await page.getByText(/begins with backup nightly-202611/).waitFor();
     await page.getByRole("button", { name: "Restore" }).click();
-    await page.getByText("Under way").waitFor();
+    await page.getByText("In progress").waitFor();
     expect(company.find("MySQLCluster retail/shop-restored")).toBeDefined();
   });
 
@@ -225,7 +225,7 @@ describe("a user with full permissions", () => {
     await page.getByLabel("Type shop to confirm").fill("shop");
     await page.getByText("kind: MySQLRestore").waitFor();
     await page.getByRole("button", { name: "Restore" }).click();
-    await page.getByText("Under way").waitFor();
+    await page.getByText("In progress").waitFor();
     const [made] = company.all("MySQLRestore");
     company.put({ ...made, status: { phase: "AwaitingConclusion", restoredTo: "then" } } as never);
     await page.getByRole("link", { name: "Revert to the previous data" }).click();

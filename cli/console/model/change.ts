@@ -11,7 +11,7 @@ export const optionLines = (config: Options = {}): string =>
     .map(([name, value]) => `${name} = ${value}`)
     .join("\n");
 
-/** @throws Failure that quotes the invalid line */
+/** @throws CliError that quotes the invalid line */
 export function readOptions(text: string): ReadonlyMap<string, string> {
   const lines = text.split("\n").filter((line) => line.trim() !== "");
   return new Map(
@@ -35,7 +35,7 @@ function optionChange(before: string, after: string): object | undefined {
 
 /**
  * @returns a merge patch for the spec, or undefined if nothing changed
- * @throws Failure if a field is invalid
+ * @throws CliError if a field is invalid
  */
 export function specChange(fields: Fields): object | undefined {
   const { instances, storage, memory, cpu, config, configBefore = "" } = fields;

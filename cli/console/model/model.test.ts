@@ -13,7 +13,7 @@ const factsIn = (name: string): ClusterFacts => {
   const file = join(__dirname, "..", "..", "plugin", "status", "testdata", name);
   return { ...(load(readFileSync(file, "utf8")) as ClusterFacts), nowMs };
 };
-const [whole, trouble, bare] = ["whole.yaml", "trouble.yaml", "bare.yaml"].map(factsIn) as [
+const [whole, trouble, bare] = ["healthy.yaml", "degraded.yaml", "unreconciled.yaml"].map(factsIn) as [
   ClusterFacts,
   ClusterFacts,
   ClusterFacts,

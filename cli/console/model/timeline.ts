@@ -1,9 +1,8 @@
 /** Merges failovers, operations, restores, backups, events and scheduled actions into one timeline. */
 import type { ApiObject } from "../../../api/kinds/object";
-import { listed } from "../../plugin/status/listed";
+import { listed, toldAt } from "../../plugin/status/accessors";
 import type { ToldEvent } from "../../../kube/events";
 import type { ClusterFacts } from "./wire";
-import { toldAt } from "../../plugin/status/toldAt";
 
 export type Sort = "failover" | "operation" | "restore" | "backup" | "event" | "plan";
 

@@ -10,8 +10,8 @@ import { query, useLook } from "./server";
 export function Act({ route }: { readonly route: Route }): JSX.Element {
   const { namespace, more } = route;
   const [kind = "", name = ""] = more;
-  const { told, why } = useLook<ActTold>(`act?${query({ kind, namespace, name })}`, 1_000);
-  const cluster = told?.cluster ?? route.name;
+  const { data, error } = useLook<ActTold>(`act?${query({ kind, namespace, name })}`, 1_000);
+  const cluster = data?.cluster ?? route.name;
   return (
     <Main class="act">
       <nav class="crumbs" aria-label="Breadcrumb">
@@ -19,15 +19,15 @@ export function Act({ route }: { readonly route: Route }): JSX.Element {
         <a href={linkTo("cluster", namespace, cluster)}>{cluster}</a>
       </nav>
       <h1>{name}</h1>
-      <Trouble why={why} />
-      {!told && !why && <Waiting />}
-      {told && <Progress told={told} namespace={namespace} />}
+      <Trouble error={error} />
+      {!data && !error && <Waiting />}
+      {data && <Progress data={data} namespace={namespace} />}
     </Main>
   );
 }
 
-function Progress({ told, namespace }: { readonly told: ActTold; readonly namespace: string }): JSX.Element {
-  const { step, detail, end, since, nowMs, yaml, can, kind, name, cluster } = told;
+function Progress({ data, namespace }: { readonly data: ActTold; readonly namespace: string }): JSX.Element {
+  const { step, detail, end, since, nowMs, yaml, can, kind, name, cluster } = data;
   const tone = end ? (end.isGood ? "good" : "bad") : "busy";
   return (
     <>

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { age } from "../../plugin/frame/times";
-import { toneOfPhase } from "../../plugin/status/phases";
+import { toneOfPhase } from "../../plugin/status/accessors";
 import { followsRows } from "../../plugin/status/follows";
 import { waitsOf } from "../../plugin/status/waits";
 import { remember } from "../model/rates";
@@ -19,8 +19,8 @@ import { TimeLine } from "./timeline";
 export function Cluster({ route }: { readonly route: Route }): JSX.Element {
   const { namespace, name } = route;
   const words = query({ namespace, name });
-  const { told: facts, why } = useLook<ClusterFacts>(`cluster?${words}`, LOOK_MS);
-  const { told: live } = useLook<Live>(`live?${words}`, 2_000);
+  const { data: facts, error } = useLook<ClusterFacts>(`cluster?${words}`, LOOK_MS);
+  const { data: live } = useLook<Live>(`live?${words}`, 2_000);
   const [looks, setLooks] = useState<readonly Live[]>([]);
   useEffect(() => setLooks([]), [words]);
   useEffect(() => {
@@ -36,8 +36,8 @@ export function Cluster({ route }: { readonly route: Route }): JSX.Element {
         <h1>{name}</h1>
         {facts && <Phase facts={facts} />}
       </header>
-      <Trouble why={why} />
-      {!facts && !why && <Waiting />}
+      <Trouble error={error} />
+      {!facts && !error && <Waiting />}
       {facts && <Whole facts={facts} looks={looks} />}
     </Main>
   );
@@ -112,13 +112,13 @@ function Waits({ facts: { cluster, nowMs } }: { readonly facts: ClusterFacts }):
   return (
     <Section title="Problems">
       <ul class="waits-list">
-        {waits.map(({ about, reason, message, since, endedBy }) => (
-          <li key={about}>
+        {waits.map(({ conditionType, reason, message, since, action }) => (
+          <li key={conditionType}>
             <p>
               <strong>{reason}</strong> {message}
             </p>
             <p class="dim">
-              {about}, for {age(since, nowMs) ?? "an unknown time"}. Action: {endedBy}.
+              {conditionType}, for {age(since, nowMs) ?? "an unknown time"}. Action: {action}.
             </p>
           </li>
         ))}

@@ -3,8 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { age } from "../../plugin/frame/times";
-import { listed } from "../../plugin/status/listed";
-import { toneOfPhase } from "../../plugin/status/phases";
+import { listed, toneOfPhase } from "../../plugin/status/accessors";
 import { waitsOf } from "../../plugin/status/waits";
 import type { Overview } from "../model/wire";
 import { Dot, Main, Notice, Trouble, Waiting } from "./parts";
@@ -17,8 +16,8 @@ const MANY = 200;
 
 export function Clusters(): JSX.Element {
   const [everyMs, setEveryMs] = useState(OFTEN_MS);
-  const { told, why } = useLook<Overview>("overview", everyMs);
-  const clusters = told ? [...listed(told.clusters)].sort((a, b) => keyOf(a).localeCompare(keyOf(b))) : [];
+  const { data, error } = useLook<Overview>("overview", everyMs);
+  const clusters = data ? [...listed(data.clusters)].sort((a, b) => keyOf(a).localeCompare(keyOf(b))) : [];
   if (clusters.length > MANY && everyMs === OFTEN_MS) setEveryMs(SELDOM_MS);
   return (
     <Main>
@@ -28,13 +27,13 @@ export function Clusters(): JSX.Element {
           New cluster
         </a>
       </header>
-      <Trouble why={why} />
-      {told?.narrowed !== undefined && <Notice>{told.narrowed}</Notice>}
-      {!told && !why && <Waiting />}
-      {told && clusters.length === 0 && (
+      <Trouble error={error} />
+      {data?.narrowed !== undefined && <Notice>{data.narrowed}</Notice>}
+      {!data && !error && <Waiting />}
+      {data && clusters.length === 0 && (
         <div class="empty">
           <p>
-            No MySQL clusters found{told.namespace === undefined ? "" : ` in namespace ${told.namespace}`}.
+            No MySQL clusters found{data.namespace === undefined ? "" : ` in namespace ${data.namespace}`}.
           </p>
           <a class="button" href={linkTo("new")}>
             Create a cluster
@@ -43,7 +42,7 @@ export function Clusters(): JSX.Element {
       )}
       <ul class="clusters">
         {clusters.map((cluster) => (
-          <Card key={keyOf(cluster)} cluster={cluster} nowMs={told?.nowMs ?? 0} />
+          <Card key={keyOf(cluster)} cluster={cluster} nowMs={data?.nowMs ?? 0} />
         ))}
       </ul>
     </Main>

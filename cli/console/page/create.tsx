@@ -8,30 +8,30 @@ import { useLook } from "./server";
 import { TaskPage } from "./task";
 
 export function Create(): JSX.Element {
-  const { told, why } = useLook<Overview>("overview", 60_000);
-  if (!told && !why)
+  const { data, error } = useLook<Overview>("overview", 60_000);
+  if (!data && !error)
     return (
       <Main>
         <Waiting />
       </Main>
     );
   const questions = Object.entries(QUESTIONS) as [Question, (typeof QUESTIONS)[Question]][];
-  const standards = questions.map(([name, { standard }]) => [name, standard]);
+  const standards = questions.map(([name, { defaultValue }]) => [name, defaultValue]);
   return (
     <TaskPage
       {...{ title: "New cluster", verb: "Create", back: "#/" }}
       about="The defaults create a highly available cluster. You can scale it later."
       first={{
         ...(Object.fromEntries(standards) as Record<string, string>),
-        namespace: told?.home ?? "default",
+        namespace: data?.home ?? "default",
       }}
       wish={({ name = "", namespace = "", ...fields }) => ({ task: "create", namespace, name, fields })}
     >
       {(filled) => (
         <>
           <Text {...{ ...filled, name: "namespace", label: "Namespace" }} />
-          {questions.map(([name, { asks }]) => (
-            <Text key={name} {...{ ...filled, name, label: asks }} />
+          {questions.map(([name, { label }]) => (
+            <Text key={name} {...{ ...filled, name, label }} />
           ))}
           <Text
             {...{ ...filled, name: "storageClass", label: "Storage class" }}

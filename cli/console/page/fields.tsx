@@ -16,9 +16,9 @@ interface Asked extends Filled {
 }
 
 export function Text(
-  asked: Asked & { readonly isMoment?: true; readonly placeholder?: string; readonly lines?: number },
+  asked: Asked & { readonly isDateTime?: true; readonly placeholder?: string; readonly lines?: number },
 ): JSX.Element {
-  const { fields, set, name, label, hint, isMoment, placeholder, lines } = asked;
+  const { fields, set, name, label, hint, isDateTime, placeholder, lines } = asked;
   const id = useId();
   const common = {
     ...{ id, name, placeholder, value: fields[name] ?? "", autocomplete: "off", spellcheck: false },
@@ -29,8 +29,8 @@ export function Text(
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      {isMoment && <input type="datetime-local" step={1} {...common} />}
-      {!isMoment && lines === undefined && <input type="text" {...common} />}
+      {isDateTime && <input type="datetime-local" step={1} {...common} />}
+      {!isDateTime && lines === undefined && <input type="text" {...common} />}
       {lines !== undefined && <textarea rows={lines} {...common} />}
       {hint !== undefined && (
         <p class="hint" id={`${id}-hint`}>

@@ -30,15 +30,15 @@ export const isForm = (task: string): boolean => task in FORMS;
  */
 export function Form({ route }: { readonly route: Route }): JSX.Element {
   const { namespace, name, task } = route;
-  const { told, why } = useLook<ClusterFacts>(`cluster?${query({ namespace, name })}`, 60_000);
+  const { data, error } = useLook<ClusterFacts>(`cluster?${query({ namespace, name })}`, 60_000);
   const [facts, setFacts] = useState<ClusterFacts>();
-  if (told && !facts) setFacts(told);
+  if (data && !facts) setFacts(data);
   const Shown = FORMS[task];
   if (facts && Shown) return <Shown facts={facts} route={route} />;
   return (
     <Main>
-      <Trouble why={why} />
-      {!why && <Waiting />}
+      <Trouble error={error} />
+      {!error && <Waiting />}
     </Main>
   );
 }

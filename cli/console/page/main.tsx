@@ -33,8 +33,8 @@ function App(): JSX.Element {
 
 /** Shows the kubeconfig context, because nothing else distinguishes production from a test environment. */
 function Context(): JSX.Element {
-  const { told } = useLook<Surroundings>("surroundings", 600_000);
-  return <p class="dim">{told?.context}</p>;
+  const { data } = useLook<Surroundings>("surroundings", 600_000);
+  return <p class="dim">{data?.context}</p>;
 }
 
 function Page({ route }: { readonly route: Route }): JSX.Element {

@@ -1,4 +1,5 @@
 /** Draws the replication topology: the primary, its replicas and their lag. */
+import { formatVolumeSize } from "../../plugin/status/accessors";
 import type { JSX } from "preact";
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/kinds/mysqlcluster";
 import { age } from "../../plugin/frame/times";
@@ -44,11 +45,11 @@ export function Members({ cluster, live, nowMs }: Seen): JSX.Element {
 }
 
 function lagText({ lag, role, silentSince, ready }: Member, live: LiveMember | undefined): string {
-  if (silentSince !== undefined) return "offline";
+  if (silentSince !== undefined) return "no reply";
   if (role === "witness") return "voting";
   const ms = live?.lagMs;
   if (ms !== undefined) return ms < 1_000 ? `${Math.round(ms)} ms` : `${(ms / 1_000).toFixed(1)} s`;
-  return lag ?? (ready ? "replicating" : "?");
+  return lag ?? (ready ? "ready" : "?");
 }
 
 interface Shown {
@@ -85,7 +86,7 @@ function Volume({ member, live }: Pick<Shown, "member" | "live">): JSX.Element {
       <meter min={0} max={100} high={80} value={percent ?? 0} aria-label="volume usage" />
       {percent === undefined
         ? "volume usage unknown"
-        : `${percent}%${total === undefined ? "" : ` of ${total}`}`}
+        : `${percent}%${total === undefined ? "" : ` of ${formatVolumeSize(total)}`}`}
     </p>
   );
 }

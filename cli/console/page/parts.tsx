@@ -60,8 +60,8 @@ export const Notice = ({
   </p>
 );
 
-export const Trouble = ({ why }: { readonly why: Refusal | undefined }): JSX.Element | null =>
-  why ? <Notice tone="bad">{why.message}</Notice> : null;
+export const Trouble = ({ error }: { readonly error: Refusal | undefined }): JSX.Element | null =>
+  error ? <Notice tone="bad">{error.message}</Notice> : null;
 
 export const Waiting = (): JSX.Element => (
   <p class="waiting" role="status">

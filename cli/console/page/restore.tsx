@@ -1,6 +1,6 @@
 /** The restore form, which selects the source and the destination. */
 import type { JSX } from "preact";
-import { listed } from "../../plugin/status/listed";
+import { listed } from "../../plugin/status/accessors";
 import { rangeOf, type Range } from "../model/restorable";
 import type { ClusterFacts } from "../model/wire";
 import type { Wish } from "../model/wish";
@@ -75,7 +75,7 @@ function Source({
       />
       {filled.fields["from"] === "moment" && reach ? (
         <Text
-          {...{ ...filled, name: "moment", label: "Target time", isMoment: true }}
+          {...{ ...filled, name: "moment", label: "Target time", isDateTime: true }}
           hint={`From ${localTime(reach.fromMs)} to ${localTime(reach.toMs)}, in your local time zone.`}
         />
       ) : (

@@ -17,20 +17,20 @@ export async function ask<T>(path: string, body?: object): Promise<T> {
   const response = await fetch(`api/${path}`, sent).catch(() => {
     throw new Refusal("The console has stopped. Run kubectl porpoise console again.", false);
   });
-  const told = (await response
+  const data = (await response
     .json()
     .catch(() => ({ refused: "The console returned an invalid response.", forbidden: false }))) as
     | T
     | Refused;
-  if (response.ok) return told as T;
-  const { refused, forbidden } = told as Refused;
+  if (response.ok) return data as T;
+  const { refused, forbidden } = data as Refused;
   throw new Refusal(refused, forbidden);
 }
 
 export interface Asked<T> {
-  readonly told?: T;
+  readonly data?: T;
   /** The error of the latest poll. The last successful response is kept. */
-  readonly why?: Refusal;
+  readonly error?: Refusal;
 }
 
 /** Polls an API path while the page is visible. */
@@ -42,13 +42,13 @@ export function useLook<T>(path: string, everyMs: number): Asked<T> {
     const look = async (): Promise<void> => {
       if (!document.hidden) {
         try {
-          const told = await ask<T>(path);
-          if (!isOver) setAsked({ path, told });
-        } catch (why) {
+          const data = await ask<T>(path);
+          if (!isOver) setAsked({ path, data });
+        } catch (error) {
           if (!isOver)
             setAsked((before) => ({
-              ...{ path, why: why as Refusal },
-              ...(before.path === path && { told: before.told }),
+              ...{ path, error: error as Refusal },
+              ...(before.path === path && { data: before.data }),
             }));
         }
       }

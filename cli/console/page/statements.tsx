@@ -11,8 +11,8 @@ import { ask, query, type Refusal } from "./server";
 
 export function Statements({ cluster }: { readonly cluster: MySQLCluster }): JSX.Element {
   const { namespace = "", name } = cluster.metadata;
-  const [told, setTold] = useState<Dearest>();
-  const [why, setWhy] = useState<Refusal>();
+  const [data, setTold] = useState<Dearest>();
+  const [error, setWhy] = useState<Refusal>();
   const [isAsking, setAsking] = useState(false);
   const look = async (): Promise<void> => {
     setAsking(true);
@@ -27,20 +27,20 @@ export function Statements({ cluster }: { readonly cluster: MySQLCluster }): JSX
   return (
     <Section
       title="Most expensive queries"
-      aside={told && `on the primary, in the last ${span(told.since, told.nowMs)}`}
+      aside={data && `on the primary, in the last ${span(data.since, data.nowMs)}`}
     >
-      <Trouble why={why} />
-      {told && <List told={told} />}
+      <Trouble error={error} />
+      {data && <List data={data} />}
       <p>
         <button type="button" disabled={isAsking} onClick={() => void look()}>
-          {isAsking ? "Loading…" : told ? "Refresh" : "Load queries"}
+          {isAsking ? "Loading…" : data ? "Refresh" : "Load queries"}
         </button>
       </p>
     </Section>
   );
 }
 
-function List({ told: { statements, seconds } }: { readonly told: Dearest }): JSX.Element {
+function List({ data: { statements, seconds } }: { readonly data: Dearest }): JSX.Element {
   if (statements.length === 0) return <p class="dim">No queries were recorded.</p>;
   return (
     <ol class="statements">

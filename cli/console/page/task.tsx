@@ -16,8 +16,8 @@ export const wishFor =
   (fields: Fields): Wish => ({ task, namespace, name, fields });
 
 interface Tried {
-  readonly trial?: Trial;
-  readonly why?: Refusal;
+  readonly dryRun?: Trial;
+  readonly error?: Refusal;
   /** The serialised request that this result belongs to. */
   readonly text: string;
 }
@@ -29,8 +29,8 @@ function useTrial(wish: Wish): Tried & { readonly isFresh: boolean } {
     let isOver = false;
     const timer = setTimeout(() => {
       ask<Trial>("try", JSON.parse(text) as Wish).then(
-        (trial) => !isOver && setTried({ trial, text }),
-        (why: Refusal) => !isOver && setTried({ why, text }),
+        (dryRun) => !isOver && setTried({ dryRun, text }),
+        (error: Refusal) => !isOver && setTried({ error, text }),
       );
     }, PAUSE_MS);
     return () => {
@@ -72,8 +72,8 @@ export function TaskPage({
     setFields((before) => ({ ...before, [name]: value }));
   };
   const wished = wish(fields);
-  const { trial, why, isFresh } = useTrial(wished);
-  const mayDo = isFresh && trial !== undefined && isFit(trial) && !isBusy;
+  const { dryRun, error, isFresh } = useTrial(wished);
+  const mayDo = isFresh && dryRun !== undefined && isFit(dryRun) && !isBusy;
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (!mayDo) return;
@@ -97,7 +97,7 @@ export function TaskPage({
       <p class="about">{about}</p>
       <form class="halves" onSubmit={(event) => void submit(event)}>
         <div class="asked">{children({ fields, set })}</div>
-        <Preview trial={trial} why={why} isFresh={isFresh} />
+        <Preview dryRun={dryRun} error={error} isFresh={isFresh} />
         <div class="end">
           <div class="tasks">
             <button type="submit" class="strong" disabled={!mayDo}>
@@ -107,7 +107,7 @@ export function TaskPage({
               Back
             </a>
           </div>
-          <Trouble why={failure} />
+          <Trouble error={failure} />
         </div>
       </form>
     </Main>
@@ -116,32 +116,36 @@ export function TaskPage({
 
 const isFit = ({ lacks, refused }: Trial): boolean => lacks === undefined && refused === undefined;
 
-function Preview({ trial, why, isFresh }: Omit<Tried, "text"> & { readonly isFresh: boolean }): JSX.Element {
+function Preview({
+  dryRun,
+  error,
+  isFresh,
+}: Omit<Tried, "text"> & { readonly isFresh: boolean }): JSX.Element {
   return (
     <aside class={`preview ${isFresh ? "" : "stale"}`} aria-busy={!isFresh}>
       <h2>Change plan</h2>
       <div aria-live="polite">
-        {why && <Notice>{why.message}</Notice>}
-        {trial?.refused !== undefined && <Notice tone="bad">{trial.refused}</Notice>}
-        {trial?.lacks !== undefined && <Notice>{trial.lacks}</Notice>}
-        {trial && isFit(trial) && <Says lines={trial.says} />}
-        {!trial && !why && <p class="quiet">Validating…</p>}
+        {error && <Notice>{error.message}</Notice>}
+        {dryRun?.refused !== undefined && <Notice tone="bad">{dryRun.refused}</Notice>}
+        {dryRun?.lacks !== undefined && <Notice>{dryRun.lacks}</Notice>}
+        {dryRun && isFit(dryRun) && <Says lines={dryRun.says} />}
+        {!dryRun && !error && <p class="quiet">Validating…</p>}
       </div>
-      {trial && trial.yaml !== "" && (
+      {dryRun && dryRun.yaml !== "" && (
         <>
           <header class="section-head">
             <h2>YAML</h2>
             <button
               type="button"
               class="small"
-              onClick={() => void navigator.clipboard.writeText(trial.yaml)}
+              onClick={() => void navigator.clipboard.writeText(dryRun.yaml)}
             >
               Copy
             </button>
           </header>
           {/* A scrollable element must be focusable with the keyboard. */}
           <pre tabIndex={0} aria-label="YAML">
-            {trial.yaml}
+            {dryRun.yaml}
           </pre>
         </>
       )}

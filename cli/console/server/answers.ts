@@ -24,7 +24,7 @@ export interface Room {
   nowMs(): number;
   /**
    * Reads the query statistics of a cluster's primary.
-   * @throws Failure
+   * @throws CliError
    */
   statements(cluster: MySQLCluster): Promise<Statements>;
 }

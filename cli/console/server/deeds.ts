@@ -20,7 +20,7 @@ export type Deed =
   /** A merge patch for an existing object. */
   | { readonly ref: Ref; readonly change: object };
 
-/** @throws Failure if the body is not a valid request */
+/** @throws CliError if the body is not a valid request */
 export function readWish(body: unknown): Wish {
   const { task, namespace, name, fields } = (body ?? {}) as Partial<Wish>;
   const isText = (value: unknown): value is string => typeof value === "string";
@@ -31,7 +31,7 @@ export function readWish(body: unknown): Wish {
   return { task, namespace, name, fields: fields ?? {} };
 }
 
-/** @throws Failure if a field is invalid or the cluster does not exist */
+/** @throws CliError if a field is invalid or the cluster does not exist */
 export async function deedOf(room: Room, { task, namespace, name, fields }: Wish): Promise<Deed> {
   const own = (kind: string): Ref => ({ apiVersion: API_VERSION, kind, namespace, name });
   if (task === "create")
@@ -73,7 +73,7 @@ const namesIn = (text = ""): string[] => text.split(/[\s,]+/).filter((name) => n
 function answersIn(name: string, fields: Wish["fields"]): Answers {
   if (name === "") throw misused("Enter a name for the cluster.");
   const questions = Object.keys(QUESTIONS) as Question[];
-  const answers = questions.map((one) => [one, given(fields, one) ?? QUESTIONS[one].standard]);
+  const answers = questions.map((one) => [one, given(fields, one) ?? QUESTIONS[one].defaultValue]);
   return { ...(Object.fromEntries(answers) as Answers), name };
 }
 

@@ -2,7 +2,6 @@
 import type { PageFiles } from "../model/wire";
 import { cluster, live, overview, statements, type Room } from "./answers";
 import { actTold, doWish, tryWish } from "./doing";
-import { pageFiles } from "./pageFiles";
 import { serve, type Answering, type Serving } from "./server";
 
 interface Choices {
@@ -13,7 +12,7 @@ interface Choices {
 }
 
 export const openRoom = async (room: Room, { port, files }: Choices = {}): Promise<Serving> =>
-  serve(files ?? (await pageFiles()), answersOf(room), port);
+  serve(files ?? (await loadPageFiles()), answersOf(room), port);
 
 function answersOf(room: Room): Answering {
   return (path, query, body) => {
@@ -28,4 +27,13 @@ function answersOf(room: Room): Answering {
     if (path === "api/do") return doWish(room, body);
     return undefined;
   };
+}
+
+/** The page's files as JSON, embedded at build time by `buildConsolePageDefine`. */
+declare const PORPOISE_CONSOLE_PAGE: string;
+
+/** In a checkout nothing is embedded, so the page is bundled on demand. */
+async function loadPageFiles(): Promise<PageFiles> {
+  if (typeof PORPOISE_CONSOLE_PAGE === "string") return JSON.parse(PORPOISE_CONSOLE_PAGE) as PageFiles;
+  else return (await import("../bundle")).bundledPage();
 }

@@ -26,11 +26,12 @@ export const ACT = {
 
 export interface Act<T extends KubeObject> extends Followed<T> {
   readonly object: T;
+  readonly cancel: string;
   /** Returns the next steps to print after success. */
   readonly next?: (object: T) => readonly string[];
 }
 
-/** @throws Failure if the resource is rejected or the action fails */
+/** @throws CliError if the resource is rejected or the action fails */
 export async function carryOut<T extends KubeObject>(call: Call<typeof ACT>, act: Act<T>): Promise<ExitCode> {
   const { switches, output } = call;
   if (switches["dry-run"]) return tryOut(call, act.object);

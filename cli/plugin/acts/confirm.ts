@@ -25,7 +25,7 @@ export async function announceContext({
 export const isInteractive = ({ inputIsTerminal, out, err, environment }: World): boolean =>
   inputIsTerminal && out.isTerminal && err.isTerminal && !environment["CI"];
 
-/** @throws Failure unless the user types `name` or passed --yes */
+/** @throws CliError unless the user types `name` or passed --yes */
 export async function confirm(call: Call<typeof YES>, name: string): Promise<void> {
   await announceContext(call);
   if (call.switches.yes) return;

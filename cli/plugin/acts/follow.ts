@@ -12,8 +12,8 @@ export interface Followed<T extends KubeObject> {
   readonly gone?: Progress;
   /** The maximum time to wait. Unlimited by default. */
   readonly limitMs?: number;
-  /** The command line that cancels the action. */
-  readonly cancel: string;
+  /** The command line that cancels the action. Absent if it cannot be cancelled. */
+  readonly cancel?: string;
 }
 
 const EVERY_MS = 1_000;
@@ -29,7 +29,7 @@ export interface Ended<T> {
 
 /**
  * @returns undefined after Ctrl-C
- * @throws Failure if the action fails or the wait times out
+ * @throws CliError if the action fails or the wait times out
  */
 export async function follow<T extends KubeObject>(
   { world, connect }: Pick<Call, "world" | "connect">,
@@ -39,6 +39,7 @@ export async function follow<T extends KubeObject>(
   const { api } = await connect();
   const ref = refOf(object);
   const line = new ProgressLine(world.err);
+  const cancelHint = cancel === undefined ? "" : ` To cancel it, run: ${cancel}`;
   const since = world.nowMs();
   let heardMs = since;
   const look = async (): Promise<Progress & { readonly last?: T }> => {
@@ -59,7 +60,7 @@ export async function follow<T extends KubeObject>(
       const elapsedMs = world.nowMs() - since;
       if (elapsedMs > limitMs)
         throw new Failure(
-          `timed out waiting for ${describeRef(ref)} (${step}). It is still in progress. To cancel it, run: ${cancel}`,
+          `timed out waiting for ${describeRef(ref)} (${step}). It is still in progress.${cancelHint}`,
           EXIT.timedOut,
         );
       line.show(step, elapsedMs, detail);
@@ -67,6 +68,6 @@ export async function follow<T extends KubeObject>(
   } finally {
     line.clear();
   }
-  line.say(`${describeRef(ref)} is still in progress. To cancel it, run: ${cancel}`);
+  line.say(`${describeRef(ref)} is still in progress.${cancelHint}`);
   return undefined;
 }

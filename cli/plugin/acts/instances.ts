@@ -6,7 +6,7 @@ import type { Switches } from "../frame/switches";
 import type { Call } from "../frame/verb";
 import { instancesOf } from "../logs/read";
 
-/** @throws Failure if no single cluster contains all the instances */
+/** @throws CliError if no single cluster contains all the instances */
 export async function clusterWith<S extends Switches>(
   call: Call<S>,
   instances: readonly string[],

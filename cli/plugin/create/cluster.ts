@@ -10,18 +10,18 @@ const { instances, storage, resources } = MySQLClusterDefaults;
 
 /** The prompts, in order. Each can also be answered on the command line. */
 export const QUESTIONS = {
-  name: { asks: "Cluster name", standard: "mysql" },
+  name: { label: "Cluster name", defaultValue: "mysql" },
   instances: {
-    asks: "Number of instances (3 tolerate the loss of one)",
-    standard: String(instances),
+    label: "Number of instances (3 tolerate the loss of one)",
+    defaultValue: String(instances),
   },
-  storage: { asks: "Volume size per instance", standard: storage.size },
+  storage: { label: "Volume size per instance", defaultValue: storage.size },
   memory: {
-    asks: "Memory per instance (half is used for the buffer pool)",
-    standard: resources.requests.memory,
+    label: "Memory per instance (half is used for the buffer pool)",
+    defaultValue: resources.requests.memory,
   },
-  cpu: { asks: "CPU request per instance", standard: resources.requests.cpu },
-  database: { asks: "Name of the initial database", standard: "app" },
+  cpu: { label: "CPU request per instance", defaultValue: resources.requests.cpu },
+  database: { label: "Name of the initial database", defaultValue: "app" },
 } as const;
 
 export type Question = keyof typeof QUESTIONS;
@@ -29,14 +29,14 @@ export type Answers = Readonly<Record<Question, string>>;
 
 /**
  * Omits default values to keep the manifest short.
- * @throws Failure if an answer is invalid
+ * @throws CliError if an answer is invalid
  */
 export function clusterOf(answers: Answers, namespace: string, storageClass?: string): MySQLCluster {
   const { name, instances: count, database } = answers;
   if (!/^[1-9]\d*$/.test(count)) throw misused(`--instances must be a positive integer; got ${count}`);
   for (const field of ["storage", "memory", "cpu"] as const) checkQuantity(field, answers[field]);
   const own = (question: Question): string | undefined =>
-    answers[question] === QUESTIONS[question].standard ? undefined : answers[question];
+    answers[question] === QUESTIONS[question].defaultValue ? undefined : answers[question];
   const memory = own("memory");
   const spec = written({
     instances: own("instances") && Number(count),

@@ -15,7 +15,7 @@ export async function clustersOf<S extends Switches>(call: Call<S>): Promise<MyS
 
 /**
  * Returns the named cluster or, without a name, the only cluster. With -A, it searches all namespaces.
- * @throws Failure unless exactly one cluster matches
+ * @throws CliError unless exactly one cluster matches
  */
 export async function clusterNamed<S extends Switches>(
   call: Call<S>,

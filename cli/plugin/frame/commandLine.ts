@@ -15,7 +15,7 @@ export interface CommandLine {
 
 /**
  * Parses everything after the command name.
- * @throws Failure that names the invalid argument or flag
+ * @throws CliError that names the invalid argument or flag
  */
 export function readLine(verb: Verb, line: readonly string[]): CommandLine {
   const { values, words, rest } = parsed({ ...COMMON, ...verb.switches }, line);
@@ -94,7 +94,7 @@ function checkWords({ name, words: known = [] }: Verb, words: readonly string[])
 
 /**
  * As in kubectl, a number without a unit means seconds.
- * @throws Failure if the duration is invalid
+ * @throws CliError if the duration is invalid
  */
 export function readTime(name: string, text: string): number {
   try {

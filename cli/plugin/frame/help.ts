@@ -1,66 +1,88 @@
-/** The pages of help. Pure. */
+/** Formats help in kubectl's layout: description, examples, flags and usage. */
 import type { Switch, Switches } from "./switches";
 import { table } from "./output";
 import type { Program } from "./program";
 import type { Verb } from "./verb";
 
-export function overview({ name: program, about, common }: Program, verbs: readonly Verb[]): string[] {
+const MAX_LINE_LENGTH = 100;
+
+export function overview({ name: program, about, common }: Program, commands: readonly Verb[]): string[] {
+  const rows = commands.filter(({ hidden }) => !hidden).map(({ name, help }) => [name, help]);
   return [
     about,
+    ...formatSection("Commands", table(rows)),
+    ...formatSection("Global flags", formatFlags(common)),
+    ...formatSection("Usage", [`${program} COMMAND [flags]`]),
     "",
-    `  ${program} VERB [switches]`,
-    "",
-    ...table(
-      verbs.filter(({ hidden }) => !hidden).map(({ name, help }) => [name, help]),
-      "  ",
-    ),
-    "",
-    `${program} help VERB explains one of them. kubectl's own switches (${someOf(common)} …) work on each.`,
+    `Run "${program} COMMAND --help" for a command's examples and flags.`,
   ];
 }
 
-/** "-n, -A, -o, --context, --cluster" */
-const someOf = (switches: Switches): string =>
-  Object.entries(switches)
-    .slice(0, 5)
-    .map(([name, { short }]) => (short === undefined ? `--${name}` : `-${short}`))
-    .join(", ");
-
-export function pageOf({ name: program, common }: Program, verb: Verb): string[] {
-  const own = switchLines(verb.switches);
+export function pageOf({ name: program, common }: Program, command: Verb): string[] {
+  const { help, description = [], examples, switches, words = [] } = command;
+  const argumentChoices = words.flatMap(({ name, choices }) =>
+    choices ? [`${name} is one of: ${choices.join(", ")}.`] : [],
+  );
   return [
-    `${verb.help}.`,
-    "",
-    `  ${program} ${usageOf(verb)}`,
-    ...(verb.more === undefined ? [] : ["", ...verb.more.trim().split("\n")]),
-    ...(own.length === 0 ? [] : ["", "Switches:", ...own]),
-    "",
-    "As for kubectl:",
-    ...switchLines(common),
+    `${help}.`,
+    ...[...description, ...argumentChoices].flatMap((text) => ["", ...wrapText(text, MAX_LINE_LENGTH)]),
+    ...formatSection("Examples", examples?.trim().replaceAll("\n#", "\n\n#").split("\n") ?? []),
+    ...formatSection("Flags", formatFlags(switches)),
+    ...formatSection("Global flags", formatFlags(common)),
+    ...formatSection("Usage", [`${program} ${formatUsage(command)}`]),
   ];
 }
 
-/** "status [CLUSTER] [switches]" */
-export function usageOf({ name, words = [], rest }: Verb): string {
-  const each = words.map(({ name: word, many, optional }) => {
-    const written = many ? `${word} …` : word;
-    return optional ? `[${written}]` : written;
+const formatSection = (title: string, lines: readonly string[]): string[] =>
+  lines.length === 0 ? [] : ["", `${title}:`, ...lines.map((line) => `  ${line}`.trimEnd())];
+
+/** Returns, for example, "status [CLUSTER] [flags]". */
+function formatUsage({ name, words = [], rest }: Verb): string {
+  const positionals = words.map(({ name: placeholder, many, optional }) => {
+    const text = many ? `${placeholder}...` : placeholder;
+    return optional ? `[${text}]` : text;
   });
-  return [name, ...each, "[switches]", ...(rest === undefined ? [] : [`[-- ${rest}]`])].join(" ");
+  return [name, ...positionals, "[flags]", ...(rest === undefined ? [] : [`[-- ${rest}]`])].join(" ");
 }
 
-function switchLines(switches: Switches): string[] {
+function formatFlags(flags: Switches): string[] {
+  const rows = Object.entries(flags).map(([name, flag]) => ({
+    syntax: formatFlagSyntax(name, flag),
+    text: describeFlag(flag),
+  }));
+  // The section's indentation and the gap between the columns take five characters.
+  const width = MAX_LINE_LENGTH - 5 - Math.max(0, ...rows.map(({ syntax }) => syntax.length));
   return table(
-    Object.entries(switches).map(([name, one]) => [written(name, one), meaning(one)]),
-    "  ",
+    rows.flatMap(({ syntax, text }) =>
+      wrapText(text, width).map((line, index) => [index === 0 ? syntax : "", line]),
+    ),
   );
 }
 
-function written(name: string, { short, value, optionalValue }: Switch): string {
+function formatFlagSyntax(name: string, { short, value, optionalValue }: Switch): string {
   const flag = `${short === undefined ? "    " : `-${short}, `}--${name}`;
   if (value === undefined) return flag;
   return optionalValue ? `${flag}[=${value}]` : `${flag}=${value}`;
 }
 
-const meaning = ({ help, choices }: Switch): string =>
-  choices === undefined ? help : `${help}: ${choices.join(", ")}`;
+const describeFlag = ({ help, choices, multiple, defaultText }: Switch): string =>
+  [
+    help,
+    choices && `One of: ${choices.join(", ")}.`,
+    multiple && "Can be repeated.",
+    defaultText && `(default: ${defaultText})`,
+  ]
+    .filter(Boolean)
+    .join(" ");
+
+/** Breaks at spaces, but keeps "(default:" together with its value. */
+function wrapText(text: string, width: number): string[] {
+  const lines: string[] = [];
+  for (const word of text.split(/(?<!\(default:) /)) {
+    const last = lines.at(-1);
+    if (last !== undefined && last.length + 1 + word.length <= width)
+      lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(word);
+  }
+  return lines;
+}

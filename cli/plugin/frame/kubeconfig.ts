@@ -16,7 +16,7 @@ type Caller = Pick<Program, "fieldManager"> & { readonly warned: (text: string) 
 const REQUEST_LEVEL = 6;
 const UNAUTHORIZED = 401;
 
-/** @throws Failure if the kubeconfig or the flags are invalid */
+/** @throws CliError if the kubeconfig or the flags are invalid */
 export function connectionOf(
   common: CommonSwitches,
   environment: Environment,

@@ -26,12 +26,12 @@ export async function connectionFlags({
 
 /**
  * @returns kubectl's exit code
- * @throws Failure if kubectl is not installed
+ * @throws CliError if kubectl is not installed
  */
 export const runKubectl = (world: World, words: readonly string[]): Promise<number> =>
   there(world.run("kubectl", words));
 
-/** @throws Failure if kubectl is not installed */
+/** @throws CliError if kubectl is not installed */
 export const readKubectl = (world: World, words: readonly string[], input: string): Promise<Answered> =>
   there(world.read("kubectl", words, input));
 

@@ -38,7 +38,7 @@ function failed(error: unknown, world: World): number {
   return exit;
 }
 
-/** @throws Failure that suggests a similar name */
+/** @throws CliError that suggests a similar name */
 export function verbNamed(name: string, { program, verbs }: Pick<World, "program" | "verbs">): Verb {
   const found = verbs.find((one) => one.name === name);
   if (found) return found;

@@ -84,7 +84,7 @@ export interface Call<S extends Switches = Switches> {
   readonly world: World;
   /**
    * Connects on first use, so that commands that work offline need no kubeconfig.
-   * @throws Failure
+   * @throws CliError
    */
   connect(): Promise<Connection>;
 }

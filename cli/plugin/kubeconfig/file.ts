@@ -128,7 +128,7 @@ interface Document {
   readonly contexts?: readonly unknown[];
 }
 
-/** @throws Failure that names the file and the field, but no value that could be a credential */
+/** @throws CliError that names the file and the field, but no value that could be a credential */
 export function parseKubeconfig(file: string, content: Buffer): Kubeconfig {
   const document = readFields<Document>(file, "", parseYaml(file, content), FILE);
   if ((document.kind ?? "Config") !== "Config")

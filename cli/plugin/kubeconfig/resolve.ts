@@ -32,7 +32,7 @@ export interface Target {
 
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-/** An empty flag counts as absent, as it does for kubectl. @throws Failure */
+/** An empty flag counts as absent, as it does for kubectl. @throws CliError */
 export function resolveTarget(
   flags: CommonSwitches,
   environment: Environment,

@@ -37,7 +37,7 @@ export interface OnCluster {
   readonly why?: string;
 }
 
-/** @throws Failure with a suggestion if the option does not exist */
+/** @throws CliError with a suggestion if the option does not exist */
 export function explained(word: string, cluster: MySQLCluster | undefined): Explained {
   const option = bareOption(word);
   const version = cluster?.status?.version ?? cluster?.spec.version ?? OPTIONS_VERSION;

@@ -22,8 +22,13 @@ export function bestOf(answers: readonly Answer[]): (Answer & { readonly plan: R
   return best;
 }
 
-/** Matches an agent whose mysqld is starting, or that is waiting for another member's mysqld. */
-const STARTS = /plan again when it runs|does not run \((starting|rewinding)\)|plan there first/;
+// Agents report these states only as text. The patterns must match the wording of every release.
+const STARTS =
+  /plan again when it runs|plan there first|(does not run \(|is not running on \S+ \(it is )(starting|rewinding)\)/;
+const HAS_QUORUM = /nothing (is|need be) lost|has not lost its quorum/;
+
+export const countMembersWithQuorum = (responses: readonly Answer[]): number =>
+  responses.filter(({ refused = "" }) => HAS_QUORUM.test(refused)).length;
 
 export interface Wait {
   readonly reason: string;
@@ -42,7 +47,7 @@ export function waitedFor(answers: readonly Answer[]): Wait | undefined {
       reason: "Waiting for the previous primary to start mysqld and report its transactions",
       limitMs: 3 * 60_000,
     };
-  const content = answers.filter(({ refused = "" }) => /nothing (is|need be) lost/.test(refused)).length;
+  const content = countMembersWithQuorum(answers);
   return content > 0 && content <= answers.length / 2
     ? { reason: "Waiting for the remaining members to detect the loss of quorum", limitMs: 30_000 }
     : undefined;

@@ -10,7 +10,7 @@ export type Target = MySQLRestoreSpec["to"];
 
 /**
  * Returns the newest successful backup that precedes the target.
- * @throws Failure if there is none
+ * @throws CliError if there is none
  */
 export function newestFor(
   target: Target,

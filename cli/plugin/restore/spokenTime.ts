@@ -23,7 +23,7 @@ export interface Moment {
 
 const EXAMPLES = '"14:05", "yesterday 23:10", "10 min ago" or "2026-11-21 09:41 +01:00"';
 
-/** @throws Failure if the time is invalid, ambiguous or in the future */
+/** @throws CliError if the time is invalid, ambiguous or in the future */
 export function readMoment(said: string, speaker: Speaker): Moment {
   const text = said.trim().replace(/\s+/g, " ");
   const moment = ago(text, speaker) ?? onClock(text, speaker);
@@ -114,7 +114,7 @@ function hourOf(hour: number, half: string | undefined): number | undefined {
   return (hour % 12) + (half === "p" ? 12 : 0);
 }
 
-/** @throws Failure if a daylight saving change skips or repeats the time */
+/** @throws CliError if a daylight saving change skips or repeats the time */
 function only(wall: Wall, zone: Zone, text: string): number {
   const [first, second] = momentsOf(wall, zone);
   if (first === undefined)

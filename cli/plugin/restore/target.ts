@@ -10,7 +10,7 @@ export interface Meant {
   readonly description: string;
 }
 
-/** @throws Failure */
+/** @throws CliError */
 export function readTarget(said: string | undefined, speaker: Speaker): Meant {
   if (said === undefined)
     return { to: undefined, description: "the end of the backup (no binary logs are replayed)" };

@@ -21,7 +21,7 @@ export interface Wish {
   readonly instance: string | undefined;
 }
 
-/** @throws Failure if no instance matches */
+/** @throws CliError if no instance matches */
 export function sessionOf(cluster: MySQLCluster, { account, replica, instance }: Wish): Session {
   const { members = [], primary, phase } = cluster.status ?? {};
   const to = (name: string): Session => {

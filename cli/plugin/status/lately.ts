@@ -3,7 +3,7 @@ import type { ApiObject } from "../../../api/kinds/object";
 import { table } from "../frame/output";
 import { age } from "../frame/times";
 import type { Facts, Seen } from "./facts";
-import { toldAt } from "./toldAt";
+import { toldAt } from "./accessors";
 
 interface Progress {
   readonly step?: string;

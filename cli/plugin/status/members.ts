@@ -3,6 +3,7 @@ import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/k
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { table, UNKNOWN, type Paint } from "../frame/output";
 import { age } from "../frame/times";
+import { formatVolumeSize } from "./accessors";
 
 /** A mysqld exit is shown for this long. */
 const LATELY_MS = 3_600_000;
@@ -35,7 +36,7 @@ export function memberTable({ status }: MySQLCluster, nowMs: number, paint: Pain
 function volumeOf({ disk, volumeDeleted }: MySQLClusterStatusMembersItem): string {
   const deleted = volumeDeleted ? ", deleted" : "";
   if (disk?.free === undefined || disk.total === undefined) return `${disk?.total ?? UNKNOWN}${deleted}`;
-  return `${usedPercent(disk.free, disk.total)} of ${disk.total}${deleted}`;
+  return `${usedPercent(disk.free, disk.total)} of ${formatVolumeSize(disk.total)}${deleted}`;
 }
 
 /** The result is approximate, because the status rounds both quantities. */

@@ -2,7 +2,7 @@
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { table, UNKNOWN, type Paint } from "../frame/output";
 import { age } from "../frame/times";
-import { toneOfPhase } from "./phases";
+import { toneOfPhase } from "./accessors";
 import { waitsOf } from "./waits";
 
 export interface Shape {
@@ -29,7 +29,7 @@ export function overviewOf(
     ...coreOf(cluster, nowMs, paint),
     ...(isWide ? datesOf(cluster) : []),
     waitsOf(cluster)
-      .map(({ about, reason }) => `${about}: ${reason}`)
+      .map(({ conditionType, reason }) => `${conditionType}: ${reason}`)
       .join(", ") || "-",
   ];
   return table([head.map((one) => paint("dim", one)), ...clusters.map(row)]);

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { load } from "js-yaml";
 import { expect, test } from "vitest";
 import { plain } from "../frame/output";
+import { formatVolumeSize } from "./accessors";
 import type { Facts } from "./facts";
 import { overviewOf } from "./overview";
 import { pageOf } from "./page";
@@ -37,3 +38,13 @@ test.each([
   const clusters = names.map((one) => factsIn(one).cluster);
   expectPage(overviewOf(clusters, { nowMs, paint: plain, ...shape }), name);
 });
+
+test.each([
+  ["258019Mi", "252Gi"],
+  ["9980Mi", "9.7Gi"],
+  ["2200000Mi", "2.1Ti"],
+  ["900Mi", "900Mi"],
+  ["10Gi", "10Gi"],
+])("the volume size %s is shown as %s", (quantity, expected) =>
+  expect(formatVolumeSize(quantity)).toBe(expected),
+);

@@ -10,9 +10,8 @@ import { age, clock, moment, span } from "../frame/times";
 import type { Facts, Seen } from "./facts";
 import { followsRows } from "./follows";
 import { eventLines, underWay } from "./lately";
-import { listed } from "./listed";
+import { listed, toneOfPhase } from "./accessors";
 import { memberTable } from "./members";
-import { toneOfPhase } from "./phases";
 import { isUnknown, waitsOf } from "./waits";
 
 /** The status fields that this version knows. The type ensures that none is missing. */
@@ -173,9 +172,9 @@ function passwordLine({ cluster, users, nowMs }: Facts): string {
 }
 
 function waitLines({ cluster, nowMs }: Facts, paint: Paint): string[] {
-  return waitsOf(cluster).flatMap(({ about, reason, message, since, endedBy }) => [
-    `${paint("bad", about)} ${reason}, for ${age(since, nowMs) ?? UNKNOWN}: ${message}`,
-    `  Action: ${endedBy}`,
+  return waitsOf(cluster).flatMap(({ conditionType, reason, message, since, action }) => [
+    `${paint("bad", conditionType)} ${reason}, for ${age(since, nowMs) ?? UNKNOWN}: ${message}`,
+    `  Action: ${action}`,
   ]);
 }
 

@@ -80,12 +80,11 @@ const ENDED_BY: Readonly<Record<ClusterReason, string>> = {
 };
 
 export interface Wait {
-  /** The condition type. */
-  readonly about: string;
+  readonly conditionType: string;
   readonly reason: string;
   readonly message: string;
   readonly since: string;
-  readonly endedBy: string;
+  readonly action: string;
 }
 
 /** For a condition that a later release added, this version cannot tell which status is healthy. */
@@ -102,7 +101,7 @@ export function waitsOf({ status: { conditions = [] } = {} }: MySQLCluster): Wai
   return bad
     .filter((one) => !isRepeated(one))
     .map(({ type, reason, message, lastTransitionTime }) => ({
-      ...{ about: type, reason, message, since: lastTransitionTime },
-      endedBy: (ENDED_BY as Readonly<Record<string, string>>)[reason] ?? "see the message",
+      ...{ conditionType: type, reason, message, since: lastTransitionTime },
+      action: (ENDED_BY as Readonly<Record<string, string>>)[reason] ?? "see the message",
     }));
 }

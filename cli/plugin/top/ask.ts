@@ -6,7 +6,7 @@ import { Failure } from "../frame/failure";
 import type { Call } from "../frame/verb";
 import { refusalIn } from "./page";
 
-/** @throws Failure if no statistics are available */
+/** @throws CliError if no statistics are available */
 export async function statementsOf(
   call: Pick<Call, "world" | "common" | "connect">,
   member: Member,

@@ -25,7 +25,7 @@ export interface Account {
   readonly hosts: readonly string[];
 }
 
-/** @throws Failure if the presets and the databases do not match */
+/** @throws CliError if the presets and the databases do not match */
 export function userOf(
   cluster: Pick<MySQLCluster, "metadata">,
   { name, databases, presets, hosts }: Account,

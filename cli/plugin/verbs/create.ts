@@ -12,13 +12,13 @@ const SWITCHES = {
   instances: {
     type: "string",
     value: "NUMBER",
-    defaultText: QUESTIONS.instances.standard,
+    defaultText: QUESTIONS.instances.defaultValue,
     help: "Number of MySQL instances. Three tolerate the loss of one.",
   },
   storage: {
     type: "string",
     value: "SIZE",
-    defaultText: QUESTIONS.storage.standard,
+    defaultText: QUESTIONS.storage.defaultValue,
     help: "Volume size per instance.",
   },
   "storage-class": {
@@ -29,19 +29,19 @@ const SWITCHES = {
   memory: {
     type: "string",
     value: "SIZE",
-    defaultText: QUESTIONS.memory.standard,
+    defaultText: QUESTIONS.memory.defaultValue,
     help: "Memory per instance.",
   },
   cpu: {
     type: "string",
     value: "NUMBER",
-    defaultText: QUESTIONS.cpu.standard,
+    defaultText: QUESTIONS.cpu.defaultValue,
     help: "CPU request per instance.",
   },
   database: {
     type: "string",
     value: "NAME",
-    defaultText: QUESTIONS.database.standard,
+    defaultText: QUESTIONS.database.defaultValue,
     help: "Name of the initial database.",
   },
   timeout: {
@@ -96,10 +96,10 @@ async function answersOf(call: CreateCall): Promise<Answers | undefined> {
   const given: Partial<Answers> = { ...switches, name: call.words[0] };
   const answers: Partial<Record<Question, string>> = {};
   for (const question of Object.keys(QUESTIONS) as Question[]) {
-    const { asks, standard } = QUESTIONS[question];
-    const said = given[question] ?? (isAsked ? await world.ask(`${asks} [${standard}]: `) : "");
+    const { label, defaultValue } = QUESTIONS[question];
+    const said = given[question] ?? (isAsked ? await world.ask(`${label} [${defaultValue}]: `) : "");
     if (said === undefined) return undefined;
-    answers[question] = said.trim() || standard;
+    answers[question] = said.trim() || defaultValue;
   }
   return answers as Answers;
 }

@@ -28,7 +28,7 @@ kubectl porpoise reconfigure shop max_connections=800 innodb_page_cleaners=4 --d
 
 /**
  * Parses an argument such as "sql_mode=ANSI,TRADITIONAL".
- * @throws Failure if it is not an assignment
+ * @throws CliError if it is not an assignment
  */
 function optionOf(word: string): [option: string, value: OptionValue] {
   const at = word.indexOf("=");

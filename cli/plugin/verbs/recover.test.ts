@@ -84,6 +84,7 @@ test.each([
   "mysqld of shop-0 does not run (down): it waited for the others, and starts now; plan again when it runs",
   "mysqld of shop-0 does not run (starting)",
   "mysqld of shop-0 does not run (rewinding)",
+  "mysqld is not running on shop-0 (it is starting)",
 ])("recover waits for a previous primary whose agent reports: %s", async (reason) => {
   answers["shop-0-0"] = { reason };
   person.meanwhile = () => void (answers["shop-0-0"] = plan(8, "50"));
@@ -91,10 +92,13 @@ test.each([
   expect(out).toContain("shop-0 would become the primary");
 });
 
-test("recover retries a survivor that has not yet detected the loss of quorum", async () => {
-  answers = { "shop-1-0": { reason: "shop-1 leads: nothing is lost" } };
-  person.meanwhile = () => void (answers["shop-1-0"] = plan(7, "30"));
-  const { out, err } = await person.types("recover", "shop", "--dry-run");
-  expect(err).toContain("to detect the loss of quorum");
-  expect(out).toContain("shop-1 would become the primary");
-});
+test.each(["shop-1 leads: nothing is lost", "shop-1 is the primary, so the cluster has not lost its quorum"])(
+  "recover retries a survivor that has not yet detected the loss of quorum: %s",
+  async (reason) => {
+    answers = { "shop-1-0": { reason } };
+    person.meanwhile = () => void (answers["shop-1-0"] = plan(7, "30"));
+    const { out, err } = await person.types("recover", "shop", "--dry-run");
+    expect(err).toContain("to detect the loss of quorum");
+    expect(out).toContain("shop-1 would become the primary");
+  },
+);

@@ -9,7 +9,7 @@ import { EXIT, Failure } from "../frame/failure";
 import { verb, type Call } from "../frame/verb";
 import type { Member } from "../frame/agent";
 import { execute, planOf } from "../recover/agent";
-import { bestOf, page, proposal, waitedFor, type Answer } from "../recover/plans";
+import { bestOf, countMembersWithQuorum, page, proposal, waitedFor, type Answer } from "../recover/plans";
 
 const SWITCHES = {
   ...YES,
@@ -44,7 +44,11 @@ kubectl porpoise recover shop`,
     call.output.lines([`Members of ${name}:`, ...page(answers)]);
     const best = bestOf(answers);
     if (!best)
-      throw new Failure("nobody can begin: what the members say is above, docs/recover.md says more of it");
+      throw new Failure(
+        countMembersWithQuorum(answers) > answers.length / 2
+          ? `cluster ${name} has quorum and does not need recovery`
+          : `cluster ${name} cannot be recovered from any member; see their responses above and docs/recover.md`,
+      );
     call.output.lines(proposal(best));
     if (call.switches["dry-run"]) return EXIT.done;
     await confirm(call, name);

@@ -6,7 +6,9 @@ import type { KubeObject } from "../../../kube/objects";
 import { Person } from "../../../testkit/plugin/person";
 import type { Facts } from "../status/facts";
 
-const whole = load(readFileSync(join(__dirname, "..", "status", "testdata", "whole.yaml"), "utf8")) as Facts;
+const whole = load(
+  readFileSync(join(__dirname, "..", "status", "testdata", "healthy.yaml"), "utf8"),
+) as Facts;
 const { cluster } = whole;
 
 interface Role extends KubeObject {

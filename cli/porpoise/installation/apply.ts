@@ -72,7 +72,7 @@ export async function applyNamespace(
   const isRefused = stored !== undefined && isEnforced(stored);
   say(
     isRefused
-      ? `${who} and already enforces the "restricted" Pod Security Standard, which may reject those pods; ${RELAX}`
+      ? `${who} and already enforces the "restricted" Pod Security Standard, which may reject those pods. To stop enforcing it, run: ${RELAX}`
       : `${who}, so the "restricted" Pod Security Standard is set to warn instead of enforce`,
   );
 }

@@ -14,7 +14,7 @@ interface Review extends KubeObject {
   readonly status?: { readonly allowed?: boolean };
 }
 
-/** @throws Failure that lists the missing permissions */
+/** @throws CliError that lists the missing permissions */
 export async function requireRights(kube: Pick<Kube, "create">, context: string): Promise<void> {
   const answers = await Promise.all(
     NEEDED.map(([group, resource]) =>

@@ -1,4 +1,5 @@
 /** Waits until a Deployment's new pods are available and its old pods are gone. */
+import { formatCount } from "../../../lib/formatCount";
 import { setTimeout as sleep } from "node:timers/promises";
 import { refOf, type KubeObject } from "../../../kube/objects";
 import type { Kube } from "../../../kube/port";

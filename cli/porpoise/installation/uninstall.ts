@@ -3,6 +3,7 @@
  * CRDs are kept, because deleting a CRD deletes all of its objects. The plan is printed first, and if
  * clusters exist the user must pass --keep-clusters.
  */
+import { formatCount } from "../../../lib/formatCount";
 import { describeRef, refOf, type KubeObject, type Ref } from "../../../kube/objects";
 import { MODULE, NAMESPACE, PART_OF, TLS_SECRET, isInstalled } from "../../../scripts/install/manifest";
 import { type Kube, KubeError } from "../../../kube/port";

@@ -1,4 +1,5 @@
 /** Inspects the Kubernetes cluster without changing it. */
+import { formatCount } from "../../../lib/formatCount";
 import type { V1Node, V1StorageClass } from "@kubernetes/client-node";
 import type { KubeObject, Pod } from "../../../kube/objects";
 import type { Api } from "../../plugin/frame/verb";

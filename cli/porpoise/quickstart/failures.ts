@@ -18,8 +18,8 @@ const WHOLE_MS = 180_000;
 export interface Failed {
   readonly from: string;
   readonly to: string;
-  readonly silenceMs: number;
-  readonly wholeMs: number;
+  readonly downtimeMs: number;
+  readonly recoveryMs: number;
 }
 
 type Fault = (call: Call, pod: string) => Promise<void>;
@@ -43,7 +43,7 @@ interface Watched {
   readonly written: () => Promise<readonly string[]>;
 }
 
-/** @throws Failure if the cluster does not become Ready again in time */
+/** @throws CliError if the cluster does not become Ready again in time */
 export async function failOver(call: Call, fault: Fault, { cluster, written }: Watched): Promise<Failed> {
   const { world } = call;
   const { primary = "", term = 0 } = (await cluster()).status ?? {};
@@ -57,8 +57,8 @@ export async function failOver(call: Call, fault: Fault, { cluster, written }: W
     const isAnother = (status.term ?? 0) > term && status.primary !== undefined;
     if (isAnother && status.phase === "Ready" && rows.length > before + 10)
       return {
-        ...{ from: primary, to: status.primary, silenceMs: longestSilenceMs(rows, before) },
-        wholeMs: world.nowMs() - sinceMs,
+        ...{ from: primary, to: status.primary, downtimeMs: longestSilenceMs(rows, before) },
+        recoveryMs: world.nowMs() - sinceMs,
       };
     if (world.signal.aborted || world.nowMs() - sinceMs > WHOLE_MS)
       throw new Failure(

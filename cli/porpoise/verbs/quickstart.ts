@@ -1,3 +1,4 @@
+import { table } from "../../plugin/frame/output";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { LABEL } from "../../../api/kinds/labels";
@@ -158,14 +159,14 @@ async function demonstrate(call: QuickstartCall, api: Api, writers: Pod): Promis
     ["Killed mysqld on the primary", mysqldKilled],
     ["Deleted the primary's pod", podDeleted],
   ] as const) {
-    const { from, to, silenceMs, wholeMs } = await failOver(plain, fault, watched);
-    const whole = (wholeMs / 1_000).toFixed(0);
-    say(`${title}: ${from} -> ${to}, ${silenceMs} ms of write downtime, fully recovered after ${whole} s`);
+    const { from, to, downtimeMs, recoveryMs } = await failOver(plain, fault, watched);
+    const whole = (recoveryMs / 1_000).toFixed(0);
+    say(`${title}: ${from} -> ${to}, ${downtimeMs} ms of write downtime, fully recovered after ${whole} s`);
   }
   await count(call, api, writers);
 }
 
-/** @throws Failure unless every instance has every acknowledged row */
+/** @throws CliError unless every instance has every acknowledged row */
 async function count(call: QuickstartCall, api: Api, writers: Pod): Promise<void> {
   const rows = acknowledgedIn(await linesOf(api, writers));
   const labels = { [LABEL.cluster]: CLUSTER, [LABEL.component]: "instance" };

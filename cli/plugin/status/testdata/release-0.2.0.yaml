@@ -1,4 +1,4 @@
-# As the released commit c43395c4 has stored it.
+# A cluster as release 0.2.0 stored it.
 at: "2026-12-22T15:00:00Z"
 cluster:
   apiVersion: porpoise.dev/v1

@@ -1,0 +1,23 @@
+/** Status helpers shared with the console's page, which cannot import Node.js modules. */
+import type { ToldEvent } from "../../../kube/events";
+import type { Seen } from "./facts";
+
+/** Returns no items if the list could not be read. */
+export const listed = <T>(seen: Seen<T>): readonly T[] => ("all" in seen ? seen.all : []);
+
+/** Returns the time of an event's last occurrence. The field depends on the API that created the event. */
+export const toldAt = ({ lastTimestamp, eventTime, series, metadata }: ToldEvent): string =>
+  lastTimestamp ?? series?.lastObservedTime ?? eventTime ?? metadata.creationTimestamp ?? "";
+
+export const toneOfPhase = (phase: string | undefined): "good" | "bad" | "busy" => {
+  if (phase === "Ready") return "good";
+  return phase === "Failed" || phase === "NoQuorum" || phase === "FailingOver" ? "bad" : "busy";
+};
+
+/** The status reports volume sizes in MiB, which is hard to read for large volumes: 258019Mi becomes 252Gi. */
+export function formatVolumeSize(quantity: string): string {
+  const gibibytes = Number(/^(\d+)Mi$/.exec(quantity)?.[1] ?? 0) / 1_024;
+  if (gibibytes < 1) return quantity;
+  const [value, unit] = gibibytes < 1_024 ? [gibibytes, "Gi"] : [gibibytes / 1_024, "Ti"];
+  return `${Number(value.toFixed(value < 100 ? 1 : 0))}${unit}`;
+}
