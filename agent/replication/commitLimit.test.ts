@@ -20,12 +20,12 @@ test.each([
   { name: "no limit without replicas", free: Infinity, limit: 18_446_744_073_709_547_520 },
   { name: "the user's own without replicas", free: Infinity, asked: GB, limit: GB },
   { name: "lower where the volume has filled", free: 8 * GB, last: 3 * GB, limit: 2 * GB },
-])("$name", ({ free, last, asked, limit }) => {
+])("the commit size limit $name", ({ free, last, asked, limit }) => {
   expect(commitLimit(free, { last, asked })).toBe(limit);
 });
 
 test.each(["18446744073709551615", "no number"])(
-  "the user's limit %s keeps no primary from opening",
+  "ignores the invalid user commit size limit %s, so that the primary can still open",
   (text) => {
     const asked = Number(text);
     expect(setCommitLimit(commitLimit(Infinity, { asked })!)).toBe(UNLIMITED);

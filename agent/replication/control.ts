@@ -1,4 +1,4 @@
-/** What the agent asks of a member's mysqld apart from the core. */
+/** The interfaces through which the agent uses a member's mysqld outside the Raft core. */
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { FollowedSite, SiteAnswer, SiteRequest } from "../../api/wire/site";
 import type { WantedAccounts } from "../../api/wire/users";
@@ -10,26 +10,26 @@ import type { MysqlPort } from "./port";
 import type { OutputSettings } from "../supervisor/printed";
 import type { LinkSession } from "../site/askLink";
 
-/** Options that MySQL takes without a restart. */
+/** Sets the options that MySQL accepts without a restart. */
 export interface OnlineConfig {
   /**
-   * Sets them now, if mysqld runs, and after each start. Never waited for; the snapshot says what became of
-   * them.
+   * Sets the options in the background if mysqld is running, and again after each start. The snapshot reports
+   * the result.
    */
   applyOnlineConfig(config: Readonly<Record<string, string>>): void;
 }
 
-/** Properties of a member that are not part of its role in the core. */
+/** A member's settings that are independent of its Raft role. */
 export interface MemberControl {
   /** Whether root may log in from the network. */
   setRootAccess(access: { readonly remote: boolean }): void;
-  /** Whether clients are kept from writing when this member takes over next; one that leads stays as it is. */
+  /** Takes effect at this member's next promotion. A current primary is not changed. */
   setReadOnly(readOnly: boolean): void;
-  /** Whose data these are (agent/site). */
+  /** Sets which cluster the data belongs to, and which cluster it replicates from (agent/site). */
   setSite(site: SiteIntent): void;
-  /** The whole cluster will be stopped, or no longer. */
+  /** Sets whether the whole cluster is being stopped. */
   setStopped(stopped: boolean): void;
-  /** The agent's next start is from this bundle. @throws Error with the supervisor's reason. */
+  /** Starts the next agent from this bundle. @throws Error with the supervisor's reason */
   tryBundle(path: string): Promise<void>;
   /** Why the last bundle that was sent is not in use. */
   refusedBundle(): Promise<string | undefined>;
@@ -37,34 +37,34 @@ export interface MemberControl {
 
 export interface DelayControl {
   /**
-   * A delayed learner applies so late; 0 = as soon as it can. Set now if it replicates, and whenever it
-   * follows.
+   * Sets the replication delay of a delayed read replica, or 0 for none. It is applied now if the member is
+   * replicating, and whenever it follows a primary.
    */
   setDelay(delayMs: number): void;
-  /** Each commit waits so long from now on; undefined = as the user set. */
+  /** Delays every commit by `delayMs`. Undefined restores the user's setting. */
   slowCommits(delayMs: number | undefined): void;
 }
 
 export interface SiteIntent {
-  /** The own id, then those from before a recovery. */
+  /** This cluster's id, followed by the ids that it had before recoveries. */
   readonly clusterIds: readonly string[];
-  /** Another cluster that this one follows; undefined = none. */
+  /** The remote cluster that this one replicates from, if any. */
   readonly follows?: FollowedSite;
 }
 
-/** While the writer changes between two clusters with the same data. */
+/** Moves the writer role between two clusters that hold the same data. */
 export interface SitePort {
-  /** @throws Refused with the reason; Error when mysqld does not answer */
+  /** @throws if the request is rejected or mysqld does not respond */
   orderSite(request: SiteRequest): Promise<SiteAnswer>;
-  /** @throws Error when there is none, or it does not answer */
+  /** @throws Error if there is no replication link or it does not respond */
   openLink(): Promise<LinkSession>;
 }
 
-/** For the comparison of all members' data (verify/). */
+/** Runs SQL in one particular session. */
 export interface TableReader {
   /**
-   * The rows of each statement, always in the same session: a lock that it takes lasts until it says
-   * otherwise. @throws the server's error, or when it takes longer: then it is killed
+   * Returns the rows of each statement. Locks persist between calls, because the session is the same.
+   * @throws the server's error, or a timeout after which the statement is killed
    */
   ask(statements: readonly string[], limitMs: number): Promise<readonly (readonly Row[])[]>;
 }
@@ -72,33 +72,30 @@ export interface TablesPort {
   readonly tables: TableReader;
 }
 
-/** For those who tell people what mysqld does (logs/, statements/). */
+/** Serves the query logs and the statement statistics (logs/, statements/). */
 export interface LogsPort {
-  /** In a session of their own. */
+  /** A dedicated session for diagnostics. */
   readonly about: TableReader;
-  /**
-   * In one that stays open anyway: for what is asked again and again and answered at once, which would else
-   * be a login each time.
-   */
+  /** A session that stays open anyway, for frequent quick queries that would otherwise need a login each. */
   readonly often: TableReader;
-  /** How MySQL would run a statement of the application. Never rejects. */
+  /** Returns the execution plan of an application statement. Never rejects. */
   explain(statement: string, database: string | undefined): Promise<Planned>;
   /** Porpoise's own accounts. */
   ownUsers(): Promise<readonly string[]>;
-  /** Whether the agent has made this connection, as that account. */
+  /** Whether the agent itself opened this connection under the user's name. */
   isBorrowed(id: number, user: string): boolean;
-  /** How the pod prints its lines from now on. Never rejects. */
+  /** Sets the format of the pod's log. Never rejects. */
   setOutput(settings: OutputSettings): Promise<void>;
 }
 
-/** Accounts and databases that people declare (MySQLUser, MySQLDatabase). */
+/** Manages the accounts and databases declared with MySQLUser and MySQLDatabase. */
 export interface DeclaredPort {
-  /** Keeps them so while this member leads. @returns why not */
+  /** Enforces them while this member is the primary. Returns the reason if the request is rejected. */
   declare(wanted: WantedAccounts): string | undefined;
   declared(): AccountsReport;
 }
 
-/** All that the agent asks of a member's mysqld, whatever the topology that decides who writes. */
+/** Everything that the agent needs from a member's mysqld, in any topology. */
 export type MemberMysqld = OnlineConfig &
   MemberControl &
   DeclaredPort &

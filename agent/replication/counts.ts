@@ -1,4 +1,4 @@
-/** What is counted of mysqld for people, every few seconds: connections and dirty pages. */
+/** Samples mysqld's connection usage and dirty pages every few seconds, for the status. */
 import { connectionsUsedUp, readConnectionsUsedUp } from "../mysqld/connectionsUsedUp";
 import { ownUsernames } from "../mysqld/gate";
 import type { Server } from "../mysqld/server";
@@ -21,7 +21,7 @@ export class Counts {
     this.countedAt = -Infinity;
   }
 
-  /** Does nothing until it is time again. @throws the server's error */
+  /** @throws the server's error */
   async look(): Promise<void> {
     const now = performance.now();
     if (now - this.countedAt < EVERY_MS) return;

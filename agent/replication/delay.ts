@@ -1,16 +1,17 @@
 /**
- * The applier's delay of a delayed learner (SOURCE_DELAY).
+ * Sets SOURCE_DELAY on a delayed read replica.
  *
- * Set with the applier stopped and the receiver running: with both stopped CHANGE would purge relay logs
- * (mysql.md, Changing the source). The applier stops at once, even during its delay.
+ * The applier is stopped but the receiver keeps running, because with both stopped CHANGE REPLICATION SOURCE
+ * would purge the relay logs (mysql.md, Changing the source). The applier stops immediately, even during its
+ * delay.
  */
 import { replicaStatus } from "../mysqld/server";
 import type { Row, Session } from "../mysqld/session";
 import { changeOwnChannel, delaySeconds, START_APPLIER, STOP_APPLIER } from "../mysqld/sql";
 
 /**
- * Brings a running channel to `delayMs`, whole seconds. Does nothing where no receiver runs: `follow` sets it
- * then. `seen`: the channel's status, where it is known.
+ * Rounds `delayMs` up to whole seconds. Does nothing if the receiver is stopped; the `follow` action then
+ * sets the delay.
  */
 export async function setDelay(session: Session, delayMs: number, seen?: Row): Promise<void> {
   const seconds = delaySeconds(delayMs);

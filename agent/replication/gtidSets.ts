@@ -1,4 +1,4 @@
-/** Arithmetic of GTID sets the verbs need. Pure. */
+/** GTID set arithmetic for the mysqld actions. */
 import {
   containsGtid,
   filterGtid,
@@ -15,12 +15,13 @@ export function receivedOf({ retrieved, executed }: Sets): GtidText {
   return formatGtidSet(unionGtid(parseGtidSet(retrieved), parseGtidSet(executed)));
 }
 
-/** Whether the relay log holds something that is not executed yet. */
 export function leftToApply({ retrieved, executed }: Sets): boolean {
   return !containsGtid(parseGtidSet(executed), parseGtidSet(retrieved));
 }
 
-/** Of `gtid_owned`: each number is followed by that of its session, and that by the next UUID without a comma. */
+/**
+ * In `gtid_owned`, each number is followed by "#" and a thread id, and then by the next UUID without a comma.
+ */
 export function ownedIn(owned: string): GtidText {
   const apart = owned.replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, ",$&");
   return formatGtidSet(parseGtidSet(apart.replace(/#\d+/g, "")));
@@ -30,15 +31,15 @@ export interface ElectedLeader {
   readonly electedSet: GtidText;
   readonly leaderUuid: string;
   readonly clusterId: string;
-  /** GTIDs of the markers it may write in its term. */
+  /** The GTIDs of the markers that the leader may write in its term. */
   readonly markers: GtidText;
   readonly term: number;
 }
 
 /**
- * What a follower received that its leader lacks: not in the set it was elected with, not written by it
- * since, not its barrier, not its markers (protocol.md, Re-pointing). "" = nothing. A leader's UUID is never
- * used twice: every cut gives a new one.
+ * Returns the received GTIDs that the leader does not have: those outside its elected set, its own writes,
+ * its barrier and its markers (protocol.md, Re-pointing). The leader's UUID is safe to trust because every
+ * rewind generates a new one.
  */
 export function errantOf(
   received: GtidText,

@@ -1,4 +1,4 @@
-/** The MysqlPort over a real mysqld: `createMysql` is what agent/memberMysqld.ts calls. */
+/** Manages a real mysqld for the Raft topology. agent/memberMysqld.ts calls `createRaftMysqld`. */
 import { readFile } from "node:fs/promises";
 import { errorText } from "../../api/kinds/errorText";
 import { openFenceSessions } from "../mysqld/boot";
@@ -30,14 +30,14 @@ import { stopReplica } from "./verbs/stopReplica";
 export type { MysqlOptions, Secrets } from "../mysqld/options";
 export { cachedSecrets } from "../mysqld/secrets";
 
-/** The kernel's boot id: another one means that what was not flushed is lost. */
+/** Reads the kernel's boot id. If it has changed, unflushed writes were lost. */
 export async function readBootId(): Promise<string> {
   return (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim();
 }
 
 export type Mysql = MysqlPort & MemberMysqld & DelayControl;
 
-/** Connects to the supervisor; the first event can come after `inspect` has answered. */
+/** Connects to the supervisor. No event is delivered until `inspect` has returned. */
 export function createMysql(options: MysqlOptions): Mysql {
   return new RealMysql(options);
 }
@@ -48,9 +48,9 @@ class RealMysql extends KeptMysqld implements Mysql {
   private readonly observer: Observer;
   private readonly runner: VerbRunner;
   private listener: ((event: Event) => void) | undefined;
-  /** Readers are let in after it; undefined = not before the next `follow`. */
+  /** Readers are admitted when this resolves. If it is undefined, they wait for the next `follow`. */
   private lateWriters: Promise<void> | undefined;
-  /** The term for which clients have come early. */
+  /** The term for which clients have connected ahead of a switchover. */
   private expected: Term | undefined;
   private early: Event[] | undefined = [];
 
@@ -91,13 +91,13 @@ class RealMysql extends KeptMysqld implements Mysql {
 
   async inspect(): Promise<{ mysqld: "running" | "down"; writable: boolean; unsafeData: boolean }> {
     const state = await this.server.state();
-    if (state.kind === "initialise") await this.server.kill(); // Of an agent that died; begun again.
+    if (state.kind === "initialise") await this.server.kill(); // Left by a dead agent; it starts again.
     if (state.kind === "serve") await this.takeOver();
     const isFenced = state.kind === "serve" && (await fenceIfStartupUnfinished(this.server, this.monitor));
     const running = isFenced ? this.server.runningPid !== undefined : state.kind === "serve";
     const unsafeData = dataUnsafe(this.options.host.host, this.options.bootId);
     const writable = running && !isFenced && (state.armed || (await this.mayWrite()));
-    // A mysqld that is fenced while it runs, not started again, is watched all the same.
+    // Start observing here, because a running mysqld may be fenced and reused without a restart.
     if (running) this.observer.start();
     // `started` must be the first event the core sees.
     setImmediate(() => this.flush());
@@ -162,15 +162,15 @@ class RealMysql extends KeptMysqld implements Mysql {
   private restartApplier(error: string): void {
     this.options.log("the applier stopped: starting it again", { error });
     this.runner.aside("applier not started", async (session) => {
-      // If a verb was started meanwhile, that verb decides what should run.
+      // If an action has started in the meantime, it decides what should run.
       if (this.observer.following === undefined) return;
-      // Changes of accounts fail until mysqld has its own tables of accounts again.
+      // Account changes keep failing until a restart has repaired the grant tables.
       if (await hasForeignTables(this.server, session)) await this.server.kill();
       else await session.query(START_APPLIER);
     });
   }
 
-  /** Never rejects: a mysqld that cannot be reached is fenced all the same. */
+  /** Never rejects, because an unreachable mysqld must still be fenced. */
   private async takeOver(): Promise<void> {
     this.server.logins.takeOver();
     const late = (): Error => new Error("mysqld does not answer");
@@ -182,7 +182,7 @@ class RealMysql extends KeptMysqld implements Mysql {
     void saveRunning(this.options.paths.datadir, this.server.configFile).catch(() => undefined);
   }
 
-  /** Unless it is shown to be closed, mysqld may be open. */
+  /** mysqld counts as writable unless it is shown to be fenced. */
   private async mayWrite(): Promise<boolean> {
     const sql = "SELECT @@global.super_read_only ro, @@global.rpl_semi_sync_source_enabled semi";
     try {
@@ -207,7 +207,7 @@ class RealMysql extends KeptMysqld implements Mysql {
     if (event.type === "closedAhead") this.expectClients(event.term + 1);
     if (event.type === "opened") this.server.keepSessions("primary");
     if (event.type === "quiesced") this.writeDown();
-    // No client is let in from here on, so these logins delay none.
+    // Clients cannot log in from here on, so opening these sessions delays none of them.
     if (event.type === "quiesced" || event.type === "fenced") this.server.keepSessions("replica");
     this.emit(event);
     if (event.type === "opened") this.onOpened(event.term);
@@ -229,7 +229,7 @@ class RealMysql extends KeptMysqld implements Mysql {
     void this.server.openSessions(["monitor"]).catch(() => undefined);
   }
 
-  /** `follow` has done it where nobody comes for the former primary any more. */
+  /** Handles a recent primary. On any other member, the `follow` action has already admitted readers. */
   private openForReaders(term: Term): void {
     if (this.server.lateMs === 0) return;
     const { lateWriters } = this;

@@ -5,8 +5,8 @@ import type { Monitor } from "./monitor";
 import { VerbRunner } from "./runner";
 
 /**
- * The core fences a writable mysqld and then uses it without `startMysqld`, the verb that completes an
- * unfinished startup. Such a mysqld is therefore fenced here, before the core hears of it.
+ * The core fences a writable mysqld and then uses it without `startMysqld`, the action that completes an
+ * unfinished startup. Such a mysqld is therefore fenced here, before it is reported to the core.
  * @returns whether it was fenced, which may have killed it
  */
 export async function fenceIfStartupUnfinished(server: Server, monitor: Monitor): Promise<boolean> {

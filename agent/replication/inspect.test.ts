@@ -1,6 +1,4 @@
-/**
- * What a new agent does with a mysqld that runs already: the supervisor and mysqld are sockets of the test.
- */
+/** Tests how a new agent adopts a running mysqld. The supervisor and mysqld are fake sockets. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -13,14 +11,15 @@ import type { Server as Mysqld } from "../mysqld/server";
 let directory: string;
 const servers: Server[] = [];
 const sockets: Socket[] = [];
-/** To the agents. */
+/** The fake supervisor's connections to agents. */
 const supervisors: Socket[] = [];
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "inspect-"));
 });
 afterEach(async () => {
-  // An agent keeps asking a living mysqld to end what the previous agent left: beyond this file, too.
+  // Report mysqld's exit. Otherwise the agent would keep trying to kill old sessions after this file has
+  // finished.
   const exit = { pid: 7, kind: "serve", code: null, signal: "SIGKILL", wanted: false, watchdog: false };
   const notice = `${JSON.stringify({ notice: "exit", exit })}\n`;
   for (const socket of supervisors.splice(0)) await new Promise<void>((told) => socket.end(notice, told));
@@ -38,7 +37,7 @@ async function listen(name: string, onConnection: (socket: Socket) => void): Pro
   await new Promise<void>((resolve) => server.listen(join(directory, name), resolve));
 }
 
-/** A mysqld under an armed watchdog: its previous agent led. */
+/** Reports a mysqld whose watchdog is armed, as if the previous agent had been the leader. */
 const supervisor = (): Promise<void> =>
   listen("supervisor", (socket) => {
     supervisors.push(socket);
@@ -77,28 +76,28 @@ function agentsMysql(readOnlyMs = 100) {
 
 const found = { mysqld: "running", writable: true, unsafeData: false };
 
-test("the sessions a fence needs are opened before the fence is asked for: its time is short", async () => {
+test("a new agent opens the fencing sessions before any fence is requested", async () => {
   let connections = 0;
   await supervisor();
   await listen("mysqld", (socket) => {
     connections += 1;
     socket.destroy();
   });
-  // Time enough to see them all refused, on a busy machine too.
+  // The timeout is long enough for every connection to be rejected, even on a busy machine.
   expect(await agentsMysql(10_000).inspect()).toEqual(found);
-  // One to end what the previous agent has left running, and the two of a fence.
+  // One connection kills the previous agent's sessions, and two are for the fence.
   expect(connections).toBeGreaterThanOrEqual(3);
 });
 
-test("a mysqld that takes no connection holds nothing up", async () => {
+test("an unresponsive mysqld does not delay the agent's start", async () => {
   await supervisor();
   await listen("mysqld", () => undefined);
   const startedAt = performance.now();
   expect(await agentsMysql().inspect()).toEqual(found);
-  expect(performance.now() - startedAt).toBeLessThan(5_000); // So long it would wait for the connection.
+  expect(performance.now() - startedAt).toBeLessThan(5_000); // This is the connection timeout.
 });
 
-test("the sessions a fence needs are there before it goes on, those of a failover are not waited for", async () => {
+test("waits for the fencing sessions, and opens the failover sessions in the background", async () => {
   const asked: string[] = [];
   const server = {
     limits: { readOnlyMs: 100 },

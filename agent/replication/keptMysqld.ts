@@ -1,6 +1,6 @@
 /**
- * What an agent does for its mysqld whatever the cluster's topology: accounts, options, certificates, its end
- * with the pod, and what people ask of it. Who writes is decided in those that extend it.
+ * The topology-independent management of mysqld: accounts, options, certificates, shutdown and diagnostics.
+ * Subclasses decide which member may write.
  */
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
 import { errorText } from "../../api/kinds/errorText";
@@ -32,9 +32,8 @@ import { DeclaredAccounts } from "../users/keeper";
 import { letInKnown, type LoginsPort } from "../users/logins/keeper";
 import type { MemberMysqld, SiteIntent, TableReader } from "./control";
 
-/** For a question that only people ask. */
 const LOOK_LIMIT_MS = 2_000;
-/** For mysqld to end when the supervisor has not said how long the pod has. */
+/** Used if the supervisor has not announced a shutdown deadline. */
 const STOP_LIMIT_MS = 40_000;
 
 export abstract class KeptMysqld implements MemberMysqld {
@@ -42,7 +41,7 @@ export abstract class KeptMysqld implements MemberMysqld {
   protected readonly keeper: OptionKeeper;
   protected readonly scheduler: EventScheduler;
   protected readonly site: SiteKeeper;
-  /** Makes the accounts of the Secrets, where this member leads. */
+  /** Provisions the accounts from the Secrets if this member is the primary. */
   private readonly provision: () => Promise<void>;
   private readonly shutRootOut: () => Promise<void>;
   private readonly accounts: DeclaredAccounts;
@@ -51,16 +50,15 @@ export abstract class KeptMysqld implements MemberMysqld {
   readonly about: TableReader = this.readerOf("about");
   readonly often: TableReader = this.readerOf("observe");
   private stopped = false;
-  /** By when the pod ends (monotonic ms); undefined = it stays. */
+  /** When the pod will be killed, in monotonic milliseconds. Undefined unless it is terminating. */
   private endsAt: number | undefined;
 
-  /** The term in which clients may write here; undefined = in none. */
+  /** Returns the term in which clients may write here, if there is one. */
   protected abstract openTerm(): Epoch | undefined;
-  /** What was last seen of mysqld. */
   protected abstract seen(): MysqldSnapshot;
-  /** Work that must not come between the topology's own statements. Never rejects. */
+  /** Runs work that must not interleave with the topology's own statements. Errors are logged. */
   protected abstract aside(what: string, work: (session: Session) => Promise<void>): void;
-  /** Resolves when nothing is under way that would have mysqld flush lazily again. */
+  /** Resolves when nothing is running that could relax mysqld's durability again. */
   protected abstract beforeStop(): Promise<void>;
 
   constructor(
@@ -101,7 +99,7 @@ export abstract class KeptMysqld implements MemberMysqld {
     if (keyring) watchTablespaces(this.server, answers);
   }
 
-  /** The term in which accounts are made here: another site may have the writes. */
+  /** Like `openTerm`, but undefined while a remote cluster is the writer. */
   private writesTerm(): Epoch | undefined {
     return this.site.isClosed ? undefined : this.openTerm();
   }
@@ -123,7 +121,7 @@ export abstract class KeptMysqld implements MemberMysqld {
     });
   }
 
-  /** The last thing before mysqld is asked to stop. */
+  /** The last step before mysqld is asked to stop. */
   protected stopApplying(): Promise<void> {
     return Promise.resolve();
   }
@@ -204,12 +202,15 @@ export abstract class KeptMysqld implements MemberMysqld {
     return LinkSession.open(this.server);
   }
 
-  /** Before it stops taking writes for another site's sake, and before it takes them. */
+  /** Called before this cluster gives the writer role to a remote cluster, and before it takes that role. */
   protected prepareSite(_session: Session, _writes: boolean): Promise<void> {
     return Promise.resolve();
   }
 
-  /** This member has just opened as the leader. `afterMs`: for clients to go first. */
+  /**
+   * Call this when the member has opened as primary. `afterMs` delays background work so that clients go
+   * first.
+   */
   protected opened(afterMs = 0): void {
     this.site.opened();
     if (this.site.isClosed) return;
@@ -220,7 +221,7 @@ export abstract class KeptMysqld implements MemberMysqld {
     }, afterMs).unref();
   }
 
-  /** What only the writer does: accounts of the Secrets, and scheduled events. */
+  /** Starts the work that only the writer does: provisioning accounts and running scheduled events. */
   private beginWrites(): void {
     void this.provision();
     this.scheduler.start();
@@ -232,8 +233,8 @@ export abstract class KeptMysqld implements MemberMysqld {
   }
 
   /**
-   * A mysqld that will be stopped flushes its dirty pages as soon as no client can write there: a stop that
-   * finds gigabytes of them takes minutes. If it stays after all, it gets its options back.
+   * A mysqld that is about to stop flushes its dirty pages as soon as no client can write, because a shutdown
+   * with gigabytes of them takes minutes. If the stop is cancelled, its options are restored.
    */
   protected writeDown(): void {
     const leaves = this.stopped || this.endsAt !== undefined;

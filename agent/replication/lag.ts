@@ -1,16 +1,18 @@
-/** How far a replica is behind, from one look at mysqld to the next. Pure. */
+/** Estimates a replica's lag from successive observations of mysqld. */
 import { containsGtid, type GtidSet } from "../../api/mysql/gtid";
 
-/** So long after connecting at the latest a receiver has something of what it missed. */
+/** Within this time of connecting, a receiver has fetched at least part of its backlog. */
 const BACKLOG_SHOWS_MS = 2_000;
 /**
  * A replica with no more lag than this has caught up: while clients write there is always something to apply.
  */
 const CAUGHT_UP_MS = 1_000;
-/** After so long, a lag up to this limit comes from the load, and will not go away while the load lasts. */
+/**
+ * Lag below `lagMs` that remains after `afterMs` is caused by the load, and lasts as long as the load does.
+ */
 const STEADY = { afterMs: 60_000, lagMs: 10_000 } as const;
 
-/** Something the member knew of and has not executed yet; `at` is by this member's clock alone. */
+/** A received set that is not fully executed yet. `at` uses only this member's clock. */
 interface Sample {
   readonly at: number;
   readonly received: GtidSet;
@@ -18,12 +20,12 @@ interface Sample {
 
 export interface Lag {
   readonly ms: number;
-  /** Once at least since mysqld was started. */
+  /** The replica has caught up at least once since mysqld started. */
   readonly caughtUp: boolean;
   readonly samples: readonly Sample[];
-  /** When the receiver was last seen connected, or this member as the primary. */
+  /** When the receiver was last seen connected, or this member was last seen as the primary. */
   readonly connectedAt?: number;
-  /** Since when it is connected, and whether what it missed until then has been applied. */
+  /** Since when the receiver has been connected, and whether its backlog has been applied. */
   readonly connection?: { readonly since: number; readonly caughtUp: boolean };
 }
 
@@ -32,16 +34,13 @@ export const UNKNOWN_LAG: Lag = { ms: 0, caughtUp: false, samples: [] };
 export interface Look {
   readonly at: number;
   readonly connected: boolean;
-  /** A primary misses nothing. */
+  /** A writable member is the primary, so it has no lag. */
   readonly writable: boolean;
   readonly received: GtidSet;
   readonly executed: GtidSet;
-  /**
-   * Seconds_Behind_Source: the age of what is applied now, in whole seconds, the last of which may be
-   * rounding.
-   */
+  /** Seconds_Behind_Source: the age of the transaction being applied. It can be up to one second too high. */
   readonly behindSeconds: number;
-  /** What the source said it held, and when. */
+  /** The GTIDs that the source last reported, and when. */
   readonly source?: { readonly at: number; readonly held: GtidSet };
 }
 
@@ -52,7 +51,8 @@ export function afterLook(before: Lag, look: Look): Lag {
   const awayMs = connectedAt === undefined ? 0 : Math.round(at - connectedAt);
   const samples = sampled(before.samples, look);
   const { since, caughtUp } = before.connection ?? { since: at, caughtUp: false };
-  // Later the age would reflect clocks that jump, and old timestamps that someone replays.
+  // Once the replica has caught up, Seconds_Behind_Source would only add clock jumps and replayed old
+  // timestamps.
   const ms = behindMs(samples, at, caughtUp ? 0 : look.behindSeconds) + awayMs;
   const isDone = caughtUp || hasAll(look) || hasCaughtUp(at - since, ms);
   return {
@@ -64,7 +64,7 @@ export function afterLook(before: Lag, look: Look): Lag {
   };
 }
 
-/** By the word of its source, which may be a moment old. */
+/** The source's report may be slightly out of date. */
 const hasAll = ({ at, executed, source }: Look): boolean =>
   source !== undefined && at - source.at < CAUGHT_UP_MS && containsGtid(executed, source.held);
 
@@ -82,8 +82,8 @@ function sampled(samples: readonly Sample[], { at, received, executed }: Look): 
 }
 
 /**
- * After a restart this member sees its backlog only for a moment; applying it may take many seconds, for
- * which writers would wait after a switchover.
+ * After a restart the samples are recent even if the backlog is old, so Seconds_Behind_Source is used too.
+ * Applying that backlog may take many seconds, for which writers would wait after a switchover.
  */
 function behindMs([oldest]: readonly Sample[], now: number, behindSeconds: number): number {
   return oldest === undefined ? 0 : Math.max(Math.round(now - oldest.at), (behindSeconds - 1) * 1_000);

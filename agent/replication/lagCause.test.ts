@@ -20,4 +20,4 @@ test.each([
     says: "applies changes of lab.t, whose rows it searches one by one: no primary key",
   },
   { name: "load", rows: [[], [], []], says: undefined },
-])("a replica is behind for $name", ({ rows, says }) => expect(causeOf(rows)).toBe(says));
+])("the lag diagnosis reports $name", ({ rows, says }) => expect(causeOf(rows)).toBe(says));

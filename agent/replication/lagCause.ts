@@ -1,12 +1,13 @@
 /**
- * Why a replica is behind, for people: somebody's lock keeps its applier out, or it searches whole tables for
- * each row. Asked only while it lags. Without the performance schema nobody knows.
+ * Finds the cause of replication lag for the status: a client's lock that blocks the applier, or a table
+ * without a key that the applier has to scan. The queries run only while the replica lags, and need the
+ * Performance Schema.
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { Server } from "../mysqld/server";
 import type { Row } from "../mysqld/session";
 
-/** A busy primary has its replicas a second or two behind. */
+/** A lag of a second or two is normal under load. */
 const FROM_MS = 5_000;
 const LOOK_MS = 10_000;
 const LIMIT_MS = 2_000;
@@ -14,7 +15,8 @@ const LIMIT_MS = 2_000;
 const WORKERS = "SELECT thread_id FROM performance_schema.replication_applier_status_by_worker";
 
 /**
- * A lock on a table that a worker waits for, and who has it longest. A report left open has it until its end.
+ * Selects a metadata lock that a worker is waiting for, and its oldest holder. An open transaction holds such
+ * a lock until it ends.
  */
 const TABLE_LOCK = `SELECT CONCAT_WS('.', w.object_schema, w.object_name) name, w.object_type type,
     t.processlist_id id, t.processlist_user user, UNIX_TIMESTAMP(x.trx_started) since
@@ -27,8 +29,8 @@ const TABLE_LOCK = `SELECT CONCAT_WS('.', w.object_schema, w.object_name) name, 
   ORDER BY x.trx_started IS NULL, x.trx_started, t.processlist_id LIMIT 1`;
 
 /**
- * The same of rows. A look at all locks holds up mysqld where there are millions: so only while somebody
- * waits.
+ * The equivalent for row locks. Scanning millions of locks stalls mysqld, so this does it only while a
+ * transaction is waiting.
  */
 const ROW_LOCK = `SELECT CONCAT_WS('.', l.object_schema, l.object_name) name, 'ROWS' type,
     t.processlist_id id, t.processlist_user user, UNIX_TIMESTAMP(x.trx_started) since
@@ -39,7 +41,7 @@ const ROW_LOCK = `SELECT CONCAT_WS('.', l.object_schema, l.object_name) name, 'R
   WHERE EXISTS (SELECT 1 FROM information_schema.innodb_trx WHERE trx_state = 'LOCK WAIT')
     AND w.requesting_thread_id IN (${WORKERS}) LIMIT 1`;
 
-/** A table that a worker changes, and in which no key finds a row. */
+/** Selects a table that a worker is changing and that has no unique key. */
 const NO_KEY = `SELECT CONCAT_WS('.', g.object_schema, g.object_name) name FROM performance_schema.metadata_locks g
   WHERE g.object_type = 'TABLE' AND g.lock_type = 'SHARED_WRITE' AND g.lock_status = 'GRANTED'
     AND g.owner_thread_id IN (${WORKERS}) AND NOT EXISTS (SELECT 1 FROM information_schema.statistics s
@@ -47,7 +49,7 @@ const NO_KEY = `SELECT CONCAT_WS('.', g.object_schema, g.object_name) name FROM 
 
 export const CAUSES = [TABLE_LOCK, ROW_LOCK, NO_KEY] as const;
 
-/** The end of a sentence that begins with the member's name; undefined = none is known. Pure. */
+/** Returns text that follows the member's name, or undefined if no cause was found. */
 export function causeOf([table, rows, noKey]: readonly (readonly Row[])[]): string | undefined {
   const lock = table?.[0] ?? rows?.[0];
   if (lock) return waitingFor(lock);
@@ -73,7 +75,10 @@ export class LagCause {
 
   constructor(private readonly server: Server) {}
 
-  /** What was found last. `lagMs`: undefined on a primary. `delayMs`: how late it is to be. */
+  /**
+   * Returns the last cause found and refreshes it in the background. `lagMs` is undefined on a primary, and
+   * `delayMs` is the configured replication delay.
+   */
   of(lagMs: number | undefined, delayMs: number): string | undefined {
     if (lagMs === undefined || lagMs < FROM_MS || delayMs > 0) {
       this.cause = undefined;

@@ -9,7 +9,7 @@ test.each<[string, (ms: number) => number, number]>([
   ["writers come for a second", (ms) => Math.min(ms, 1_000), 2_500],
   ["they go on coming", (ms) => ms, 5_000],
   ["mysqld does not say", () => NaN, 5_000],
-])("%s", async (_, refusedAfter, closedMs) => {
+])("a former primary admits readers %s", async (_, refusedAfter, closedMs) => {
   const from = performance.now();
   const passed = (): number => performance.now() - from;
   const server = {

@@ -3,7 +3,9 @@ import { graceMs, growthAfter, type LogGrowth } from "./logGrowth";
 
 const MB = 2 ** 20;
 
-/** Looks at a log, in MB; "-" behind it: nothing has come through since the look before. */
+/**
+ * Feeds in binary log sizes in MB. A trailing "-" means that nothing has committed since the previous sample.
+ */
 const looks = (...all: readonly string[]): LogGrowth | undefined =>
   all.reduce<LogGrowth | undefined>(
     (last, look) => growthAfter(last, parseInt(look) * MB, !look.endsWith("-")),
@@ -21,6 +23,6 @@ test.each([
   { name: "the same, begun before anybody noticed", seen: ["100", "400", "400-"], seconds: 75 },
   { name: "they are through", seen: ["100", "400-", "400", "400"], seconds: 0 },
   { name: "in a new file", seen: ["127", "127", "80-"], seconds: 20 },
-])("$name", ({ seen, seconds }) => {
+])("the disk gets $seconds extra seconds when $name", ({ seen, seconds }) => {
   expect(graceMs(looks(...seen))).toBe(seconds * 1_000);
 });

@@ -11,10 +11,12 @@ import type { Row } from "../mysqld/session";
 const STATUS = "Rpl_semi_sync_source_";
 const off: Row[] = [{ Variable_name: `${STATUS}status`, Value: "OFF" }];
 const guard = { check: async () => undefined, reset: () => undefined };
-/** Tells broken from slow. */
+/** A generous timeout, so that a slow machine does not fail the test. */
 const PATIENT = { timeout: 10_000 };
 
-/** The monitor of an open leader that asks once; the test answers, whenever it likes. */
+/**
+ * Starts monitoring an open primary and waits for the first status query. The test decides when to respond.
+ */
 async function asked(armedWith: number) {
   let answer: (rows: readonly Row[]) => void = () => undefined;
   const kill = vi.fn(() => Promise.resolve());
@@ -34,7 +36,7 @@ async function asked(armedWith: number) {
   return {
     server,
     kill,
-    /** The answer, and a look after it has been dealt with. */
+    /** Responds, waits until the monitor has handled the response, and stops it. */
     async answers(rows: readonly Row[]) {
       answer(rows);
       await new Promise((resolve) => setImmediate(resolve));
@@ -53,14 +55,14 @@ test.each([
   },
   { name: "was switched off on purpose since it was asked", asked: 1, answered: 0, kills: 0 },
   { name: "is off on purpose", asked: 0, answered: 0, kills: 0 },
-])("semi-sync $name", async ({ asked: before, answered, kills }) => {
+])("$name", async ({ asked: before, answered, kills }) => {
   const { server, kill, answers } = await asked(before);
   server.armedWith = answered;
   await answers(off);
   expect(kill).toHaveBeenCalledTimes(kills);
 });
 
-test("a mysqld that answers nothing for long is told as stalled, once", async () => {
+test("reports an unresponsive primary as stalled, once", async () => {
   const server = {
     ...{ armedWith: 1, barrierBegun: false, options: { log: () => undefined, paths: { datadir: "/" } } },
     limits: { monitorMs: 1, nudgeMs: 75, probeMs: 5_000, stalledMs: 40, fullMs: 1_000 },
@@ -107,14 +109,14 @@ test.each([
   monitor.stop();
 });
 
-describe("a lock keeps the primary's own row out", () => {
+describe("when a client's lock blocks the probe", () => {
   let directory: string;
-  // In memory: a disk that other tests keep busy would be the hung one.
+  // Use memory, because a disk that other tests keep busy would appear hung.
   const parent = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
   beforeEach(async () => void (directory = await mkdtemp(join(parent, "monitor-"))));
   afterEach(() => rm(directory, { recursive: true }));
 
-  /** What is reported of an open primary whose rows mysqld answers with "Lock wait timeout exceeded". */
+  /** Monitors an open primary whose probe fails with "Lock wait timeout exceeded". */
   function locked() {
     const on = [
       { Variable_name: `${STATUS}status`, Value: "ON" },
@@ -140,14 +142,14 @@ describe("a lock keeps the primary's own row out", () => {
     return { monitor, emit };
   }
 
-  test("its disk takes a file: somebody's lock is no stall", async () => {
+  test("reports no stall if a file can be written to the disk", async () => {
     const { monitor, emit } = locked();
     await new Promise((resolve) => setTimeout(resolve, 500));
     monitor.stop();
     expect(emit).not.toHaveBeenCalled();
   });
 
-  test("its disk hangs: that is one, whoever waits for whom", async () => {
+  test("reports a stall if the disk hangs", async () => {
     const file = join(directory, "probe");
     execFileSync("mkfifo", [file]); // Opening it for writing blocks until there is a reader.
     const { monitor, emit } = locked();

@@ -1,6 +1,7 @@
 /**
- * Watches an armed leader: nudges commits whose acknowledgement was lost, and kills a mysqld if anyone but
- * the agent switches semi-sync off, since it could then say OK without a quorum (I5).
+ * Monitors an armed primary. It nudges commits whose acknowledgement was lost, and reports stalls. If anyone
+ * but the agent turns semi-sync off it kills mysqld, which could otherwise confirm commits without a quorum
+ * (I5).
  */
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -18,42 +19,40 @@ import { nudge } from "../mysqld/sql";
 import { isOneOfTwo } from "../site/rows";
 import { SITE_SESSION } from "../site/sql";
 
-/** A row of its own: a probe never waits for a nudge's lock. */
+/** The probe has its own row, so it never waits for a nudge's lock. */
 const PROBE_SLOT = 101;
 /**
- * FLUSH TABLES WITH READ LOCK can keep the probe out for any time, so the probe must fail with a lock
- * timeout. MySQL's minimum is a second.
+ * FLUSH TABLES WITH READ LOCK can block the probe indefinitely, so the probe uses MySQL's shortest lock
+ * timeout.
  */
 const IMPATIENT = "SET SESSION lock_wait_timeout=1, innodb_lock_wait_timeout=1";
-/** With less room than that the next commits will not fit. */
+/** With less free space than this, the next commits will not fit. */
 const ROOM_BYTES = 2 ** 20;
 const LOOK_MS = 500;
 const LIMIT_MS = 2_000;
-/** Between two words that nothing goes on. */
+/** The interval between repeated `stalled` events. */
 const AGAIN_MS = 10_000;
-/** For the logins and first commits of clients that have waited for a new primary, before work of its own. */
+/** A new primary defers its own work this long, so that waiting clients can log in and commit first. */
 export const CLIENTS_MS = 150;
 
 export class Monitor {
   private term: Term = 0;
-  /** When the probe was written that has not committed yet. */
+  /** When the probe that has not committed yet was started. */
   private probeAt: number | undefined;
   private probedAt = -Infinity;
-  /** Since when another session's lock has kept the probe out. */
+  /** Since when another session's lock has blocked the probe. */
   private lockedAt: number | undefined;
-  /** Since when mysqld has answered no question of ours. */
   private silentAt: number | undefined;
-  /** When it was told last that nothing goes on. */
   private toldAt = -Infinity;
-  /** Bytes on the volume, as last seen. */
+  /** The free bytes on the volume at the last check. */
   private free = Infinity;
   private lookedAt = -Infinity;
   private log: string | undefined;
   private growth: LogGrowth | undefined;
-  /** Commits have come through since the last look at the log. */
+  /** Commits have completed since the binary log was last measured. */
   private passed = false;
   private readonly blocks: BlockedWritesWatch;
-  /** Bytes of one commit, as set last. */
+  /** The commit size limit that was last set, in bytes. */
   private limit: number | undefined;
   private limiting = false;
   private timer: NodeJS.Timeout | undefined;
@@ -73,7 +72,7 @@ export class Monitor {
     this.blocks = new BlockedWritesWatch(server, (by) => this.emit({ type: "blocked", term: this.term, by }));
   }
 
-  /** Commits that wait, as last seen. */
+  /** The number of waiting commits at the last poll. */
   get waiting(): number | undefined {
     return this.timer === undefined ? undefined : this.last?.waiting;
   }
@@ -82,12 +81,12 @@ export class Monitor {
     return this.timer === undefined ? undefined : this.last?.waits;
   }
 
-  /** Whom all writers wait for. */
+  /** What is blocking all writes, if anything. */
   get blocked(): Blocked | undefined {
     return this.blocks.now;
   }
 
-  /** The term in which clients may write here; undefined = in none. */
+  /** The term in which clients may write here, if there is one. */
   get openTerm(): Term | undefined {
     return this.isOpen && !this.server.quiesced ? this.term : undefined;
   }
@@ -107,17 +106,20 @@ export class Monitor {
     this.readFree().catch(() => undefined);
   }
 
-  /** For the batch that opens: a session keeps the limit that it found at its first write. */
+  /**
+   * The limit is set in the batch that opens the primary, because a session keeps the limit of its first
+   * write.
+   */
   firstLimit(): string[] {
     this.limit = this.limitAfter(undefined);
     return this.limit === undefined ? [] : [setCommitLimit(this.limit)];
   }
 
-  /** From here on semi-sync must be on, and a row must commit. */
+  /** From here on, semi-sync must stay on and the probe must commit. */
   opened(): void {
     this.isOpen = true;
     this.openedAt = performance.now();
-    // So many have acknowledged the barrier: they are heard without a nudge.
+    // This many replicas have acknowledged the barrier, so they need no nudge.
     if (this.state === NO_NUDGE) this.state = { ...NO_NUDGE, clients: this.server.armedWith };
   }
 
@@ -130,7 +132,7 @@ export class Monitor {
     this.guard.reset();
     if (this.probeAt !== undefined) this.server.session("probe").abort(new Error("no longer leader"));
     this.probeAt = undefined;
-    // It could open what is being closed.
+    // The site session could reopen a mysqld that is being fenced.
     if (isOneOfTwo(this.server)) this.server.session(SITE_SESSION).abort(new Error("no longer leader"));
     // On a replica the limit would stop the applier.
     if (this.limiting) this.server.session("limit").abort(new Error("no longer leader"));
@@ -161,9 +163,9 @@ export class Monitor {
   }
 
   /**
-   * A leader that refuses connections is shutting down, whatever the reason. Clients would get OK for commits
-   * that no replica acknowledged (mysql.md, Waiting commits), and none could connect for the seconds that it
-   * takes. A leader that answers nothing for long hangs as a whole.
+   * A primary that refuses connections is shutting down and is killed. The shutdown would confirm
+   * unacknowledged commits (mysql.md, Waiting commits) and keep clients out for several seconds. A primary
+   * that stays unresponsive is reported as stalled.
    */
   private async onFailure(error: unknown): Promise<void> {
     this.server.options.log("monitor", { error: errorText(error) });
@@ -175,8 +177,7 @@ export class Monitor {
   }
 
   /**
-   * @param askedWith k when it was asked: an answer from before semi-sync was switched on says nothing about
-   * now
+   * @param armedWithAtQuery k when the query was sent. A response from before semi-sync was enabled is stale.
    */
   private async onStatus(status: SemiSyncStatus, askedWith: number): Promise<void> {
     this.last = status;
@@ -205,8 +206,7 @@ export class Monitor {
   }
 
   /**
-   * On a full disk mysqld waits for space forever, so a hanging write need not be waited for as on a slow
-   * disk.
+   * On a full disk mysqld waits for space indefinitely, so a stall is reported sooner than on a slow disk.
    */
   private lookAtDisk(): void {
     const now = performance.now();
@@ -222,7 +222,10 @@ export class Monitor {
     this.free = await freeBytes(this.server.options.paths.datadir);
   }
 
-  /** At rest the same file is looked at: a new one matters only once the probe waits, or has passed. */
+  /**
+   * An idle primary keeps measuring the same file. A new one matters only after a commit or while the probe
+   * waits.
+   */
   private async lookAtLog(datadir: string): Promise<void> {
     const { passed } = this;
     this.passed = false;
@@ -231,9 +234,7 @@ export class Monitor {
     this.growth = growthAfter(this.growth, size, passed);
   }
 
-  /**
-   * Without replicas a transaction has to fit onto no other volume: then the user's own limit alone counts.
-   */
+  /** Without replicas, a transaction need not fit on any other volume, so only the user's limit applies. */
   private limitAfter(last: number | undefined): number | undefined {
     const { armedWith, askedCommitLimit: asked } = this.server;
     return commitLimit(armedWith > 0 ? this.free : Infinity, { last, asked });
@@ -247,15 +248,15 @@ export class Monitor {
     try {
       await this.server.session("limit").query(setCommitLimit(limit), LIMIT_MS);
     } catch {
-      this.limit = undefined; // The next look tries again.
+      this.limit = undefined; // The next disk check tries again.
     } finally {
       this.limiting = false;
     }
   }
 
   /**
-   * A hung disk shows in no semi-sync counter: a commit hangs before it waits. Only a row that commits proves
-   * that the disk works.
+   * A hung disk shows in no semi-sync counter, because a commit hangs before it waits for replicas. Only a
+   * committed row proves that the disk works.
    */
   private probe(): void {
     const now = performance.now();
@@ -267,8 +268,8 @@ export class Monitor {
   }
 
   /**
-   * Never rejects. A lock that keeps the row out belongs to a client and is no stall. Then a file must reach
-   * the disk instead: the lock itself may wait for a commit that hangs there.
+   * Never rejects. A client's lock that blocks the probe is not a stall. The disk is then tested with a file
+   * instead, because the lock may itself be waiting for a commit that hangs on the disk.
    */
   private async writeProbe(at: number): Promise<void> {
     let isLocked = false;
@@ -284,8 +285,9 @@ export class Monitor {
   }
 
   /**
-   * Commits, the probe or all answers have taken long, without a sign of progress (docs/adr/0009). The core
-   * hands over, or is told again: what it waited for may have come back, and nothing go on all the same.
+   * Reports a stall if commits, the probe or all queries take too long without progress (docs/adr/0009). The
+   * event is repeated until the core steps down, because the stall may outlast whatever the core was waiting
+   * for.
    */
   private tellStalled(): void {
     const now = performance.now();
@@ -311,7 +313,10 @@ export class Monitor {
     );
   }
 
-  /** Not waited for. Never before the barrier: that is the first transaction of its term. */
+  /**
+   * Writes a nudge in the background. Never call this before the barrier, which must be the term's first
+   * transaction.
+   */
   private nudge(): void {
     const slot = Array.from({ length: NUDGE_SLOTS }, (_, at) => at).find((at) => !this.hanging.has(at));
     if (slot === undefined) return;

@@ -1,4 +1,6 @@
-/** The pure parts: what is sent to mysqld as text, and what is decided about it. */
+/**
+ * Tests the pure functions: the SQL and configuration sent to mysqld, and the decisions about its responses.
+ */
 import { expect, test } from "vitest";
 import { configInput } from "../../test/samples/config";
 import { openSettings } from "../mysqld/startupSteps";
@@ -16,7 +18,7 @@ const A = "aaaaaaaa-0000-4000-8000-000000000001";
 const B = "bbbbbbbb-0000-4000-8000-000000000002";
 const C = "c1c1c1c1-0000-4000-8000-000000000001";
 
-test("an error of a replica's thread is told without its statement, which may have the hash of a password", () => {
+test("redacts the statement from a replication error, because it may contain a password hash", () => {
   const failed =
     "Error 'Operation CREATE USER failed' on query. Default database: ''. Query: 'CREATE USER x@y IDENTIFIED WITH a AS '$A$005$h''";
   expect(withoutValues(failed)).toBe("Error 'Operation CREATE USER failed' on query. Default database: ''.");
@@ -37,22 +39,22 @@ test.each([
   ],
   ["Truncated incorrect DOUBLE value: 'ann's'", "Truncated incorrect DOUBLE value:"],
   ["Error connecting to source 'porpoise_repl@a:3306'", "Error connecting to source 'porpoise_repl@a:3306'"],
-])("an error of a replica's thread is told without values of rows: %s", (error, told) => {
+])("redacts row values from the replication error: %s", (error, told) => {
   expect(withoutValues(error)).toBe(told);
 });
 
 // ---------------------------------------------------------------- my.cnf
 
-test("my.cnf: defaults, the user's, ours, in that order", async () => {
+test("my.cnf lists the defaults, the user's options and Porpoise's options, in that order", async () => {
   const user = "[mysqld]\nmax_connections=800\nrelay-log-recovery=ON\n";
   await expect(renderConfig(user, configInput)).toMatchFileSnapshot("testdata/my.cnf");
 });
 
-test("durability disk makes an acknowledgement an fsync", () => {
+test("disk durability syncs the relay log before each acknowledgement", () => {
   expect(renderConfig("", { ...configInput, durability: "disk" })).toContain("\nsync_relay_log=1\n");
 });
 
-test("data are made with what says how they are made alone: no plugin's options, nothing for sessions and accounts", () => {
+test("initialisation uses data directory options only, not plugin, session or account options", () => {
   const user = [
     "[mysqld]",
     "clone_max_data_bandwidth = 9",
@@ -65,7 +67,7 @@ test("data are made with what says how they are made alone: no plugin's options,
   expect(dataOptions(user)).toBe("Lower-Case-Table-Names = 1\nloose_innodb_page_size=4096");
 });
 
-test("a clone leaves its donor half of a common disk, the primary more; the user's word counts", () => {
+test("limits clone bandwidth, more strictly for a primary donor, unless the user sets the option", () => {
   expect(cloneLimits("", "replica")).toEqual({ clone_max_data_bandwidth: 64, clone_max_concurrency: 4 });
   expect(cloneLimits("max_connections = 9", "primary")).toMatchObject({ clone_max_data_bandwidth: 32 });
   expect(cloneLimits("", "nobody")).toMatchObject({ clone_max_data_bandwidth: 0 });
@@ -75,7 +77,7 @@ test("a clone leaves its donor half of a common disk, the primary more; the user
 
 // ---------------------------------------------------------------- SQL
 
-test("CHANGE REPLICATION SOURCE: verified TLS, never a give-up, auto-position only where it may be", () => {
+test("CHANGE REPLICATION SOURCE verifies TLS, retries indefinitely and sets auto-position only on request", () => {
   const source = { host: "h'1", port: 3306, tls: "/t", autoPosition: false };
   expect(sql.changeSource(source)).toBe(
     "CHANGE REPLICATION SOURCE TO SOURCE_HOST='h\\'1', SOURCE_PORT=3306, SOURCE_BIND='', SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=4294967295, SOURCE_HEARTBEAT_PERIOD=1, SOURCE_SSL=1, SOURCE_SSL_CA='/t/ca.crt', SOURCE_SSL_CERT='/t/tls.crt', SOURCE_SSL_KEY='/t/tls.key', SOURCE_SSL_VERIFY_SERVER_CERT=1 FOR CHANNEL ''",
@@ -88,7 +90,7 @@ test("CHANGE REPLICATION SOURCE: verified TLS, never a give-up, auto-position on
   );
 });
 
-test("I5: the switch comes last, after all that it needs", () => {
+test("I5: semi-sync is enabled only after all its settings", () => {
   expect(sql.semiSync(2)).toEqual([
     "SET GLOBAL rpl_semi_sync_source_wait_for_replica_count=2",
     "SET GLOBAL rpl_semi_sync_source_timeout=1000000000000000000",
@@ -115,16 +117,16 @@ test.each([
   { name: "commit before the wait", row: { waitPoint: "AFTER_COMMIT" }, problems: 1 },
   { name: "no wait without replicas", row: { waitNoReplica: 0 }, problems: 1 },
   { name: "lazy flushes", row: { syncBinlog: 0, flushLog: 2 }, problems: 2 },
-])("I5: what is read back is checked: $name", ({ row, problems }) => {
+])("I5: the check of the semi-sync settings $name", ({ row, problems }) => {
   expect(sql.semiSyncProblems({ ...armed, ...row }, 1)).toHaveLength(problems);
 });
 
-test("k = 0 asks for semi-sync off and durable flushes, nothing else", () => {
+test("k = 0 requires only that semi-sync is off and flushes are durable", () => {
   expect(sql.semiSyncProblems({ ...armed, enabled: 0, k: 1 }, 0)).toEqual([]);
   expect(sql.semiSyncProblems(armed, 0)).toEqual(["enabled is 1, not 0"]);
 });
 
-test("root gets nothing that passes the fence or unmakes semi-sync", () => {
+test("root gets no privilege that bypasses the fence or disables semi-sync", () => {
   const all = sql.rootAccount({ username: "root", password: "p" }, ["%"]).join(";");
   expect(all).not.toMatch(
     /SUPER|(?<!SERVICE_)CONNECTION_ADMIN|SYSTEM_USER|VARIABLES_ADMIN|BINLOG_ADMIN|SHUTDOWN|CLONE_ADMIN|ALL ON/,
@@ -132,13 +134,13 @@ test("root gets nothing that passes the fence or unmakes semi-sync", () => {
   expect(all).toMatch(/WITH GRANT OPTION/);
 });
 
-test("a database's name is no pattern in its owner's grant", () => {
+test("escapes wildcards in the database name of the application's grant", () => {
   const statements = sql.appAccount({ username: "app", password: "p", database: "my_app" });
   expect(statements.at(0)).toBe("CREATE DATABASE IF NOT EXISTS `my_app`");
   expect(statements.at(-1)).toBe("GRANT ALL ON `my\\_app`.* TO 'app'@'%'");
 });
 
-test("only what is not reserved is set online, in any spelling", () => {
+test("SET GLOBAL omits reserved options, however they are spelled", () => {
   const config = {
     "max-connections": "500",
     loose_offline_mode: "OFF",
@@ -151,7 +153,7 @@ test("only what is not reserved is set online, in any spelling", () => {
   expect(sql.setGlobals(config)).toEqual(["SET GLOBAL max_connections=500", "SET GLOBAL sql_mode='A\\'B'"]);
 });
 
-test("an account is made anew when its password or database is another one", () => {
+test("an account is provisioned again when its password or database changes", () => {
   const app = { username: "app", password: "1", database: "d" };
   const content = (of: typeof app): string | undefined =>
     wantedAccounts({ system: app, app: of }, [])[0]?.content;
@@ -160,7 +162,7 @@ test("an account is made anew when its password or database is another one", () 
   expect(content({ ...app, database: "e" })).not.toBe(content(app));
 });
 
-test("what booted open is named", () => {
+test("lists the unsafe settings that mysqld started with", () => {
   expect(openSettings({ super_read_only: 1, offline_mode: "1" })).toEqual([]);
   expect(openSettings({ super_read_only: 0, offline_mode: 1, gtid_mode: 0 })).toEqual([
     "super_read_only",
@@ -170,7 +172,7 @@ test("what booted open is named", () => {
 
 // ---------------------------------------------------------------- sets
 
-test("the received set is retrieved and executed together", () => {
+test("the received set is the union of the retrieved and executed sets", () => {
   expect(receivedOf({ retrieved: `${A}:3-5`, executed: `${A}:1-3` })).toBe(`${A}:1-5`);
   expect(leftToApply({ retrieved: `${A}:3-5`, executed: `${A}:1-4` })).toBe(true);
   expect(leftToApply({ retrieved: "", executed: `${A}:1-4` })).toBe(false);
@@ -184,7 +186,7 @@ test.each([
   { name: "the barrier of the term", received: `${C}:1-3`, errant: "" },
   { name: "the barrier of another term", received: `${C}:1-4`, errant: `${C}:4` },
   { name: "a tail of an older leader", received: `${A}:1-12`, errant: `${A}:11-12` },
-])("I9: who received what the leader lacks has diverged: $name", ({ received, errant }) => {
+])("I9: errant GTIDs $name", ({ received, errant }) => {
   expect(errantOf(received, leadership)).toBe(errant);
 });
 
@@ -207,15 +209,15 @@ const list = [
   row(14, "unauthenticated user", "Connect", "login"),
 ].map(processlistRow);
 
-test("a fence kills everyone but the agent, replication and the server's own threads", () => {
+test("a fence kills every session except those of the agent, replication and the server itself", () => {
   expect(clientsIn(list, ["porpoise", "porpoise_repl"]).map(({ id }) => id)).toEqual([11, 12]);
 });
 
-test("waiters are counted in both states, killed ones too", () => {
+test("counts sessions waiting for acknowledgements in both states, including killed ones", () => {
   expect(countWaitingForAcks(list)).toBe(2);
 });
 
-test("a statement that is late is named in the log, and the password in it is not", () => {
+test("a timeout error quotes the statement without its password", () => {
   const [, alter = ""] = sql.appAccount({ username: "app", password: "s3cret", database: "d" }).slice(1);
   expect(alter).toMatch(/\$A\$005\$/); // Its hash.
   expect(new TimedOut(alter, 5).message).toBe("no answer within 5 ms: ALTER USER 'app'@'%' …");
@@ -223,7 +225,7 @@ test("a statement that is late is named in the log, and the password in it is no
 
 // ---------------------------------------------------------------- nudge
 
-/** Looks every 50 ms; answers the times at which a nudge is written. */
+/** Simulates a poll every 50 ms and returns the times at which a nudge is written. */
 function nudges(looks: Partial<SemiSyncStatus>[]): number[] {
   let state: NudgeState = { ...NO_NUDGE, clients: 2 };
   return looks.flatMap((look, at) => {
@@ -235,19 +237,19 @@ function nudges(looks: Partial<SemiSyncStatus>[]): number[] {
 }
 const times = <T>(count: number, value: T): T[] => Array.from({ length: count }, () => value);
 
-test("no nudge while nothing waits, or while acknowledgements come", () => {
+test("does not nudge while no commit is waiting or acknowledgements are arriving", () => {
   expect(nudges(times(10, { waiting: 0 }))).toEqual([]);
   expect(nudges(times(10, 0).map((_, at) => ({ waiting: 1, acknowledged: at })))).toEqual([]);
 });
 
-test("a commit that waits without progress is nudged, ever more rarely", () => {
+test("nudges a stalled commit with increasing delays", () => {
   expect(nudges(times(30, { waiting: 1 }))).toEqual([100, 250, 550, 1150]);
 });
 
-test("a change of semi-sync clients is nudged at once", () => {
+test("nudges immediately when the number of semi-sync clients changes", () => {
   expect(nudges([{}, { clients: 3 }, { clients: 3 }])).toEqual([50]);
 });
 
-test("with no client there is nobody to answer a nudge", () => {
+test("does not nudge if no semi-sync client is connected", () => {
   expect(nudges(times(20, { waiting: 1, clients: 0 }))).toEqual([]);
 });

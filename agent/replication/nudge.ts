@@ -1,38 +1,41 @@
 /**
- * When the leader must write a row to free commits whose acknowledgement was lost (protocol.md, Recovering from lost acknowledgements). Pure.
+ * Decides when the primary writes a nudge: a row that releases commits whose acknowledgement was lost
+ * (protocol.md, Recovering from lost acknowledgements).
  *
- * An acknowledgement lost with its connection never comes again; one for any later position frees all before
- * it (mysql.md, Lost acknowledgements). Acknowledgements of a new client are first read at a tick of one
- * second, or when another comes: so also on each change of clients.
+ * An acknowledgement lost with its connection is never resent, but one for a later position releases all
+ * earlier commits (mysql.md, Lost acknowledgements). MySQL first reads a new client's acknowledgements after
+ * up to a second, or when another arrives, so every change of clients triggers a nudge too.
  */
 import type { AcknowledgementWaits } from "../mysqld/snapshot";
 
 export interface SemiSyncStatus {
   readonly on: boolean;
   readonly clients: number;
-  /** Sessions that wait; MySQL counts one for a group. */
+  /** The number of waiting sessions. MySQL counts one per group commit. */
   readonly waiting: number;
   /** Grows with each acknowledged commit. */
   readonly acknowledged: number;
-  /** How often, and for how long together, a commit has waited since mysqld was started. */
+  /** The number and total duration of waits since mysqld started. */
   readonly waits?: AcknowledgementWaits;
 }
 
 export interface NudgeState {
   readonly clients: number;
   readonly acknowledged: number;
-  /** Since when commits have waited without progress; undefined = none waits. */
+  /** Since when commits have waited without progress. Undefined if none is waiting. */
   readonly stalledAt?: number;
   readonly nudgedAt: number;
-  /** Nudges in a row without progress; spaces them. */
+  /** The number of consecutive nudges without progress, which determines the backoff. */
   readonly nudges: number;
 }
 
 export const NO_NUDGE: NudgeState = { clients: 0, acknowledged: 0, nudgedAt: -Infinity, nudges: 0 };
-/** More hanging nudges than this would only pile up; a leader without a quorum steps down long before. */
+/** More would only pile up. A primary without a quorum steps down long before it reaches this limit. */
 export const NUDGE_SLOTS = 8;
 
-/** The next state, and whether to write now. `nudgeMs`: how long a commit may wait without progress. */
+/**
+ * Returns the next state and whether to nudge now. `nudgeMs` is how long a commit may wait without progress.
+ */
 export function onStatus(
   state: NudgeState,
   status: SemiSyncStatus,
@@ -44,8 +47,7 @@ export function onStatus(
   const nudges = progress ? 0 : state.nudges;
   const next = { ...state, clients: status.clients, acknowledged: status.acknowledged, stalledAt, nudges };
   if (status.clients === 0 || (status.waiting === 0 && !changed)) return [next, false];
-  // The first after nudgeMs, each further one after twice the wait: a nudge may have lost its acknowledgement
-  // too.
+  // Nudges are repeated, because a nudge can lose its acknowledgement too.
   const wait = nudgeMs * 2 ** Math.min(nudges, 4);
   const since = Math.max(stalledAt ?? now, state.nudgedAt);
   const nudge = changed || now - since >= wait;
