@@ -152,7 +152,7 @@ class RealMysql extends KeptMysqld implements Mysql {
     if (this.server.delayMs === delayMs) return;
     this.server.delayMs = delayMs;
     if (this.server.runningPid === undefined) return;
-    this.runner.aside("delay not set", (session) => setDelay(session, delayMs));
+    this.runner.aside("failed to set the replication delay", (session) => setDelay(session, delayMs));
   }
 
   slowCommits(delayMs: number | undefined): void {
@@ -160,8 +160,8 @@ class RealMysql extends KeptMysqld implements Mysql {
   }
 
   private restartApplier(error: string): void {
-    this.options.log("the applier stopped: starting it again", { error });
-    this.runner.aside("applier not started", async (session) => {
+    this.options.log("the replication applier stopped with an error; restarting it", { error });
+    this.runner.aside("failed to restart the replication applier", async (session) => {
       // If an action has started in the meantime, it decides what should run.
       if (this.observer.following === undefined) return;
       // Account changes keep failing until a restart has repaired the grant tables.
@@ -173,10 +173,10 @@ class RealMysql extends KeptMysqld implements Mysql {
   /** Never rejects, because an unreachable mysqld must still be fenced. */
   private async takeOver(): Promise<void> {
     this.server.logins.takeOver();
-    const late = (): Error => new Error("mysqld does not answer");
+    const late = (): Error => new Error("mysqld is not responding");
     const ended = withTimeout(this.server.endPreviousAgent(), this.server.limits.readOnlyMs, late);
     await ended.catch((error: unknown) =>
-      this.options.log("sessions of the agent before this one may run on", { error: errorText(error) }),
+      this.options.log("the previous agent's sessions have not been killed yet", { error: errorText(error) }),
     );
     await openFenceSessions(this.server);
     void saveRunning(this.options.paths.datadir, this.server.configFile).catch(() => undefined);
@@ -189,7 +189,9 @@ class RealMysql extends KeptMysqld implements Mysql {
       const row = await this.server.session("control").row(sql, this.server.limits.readOnlyMs);
       return Number(row["ro"]) !== 1 || Number(row["semi"]) !== 0;
     } catch (error) {
-      this.options.log("cannot see whether mysqld is writable", { error: errorText(error) });
+      this.options.log("failed to check whether mysqld is writable; assuming that it is", {
+        error: errorText(error),
+      });
       return true;
     }
   }
@@ -220,7 +222,10 @@ class RealMysql extends KeptMysqld implements Mysql {
     const stop = async (session: Session): Promise<void> => {
       if (this.monitor.openTerm === term) await session.query(`${STOP_APPLIER} FOR CHANNEL ''`);
     };
-    setTimeout(() => this.runner.aside("the idle applier was not stopped", stop), CLIENTS_MS).unref();
+    setTimeout(
+      () => this.runner.aside("failed to stop the idle replication applier", stop),
+      CLIENTS_MS,
+    ).unref();
   }
 
   private expectClients(term: Term): void {
@@ -237,7 +242,7 @@ class RealMysql extends KeptMysqld implements Mysql {
       const isDue = this.observer.following === term && this.lateWriters === lateWriters;
       if (isDue) await session.query(OPEN_FOR_READERS);
     };
-    void lateWriters?.then(() => this.runner.aside("not opened for readers", open));
+    void lateWriters?.then(() => this.runner.aside("failed to turn off offline_mode for readers", open));
   }
 
   private emit(event: Event): void {

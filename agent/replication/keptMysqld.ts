@@ -69,7 +69,7 @@ export abstract class KeptMysqld implements MemberMysqld {
       { ...options, secrets: withFormerPasswords(options.secrets) },
       {
         onExit: (exit) => {
-          options.log("mysqld ended", { ...exit });
+          options.log("mysqld exited", { ...exit });
           listener.onExit(exit);
         },
         onShutdown: (limitMs) => {
@@ -262,7 +262,7 @@ export abstract class KeptMysqld implements MemberMysqld {
     await supervisor
       .request({ do: "output", settings })
       .catch((error: unknown) =>
-        this.options.log("the pod's log keeps its form", { error: errorText(error) }),
+        this.options.log("failed to change the format of the pod's log", { error: errorText(error) }),
       );
   }
 

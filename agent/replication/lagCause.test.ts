@@ -5,19 +5,19 @@ const lock = { name: "shop.orders", type: "TABLE", id: 36, user: "app", since: 1
 
 test.each([
   {
-    name: "a report left open",
+    name: "a metadata lock of an open transaction",
     rows: [[lock], [], [{ name: "shop.orders" }]],
-    says: "waits for table shop.orders that connection 36 of app has used since 12:36Z: there, as root, CALL porpoise.kill_connection(36)",
+    says: "is waiting for a lock on table shop.orders held by connection 36 (user app, in a transaction since 12:36Z); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica",
   },
   {
-    name: "rows that somebody has locked",
+    name: "a client's row locks",
     rows: [[], [{ ...lock, type: "ROWS", since: null }], []],
-    says: "waits for rows of shop.orders that connection 36 of app has used: there, as root, CALL porpoise.kill_connection(36)",
+    says: "is waiting for row locks in shop.orders held by connection 36 (user app); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica",
   },
   {
     name: "a table without a key",
     rows: [[], [], [{ name: "lab.t" }]],
-    says: "applies changes of lab.t, whose rows it searches one by one: no primary key",
+    says: "is scanning table lab.t to apply row changes, because the table has no primary key",
   },
-  { name: "load", rows: [[], [], []], says: undefined },
+  { name: "nothing if the lag is due to load", rows: [[], [], []], says: undefined },
 ])("the lag diagnosis reports $name", ({ rows, says }) => expect(causeOf(rows)).toBe(says));

@@ -55,15 +55,19 @@ export function causeOf([table, rows, noKey]: readonly (readonly Row[])[]): stri
   if (lock) return waitingFor(lock);
   const [found] = noKey ?? [];
   return (
-    found && `applies changes of ${String(found["name"])}, whose rows it searches one by one: no primary key`
+    found &&
+    `is scanning table ${String(found["name"])} to apply row changes, because the table has no primary key`
   );
 }
 
 function waitingFor({ name, type, id, user, since }: Row): string {
-  const what = { TABLE: `table ${String(name)}`, ROWS: `rows of ${String(name)}` }[String(type)];
-  const from = since === null || since === undefined ? "" : ` since ${timeOf(Number(since))}`;
-  const whom = `connection ${String(id)} of ${String(user)} has used${from}`;
-  return `waits for ${what ?? "a lock"} that ${whom}: there, as root, CALL porpoise.kill_connection(${String(id)})`;
+  const what = { TABLE: `a lock on table ${String(name)}`, ROWS: `row locks in ${String(name)}` }[
+    String(type)
+  ];
+  const from =
+    since === null || since === undefined ? "" : `, in a transaction since ${timeOf(Number(since))}`;
+  const whom = `connection ${String(id)} (user ${String(user)}${from})`;
+  return `is waiting for ${what ?? "a lock"} held by ${whom}; to unblock it, run CALL porpoise.kill_connection(${String(id)}) as root on that replica`;
 }
 
 const timeOf = (seconds: number): string => `${new Date(seconds * 1_000).toISOString().slice(11, 16)}Z`;
@@ -97,7 +101,9 @@ export class LagCause {
     try {
       this.cause = causeOf(await this.server.session("look").batch(CAUSES, LIMIT_MS));
     } catch (error) {
-      this.server.options.log("why this member is behind is not known", { error: errorText(error) });
+      this.server.options.log("failed to determine the cause of the replication lag", {
+        error: errorText(error),
+      });
     }
   }
 }

@@ -5,10 +5,10 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 test.each<[string, (ms: number) => number, number]>([
-  ["nobody comes", () => 7, 1_500],
-  ["writers come for a second", (ms) => Math.min(ms, 1_000), 2_500],
-  ["they go on coming", (ms) => ms, 5_000],
-  ["mysqld does not say", () => NaN, 5_000],
+  ["after 1.5 s if no writer connects", () => 7, 1_500],
+  ["1.5 s after the last writer connects", (ms) => Math.min(ms, 1_000), 2_500],
+  ["at the deadline if writers keep connecting", (ms) => ms, 5_000],
+  ["at the deadline if the counter cannot be read", () => NaN, 5_000],
 ])("a former primary admits readers %s", async (_, refusedAfter, closedMs) => {
   const from = performance.now();
   const passed = (): number => performance.now() - from;

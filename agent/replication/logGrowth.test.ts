@@ -15,14 +15,14 @@ const looks = (...all: readonly string[]): LogGrowth | undefined =>
 test.each([
   { name: "nothing is written", seen: ["500", "500", "500-"], seconds: 0 },
   {
-    name: "many small commits, then a disk that hangs: the usual limit",
+    name: "it hangs after many small commits",
     seen: ["100", "120", "140-"],
     seconds: 0,
   },
-  { name: "300 MB that everybody waits for", seen: ["100", "100", "250-", "400-", "400-"], seconds: 75 },
-  { name: "the same, begun before anybody noticed", seen: ["100", "400", "400-"], seconds: 75 },
-  { name: "they are through", seen: ["100", "400-", "400", "400"], seconds: 0 },
-  { name: "in a new file", seen: ["127", "127", "80-"], seconds: 20 },
+  { name: "a 300 MB commit blocks all others", seen: ["100", "100", "250-", "400-", "400-"], seconds: 75 },
+  { name: "a 300 MB commit began between two samples", seen: ["100", "400", "400-"], seconds: 75 },
+  { name: "the large commit has completed", seen: ["100", "400-", "400", "400"], seconds: 0 },
+  { name: "a large commit goes to a new file", seen: ["127", "127", "80-"], seconds: 20 },
 ])("the disk gets $seconds extra seconds when $name", ({ seen, seconds }) => {
   expect(graceMs(looks(...seen))).toBe(seconds * 1_000);
 });

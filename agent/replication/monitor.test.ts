@@ -46,15 +46,20 @@ async function asked(armedWith: number) {
 }
 
 test.each([
-  { name: "I5: went off by another hand: mysqld dies", asked: 1, answered: 1, kills: 1 },
+  { name: "I5: kills mysqld if someone else turned semi-sync off", asked: 1, answered: 1, kills: 1 },
   {
-    name: "was off when it was asked, and k was raised since: an old answer",
+    name: "ignores a stale response from before the agent turned semi-sync on",
     asked: 0,
     answered: 1,
     kills: 0,
   },
-  { name: "was switched off on purpose since it was asked", asked: 1, answered: 0, kills: 0 },
-  { name: "is off on purpose", asked: 0, answered: 0, kills: 0 },
+  {
+    name: "does not kill mysqld if the agent turned semi-sync off during the query",
+    asked: 1,
+    answered: 0,
+    kills: 0,
+  },
+  { name: "does not kill mysqld if semi-sync is meant to be off", asked: 0, answered: 0, kills: 0 },
 ])("$name", async ({ asked: before, answered, kills }) => {
   const { server, kill, answers } = await asked(before);
   server.armedWith = answered;
@@ -72,7 +77,7 @@ test("reports an unresponsive primary as stalled, once", async () => {
   const monitor = new Monitor(server as unknown as Server, emit, guard);
   monitor.start(3);
   await new Promise((resolve) => setTimeout(resolve, 60));
-  expect(emit, "who has let nobody in yet has other limits").not.toHaveBeenCalled();
+  expect(emit, "a primary that has not opened yet is subject to other timeouts").not.toHaveBeenCalled();
   monitor.opened();
   await vi.waitFor(() => expect(emit).toHaveBeenCalled(), PATIENT);
   await new Promise((resolve) => setTimeout(resolve, 60));
@@ -82,7 +87,7 @@ test("reports an unresponsive primary as stalled, once", async () => {
 
 test.each([
   { name: "no row of its own", clients: 1, early: [] },
-  { name: "a nudge for a replica that has come since the barrier", clients: 2, early: ["nudge0"] },
+  { name: "only a nudge for a replica that connected after the barrier", clients: 2, early: ["nudge0"] },
 ])("while the first clients log in, a new primary writes $name", async ({ clients, early }) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());

@@ -130,13 +130,16 @@ export class Monitor {
     this.isOpen = false;
     this.blocks.forget();
     this.guard.reset();
-    if (this.probeAt !== undefined) this.server.session("probe").abort(new Error("no longer leader"));
+    if (this.probeAt !== undefined)
+      this.server.session("probe").abort(new Error("this member is no longer the primary"));
     this.probeAt = undefined;
     // The site session could reopen a mysqld that is being fenced.
-    if (isOneOfTwo(this.server)) this.server.session(SITE_SESSION).abort(new Error("no longer leader"));
+    if (isOneOfTwo(this.server))
+      this.server.session(SITE_SESSION).abort(new Error("this member is no longer the primary"));
     // On a replica the limit would stop the applier.
-    if (this.limiting) this.server.session("limit").abort(new Error("no longer leader"));
-    for (const slot of this.hanging) this.server.session(`nudge${slot}`).abort(new Error("no longer leader"));
+    if (this.limiting) this.server.session("limit").abort(new Error("this member is no longer the primary"));
+    for (const slot of this.hanging)
+      this.server.session(`nudge${slot}`).abort(new Error("this member is no longer the primary"));
   }
 
   private async tick(): Promise<void> {
@@ -168,11 +171,13 @@ export class Monitor {
    * that stays unresponsive is reported as stalled.
    */
   private async onFailure(error: unknown): Promise<void> {
-    this.server.options.log("monitor", { error: errorText(error) });
+    this.server.options.log("failed to read the primary's semi-sync status", { error: errorText(error) });
     if (!this.isOpen) return;
     if (!isGone(error)) return this.tellStalled();
     this.stop();
-    this.server.options.log("mysqld of an open leader is shutting down: killing it");
+    this.server.options.log(
+      "mysqld is shutting down while it is the primary; killing it so that it cannot confirm unreplicated commits",
+    );
     await this.server.kill();
   }
 
@@ -183,7 +188,9 @@ export class Monitor {
     this.last = status;
     if (this.isOpen && askedWith > 0 && this.server.armedWith > 0 && !status.on) {
       this.stop();
-      this.server.options.log("semi-sync went off on an open leader: killing mysqld (I5)");
+      this.server.options.log(
+        "semi-sync was turned off on the primary; killing mysqld so that it cannot confirm unreplicated commits",
+      );
       return this.server.kill();
     }
     const [state, write] = onStatus(this.state, status, {

@@ -110,13 +110,13 @@ const armed = {
   flushLog: 1,
 };
 test.each([
-  { name: "as asked", row: {}, problems: 0 },
-  { name: "semi-sync off", row: { enabled: 0 }, problems: 1 },
-  { name: "another k", row: { k: 2 }, problems: 1 },
-  { name: "a timeout that ends", row: { timeout: "10000" }, problems: 1 },
-  { name: "commit before the wait", row: { waitPoint: "AFTER_COMMIT" }, problems: 1 },
-  { name: "no wait without replicas", row: { waitNoReplica: 0 }, problems: 1 },
-  { name: "lazy flushes", row: { syncBinlog: 0, flushLog: 2 }, problems: 2 },
+  { name: "accepts the required settings", row: {}, problems: 0 },
+  { name: "rejects disabled semi-sync", row: { enabled: 0 }, problems: 1 },
+  { name: "rejects a different replica count", row: { k: 2 }, problems: 1 },
+  { name: "rejects a finite timeout", row: { timeout: "10000" }, problems: 1 },
+  { name: "rejects the AFTER_COMMIT wait point", row: { waitPoint: "AFTER_COMMIT" }, problems: 1 },
+  { name: "rejects not waiting when no replica is connected", row: { waitNoReplica: 0 }, problems: 1 },
+  { name: "rejects relaxed durability", row: { syncBinlog: 0, flushLog: 2 }, problems: 2 },
 ])("I5: the check of the semi-sync settings $name", ({ row, problems }) => {
   expect(sql.semiSyncProblems({ ...armed, ...row }, 1)).toHaveLength(problems);
 });
@@ -180,12 +180,12 @@ test("the received set is the union of the retrieved and executed sets", () => {
 
 const leadership = { electedSet: `${A}:1-10,${C}:1-2`, leaderUuid: B, markers: "", clusterId: C, term: 3 };
 test.each([
-  { name: "nothing beyond", received: `${A}:1-9`, errant: "" },
-  { name: "the leader's own writes", received: `${A}:1-10,${B}:1-900`, errant: "" },
-  { name: "the leader's tagged writes", received: `${B}:tag:1-3`, errant: "" },
-  { name: "the barrier of the term", received: `${C}:1-3`, errant: "" },
-  { name: "the barrier of another term", received: `${C}:1-4`, errant: `${C}:4` },
-  { name: "a tail of an older leader", received: `${A}:1-12`, errant: `${A}:11-12` },
+  { name: "exclude the elected set", received: `${A}:1-9`, errant: "" },
+  { name: "exclude the leader's own writes", received: `${A}:1-10,${B}:1-900`, errant: "" },
+  { name: "exclude the leader's tagged writes", received: `${B}:tag:1-3`, errant: "" },
+  { name: "exclude the barrier of the current term", received: `${C}:1-3`, errant: "" },
+  { name: "include the barrier of another term", received: `${C}:1-4`, errant: `${C}:4` },
+  { name: "include the last writes of an earlier leader", received: `${A}:1-12`, errant: `${A}:11-12` },
 ])("I9: errant GTIDs $name", ({ received, errant }) => {
   expect(errantOf(received, leadership)).toBe(errant);
 });
@@ -220,7 +220,7 @@ test("counts sessions waiting for acknowledgements in both states, including kil
 test("a timeout error quotes the statement without its password", () => {
   const [, alter = ""] = sql.appAccount({ username: "app", password: "s3cret", database: "d" }).slice(1);
   expect(alter).toMatch(/\$A\$005\$/); // Its hash.
-  expect(new TimedOut(alter, 5).message).toBe("no answer within 5 ms: ALTER USER 'app'@'%' …");
+  expect(new TimedOut(alter, 5).message).toBe("mysqld did not respond within 5 ms: ALTER USER 'app'@'%' …");
 });
 
 // ---------------------------------------------------------------- nudge

@@ -48,7 +48,7 @@ export function onStatus(
   const next = { ...state, clients: status.clients, acknowledged: status.acknowledged, stalledAt, nudges };
   if (status.clients === 0 || (status.waiting === 0 && !changed)) return [next, false];
   // Nudges are repeated, because a nudge can lose its acknowledgement too.
-  const wait = nudgeMs * 2 ** Math.min(nudges, 4);
+  const wait = computeBackoffMs({ initialMs: nudgeMs, maxMs: 16 * nudgeMs }, nudges);
   const since = Math.max(stalledAt ?? now, state.nudgedAt);
   const nudge = changed || now - since >= wait;
   return [nudge ? { ...next, nudgedAt: now, nudges: nudges + 1 } : next, nudge];
