@@ -1,6 +1,6 @@
 /**
- * A periodic look at mysqld: hints for the core (`observed`), numbers for people (`snapshot`). Never for
- * safety.
+ * Polls mysqld to give the core hints (`observed`) and to fill the status (`snapshot`). Safety never depends
+ * on it.
  */
 import { countGtid, parseGtidSet } from "../../api/mysql/gtid";
 import { glance } from "../glance";
@@ -25,7 +25,7 @@ export class Observer {
   private lag = UNKNOWN_LAG;
   private endLooks: (() => void) | undefined;
   private busy = false;
-  /** Nothing was written since the look before, and all is well: the next one is left out. */
+  /** The member is healthy and nothing was written since the previous poll, so the next poll is skipped. */
   private isCalm = false;
   private care: ApplierRestarts = NO_RESTARTS;
   private file: LogFile | undefined;
@@ -33,7 +33,7 @@ export class Observer {
   private readonly counts: Counts;
   private readonly cause: LagCause;
 
-  /** @param restart starts the applier, which stopped with this error, in its turn among the verbs */
+  /** @param restart queues a restart of the applier, which stopped with the given error */
   constructor(
     private readonly server: Server,
     private readonly emit: (event: Event) => void,
@@ -44,12 +44,12 @@ export class Observer {
   }
 
   /**
-   * The term whose leader the receiver was connected to; undefined = a verb works on it, or it should stay
-   * stopped.
+   * The term whose leader the receiver is connected to. Undefined while an action is changing the receiver,
+   * or if it should stay stopped.
    */
   following: Term | undefined;
 
-  /** What that leader last said it holds, and when (monotonic ms). */
+  /** The GTIDs that the leader last reported, and when, in monotonic milliseconds. */
   heard: { readonly term: Term; readonly held: string; readonly at: number } | undefined;
 
   start(): void {
@@ -66,12 +66,12 @@ export class Observer {
     this.counts.forget();
   }
 
-  /** mysqld is not as it was. */
+  /** Ensures that the next poll is not skipped. */
   changed(): void {
     this.isCalm = false;
   }
 
-  /** Others are about to receive from this member. */
+  /** Call this when other members are about to replicate from this one. */
   shortenLog(): void {
     if (this.following !== undefined) this.lookAfterLog(SHORT_LOG);
   }
@@ -89,7 +89,7 @@ export class Observer {
       if (this.endLooks === undefined || seen === undefined) return;
       this.onSeen(status, seen);
       const lost = await this.isLost(status);
-      // Reported once; "Connecting" is a receiver that tries again by itself.
+      // The loss is reported once. A receiver that shows "Connecting" retries automatically.
       if (following !== undefined && following === this.following && lost) {
         this.following = undefined;
         this.emit({ type: "receiverLost", term: following, purged: isPurged(status) });
@@ -100,7 +100,7 @@ export class Observer {
       }
       await this.counts.look();
     } catch {
-      // mysqld is starting, ending or busy: the next look will show.
+      // mysqld is starting, stopping or busy. The next poll tries again.
     } finally {
       this.busy = false;
     }
@@ -112,8 +112,8 @@ export class Observer {
   }
 
   /**
-   * Its leader lets members in at another port than before: the one of before may soon show a certificate of
-   * others.
+   * Whether the primary now accepts members on a different port. The old port may soon present a certificate
+   * from another CA.
    */
   private isElsewhere(status: Row | undefined): boolean {
     const { source, options } = this.server;
@@ -121,7 +121,7 @@ export class Observer {
     return Number(status["Source_Port"]) !== options.locate(source).port;
   }
 
-  /** MySQL itself tries forever, even with a password from two changes ago. */
+  /** MySQL retries indefinitely, even with a password that has been rotated twice since. */
   private async isLockedOut(status: Row | undefined): Promise<boolean> {
     if (Number(status?.["Last_IO_Errno"]) !== ACCESS_DENIED) return false;
     const { password } = replicationAccount(await this.server.options.secrets());
@@ -133,7 +133,7 @@ export class Observer {
     const received = receivedOf({ retrieved: clean(status?.["Retrieved_Gtid_Set"]), executed });
     const readOnly = Number(seen["readOnly"]) === 1;
     const offline = Number(seen["offline"]) === 1;
-    // Cloned: what the old data lacked will never come.
+    // After a clone, the lag samples of the old data no longer apply.
     if (String(seen["uuid"]) !== this.snapshot.serverUuid) this.lag = UNKNOWN_LAG;
     this.lag = afterLook(this.lag, {
       at: performance.now(),
@@ -146,7 +146,7 @@ export class Observer {
     });
     const { ms, caughtUp } = this.lag;
     const lagMs = readOnly ? ms : undefined;
-    // A delayed replica answers people, but serves no Service, and is never a donor.
+    // A delayed replica accepts direct queries, but is in no Service and is never a donor.
     const serving = !offline && (!readOnly || runs(status)) && this.server.delayMs === 0;
     this.isCalm = serving && received === this.snapshot.executed;
     this.snapshot = {
@@ -170,7 +170,7 @@ export class Observer {
 
   private sourceHolds(): Look["source"] {
     const { heard, lag } = this;
-    if (lag.connection?.caughtUp === true) return undefined; // Once is enough.
+    if (lag.connection?.caughtUp === true) return undefined; // The report is needed only to catch up.
     return heard !== undefined && heard.term === this.following
       ? { at: heard.at, held: parseGtidSet(heard.held) }
       : undefined;
@@ -184,9 +184,9 @@ export class Observer {
   }
 
   /**
-   * Only while it follows, and no verb is running. In a session of its own and without a limit: the statement
-   * first flushes what is not on disk yet, which a KILL does not shorten, and verbs wait until killed
-   * statements are gone.
+   * Runs only while the member is following and no action is running. The statement has its own session and
+   * no timeout: it first flushes to disk, which a KILL would not shorten, and actions wait for killed
+   * statements.
    */
   private lookAfterLog(transactions: number): void {
     const executed = countGtid(parseGtidSet(this.snapshot.executed ?? ""));

@@ -8,4 +8,4 @@ test.each([
   [`${A}:4097#61:4095#63:4096#62`, `${A}:4095-4097`],
   [`${A}:4095#63${B}:9000064#70`, `${A}:4095,${B}:9000064`],
   [`${A}:7#63,${B}:tag:2#70`, `${A}:7,${B}:tag:2`],
-])("gtid_owned %j", (said, set) => expect(ownedIn(said)).toBe(set));
+])("parses the gtid_owned value %j", (said, set) => expect(ownedIn(said)).toBe(set));

@@ -1,4 +1,4 @@
-/** Questions to another member's mysqld. */
+/** Queries another member's mysqld. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { GtidText } from "../../api/mysql/gtid";
@@ -15,15 +15,15 @@ const READ_HELD = "SELECT @@GLOBAL.gtid_owned owned, @@GLOBAL.gtid_executed exec
 
 interface Answer {
   readonly executed: GtidText;
-  /** What it is executing; a commit that waits for an acknowledgement is here alone. */
+  /** The transactions in progress. A commit that is waiting for an acknowledgement appears only here. */
   readonly owned: GtidText;
-  /** The replicas' password that it accepts: a changed Secret reaches the members one after the other. */
+  /** The replication password that the peer accepted. Members see a changed Secret at different times. */
   readonly password: string;
 }
 
 /**
- * What it has executed, asked by the account that replicates; `first` runs before. @throws what kept it from
- * answering; Error when that took too long
+ * Logs in with the replication account, runs the optional statement `first`, and reads the peer's GTIDs.
+ * @throws the connection's or the server's error; Error on a timeout
  */
 export async function askPeerMysqld(
   options: MysqlOptions,
@@ -47,7 +47,7 @@ async function ask(
   const file = (name: string): Promise<Buffer> => readFile(join(agentTls ?? "", name));
   const ssl =
     agentTls === undefined
-      ? { rejectUnauthorized: false } // The account insists on TLS all the same.
+      ? { rejectUnauthorized: false } // The account requires TLS even without certificates.
       : { ca: await file("ca.crt"), cert: await file("tls.crt"), key: await file("tls.key") };
   const connection = await connect({ ...options.locate(member), user, password, ssl });
   try {

@@ -1,6 +1,6 @@
 /**
- * mysqld as the core sees it: verbs in, events out. The only implementation that touches a server is
- * `agent/replication`; the simulation has another.
+ * mysqld as the Raft core sees it: actions go in and events come out. `agent/replication` implements this for
+ * a real server, and the simulation has its own implementation.
  */
 import type { GtidText } from "../../api/mysql/gtid";
 import type { Event, Term, Verb } from "../raft/types";
@@ -9,39 +9,39 @@ import type { Unfinished } from "../mysqld/unfinished";
 
 export interface MysqlPort {
   /**
-   * Starts the verb for `term`. Its end, also its failure, arrives once at the listener as the event of the
-   * verb (types.ts, VerbEvent); never as an exception. Verbs of one kind do not overlap: a second one waits.
+   * Starts an action for `term`. Its result or failure reaches the listener exactly once as an event, and is
+   * never thrown. Actions of the same kind run one after the other.
    */
   start(term: Term, verb: Verb): void;
-  /** The term moved on: statements of older terms are killed and their verbs end as `failed`. */
+  /** Kills the statements of terms before `term`. Their actions end as `failed`. */
   supersede(term: Term): void;
-  /** Registers the one listener of verb ends, `mysqldExited`, `mysqldReady` and `observed`. */
+  /** Registers the only listener for action results, `mysqldExited`, `mysqldReady` and `observed`. */
   listen(listener: (event: Event) => void): void;
-  /** What the supervisor has at the agent's start. */
+  /** Reports the state of mysqld when the agent starts. */
   inspect(): Promise<{
     readonly mysqld: "running" | "down";
     readonly writable: boolean;
     readonly unsafeData: boolean;
   }>;
-  /** The lease holds until then (monotonic ms, the agent's clock): the supervisor's watchdog is beaten. */
+  /** Extends the watchdog's lease until `untilMs` on the agent's monotonic clock. */
   beat(untilMs: number): void;
   /**
-   * Arms or disarms the watchdog, which kills a writable mysqld when the lease is not renewed. Resolves when
-   * it is in force.
+   * Arms or disarms the watchdog, which kills a writable mysqld if the lease is not renewed. Resolves once
+   * the change is in effect.
    */
   watchdog(armed: boolean): Promise<void>;
-  /** What the leader of the term says it holds; for the snapshot alone. */
+  /** Passes on the GTIDs that the term's leader reports. They affect only the snapshot. */
   setLeaderHolds(term: Term, held: GtidText): void;
-  /** Others are about to turn to this member: a long binary log would keep them waiting (rotation.ts). */
+  /** Other members are about to repoint to this one, and a long binary log would delay them (rotation.ts). */
   expectReceivers(): void;
   /**
-   * Stops mysqld for good: cleanly when it is fenced and nothing waits, else SIGKILL; within `limitMs`, by
-   * default what is left of the pod's time.
+   * Stops mysqld permanently: gracefully if it is fenced and no commit is waiting, and otherwise with
+   * SIGKILL. `limitMs` defaults to the rest of the pod's shutdown time.
    */
   stop(options: { readonly clean: boolean; readonly limitMs?: number }): Promise<void>;
   /**
-   * Long transactions and locks that a hand-over would end; undefined = none. @throws Error when mysqld does
-   * not answer
+   * Returns the long transactions and locks that a switchover would interrupt, if any.
+   * @throws Error if mysqld does not respond
    */
   unfinished(): Promise<Unfinished | undefined>;
   /** A snapshot for status pages; never for decisions of the core. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { onExecutedCount, type LogFile } from "./rotation";
 
-test("a new file after so many transactions, whatever was there before; data taken anew begin anew", () => {
+test("rotates the binary log after a fixed number of new transactions, and restarts the count after a clone", () => {
   let file: LogFile | undefined;
   const rotations = [5_000, 5_090, 5_110, 5_150, 5_215, 40, 90, 141].filter((executed) => {
     const [next, rotate] = onExecutedCount(file, executed, 100);

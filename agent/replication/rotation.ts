@@ -1,23 +1,23 @@
 /**
- * When a replica begins a new binary log. Pure.
+ * Decides when a replica rotates its binary log.
  *
- * When a receiver connects, its source reads the file with the first missing transaction from the beginning,
- * and until it reaches that transaction nothing is acknowledged: 1.4 to 2.7 s after 320,000 small
- * transactions, 88 MB, compared with 0.1 s in a new file (mysql.md, Relay logs); MySQL's own files hold ten
- * times as much. A new leader was a replica, and its followers connect while writers wait.
+ * When a receiver connects, the source scans the file with the first missing transaction from its start, and
+ * nothing is acknowledged until then. That takes 1.4 to 2.7 s after 320,000 small transactions (88 MB),
+ * compared with 0.1 s in a new file (mysql.md, Relay logs), and MySQL's default files are ten times larger.
+ * Any replica can become the primary, whose replicas then connect while writers are waiting.
  *
- * Never on an armed primary: a rotation holds up all commits until those before it are acknowledged, and with
- * them the row that would free a commit whose acknowledgement was lost.
+ * An armed primary is never rotated this way. A rotation blocks all commits until the earlier ones are
+ * acknowledged, including the nudge that would recover a lost acknowledgement.
  */
 export interface LogFile {
-  /** Transactions executed when it was begun, or first seen. */
+  /** The number of executed transactions when the file was started or first seen. */
   readonly from: number;
 }
 
-/** So many transactions are read in the time that a new file takes. */
+/** Scanning this many transactions takes about as long as a rotation. */
 export const SHORT_LOG = 2_000;
 
-/** What is known of the file after a look at a replica, and whether it is time for the next one. */
+/** Returns the next state, and whether to rotate now. */
 export function onExecutedCount(
   file: LogFile | undefined,
   executed: number,

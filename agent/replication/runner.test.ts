@@ -5,7 +5,7 @@ import { VerbRunner } from "./runner";
 import type { Server } from "../mysqld/server";
 
 /**
- * A mysqld that runs already and answers; its supervisor may have reported its end before the answer is read.
+ * Fakes a responsive mysqld. An undefined pid means that its exit was reported before the response was read.
  */
 function serverOf(runningPid: number | undefined): Server {
   const server = {
@@ -29,7 +29,7 @@ test.each([
   await expect.poll(() => events.map(({ type }) => type), { timeout: 10_000 }).toEqual(told);
 });
 
-test("a verb that has ended is not ended again by the next, which would cost its session", async () => {
+test("does not cancel a completed action, which would close its session", async () => {
   const aborted: string[] = [];
   const session = (purpose: string) => ({
     batch: () => Promise.resolve([[], []]),

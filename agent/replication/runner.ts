@@ -1,9 +1,9 @@
 /**
- * Runs verbs: those of one lane one after the other. Each ends exactly once with an event, never with an
- * exception.
+ * Runs mysqld actions. Those in the same lane run in order, and each ends exactly once with an event, never
+ * with an exception.
  *
- * A verb that is bound to a term ends as `failed` when the term has moved on, and its statement is killed;
- * `startMysqld`, `rewind`, `clone` and `fence` are bound to none (agent/raft/types.ts, 3).
+ * When the term advances, an action of an older term ends as `failed` and its statement is killed.
+ * `startMysqld`, `rewind`, `clone` and `fence` are not bound to a term (agent/raft/types.ts, 3).
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { Event, Term, Verb, VerbName } from "../raft/types";
@@ -16,7 +16,7 @@ import { Superseded, type Handler, type VerbContext } from "./verbs/context";
 
 const UNBOUND: ReadonlySet<VerbName> = new Set<VerbName>(["startMysqld", "rewind", "clone", "fence"]);
 
-/** Verbs that work on the receiver keep the order they were given in: a late STOP would undo a `follow`. */
+/** Actions on the receiver keep their order, because a late STOP would undo a `follow`. */
 const LANES: { readonly [Name in VerbName]?: string } = {
   stopReceiver: "receiver",
   follow: "receiver",
@@ -25,7 +25,7 @@ const LANES: { readonly [Name in VerbName]?: string } = {
 };
 const laneOf = (name: VerbName): string => LANES[name] ?? name;
 
-/** Verbs that end others, which could undo their work. */
+/** For each action, the others that it cancels because they could undo its work. */
 const ENDS: { readonly [Name in VerbName]?: readonly VerbName[] } = {
   fence: ["drain", "arm", "barrier", "open", "quiesce", "mark", "follow", "setAcks", "exclude", "admit"],
   stopReceiver: ["follow"],
@@ -51,7 +51,7 @@ export class VerbRunner {
   ) {}
 
   start(term: Term, verb: Verb): void {
-    // Ended when the new verb is asked for, not when it begins: a verb that must stop must not begin in
+    // Cancel when the new action is requested, not when it starts, so that a cancelled one cannot start in
     // between.
     for (const other of this.running) if (ENDS[verb.verb]?.includes(other.name)) this.end(other);
     const lane = laneOf(verb.verb);
@@ -63,8 +63,7 @@ export class VerbRunner {
   }
 
   /**
-   * Other work on the receiver or applier, in the same queue as the verbs. Never rejects; `what` is for the
-   * log.
+   * Queues other work on the receiver or applier behind the actions. Errors are logged with `failureMessage`.
    */
   aside(what: string, work: (session: Session) => Promise<void>): void {
     const before = this.lanes.get("receiver") ?? Promise.resolve();
@@ -79,14 +78,14 @@ export class VerbRunner {
       if (running.term < this.floor && !UNBOUND.has(running.name)) this.end(running);
   }
 
-  /** mysqld will end: resolves when no `follow` is at work there. */
+  /** Call this before stopping mysqld. Resolves when no `follow` action is running. */
   async endFollow(): Promise<void> {
     const following = [...this.running].filter(({ name }) => name === "follow");
     for (const running of following) this.end(running);
     await Promise.all(following.map(({ ended }) => ended));
   }
 
-  /** What runs now, for status pages. */
+  /** The actions that are running or queued, for the status. */
   get names(): VerbName[] {
     return [...this.running].map(({ name }) => name);
   }
@@ -98,7 +97,10 @@ export class VerbRunner {
     this.server.session(running.name).abort(reason);
   }
 
-  /** Resolves when those that `of` ended are gone, on the server too. Later ones may wait for `of` itself. */
+  /**
+   * Waits until the actions that `current` cancelled are gone, on the server too. Later actions are ignored,
+   * because they may be waiting for `current`.
+   */
   private async othersEnded(of: Running): Promise<void> {
     const all = [...this.running];
     const earlier = all.slice(0, all.indexOf(of)).filter(({ name }) => ENDS[of.name]?.includes(name));
@@ -113,18 +115,19 @@ export class VerbRunner {
       this.assertWanted(running);
       if (!UNBOUND.has(name)) await this.server.settled();
       this.assertWanted(running);
-      // The handler of a name takes the verb of that name; TypeScript cannot follow the index.
+      // Each handler takes the action of the same name, but TypeScript cannot infer that through the index.
       events = await (handlers[name] as Handler<VerbName>)(this.context(running), verb);
     } catch (error) {
       const lost = error instanceof DataLost && { dataLost: true as const };
       events = { type: "failed", term, verb: name, reason: errorText(error), ...lost };
     }
-    // Before its end is heard: the next verb would end it, and with it a session that is idle.
+    // Remove the action before emitting its result. The next action would otherwise cancel it and close its
+    // session.
     this.running.delete(running);
     const ends = [events].flat();
     for (const event of ends) this.emit(event);
-    // An agent that was paused reads the last answer and mysqld's end at once: the core would ignore an end
-    // before `mysqldReady`.
+    // An agent that was paused can receive the last response and mysqld's exit together. The core ignores an
+    // exit that arrives before `mysqldReady`, so repeat it.
     if (ends.some(({ type }) => type === "mysqldReady") && this.server.runningPid === undefined)
       this.emit({ type: "mysqldExited" });
   }

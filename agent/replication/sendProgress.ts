@@ -1,15 +1,14 @@
 /**
- * Whether commits that wait for acknowledgements are being sent to the replicas that acknowledge
- * (docs/adr/0009). Pure.
+ * Tracks whether waiting commits are still being sent to the semi-sync replicas (docs/adr/0009).
  *
- * A transaction of 300 MB takes 25 s over a link of 100 Mbit/s. Giving up meanwhile would not help, since a
- * new primary has the same link. Only bytes count that a replica had not been sent before: one that loses its
- * connection again and again, and gets the same transaction from its beginning each time, makes no progress.
+ * A 300 MB transaction takes 25 s over a 100 Mbit/s link. Stepping down meanwhile would not help, because a
+ * new primary has the same link. Only bytes that a replica has not been sent before count, so a replica that
+ * keeps reconnecting and restarting the same transaction makes no progress.
  */
 
-/** What the connection of a replica that acknowledges has been sent since it was made. */
+/** The bytes sent to a semi-sync replica since it connected. */
 export interface Sent {
-  /** Its server's UUID. */
+  /** The replica's server UUID. */
   readonly replica: string;
   readonly connection: string;
   readonly bytes: number;
@@ -17,25 +16,25 @@ export interface Sent {
 
 interface Course {
   readonly connection: string;
-  /** What the connection had been sent when the wait began. */
+  /** The connection's byte count when the wait began. */
   readonly before: number;
-  /** The most it was sent since, over one connection. */
+  /** The most bytes sent over any one connection since then. */
   readonly most: number;
 }
 
 export interface SendProgress {
   readonly replicas: ReadonlyMap<string, Course>;
-  /** Monotonic ms of the last progress; undefined: none was seen. */
+  /** When progress was last seen, in monotonic milliseconds. */
   readonly movedAt?: number;
 }
 
 /**
- * The least progress between two looks. An idle connection has a heartbeat of some 100 bytes a second, which
- * must never add up to this within the time limit; the slowest useful link carries it in a second or so.
+ * An idle connection's heartbeats, about 100 bytes per second, must never add up to this within the stall
+ * timeout. The slowest usable link carries it in about a second.
  */
 export const STEP_BYTES = 32 * 1024;
 
-/** After a look; `last` undefined: the first one of this wait. */
+/** `last` is undefined for the first sample of a wait. */
 export function sendProgressAfter(
   last: SendProgress | undefined,
   sent: readonly Sent[],
@@ -45,7 +44,7 @@ export function sendProgressAfter(
   let movedAt = last?.movedAt;
   for (const { replica, connection, bytes } of sent) {
     const known = replicas.get(replica);
-    // A connection that was made while commits wait has been sent everything for them.
+    // Everything sent over a connection that was opened during the wait counts towards it.
     const before = known?.connection === connection ? known.before : last === undefined ? bytes : 0;
     const most = known?.most ?? 0;
     const moves = bytes - before >= most + STEP_BYTES;
@@ -55,6 +54,6 @@ export function sendProgressAfter(
   return { replicas, movedAt };
 }
 
-/** The most that one replica was sent since the wait began. */
+/** Returns the most bytes that any one replica has been sent since the wait began. */
 export const sentBytes = ({ replicas }: SendProgress): number =>
   Math.max(0, ...[...replicas.values()].map(({ most }) => most));

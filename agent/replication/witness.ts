@@ -1,6 +1,6 @@
 /**
- * A witness's MysqlPort: there is no mysqld and never will be. The supervisor is its parent all the same, for
- * the pod's end and for a new bundle.
+ * The mysqld interface for a witness, which never runs mysqld. It still uses the supervisor for shutdowns and
+ * bundle updates.
  */
 import type { Event } from "../raft/types";
 import type { Mysql } from ".";
@@ -11,7 +11,7 @@ export interface WitnessOptions {
   log(text: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
-/** Connects to the supervisor. A verb ends as `failed`: the core asks a witness for none. */
+/** Connects to the supervisor. Every action fails, but the core requests none from a witness. */
 export function createWitnessMysql({ supervisorSocket, log }: WitnessOptions): Mysql {
   let listener: (event: Event) => void = () => undefined;
   const supervisor = new SupervisorClient(supervisorSocket, {

@@ -38,7 +38,7 @@ export class AcknowledgerGuard {
   private settled: (Poll & { readonly atMs: number }) | undefined;
   /** Threads that have been told to stop once. */
   private readonly evicted = new Set<number>();
-  /** The latest of each account and address, newest first. */
+  /** The latest offence of each account and address, newest first. */
   private offences: readonly Offence[] = [];
   private delays: readonly LoginDelay[] = [];
   private isBusy = false;

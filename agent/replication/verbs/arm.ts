@@ -1,4 +1,4 @@
-/** Makes the winner durable and semi-synchronous, before it can write (I5). */
+/** Arms a newly elected leader: makes its mysqld durable and semi-synchronous before it can write (I5). */
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { Term } from "../../raft/types";
 import { admitNewPassword } from "../../systemAccounts/systemAccounts";
@@ -33,8 +33,8 @@ export const arm: Handler<"arm"> = async (context, { k }) => {
 const looksFor = (username: string): string[] => [lockedAddresses(username), IS_SITE, readRivals(username)];
 
 /**
- * Asks what `arm` will ask, while writers do not wait yet: the second time mysqld has the tables open, and
- * this agent its readers of the rows. Never rejects.
+ * Runs the arming queries before writers are blocked, so that mysqld has the tables open and the agent has
+ * its row parsers cached. Never rejects.
  */
 export async function rehearseArm(server: Server): Promise<void> {
   const ask = async (): Promise<void> => {
@@ -44,10 +44,13 @@ export async function rehearseArm(server: Server): Promise<void> {
   await ask().catch(() => undefined);
 }
 
-/** By the term for which they were asked; undefined: in vain. */
+/** The prefetched results and their term. They resolve to undefined if the prefetch failed. */
 const early = new WeakMap<Server, { readonly term: Term; readonly answers: Promise<Answers | undefined> }>();
 
-/** Asks it beside the election, as soon as the last commit of the primary that has closed is executed. */
+/**
+ * Runs the arming queries during the election, as soon as the quiesced primary's last commit has been
+ * applied.
+ */
 export function lookEarly(server: Server, term: Term, last: GtidText): void {
   const ask = async (): Promise<Answers | undefined> => {
     const { username } = replicationAccount(await server.options.secrets());
@@ -59,8 +62,8 @@ export function lookEarly(server: Server, term: Term, last: GtidText): void {
 }
 
 /**
- * After a dump of another server mysqld may have no tables of accounts any more, and gets them back when it
- * starts (serve.ts). Else this member would fail in every election. @throws `error`, or why mysqld was killed
+ * Loading another server's dump can destroy the grant tables, and only a restart repairs them (serve.ts).
+ * Without one, this member would fail after every election. @throws `error`, or why mysqld was killed
  */
 async function restartIfForeign({ server, session }: VerbContext, error: unknown): Promise<never> {
   if (errorNumber(error) === undefined || !(await hasForeignTables(server, session))) throw error;
@@ -69,9 +72,10 @@ async function restartIfForeign({ server, session }: VerbContext, error: unknown
 }
 
 /**
- * Readmits members that this one, or its donor, excluded when it led before; the core excludes again those
- * that it still does not want. Without the binary log, so that it waits for nobody, with offline_mode and
- * read_only as they are. Also lets in members that know only a password that this mysqld does not have yet.
+ * Also readmits the members that this one, or its donor, excluded as an earlier primary; the core repeats the
+ * exclusions that still apply. These statements are unlogged, so they wait for no replica, and they leave
+ * offline_mode and read_only on. Finally it adds a replication password that other members have but this
+ * mysqld does not.
  */
 async function armAndAdmit(context: VerbContext, k: number): Promise<void> {
   const { server, session } = context;

@@ -11,12 +11,12 @@ export const barrier: Handler<"barrier"> = async (context, { clusterId }) => {
   server.barrierBegun = true;
   const [[row] = []] = await context.batch([
     "SELECT @@global.gtid_executed executed",
-    "SET GLOBAL super_read_only=OFF", // read_only and offline_mode stay: only the agent may write.
+    "SET GLOBAL super_read_only=OFF", // read_only and offline_mode stay on: only the agent can write.
     `SET SESSION gtid_next='${gtid}'`,
     barrierRow(term, server.options.memberId),
     "SET SESSION gtid_next='AUTOMATIC'",
   ]);
-  // MySQL skips a known GTID and says OK: tried twice, it would prove nothing.
+  // MySQL silently skips a GTID that it has executed, so a second attempt would prove nothing.
   if (containsGtid(parseGtidSet(clean(row?.["executed"])), parseGtidSet(gtid)))
     throw new Error(`the barrier ${gtid} was tried before; a term has one`);
   return { type: "barrierAcked", term };

@@ -1,7 +1,7 @@
 /**
- * Members turned to this one for a hand-over, and left again when the turn was called off. mysqld notices
- * that only when it has something to send them. If semi-sync goes on before, the barrier's acknowledgement is
- * read a second late (mysql.md, Lost acknowledgements).
+ * Kills the dump threads left by members that repointed here for a switchover that was then cancelled. mysqld
+ * notices that they are gone only when it has something to send. If semi-sync is enabled before that, the
+ * barrier's acknowledgement is read a second late (mysql.md, Lost acknowledgements).
  */
 import { processlistRow, sendsLog, type ProcesslistRow } from "../../mysqld/processlist";
 import { killOther } from "../../mysqld/session";
@@ -10,10 +10,13 @@ import { sleep } from "../../sleep";
 import type { VerbContext } from "./context";
 
 const POLL_MS = 2;
-/** Writers wait, and a thread that stays costs time alone. */
+/** The wait is short because writers are blocked, and a remaining thread costs only time. */
 const LIMIT_MS = 200;
 
-/** Before any member follows in this term. One that is still connected connects again by itself. */
+/**
+ * Call this before any member follows in this term. A member that was still connected reconnects
+ * automatically.
+ */
 export async function endDumpThreads({ server, query }: VerbContext): Promise<void> {
   const list = async (): Promise<ProcesslistRow[]> => (await query("SHOW PROCESSLIST")).map(processlistRow);
   const { username } = replicationAccount(await server.options.secrets());

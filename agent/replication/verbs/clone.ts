@@ -1,5 +1,6 @@
 /**
- * Replaces a member's data by a donor's, under a new server UUID. The old data is gone when the copy begins.
+ * Replaces a member's data with a donor's, under a new server UUID. The old data is dropped when the transfer
+ * starts.
  */
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
@@ -24,7 +25,7 @@ import { stopReplica } from "./stopReplica";
 
 /** "Restart server failed": the data is complete (mysql.md, Clone). */
 const RESTART_FAILED = 3707;
-/** Error 3634 of the donor, in the text of ours (3862). */
+/** The donor's error 3634, which MySQL quotes in the recipient's error 3862. */
 const BUSY = /Too many concurrent clone operations/;
 const POLL_MS = 500;
 
@@ -54,28 +55,28 @@ export const clone: Handler<"clone"> = async (context, verb) => {
 
 type CloneVerb = Extract<Verb, { verb: "clone" }>;
 
-/** What its leader has got from another site since it was elected is not lost with this member's data. */
+/** Transactions that the primary has received from a remote cluster since its election are not errant. */
 async function withOtherSites(server: Server, verb: CloneVerb): Promise<CloneVerb> {
   const held = await heldBy(server, verb.leader).catch(() => "");
   return { ...verb, electedSet: unionText(verb.electedSet, held) };
 }
 
 interface Prepared {
-  /** mysqld still has all that the member had. */
+  /** mysqld still has all of the member's data. */
   readonly whole: boolean;
-  /** What it had received and its leader has, too. */
+  /** The GTIDs that this member received and that the primary also has. */
   readonly held: GtidText;
-  /** Why its data stay. */
+  /** Why the clone must not replace the data. */
   readonly refusal?: string;
 }
 
-/** mysqld runs, receives nothing and lets no client in. */
+/** Leaves mysqld running, with replication stopped and clients locked out. */
 async function prepare(context: VerbContext, verb: CloneVerb): Promise<Prepared> {
   const { server } = context;
   let whole = true;
   if ((await server.state()).pid === undefined) {
     await server.gone();
-    // A start may remove what a damaged log still has.
+    // Save first, because starting mysqld may truncate a damaged log.
     await saveBeforeClone(context, verb, await heldOnDisk(server));
     whole = await bootForClone(server);
   }
@@ -91,12 +92,13 @@ async function prepare(context: VerbContext, verb: CloneVerb): Promise<Prepared>
   return { whole: (await rollBackPrepared(session)) === 0 && whole, held };
 }
 
-/** CLONE was not begun. */
+/** No suitable donor was found, so CLONE was not started. */
 class NoDonor extends Error {}
 
 /**
- * The donor: the one that was named, otherwise the leader. The named one may have an empty volume by now, and
- * cloning it would replace one of the few copies by nothing; or its applier has stopped. @throws NoDonor
+ * Prefers the requested donor and falls back to the primary. The requested one may have a stopped applier or
+ * an empty volume by now, and cloning it would destroy one of the few copies of the data. @throws
+ * NoDonorError
  */
 async function donorFor(
   options: MysqlOptions,
@@ -117,16 +119,14 @@ async function donorFor(
   throw new NoDonor(`cloning from ${refusals.join("; ")}`);
 }
 
-/**
- * The stages of the last CLONE. Without the performance schema they cannot be seen: then it may have begun.
- */
+/** Selects the stages that the last CLONE started. Without the Performance Schema it assumes that one did. */
 const BEGUN = `SELECT stage FROM performance_schema.clone_progress WHERE state <> 'Not Started'
   UNION ALL SELECT 'unknown' FROM DUAL WHERE @@performance_schema = 0`;
 
 /**
- * Whether a CLONE that failed has left the data alone: no stage begins before the donor has answered
- * (clone_status may still describe the previous clone). Only the answer to the CLONE statement shows that it
- * has ended.
+ * Whether a failed CLONE left the data untouched. No stage starts before the donor has responded, whereas
+ * clone_status may still describe the previous clone. Only an error from the CLONE statement itself proves
+ * that it has ended.
  */
 async function isDataIntact(server: Server, error: unknown): Promise<boolean> {
   const session = server.session("control");
@@ -141,10 +141,9 @@ async function isDataIntact(server: Server, error: unknown): Promise<boolean> {
   return true;
 }
 
-/** On the data that came. */
 async function begin(server: Server): Promise<void> {
   const { datadir } = server.options.paths;
-  // A clone ends in a shutdown of some seconds, which is not needed.
+  // A clone ends with a shutdown that takes several seconds and is not needed.
   await server.kill();
   await server.gone();
   await forgetUuid(datadir);
@@ -154,13 +153,13 @@ async function begin(server: Server): Promise<void> {
   await server.session("clone").query("RESET REPLICA ALL");
 }
 
-/** @param last the last term of which the donor must have something */
+/** @param last the donor must have a transaction from this term or a later one */
 async function copy(server: Server, verb: CloneVerb, last: Term): Promise<void> {
   const { options } = server;
   const { donor, password } = await donorFor(options, verb, last);
   const session = server.session("clone");
   const known = options.locate(donor);
-  // CLONE knows no IPv6 (manual, 7.6.7.3).
+  // CLONE does not support IPv6 addresses (MySQL Reference Manual, 7.6.7.3).
   const { host, port } = isIP(known.host) === 6 ? options.resolve(donor) : known;
   const { username } = replicationAccount(await options.secrets());
   const serves = verb.urgent === true ? "nobody" : donor === verb.leader ? "primary" : "replica";
@@ -190,8 +189,8 @@ async function copy(server: Server, verb: CloneVerb, last: Term): Promise<void> 
 }
 
 /**
- * CLONE drops every table first, and waits forever for one that a prepared transaction locks. Returns how
- * many there were.
+ * CLONE first drops every table, and would wait forever for one that a prepared XA transaction locks. Returns
+ * the number of transactions rolled back.
  */
 async function rollBackPrepared(session: Session): Promise<number> {
   const prepared = await session.query("XA RECOVER CONVERT XID");
@@ -201,8 +200,8 @@ async function rollBackPrepared(session: Session): Promise<number> {
 }
 
 /**
- * A row of XA RECOVER CONVERT XID: `data` is 0x, then gtrid and bqual in hexadecimal; the lengths are in
- * bytes.
+ * Takes a row of XA RECOVER CONVERT XID, whose `data` is 0x followed by gtrid and bqual in hexadecimal. Its
+ * lengths are in bytes.
  */
 export function xaRollback(row: Row): string {
   const data = String(row["data"]).replace(/^0x/i, "");
@@ -212,7 +211,10 @@ export function xaRollback(row: Row): string {
 
 const isComplete = (error: unknown): boolean => errorNumber(error) === RESTART_FAILED;
 
-/** Rejects when the clone moves nothing for so long: a waiting commit blocks its donor (mysql.md, Clone). */
+/**
+ * Rejects if the clone makes no progress for `stallMs`. A waiting commit can block the donor (mysql.md,
+ * Clone).
+ */
 function watch(server: Server, stallMs: number): { readonly failed: Promise<never>; end(): void } {
   let last = "";
   let progressAt = performance.now();
@@ -240,13 +242,13 @@ async function progress(server: Server): Promise<string> {
     .row(sql, POLL_MS)
     .catch(() => undefined);
   if (row === undefined) return "";
-  // Without the performance schema there is nothing to read.
+  // Without the Performance Schema, use the bytes that mysqld has written instead.
   return row["states"] === null
     ? writtenMib(server.runningPid)
     : `${String(row["states"])} ${String(row["data"])}`;
 }
 
-/** In whole MiB, for mysqld is never quite idle. */
+/** Rounds down to whole MiB, because even an idle mysqld writes a little. */
 async function writtenMib(pid: number | undefined): Promise<string> {
   const text = await readFile(`/proc/${pid}/io`, "utf8").catch(() => "");
   return `${Math.floor(Number(/^wchar: (\d+)$/m.exec(text)?.[1] ?? 0) / 2 ** 20)} MiB`;

@@ -1,4 +1,4 @@
-/** The successor serves no client any more: the primary's Service is about to lead here. */
+/** Stops serving clients on the switchover target, because the primary Service is about to route to it. */
 import { closeGate } from "../../mysqld/gate";
 import type { Handler } from "./context";
 import { drawLevel } from "./drawLevel";
@@ -6,7 +6,7 @@ import { drawLevel } from "./drawLevel";
 export const closeAhead: Handler<"closeAhead"> = async (context) => {
   const { server, term, check } = context;
   await drawLevel(context);
-  // Should another be elected, writers are led here for a while, as to a former primary.
+  // If another member is elected instead, writers are still routed here for a while, as to a former primary.
   server.ledUntil = performance.now();
   await closeGate(server, "closeAhead", server.limits.readOnlyMs);
   check();

@@ -1,5 +1,6 @@
 /**
- * What a verb works with. Every answer of the server is followed by a check that the verb is still wanted.
+ * The context in which a mysqld action runs. After every response, the action checks that it has not been
+ * superseded.
  */
 import type { Event, Term, Verb, VerbEvent, VerbName } from "../../raft/types";
 import type { Monitor } from "../monitor";
@@ -10,17 +11,17 @@ export interface VerbContext {
   readonly server: Server;
   readonly monitor: Monitor;
   readonly term: Term;
-  /** The verb's own session; aborted when the verb is superseded. */
+  /** The action's own session, which is aborted if the action is superseded. */
   readonly session: Session;
-  /** @throws Superseded */
+  /** @throws ActionSupersededError if the action was cancelled or its term has passed */
   check(): void;
-  /** Runs one statement. @throws Superseded when the term has moved on meanwhile; the server's error. */
+  /** Runs one statement. @throws ActionSupersededError; the server's error */
   query(sql: string): Promise<readonly Row[]>;
-  /** Several in one round trip (session.ts). @throws as `query` */
+  /** Runs several statements in one round trip (session.ts). @throws as `query` */
   batch(statements: readonly string[]): Promise<readonly (readonly Row[])[]>;
-  /** For what must be known before the verb ends. */
+  /** Emits an event that cannot wait until the action has ended. */
   emit(event: VerbEvent): void;
-  /** Resolves when the verbs that this one ended (runner.ts, ENDS) are gone, on the server too. */
+  /** Resolves when the actions that this one cancelled (runner.ts, CANCELS) are gone, on the server too. */
   othersEnded(): Promise<void>;
 }
 
@@ -29,14 +30,14 @@ export type Handler<Name extends VerbName> = (
   verb: Extract<Verb, { verb: Name }>,
 ) => Promise<Event | readonly Event[]>;
 
-/** The verb's term has passed; its statements were killed. */
+/** The action was cancelled or its term has passed. Its statements were killed. */
 export class Superseded extends Error {
   constructor() {
     super("superseded: the term has moved on");
   }
 }
 
-/** What concerns this server alone stays out of the binary log. @throws the server's error. */
+/** Keeps statements that concern only this server out of the binary log. @throws the server's error */
 export async function unlogged(context: VerbContext, statements: readonly string[]): Promise<void> {
   await context.batch(["SET SESSION sql_log_bin=0", ...statements, "SET SESSION sql_log_bin=1"]);
 }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { VerbContext } from "./context";
 import { disarm } from "./disarm";
 
-/** A mysqld with semi-sync on or off, and with a session in this state. Returns what was set. */
+/** Disables semi-sync on a fake mysqld that has one session in the given state, and returns the outcome. */
 async function disarmed({ semi, State }: { readonly semi: number; readonly State: string }) {
   const set: string[] = [];
   let killed = false;
@@ -13,7 +13,7 @@ async function disarmed({ semi, State }: { readonly semi: number; readonly State
     processlist: () => Promise.resolve([{ id: 9, user: "root", command: "Query", state: State }]),
     session: () => ({
       row: () => Promise.resolve({ ro: 1, offline: 1 }),
-      // It goes off when its receiver has looked up: a second, and what a busy machine adds.
+      // Disabling semi-sync takes up to a second, and longer on a busy machine.
       query: (sql: string, limitMs: number) =>
         limitMs < 2_000 ? Promise.reject(new Error("timed out")) : Promise.resolve(set.push(sql)),
     }),
@@ -24,16 +24,16 @@ async function disarmed({ semi, State }: { readonly semi: number; readonly State
   return { set, armedWith: server.armedWith, killed, error };
 }
 
-test("semi-sync goes off, and has the time that it needs", async () => {
+test("disables semi-sync with a timeout that is long enough for a busy machine", async () => {
   const set = ["SET GLOBAL rpl_semi_sync_source_enabled=OFF"];
   expect(await disarmed({ semi: 1, State: "init" })).toEqual({ set, armedWith: -1, killed: false });
 });
 
-test("where it is off nothing is done", async () => {
+test("does nothing if semi-sync is already disabled", async () => {
   expect(await disarmed({ semi: 0, State: "init" })).toMatchObject({ set: [] });
 });
 
-test("not while a commit waits, which would be told OK: mysqld dies", async () => {
+test("kills mysqld instead of disabling semi-sync while a commit is waiting", async () => {
   const waits = await disarmed({ semi: 1, State: "Waiting for semi-sync ACK from replica" });
   expect(waits).toMatchObject({ set: [], killed: true, error: expect.stringContaining("mysqld was killed") });
 });

@@ -1,23 +1,22 @@
 /**
- * Switches semi-sync off on a server that led, before anything is applied there: its applier would wait
- * forever (mysql.md, Semi-sync).
+ * Disables the semi-sync source on a former primary before it applies anything, because its applier would
+ * otherwise wait forever (mysql.md, Semi-sync).
  */
 import type { VerbContext } from "./context";
 import { isClosed } from "../../mysqld/gate";
 
 /**
- * The statement waits for mysqld's receiver of acknowledgements, which wakes up once a second where no
- * replica sends any (plugin/semisync/semisync_source_socket_listener.h), and every reader of a global
- * variable waits with it. So it is not part of the fence: a pod that ends, and a member whose vote is needed,
- * would be a second late. A limit of a second would kill many primaries that have just handed over on a busy
- * machine.
+ * The statement waits for mysqld's acknowledgement thread, which wakes once per second if no replica is
+ * sending (plugin/semisync/semisync_source_socket_listener.h), and it blocks every read of a global variable
+ * meanwhile. It is therefore not part of the fence, where it would delay a pod's termination or a needed vote
+ * by a second. A one-second timeout would often kill a former primary on a busy machine.
  */
 const SEMI_SYNC_OFF_MS = 5_000;
 
 /**
- * Does nothing where it is off. If clients may write or wait there, they would get an OK, so mysqld is
- * killed, as by a fence: it comes back without what no replica acknowledged. @throws Error then. TimedOut.
- * Superseded.
+ * Does nothing if semi-sync is off. If clients can write or commits are waiting, disabling it would confirm
+ * them, so mysqld is killed instead and restarts without the unacknowledged transactions.
+ * @throws Error if mysqld was killed; QueryTimeoutError; ActionSupersededError
  */
 export async function disarm({ server, query, check }: VerbContext): Promise<void> {
   const [row] = await query("SELECT @@global.rpl_semi_sync_source_enabled semi");

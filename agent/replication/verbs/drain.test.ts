@@ -6,12 +6,12 @@ import { stopReplica } from "./stopReplica";
 
 const A = "aaaaaaaa-0000-4000-8000-000000000001";
 
-/** On a busy machine an answer takes two seconds: who waits less gets none. */
+/** Simulates a busy machine on which every response takes two seconds. */
 const late = (sql: string, limitMs = Infinity): void => {
   if (limitMs < 2_000) throw new TimedOut(sql, limitMs);
 };
 
-test("a busy machine is no reason to fail: the gate has the time that the applier has", async () => {
+test("a drain tolerates slow responses while it disconnects clients", async () => {
   const secrets = { system: { username: "porpoise", password: "" } };
   const session = {
     query: (): Promise<unknown[]> => Promise.resolve([]),
@@ -31,7 +31,7 @@ test("a busy machine is no reason to fail: the gate has the time that the applie
   expect(await drain(context, { verb: "drain" })).toEqual({ type: "drained", term: 3 });
 });
 
-test("an applier's worker that could not be killed in time is killed the next time", async () => {
+test("retries killing an applier worker after a timeout", async () => {
   const killed: string[] = [];
   let stop: (rows: []) => void = () => undefined;
   const session = { query: () => new Promise<[]>((resolve) => (stop = resolve)) };

@@ -1,6 +1,6 @@
 /**
- * The winner applies all it received, before semi-sync is on (with it on, the applier would wait forever;
- * mysql.md, Semi-sync).
+ * Applies everything that a newly elected leader has received. This happens before semi-sync is enabled,
+ * because the applier would then wait forever (mysql.md, Semi-sync).
  */
 import { UNLIMITED } from "../commitLimit";
 import { READ_SETS, replicaStatus, setsOf, withoutValues } from "../../mysqld/server";
@@ -18,21 +18,21 @@ const SLICE_S = 0.2;
 
 export const drain: Handler<"drain"> = async (context) => {
   const { server, session, term } = context;
-  // Its applier has nothing, and holds nothing: it is stopped when writers no longer wait (index.ts).
+  // The applier is idle and holds no locks, so it is stopped later, when writers are no longer waiting
+  // (index.ts).
   if (server.wholeIn === term && server.logins.areHeld) return { type: "drained", term };
   if (server.hasOpenTurn) await endDumpThreads(context);
   server.hasOpenTurn = false;
-  // The receiver was stopped for the vote: no more will come.
+  // The receiver was stopped for the vote, so nothing more will arrive.
   const answers = await session.batch(READ_SETS);
   context.check();
   await leaveSiteIn(context, answers[0]);
   const sets = setsOf(answers);
-  // Nothing is promised here, so a busy machine has the time that the applier has: another election would
-  // cost more.
+  // No lease depends on this step, so it gets the applier's long timeout. Another election would cost more.
   const closed = server.logins.areHeld
     ? Promise.resolve()
     : closeGate(server, "drain", server.limits.drainStallMs);
-  // A half-received transaction keeps its locks while the applier lives.
+  // A partly received transaction holds its locks for as long as the applier runs.
   const stop = (): Promise<void> => stopReplica(session, server.session("stopper"));
   if (!leftToApply(sets)) await Promise.all([closed, stop()]);
   else {

@@ -9,7 +9,7 @@ test.each([
   ["one that is level", [0, 5], 5],
   ["one that gains", [120, 60, 30, 15], 225],
   ["one that does not", [100, 100, 100, 100, 100], 350],
-])("%s", async (_who, takesMs, totalMs) => {
+])("the wait for the applier ends %s", async (_who, takesMs, totalMs) => {
   const left = [...takesMs];
   const batch = async ([wait = ""]: readonly string[]) => {
     await sleep(Math.min(left.shift() ?? Infinity, Number(/, ([\d.]+)\)/.exec(wait)?.[1]) * 1_000));

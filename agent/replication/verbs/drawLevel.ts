@@ -1,18 +1,21 @@
 /**
- * Before a planned hand-over replicas apply what they are behind, while clients still write. Later these
- * would wait for it, or for the CPU that it takes.
+ * Lets a replica catch up before a switchover, while clients can still write. Later, clients would have to
+ * wait for the backlog or compete with it for CPU.
  */
 import type { GtidText } from "../../../api/mysql/gtid";
 import { READ_SETS, setsOf } from "../../mysqld/server";
 import { untilExecuted } from "../../mysqld/sql";
 import type { VerbContext } from "./context";
 
-/** Half of the time that the leader gives to each step (agent/raft/turnAhead.ts). */
+/** Half of the time that the primary allows for each step (agent/raft/prepareSwitchover.ts). */
 const LIMIT_MS = 350;
-/** An applier that takes no longer for all that has been received is level. */
+/** An applier that executes everything received within this time has caught up. */
 const LEVEL_MS = 20;
 
-/** Ends when it is level, or the time is up. `first`: waited for before that, since it has yet to arrive. */
+/**
+ * Resolves when the applier has caught up or the time is up. It begins by waiting for `first`, which may not
+ * have arrived yet.
+ */
 export async function drawLevel({ batch }: Pick<VerbContext, "batch">, first: GtidText = ""): Promise<void> {
   const endsAt = performance.now() + LIMIT_MS;
   const receivedAfter = async (gtids: GtidText): Promise<GtidText> => {
