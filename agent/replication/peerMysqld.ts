@@ -52,7 +52,11 @@ async function ask(
   const connection = await connect({ ...options.locate(member), user, password, ssl });
   try {
     const asked = Promise.resolve(first && connection.query(first)).then(() => connection.query(READ_HELD));
-    const [rows] = await withTimeout(asked, ANSWER_MS, () => new Error(`no answer within ${ANSWER_MS} ms`));
+    const [rows] = await withTimeout(
+      asked,
+      ANSWER_MS,
+      () => new Error(`the member's mysqld did not respond within ${ANSWER_MS} ms`),
+    );
     const [{ executed = "", owned = "" } = {}] = rows as { executed?: string; owned?: string }[];
     return { executed, owned: ownedIn(owned), password };
   } finally {

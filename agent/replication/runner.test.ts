@@ -20,8 +20,12 @@ function serverOf(runningPid: number | undefined): Server {
 }
 
 test.each([
-  { name: "one that runs is ready", pid: 7, told: ["mysqldReady"] },
-  { name: "one that ended meanwhile has ended", pid: undefined, told: ["mysqldReady", "mysqldExited"] },
+  { name: "reports a running mysqld as ready", pid: 7, told: ["mysqldReady"] },
+  {
+    name: "reports the exit of a mysqld that died while it was being reported as ready",
+    pid: undefined,
+    told: ["mysqldReady", "mysqldExited"],
+  },
 ])("$name", async ({ pid, told }) => {
   const events: Event[] = [];
   const runner = new VerbRunner(serverOf(pid), {} as Monitor, (event) => events.push(event));

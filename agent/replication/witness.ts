@@ -17,7 +17,7 @@ export function createWitnessMysql({ supervisorSocket, log }: WitnessOptions): M
   const supervisor = new SupervisorClient(supervisorSocket, {
     onExit: () => undefined,
     onShutdown: () => listener({ type: "shutdown" }),
-    onLost: (error) => log("the supervisor is gone", { error: error.message }),
+    onLost: (error) => log("lost the connection to the supervisor", { error: error.message }),
   });
   return {
     start(term, { verb }) {
@@ -56,7 +56,7 @@ export function createWitnessMysql({ supervisorSocket, log }: WitnessOptions): M
     setRootAccess: () => undefined,
     setReadOnly: () => undefined,
     setSite: () => undefined,
-    openLink: () => Promise.reject(new Error("a witness has no link")),
+    openLink: () => Promise.reject(new Error("a witness has no replication link")),
     orderSite: () => Promise.reject(new Error("a witness has no mysqld")),
     setStopped: () => undefined,
     async tryBundle(path) {

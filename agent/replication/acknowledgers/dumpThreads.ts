@@ -65,7 +65,7 @@ function parseVerdict({ id, semiSync, uuid }: Row): [number, Verdict] {
   return [Number(id), { mode, uuid: typeof uuid === "string" && uuid !== "" ? uuid : undefined }];
 }
 
-const noAnswer = (): Error => new Error("mysqld did not answer the binary log request");
+const noAnswer = (): Error => new Error("mysqld did not respond to the binary log request");
 
 /** mysql2 has no public way to send COM_BINLOG_DUMP without registering as a replica. */
 interface BinlogConnection {

@@ -76,7 +76,7 @@ export class AcknowledgerGuard {
     try {
       if (await this.inspect(poll)) this.settled = { ...poll, atMs: performance.now() };
     } catch (error) {
-      this.log("could not check the binary log clients", { error: errorText(error) });
+      this.log("failed to check the binary log clients", { error: errorText(error) });
     } finally {
       this.isBusy = false;
     }
@@ -124,7 +124,10 @@ export class AcknowledgerGuard {
     }
     if (this.evicted.has(thread.id)) return this.disconnect(thread, "throttle");
     this.evicted.add(thread.id);
-    this.log("disconnecting an external semi-synchronous replica (I6)", { client, uuid });
+    this.log("disconnecting an external semi-synchronous replica: only members may acknowledge commits", {
+      client,
+      uuid,
+    });
     const atMs = Date.now();
     const previous = this.offences.find((offence) => clientOf(offence.thread) === client);
     const others = this.offences.filter((offence) => offence !== previous);
@@ -153,6 +156,8 @@ export class AcknowledgerGuard {
     this.delays = delays;
     await this.mysqld
       .delayLogins(delays)
-      .catch((error: unknown) => this.log("could not set the login delays", { error: errorText(error) }));
+      .catch((error: unknown) =>
+        this.log("failed to set the login delays for binary log clients", { error: errorText(error) }),
+      );
   }
 }

@@ -68,7 +68,9 @@ export function lookEarly(server: Server, term: Term, last: GtidText): void {
 async function restartIfForeign({ server, session }: VerbContext, error: unknown): Promise<never> {
   if (errorNumber(error) === undefined || !(await hasForeignTables(server, session))) throw error;
   await server.kill();
-  throw new Error("the tables of accounts are another server's: mysqld was killed, and makes them again");
+  throw new Error(
+    "the grant tables were overwritten with another server's; mysqld was killed so that its restart repairs them",
+  );
 }
 
 /**

@@ -6,7 +6,10 @@ import type { Handler } from "./context";
 
 export const barrier: Handler<"barrier"> = async (context, { clusterId }) => {
   const { server, term } = context;
-  if (server.armedWith < 0) throw new Error("not armed");
+  if (server.armedWith < 0)
+    throw new Error(
+      "cannot commit the term's first transaction: this member has not been prepared as primary",
+    );
   const gtid = `${clusterId}:${term}`;
   server.barrierBegun = true;
   const [[row] = []] = await context.batch([
@@ -18,6 +21,8 @@ export const barrier: Handler<"barrier"> = async (context, { clusterId }) => {
   ]);
   // MySQL silently skips a GTID that it has executed, so a second attempt would prove nothing.
   if (containsGtid(parseGtidSet(clean(row?.["executed"])), parseGtidSet(gtid)))
-    throw new Error(`the barrier ${gtid} was tried before; a term has one`);
+    throw new Error(
+      `the term's first transaction (${gtid}) has already been executed and cannot be repeated`,
+    );
   return { type: "barrierAcked", term };
 };

@@ -111,12 +111,14 @@ async function donorFor(
       const { executed, password } = await askPeerMysqld(options, member);
       const has = lastTermOf(executed, clusterId);
       if (has >= last) return { donor: member, password };
-      refusals.push(`${member}: it has nothing after term ${has}, and this member has term ${last}`);
+      refusals.push(
+        `${member}: its data is older than this member's (election term ${has}, compared with ${last})`,
+      );
     } catch (error) {
       refusals.push(`${member}: ${errorText(error)}`);
     }
   }
-  throw new NoDonor(`cloning from ${refusals.join("; ")}`);
+  throw new NoDonor(`failed to clone from ${refusals.join("; ")}`);
 }
 
 /** Selects the stages that the last CLONE started. Without the Performance Schema it assumes that one did. */
@@ -182,7 +184,8 @@ async function copy(server: Server, verb: CloneVerb, last: Term): Promise<void> 
     const statement = session.query(`CLONE INSTANCE FROM ${from} IDENTIFIED BY ${escape(password)}${ssl}`);
     await Promise.race([statement, stalled.failed]);
   } catch (error) {
-    if (!isComplete(error)) throw new Error(`cloning from ${donor}: ${errorText(error)}`, { cause: error });
+    if (!isComplete(error))
+      throw new Error(`failed to clone from ${donor}: ${errorText(error)}`, { cause: error });
   } finally {
     stalled.end();
   }
@@ -225,7 +228,7 @@ function watch(server: Server, stallMs: number): { readonly failed: Promise<neve
         if (now !== last) [last, progressAt] = [now, performance.now()];
         if (performance.now() - progressAt < stallMs) return;
         const error = new Error(
-          `nothing moved for ${stallMs} ms; a commit that waits on the donor blocks it`,
+          `no data was transferred for ${stallMs / 1_000} s; a commit that is waiting on the donor may be blocking the clone`,
         );
         server.session("clone").abort(error);
         reject(error);

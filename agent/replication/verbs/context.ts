@@ -33,7 +33,7 @@ export type Handler<Name extends VerbName> = (
 /** The action was cancelled or its term has passed. Its statements were killed. */
 export class Superseded extends Error {
   constructor() {
-    super("superseded: the term has moved on");
+    super("superseded by a newer election term or action");
   }
 }
 

@@ -25,7 +25,9 @@ export async function disarm({ server, query, check }: VerbContext): Promise<voi
   check();
   if (!closed) {
     await server.kill();
-    throw new Error("somebody could write, or waited for an acknowledgement: mysqld was killed");
+    throw new Error(
+      "mysqld was killed because it was still writable or had commits waiting for acknowledgement",
+    );
   }
   await server.session("disarm").query("SET GLOBAL rpl_semi_sync_source_enabled=OFF", SEMI_SYNC_OFF_MS);
   server.armedWith = -1;

@@ -64,8 +64,8 @@ async function applyAll(context: VerbContext, retrieved: string): Promise<void> 
     const status = await replicaStatus(context.session);
     context.check();
     if (status?.["Replica_SQL_Running"] !== "Yes")
-      throw new Error(`the applier stopped: ${withoutValues(status?.["Last_SQL_Error"])}`);
+      throw new Error(`the replication applier stopped: ${withoutValues(status?.["Last_SQL_Error"])}`);
     if (performance.now() - progress.at > drainStallMs)
-      throw new Error(`the applier has made no progress for ${drainStallMs} ms`);
+      throw new Error(`the replication applier has made no progress for ${drainStallMs / 1_000} s`);
   }
 }

@@ -6,9 +6,9 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 test.each([
-  ["one that is level", [0, 5], 5],
-  ["one that gains", [120, 60, 30, 15], 225],
-  ["one that does not", [100, 100, 100, 100, 100], 350],
+  ["immediately if it has no backlog", [0, 5], 5],
+  ["once it has worked off its backlog", [120, 60, 30, 15], 225],
+  ["at the timeout if it does not catch up", [100, 100, 100, 100, 100], 350],
 ])("the wait for the applier ends %s", async (_who, takesMs, totalMs) => {
   const left = [...takesMs];
   const batch = async ([wait = ""]: readonly string[]) => {
