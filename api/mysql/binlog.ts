@@ -14,9 +14,19 @@ export const HEADER_BYTES = 19;
 /** The part of a GTID event that is read. It covers the UUID, the number and a tag of up to 32 characters. */
 export const GTID_BYTES = 128;
 
+/** The type codes of binary log events. */
 export const EVENT = {
+  query: 2,
   rotate: 4,
   formatDescription: 15,
+  commit: 16,
+  tableMap: 19,
+  heartbeat: 27,
+  /** The text of the statement that produced the following row events. */
+  rowsQuery: 29,
+  insert: 30,
+  update: 31,
+  delete: 32,
   gtid: 33,
   anonymous: 34,
   previousGtids: 35,

@@ -5,16 +5,7 @@
 import { LINK_USERNAME } from "../kinds/reservedNames";
 import { HEADER_BYTES } from "./binlog";
 
-export const TYPE = {
-  query: 2,
-  commit: 16,
-  tableMap: 19,
-  /** The statement that rows came from, as a comment. */
-  rowsQuery: 29,
-  insert: 30,
-  update: 31,
-  delete: 32,
-} as const;
+export { EVENT as TYPE } from "./binlog";
 
 /**
  * Agent tables that are specific to one cluster. The `event` and `site` tables describe the data, so they are

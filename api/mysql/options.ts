@@ -63,13 +63,13 @@ function parseInfo(text: string): OptionInfo {
   return { online, type: type as OptionType, range: { least: first, most } };
 }
 
-/** Names of all options of the newest series, with underscores. */
-export const OPTION_NAMES: readonly string[] = [...NEWEST.options.keys()];
-
-/** The same of the series of this version. */
+/** Returns the canonical names of all options in the series of this version. */
 export const optionNames = (version: string | number): readonly string[] => [
   ...knownOf(version).options.keys(),
 ];
+
+/** The options of the newest series. */
+export const OPTION_NAMES = optionNames(NEWEST.version);
 
 /**
  * Converts to lower case and replaces "-" with "_", as mysqld does. The `loose_` prefix (ignore if unknown)

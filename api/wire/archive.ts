@@ -70,7 +70,7 @@ export interface ArchivedPiece {
  * `reached.json`, format 1. It records that at time `at` the primary had committed exactly `gtids`, and that
  * the segments up to `number` contain them (0 means that there is no segment yet and a backup contains them).
  * It is rewritten after commits and periodically while idle, so that a point in an idle period can also be
- * restored. If the store forbids overwriting, each marker is named `reached-<at>.json`.
+ * restored. If the store forbids overwriting, each checkpoint is named `reached-<at>.json`.
  */
 export interface ArchiveReached {
   readonly format: 1;

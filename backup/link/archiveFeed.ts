@@ -26,6 +26,7 @@ import { firstPlace, type History } from "../replay/history";
 import { openArchive, type Archive } from "../replay/stored";
 import { followsCurrentTimeline, timelinesOf } from "../replay/timelines";
 import { openStore } from "../store/open";
+import { formatCount } from "../../lib/formatCount";
 import { forOthers, LOOKED_AT_BYTES } from "./ownRows";
 import { HEARTBEAT_MS, type Sender } from "./sender";
 
@@ -44,7 +45,7 @@ export interface ArchiveFeedOptions {
 
 /** Each poll for the next segment is a request to the store. */
 const LOOK_MS = 1_000;
-/** The archive's progress marker is read once per this many empty polls. */
+/** The archive's checkpoint is read once per this many empty polls. */
 const QUIET_LOOKS = 5;
 /** A larger segment is fetched twice, because nothing is sent before its digest is verified. */
 const HELD_BYTES = 32 * 2 ** 20;
@@ -112,7 +113,7 @@ export class ArchiveFeed {
     return place === 0 ? undefined : archive.piece(place - 1);
   }
 
-  /** While nothing is committed, only the marker shows that archiving is still running. */
+  /** While nothing is committed, only the checkpoint shows that archiving is still running. */
   private async lookAtMark(pieces: Pieces, last: ArchivedPiece | undefined, number: number): Promise<void> {
     const mark = await pieces.reached(last);
     if (mark === undefined) return;

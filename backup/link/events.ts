@@ -1,9 +1,8 @@
 /** Builds the binary log events that the link generates. Pure. */
 import { crc32 } from "node:zlib";
-import { HEADER_BYTES, MAGIC } from "../../api/mysql/binlog";
+import { EVENT, HEADER_BYTES, MAGIC } from "../../api/mysql/binlog";
+import { CHECKSUM_BYTES } from "../../api/mysql/events";
 
-const CHECKSUM_BYTES = 4;
-const TYPE = { query: 2, rotate: 4, heartbeat: 27 } as const;
 /** The flag for an event that is not part of any log, and only announces where the next events come from. */
 const ARTIFICIAL = 0x20;
 
@@ -46,7 +45,7 @@ export const logName = (number: number): string => `site.${String(number).padSta
 export function rotation(serverId: number, log: string): Buffer {
   const position = Buffer.alloc(8);
   position.writeUInt32LE(MAGIC.length, 0);
-  const head = { type: TYPE.rotate, serverId, position: 0, flags: ARTIFICIAL };
+  const head = { type: EVENT.rotate, serverId, position: 0, flags: ARTIFICIAL };
   return event(head, Buffer.concat([position, Buffer.from(log)]));
 }
 
@@ -56,14 +55,14 @@ export function rotation(serverId: number, log: string): Buffer {
 export const heartbeat = (
   serverId: number,
   at: { readonly log: string; readonly position: number },
-): Buffer => event({ type: TYPE.heartbeat, serverId, position: at.position }, Buffer.from(at.log));
+): Buffer => event({ type: EVENT.heartbeat, serverId, position: at.position }, Buffer.from(at.log));
 
 /** The statement has no default database and uses default session settings. */
 export function statement(head: Omit<Head, "type" | "flags">, sql: string): Buffer {
   // All zero: thread ID, execution time, database name length, error code, status variable length, name
   // terminator.
   return event(
-    { ...head, type: TYPE.query, flags: 0 },
+    { ...head, type: EVENT.query, flags: 0 },
     Buffer.concat([Buffer.alloc(13 + 1), Buffer.from(sql)]),
   );
 }

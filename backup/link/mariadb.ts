@@ -5,7 +5,7 @@
  * Sources: MariaDB's "Replication Protocol", and logs written by MariaDB 10.11.
  */
 import { EVENT, HEADER_BYTES } from "../../api/mysql/binlog";
-import { CHECKSUM_BYTES, textOf, TYPE } from "../../api/mysql/events";
+import { CHECKSUM_BYTES, textOf } from "../../api/mysql/events";
 import { gtidText, uuidOf, type MariaGtid } from "../outside/mariadb";
 import { event, headOf, statement } from "./events";
 
@@ -13,8 +13,8 @@ const GTID = 162;
 /** Row annotations, checkpoints, GTID lists and start-encryption events. */
 const LEFT_OUT: ReadonlySet<number> = new Set([160, 161, 163, 164]);
 /** Statement context (INTVAR, RAND, USER_VAR), commits, table maps and incidents. */
-const ALIKE: ReadonlySet<number> = new Set([5, 13, 14, TYPE.commit, TYPE.tableMap, 26]);
-const ROWS: Readonly<Record<number, number>> = { 23: TYPE.insert, 24: TYPE.update, 25: TYPE.delete };
+const ALIKE: ReadonlySet<number> = new Set([5, 13, 14, EVENT.commit, EVENT.tableMap, 26]);
+const ROWS: Readonly<Record<number, number>> = { 23: EVENT.insert, 24: EVENT.update, 25: EVENT.delete };
 const FLAG = { standalone: 1, inGroup: 2, ddl: 32, xa: 64 | 128 } as const;
 
 /** Account statements are dropped. MySQL cannot even parse some of them. */
@@ -52,7 +52,7 @@ export class FromMariadb {
     const type = own.readUInt8(4);
     if (LEFT_OUT.has(type)) return [];
     if (type === GTID) return this.begin(own);
-    if (type === TYPE.query) return this.onStatement(own);
+    if (type === EVENT.query) return this.onStatement(own);
     const rows = ROWS[type];
     if (rows === undefined && !ALIKE.has(type))
       throw new Error(`MariaDB sent an unsupported event of type ${type}: log_bin_compress must stay OFF`);

@@ -5,7 +5,7 @@
  * accounts (agent/site/sql.ts).
  */
 import { EVENT, eventHeader, gtidOf, hasChecksum, HEADER_BYTES, MAGIC } from "../../api/mysql/binlog";
-import { CHECKSUM_BYTES, databaseOf, textAt, TYPE } from "../../api/mysql/events";
+import { CHECKSUM_BYTES, databaseOf, textAt } from "../../api/mysql/events";
 import { EMPTY, type GtidSet } from "../../api/mysql/gtid";
 import type { FromOutside } from "../../api/wire/link";
 import { ABOUT_FILES, type Sent } from "../binlogs/events";
@@ -161,7 +161,7 @@ export class OutsideFeed {
     const { type, length } = eventHeader(header);
     this.numbering?.passed(header);
     if (this.numbering?.isKnown === true) return { left: length, isDropped: true };
-    const isRead = (type === TYPE.query || this.mariadb !== undefined) && length <= READ_MAX;
+    const isRead = (type === EVENT.query || this.mariadb !== undefined) && length <= READ_MAX;
     if (isRead) return { left: length, gathered: [] };
     if (this.mariadb) throw new Error("MariaDB sent a row larger than 32 MiB, which cannot be replicated");
     this.count(header);
@@ -179,7 +179,7 @@ export class OutsideFeed {
     if (coming.gathered === undefined) return;
     const whole = Buffer.concat(coming.gathered);
     for (const event of this.mariadb?.take(whole) ?? [whole])
-      for (const ours of event.readUInt8(4) === TYPE.query ? this.owned(event) : [event])
+      for (const ours of event.readUInt8(4) === EVENT.query ? this.owned(event) : [event])
         await this.send(ours);
   }
 

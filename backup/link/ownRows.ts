@@ -9,7 +9,6 @@ import {
   OF_ONE_CLUSTER,
   tableOf,
   textOf,
-  TYPE,
   type OwnAccounts,
 } from "../../api/mysql/events";
 import { statement } from "./events";
@@ -36,9 +35,9 @@ function eventsOf(transaction: Buffer): readonly Buffer[] {
 const typeOf = (event: Buffer): number => event.readUInt8(4);
 
 function isOwn(events: readonly Buffer[], accounts: OwnAccounts): boolean {
-  const tables = events.filter((event) => typeOf(event) === TYPE.tableMap).map(tableOf);
+  const tables = events.filter((event) => typeOf(event) === EVENT.tableMap).map(tableOf);
   if (tables.length > 0) return tables.every((table) => OF_ONE_CLUSTER.has(table));
-  const statements = events.filter((event) => typeOf(event) === TYPE.query).map(textOf);
+  const statements = events.filter((event) => typeOf(event) === EVENT.query).map(textOf);
   return statements.some((text) => isAboutOwnAccounts(text, accounts));
 }
 

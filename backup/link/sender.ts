@@ -3,6 +3,7 @@ import type { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MAGIC } from "../../api/mysql/binlog";
 import { hasGtid, type GtidSet } from "../../api/mysql/gtid";
+import { computeBackoffMs } from "../../lib/backoff";
 import { heartbeat, logName, rotation } from "./events";
 import { PacketWriter } from "./writer";
 

@@ -19,15 +19,6 @@ export class PacketWriter {
 
   constructor(private readonly to: Writable) {}
 
-  event(event: Buffer): Promise<void> {
-    return this.stream(event);
-  }
-
-  /** Writes consecutive complete events. */
-  events(events: Buffer): Promise<void> {
-    return this.stream(events);
-  }
-
   /** Writes event bytes, which may be split at any point. Resolves when the replica can accept more. */
   async stream(bytes: Buffer): Promise<void> {
     const out: Buffer[] = [];
