@@ -7,7 +7,6 @@ import { join } from "node:path";
 import type { KeyringStatus } from "../api/wire/memberStatus";
 import type { JobEncryption } from "../api/wire/backups";
 import { errorText } from "../api/kinds/errorText";
-import { closeAnew } from "./beside";
 import {
   formatKeyring,
   keyNamed,
@@ -219,7 +218,7 @@ export class KeyringKeeper {
     const { datadir, encryption } = this.options;
     const given = await this.current();
     // Reseal the other keyrings first, so that this step is repeated after a crash.
-    if (!isCurrent && by !== undefined) await closeAnew(encryption.beside ?? [], by, given);
+    if (!isCurrent && by !== undefined) await resealKeyrings(encryption.beside ?? [], by, given);
     // A new data directory has new keys, which satisfies any pending rotation.
     const rotation = before === undefined ? encryption.rotation?.() : before.rotation;
     const sealed = await seal(formatKeyring(keyring), given);
@@ -230,5 +229,23 @@ export class KeyringKeeper {
   private async isClosedBy(given: Buffer, rotation: string | undefined): Promise<void> {
     this.closedBy = given;
     this.known = { closedBy: await fingerprintOf(given), ...(rotation !== undefined && { rotation }) };
+  }
+}
+
+/**
+ * Reseals the keyrings of the inactive data directories that an in-place restore leaves, so that they remain
+ * usable after the user discards the former key. A keyring sealed with any other key is left unchanged.
+ * @throws Error if a file cannot be read or written.
+ */
+async function resealKeyrings(datadirs: readonly string[], former: Buffer, present: Buffer): Promise<void> {
+  for (const datadir of datadirs) {
+    const sealed = await readSealed(datadir);
+    const text = sealed && (await unseal(sealed, former));
+    if (text === undefined) continue;
+    const { rotation } = sealed ?? {};
+    await writeSealed(datadir, {
+      ...(await seal(text, present)),
+      ...(rotation !== undefined && { rotation }),
+    });
   }
 }

@@ -4,6 +4,7 @@
  */
 import { createCipheriv, createDecipheriv, createHash, randomBytes, scrypt } from "node:crypto";
 import { promisify } from "node:util";
+import { formatCount } from "../lib/formatCount";
 
 /** The content of `keyring.sealed`, format 1. Binary values are hexadecimal. */
 export interface SealedKeyring {

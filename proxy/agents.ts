@@ -7,6 +7,7 @@ import { lookup } from "node:dns/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { GuideConfig } from "../api/wire/proxy";
 import type { Route } from "../api/wire/route";
+import { computeBackoffMs } from "../lib/backoff";
 import { askRoute } from "./ask";
 
 /** Resolvers cache DNS answers for several seconds anyway. */
