@@ -42,6 +42,19 @@ export async function assertData({ options }: Server): Promise<void> {
  * @throws Error if mysqld exits; DataDirectoryLostError; StartupStepFailed
  */
 export async function boot(server: Server): Promise<void> {
+  try {
+    await bootWithFallback(server);
+    server.startErrorReason = undefined;
+  } catch (error) {
+    server.startErrorReason = classifyMysqldStartError(error);
+    throw error;
+  }
+}
+
+export const classifyMysqldStartError = (error: unknown): Server["startErrorReason"] =>
+  error instanceof KeyringClosed ? "KeyringUnavailable" : undefined;
+
+async function bootWithFallback(server: Server): Promise<void> {
   const { datadir } = server.options.paths;
   const [wanted, proven] = [await server.userConfig(), await readLastGood(datadir)];
   server.refusedOptions = {};

@@ -73,6 +73,8 @@ export class Server {
   isStartupComplete = false;
   /** Why a startup step failed. It stays set until a startup succeeds. */
   startupFailure: string | undefined;
+  /** Set if the last attempt to start mysqld failed because the keyring could not be read. */
+  startErrorReason: "KeyringUnavailable" | undefined;
   /** The last observation on an encrypted member (tablespaces.ts). */
   tablespaces: TablespaceEncryption | undefined;
   /** The first statement that MySQL rejected when the data were last encrypted, and its error. */

@@ -42,6 +42,8 @@ export interface MysqldSnapshot {
   readonly options?: OnlineOptions;
   readonly keyring?: KeyringStatus;
   readonly startupFailure?: string;
+  /** Classifies the error of the last attempt to start mysqld, if it has a specific reason. */
+  readonly startErrorReason?: MemberStatus["causeReason"];
   readonly lastEnd?: MemberStatus["lastEnd"];
   readonly certificates?: Omit<NonNullable<MemberStatus["certificates"]>, "agent">;
   /** When the server certificate expires, in Unix milliseconds. */

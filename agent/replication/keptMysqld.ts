@@ -158,6 +158,7 @@ export abstract class KeptMysqld implements MemberMysqld {
         tablespaces: tablespaces && { ...tablespaces, error: encryptionError },
       },
       startupFailure,
+      startErrorReason: this.server.startErrorReason,
       site: this.site.status,
       reservedNames: openTerm === undefined || names.length === 0 ? undefined : names,
     };

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { KeyringClosed } from "../../keyring/sealed";
 import type { Event, Verb } from "../raft/types";
 import type { Monitor } from "./monitor";
 import { VerbRunner } from "./runner";
@@ -51,4 +52,24 @@ test("does not cancel a completed action, which would close its session", async 
   runner.start(1, { verb: "closeAhead" });
   await expect.poll(() => ends, { timeout: 10_000 }).toEqual(["closedAhead", "failed"]);
   expect(aborted).toEqual([]);
+});
+
+test.each([
+  { verb: "startMysqld", error: new KeyringClosed("no key"), reason: "KeyringUnavailable" },
+  { verb: "rewind", error: new KeyringClosed("no key"), reason: "KeyringUnavailable" },
+  { verb: "startMysqld", error: new Error("Secret shop-system is missing"), reason: undefined },
+])("classifies a failed $verb as $reason by the error's type", async ({ verb, error, reason }) => {
+  const fail = (): Promise<never> => Promise.reject(error);
+  const server = Object.assign(serverOf(undefined), {
+    state: () => Promise.resolve({}),
+    gone: () => Promise.resolve(),
+    options: { paths: {}, host: {} },
+    userConfig: fail,
+    keyring: { logKeys: fail },
+  });
+  const event = await new Promise((resolve) =>
+    new VerbRunner(server, {} as Monitor, resolve).start(0, { verb } as Verb),
+  );
+  expect(event).toMatchObject({ type: "failed", reason: error.message });
+  expect(server.startErrorReason).toBe(reason);
 });

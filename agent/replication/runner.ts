@@ -7,7 +7,7 @@
  */
 import { errorText } from "../../api/kinds/errorText";
 import type { Event, Term, Verb, VerbName } from "../raft/types";
-import { DataLost } from "../mysqld/boot";
+import { classifyMysqldStartError, DataLost } from "../mysqld/boot";
 import type { Monitor } from "./monitor";
 import type { Server } from "../mysqld/server";
 import type { Session } from "../mysqld/session";
@@ -118,6 +118,9 @@ export class VerbRunner {
       // Each handler takes the action of the same name, but TypeScript cannot infer that through the index.
       events = await (handlers[name] as Handler<VerbName>)(this.context(running), verb);
     } catch (error) {
+      // These actions read the keyring before they start mysqld.
+      if (name === "rewind" || name === "clone")
+        this.server.startErrorReason = classifyMysqldStartError(error);
       const lost = error instanceof DataLost && { dataLost: true as const };
       events = { type: "failed", term, verb: name, reason: errorText(error), ...lost };
     }
