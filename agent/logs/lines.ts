@@ -1,6 +1,7 @@
-/** Longer lines are truncated, because a statement can be a gigabyte long. */
+/** Splits a file that is read in chunks into lines. */
 import { StringDecoder } from "node:string_decoder";
 
+/** Much longer lines are truncated, because a statement can be a gigabyte long. */
 export const LINE_MAX = 256 * 1024;
 
 export class Lines {

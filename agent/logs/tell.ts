@@ -1,5 +1,6 @@
 /** Filters, rate-limits and prints the entries of the slow log and the general log. */
 import type { PrintedLogs } from "../../api/wire/intent";
+import { formatCount } from "../../lib/formatCount";
 import type { TableReader } from "../replication/control";
 import { isAudited } from "./audit";
 import { digestOf, isStatement, lineOf, type LineOf, type LogLine } from "./describe";

@@ -3,18 +3,20 @@
  * of who enabled them. The logs that `spec.logs` selects are printed, and their rotated files are deleted
  * once they have been read.
  */
+import { readFile } from "node:fs/promises";
 import { errorText } from "../../api/kinds/errorText";
 import type { PrintedLogs } from "../../api/wire/intent";
 import { replaceFile } from "../../api/wire/replaceFile";
+import { count, fields, mapOf, messageInText } from "../../api/wire/schema";
+import { formatCount } from "../../lib/formatCount";
 import type { Log } from "../log";
 import type { TableReader } from "../replication/control";
 import { askFiles, begin, KINDS, removeFormer, sizeOrReopened, type Kind, type LogFile } from "./files";
 import { Followed } from "./followed";
 import { GeneralLog } from "./generalLog";
-import { savedPositions, type Positions } from "./positions";
 import { Sessions } from "./sessions";
 import { SlowLog } from "./slowLog";
-import { Tail } from "./tail";
+import { Tail, type Position } from "./tail";
 import { note, tell, type Telling } from "./tell";
 
 export interface LogLimits {
@@ -139,7 +141,7 @@ export class LogWatch {
   private async follow(kind: Kind, path: string): Promise<Printed> {
     const there = this.printed.get(kind);
     if (there?.path === path) return there;
-    this.positions ??= await savedPositions(this.parts.file);
+    this.positions ??= await loadPositions(this.parts.file);
     const reader = kind === "slow" ? new SlowLog() : new GeneralLog();
     const followed = new Followed(new Tail(path, this.positions[path]), reader);
     const sessions = kind === "general" ? await Sessions.open(this.parts.mysqld) : undefined;
@@ -147,4 +149,15 @@ export class LogWatch {
     this.printed.set(kind, begun);
     return begun;
   }
+}
+
+/** The read position in each log, saved so that a restarted agent can resume. */
+type Positions = Readonly<Record<string, Position>>;
+
+const POSITIONS = mapOf(fields({ inode: count, offset: count }));
+
+/** A malformed file is treated as missing. */
+async function loadPositions(file: string): Promise<Positions> {
+  const found = messageInText(POSITIONS, await readFile(file, "utf8").catch(() => "{}"));
+  return typeof found === "string" ? {} : found;
 }

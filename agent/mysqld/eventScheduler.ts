@@ -7,6 +7,7 @@
  */
 import { errorText } from "../../api/kinds/errorText";
 import { EVENT_TABLE } from "../../api/mysql/ownData";
+import { computeBackoffMs } from "../../lib/backoff";
 import { sleep } from "../sleep";
 import {
   eventChanges,

@@ -3,6 +3,7 @@
  * and a late `read_only=OFF` would break I5. Their connections are therefore killed, with unlimited retries,
  * until mysqld shows that they are gone.
  */
+import { computeBackoffMs } from "../../lib/backoff";
 import { sleep } from "../sleep";
 import { killOther, type Session } from "./session";
 import { processlistRow, countWaitingForAcks, type ProcesslistRow } from "./processlist";

@@ -3,6 +3,7 @@
  * meanwhile, and failing again is harmless. MySQL itself retries only lock waits and deadlocks
  * (replica_transaction_retries).
  */
+import { computeBackoffMs } from "../../lib/backoff";
 
 export const RESTART_MS = { initialMs: 1_000, maxMs: 60_000 } as const;
 

@@ -5,9 +5,11 @@ import { openFenceSessions } from "../mysqld/boot";
 import { hasForeignTables } from "../mysqld/foreignTables";
 import { saveRunning } from "../mysqld/lastGoodOptions";
 import type { MysqlOptions } from "../mysqld/options";
+import type { Server } from "../mysqld/server";
 import type { Session } from "../mysqld/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import { START_APPLIER, STOP_APPLIER } from "../mysqld/sql";
+import { isStartupUnfinished, reapplyStartupSettings } from "../mysqld/startupSteps";
 import type { Event, Term, Verb } from "../raft/types";
 import { dataUnsafe } from "../store/record";
 import { withTimeout } from "../timeout";
@@ -17,7 +19,6 @@ import { AcknowledgerGuard } from "./acknowledgers/guard";
 import type { DelayControl, MemberMysqld } from "./control";
 import { setDelay } from "./delay";
 import { lookEarly, rehearseArm } from "./verbs/arm";
-import { fenceIfStartupUnfinished } from "./inheritedMysqld";
 import { KeptMysqld } from "./keptMysqld";
 import { untilNobodyComes } from "./lateWriters";
 import { CLIENTS_MS, Monitor } from "./monitor";
@@ -199,6 +200,7 @@ class RealMysql extends KeptMysqld implements Mysql {
   private onVerbEnd(event: Event): void {
     this.observer.changed();
     if (event.type === "mysqldReady") {
+      this.server.startErrorReason = undefined;
       this.observer.start();
       this.keeper.set();
     }
@@ -255,4 +257,21 @@ class RealMysql extends KeptMysqld implements Mysql {
     this.early = undefined;
     for (const event of early) this.emit(event);
   }
+}
+
+/**
+ * The core fences a writable mysqld and then uses it without `startMysqld`, the action that completes an
+ * unfinished startup. Such a mysqld is therefore fenced here, before it is reported to the core.
+ * @returns whether it was fenced, which may have killed it
+ */
+async function fenceIfStartupUnfinished(server: Server, monitor: Monitor): Promise<boolean> {
+  if (!(await isStartupUnfinished(server))) {
+    reapplyStartupSettings(server);
+    return false;
+  }
+  await server.withoutExitReports(
+    () => new Promise((resolve) => new VerbRunner(server, monitor, resolve).start(0, { verb: "fence" })),
+  );
+  await server.supervisor.request({ do: "arm", armed: false });
+  return true;
 }

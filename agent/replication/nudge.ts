@@ -6,6 +6,7 @@
  * earlier commits (mysql.md, Lost acknowledgements). MySQL first reads a new client's acknowledgements after
  * up to a second, or when another arrives, so every change of clients triggers a nudge too.
  */
+import { computeBackoffMs } from "../../lib/backoff";
 import type { AcknowledgementWaits } from "../mysqld/snapshot";
 
 export interface SemiSyncStatus {

@@ -1,16 +1,16 @@
 /*
- * Holds the memory of mysqld until its connections are closed.
+ * The memory holder: keeps mysqld's memory allocated until its connections have closed.
  *
- * The kernel frees the memory of a process that was killed before it closes its files: 0.1 s for each GB, for
- * which the clients of a dead primary wait for its answer while another one serves (mysql.md, Killed
- * servers). A second process that shares the memory frees it instead, afterwards. mysqld loads this library
- * first (LD_PRELOAD), which makes such a process: it shares the memory and nothing else, waits for the end of
- * mysqld, and ends. Where a call is refused it ends at once, and mysqld runs as without it.
+ * The kernel frees a killed process's memory before it closes its files. That takes 0.1 s per GB, during which
+ * the clients of a dead primary wait for a response although a new primary is serving (mysql.md, Killed
+ * servers). mysqld preloads this library (LD_PRELOAD), which starts a second process that shares the memory
+ * and nothing else. That process waits for mysqld to exit, and frees the memory afterwards by exiting itself.
+ * If a required system call is denied, the holder exits immediately and mysqld runs without it.
  *
- * It has a stack of its own, blocks every signal and calls the kernel alone: what libc keeps per thread is
- * mysqld's. File 3 stays open. When it closes, the supervisor knows that the memory is free and that mysqld
- * no longer writes, which the end of mysqld itself does not say. Programs that mysqld executes get neither
- * the file nor a holder.
+ * The holder has its own stack, blocks every signal and makes only raw system calls, because libc's
+ * thread-local state belongs to mysqld. It keeps file descriptor 3 open. When that closes, the supervisor knows
+ * that the memory is free and that mysqld can no longer write, which mysqld's exit alone does not guarantee.
+ * Programs that mysqld executes get neither the descriptor nor a holder.
  */
 #ifndef __linux__
 #error "written for Linux"
@@ -18,13 +18,13 @@
 
 enum { CLONE_VM = 0x100, SIG_SETMASK = 2, PR_SET_NAME = 15, POLLIN = 1, EINTR = 4, F_SETFD = 2, FD_CLOEXEC = 1 };
 enum { STACK_BYTES = 16384, LAST_FILE = 0x7fffffff };
-/* Freeing the memory takes CPU that an election needs; the next mysqld of this pod waits for it. */
+/* Freeing the memory is delayed because it takes CPU from the election. The pod's next mysqld waits for it. */
 enum { LATER_NS = 300 * 1000 * 1000 };
 
 static char stack[STACK_BYTES] __attribute__((aligned(16)));
 static long mysqld;
 
-/* SHARE makes the process that shares the memory: it begins on the stack that it is given, in porpoise_hold. */
+/* SHARE creates the process that shares the memory. It starts in porpoise_hold, on the given stack. */
 #if defined(__x86_64__)
 
 enum { PPOLL = 271, FCNTL = 72, SIGPROCMASK = 14, GETPID = 39, CLONE = 56, PRCTL = 157, EXIT_GROUP = 231, PIDFD_OPEN = 434, CLOSE_RANGE = 436 };

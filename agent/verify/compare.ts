@@ -5,6 +5,7 @@
  */
 import { READ_EXECUTED } from "../../api/wire/outside";
 import type { ChecksumAnswer, ChecksumRequest } from "../../api/wire/verification";
+import { formatCount } from "../../lib/formatCount";
 import { sumOf, type Part } from "./parts";
 import type { Row } from "../mysqld/session";
 import type { TableReader } from "../replication/control";

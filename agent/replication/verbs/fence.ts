@@ -7,6 +7,7 @@
  * confirmed in time, mysqld is killed.
  */
 import { errorText } from "../../../api/kinds/errorText";
+import { formatCount } from "../../../lib/formatCount";
 import type { Server } from "../../mysqld/server";
 import { countWaitingForAcks } from "../../mysqld/processlist";
 import { FENCE_MS } from "../../raft/timing";

@@ -6,6 +6,7 @@
  */
 import { isIP } from "node:net";
 import { countGtid, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
+import { computeBackoffMs } from "../../../lib/backoff";
 import { sleep } from "../../sleep";
 import { containsText } from "../../raft/logComparison";
 import type { Verb } from "../../raft/types";

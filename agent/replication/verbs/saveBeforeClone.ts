@@ -4,6 +4,7 @@
  */
 import { join } from "node:path";
 import { countGtid, formatGtidSet, parseGtidSet, subtractGtid, type GtidText } from "../../../api/mysql/gtid";
+import { formatCount } from "../../../lib/formatCount";
 import { isWhole, saveDiscarded, type Discard } from "../../binlog/discarded";
 import { gtidsInLogs, locate } from "../../binlog/locate";
 import type { LogKeys } from "../../binlog/encrypted";
