@@ -21,7 +21,7 @@ export const SETTINGS = {
   "mysql-image": text(
     "IMAGE",
     "Repository of the MySQL images. The release series is used as the tag.",
-    PART_IMAGES.mysql.standard,
+    PART_IMAGES.engine.standard,
   ),
   "exporter-image": text(
     "IMAGE",

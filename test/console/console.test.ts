@@ -140,7 +140,7 @@ describe("a user with full permissions", () => {
     await page.getByText("Commits per second").waitFor();
     await tabTo(page, "Switch over");
     await page.keyboard.press("Enter");
-    await page.getByText("the replica furthest ahead").waitFor();
+    await page.getByText("-> the most up-to-date replica").waitFor();
     await tabTo(page, "The most up-to-date replica");
     await page.keyboard.press("ArrowDown");
     await page.keyboard.press("ArrowDown");

@@ -36,7 +36,7 @@ describe("timeline", () => {
       "Restart running",
       "Restore awaiting conclusion",
     ]);
-    expect(all.find(({ title }) => title === "Pending change")?.detail).toContain("waits for shop-2");
+    expect(all.find(({ title }) => title === "Pending change")?.detail).toContain("waiting for shop-2");
   });
 
   test("collapses consecutive successful backups", () => {

@@ -84,7 +84,7 @@ test.each([
   [["--cluster=noon"], "cluster noon not found in the kubeconfig; available clusters: east, west"],
   [["--user=noon"], "user noon not found in the kubeconfig; available users: ann"],
   [["--as-group=staff"], "--as-group needs --as"],
-  [["--request-timeout=soon"], "--request-timeout: not a duration"],
+  [["--request-timeout=soon"], "--request-timeout: invalid duration"],
 ])("rejects the connection flags %j", (line, message) => {
   expect(() => connect(...line)).toThrow(Failure);
   expect(() => connect(...line)).toThrow(message);

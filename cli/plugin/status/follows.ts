@@ -8,6 +8,6 @@ export function followsRows({ replicaOf }: MySQLClusterStatus): readonly Row[] {
   const { source = "unknown", state, lag, message, givenUp, secrets } = replicaOf;
   const facts = [source, state, lag && `${lag} behind`].filter((word) => word !== undefined).join(", ");
   const follows: Row = ["Replica of", message === undefined ? facts : `${facts}: ${message}`];
-  const more = Object.entries({ "Discarded GTIDs": givenUp, Credentials: secrets });
+  const more = Object.entries({ Discarded: givenUp, Credentials: secrets });
   return [follows, ...more.flatMap(([name, text]): Row[] => (text === undefined ? [] : [[name, text]]))];
 }

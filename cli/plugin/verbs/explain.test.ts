@@ -27,10 +27,10 @@ test.each([
     "replica_parallel_workers",
     /applier threads/,
     /spec.config +allowed/,
-    /64 instead of 100: more hold up each failover/,
+    /64 instead of 100: more workers delay every failover/,
   ],
   ["innodb_buffer_pool_instances", /rolling restart/, /spec.config +allowed/, /shop +MySQL default/],
-  ["sync_binlog", /belongs to Porpoise: acknowledged commits depend on it/, /not allowed/, /retail/],
+  ["sync_binlog", /is managed by Porpoise: acknowledged commits depend on it/, /not allowed/, /retail/],
 ])("explain describes %s and its value on the cluster", async (option, ...said) => {
   const { out, err, code } = await person.types("explain", option);
   for (const pattern of said) expect(out).toMatch(pattern);

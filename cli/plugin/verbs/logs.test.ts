@@ -80,7 +80,7 @@ test("logs -f continues after a pod restart without repeating lines", async () =
 test.each([
   [["-f", "--previous"], "cannot be used together"],
   [["--tail=all"], "--tail must be a number of lines; got all"],
-  [["--since=soon"], "--since: not a duration"],
+  [["--since=soon"], "--since: invalid duration"],
   [["--instance=shop-7"], "--instance must be one of shop-0, shop-1; got shop-7"],
 ])("logs rejects %j", async (switches, said) => {
   const { err, code } = await person.types("logs", ...switches);

@@ -11,7 +11,7 @@ cluster:
     primary: shop-1
     version: 9.7.4
     quorum: { voters: 3, needed: 2, alive: 2 }
-    pending: ["shop-0 restarts (resources): waits for shop-2 to follow"]
+    pending: ["Restart of shop-0 (resources): waiting for shop-2 to replicate"]
     rollout: { revision: b, updated: 1, total: 3, waitingFor: shop-2 to follow }
     tls: { notAfter: "2026-11-20T08:12:00Z" }
     auditors: { ready: 2/2 }
@@ -20,21 +20,21 @@ cluster:
           type: Ready,
           status: "False",
           reason: Unschedulable,
-          message: "shop-2 has no node.",
+          message: "shop-2 cannot be scheduled.",
           lastTransitionTime: "2026-11-21T11:40:00Z",
         }
       - {
           type: FaultTolerant,
           status: "False",
           reason: NoSpareVoter,
-          message: "shop-2 does not answer: the next loss stops writes.",
+          message: "shop-2 is not responding. Losing another voter would stop writes.",
           lastTransitionTime: "2026-11-21T11:40:00Z",
         }
       - {
           type: TLSValid,
           status: "False",
           reason: Expired,
-          message: "The certificate ended.",
+          message: "The certificate has expired.",
           lastTransitionTime: "2026-11-20T08:12:00Z",
         }
       - {
@@ -48,7 +48,7 @@ cluster:
           type: Audited,
           status: "False",
           reason: LogFull,
-          message: "Said by a later release.",
+          message: "Reported by a later release.",
           lastTransitionTime: "2026-11-21T11:41:00Z",
         }
     members:
@@ -56,12 +56,12 @@ cluster:
           name: shop-0,
           role: replica,
           ready: true,
-          phase: following,
+          phase: replicating from shop-1,
           lag: 3m,
           revision: a,
           disk: { free: 0.2Gi, total: 10Gi },
         }
-      - { name: shop-1, role: primary, ready: true, phase: taking writes, revision: b, threads: 12 }
+      - { name: shop-1, role: primary, ready: true, phase: accepting writes, revision: b, threads: 12 }
       - { name: shop-2, role: unknown, ready: false, silentSince: "2026-11-21T11:39:30Z" }
 operations:
   all:
@@ -78,7 +78,7 @@ operations:
               type: Complete,
               status: "False",
               reason: Running,
-              message: Waits for shop-2 to follow.,
+              message: Waiting for shop-2 to replicate.,
               lastTransitionTime: "2026-11-21T11:31:00Z",
             },
           ]
@@ -96,6 +96,6 @@ backups:
       metadata: { name: by-hand, namespace: retail, creationTimestamp: "2026-11-21T11:58:00Z" }
       spec: { cluster: shop }
       status: { phase: Running, progress: { step: copying, percent: 42%, left: 3m } }
-schedules: { hidden: this installation has no MySQLBackupSchedules }
+schedules: { hidden: the MySQLBackupSchedule resource type is not installed }
 users: { all: [] }
-events: { hidden: you have no right to list Events }
+events: { hidden: you do not have permission to list Events }

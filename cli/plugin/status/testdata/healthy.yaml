@@ -31,21 +31,21 @@ cluster:
           type: Ready,
           status: "True",
           reason: AsExpected,
-          message: Every instance serves.,
+          message: All instances are ready.,
           lastTransitionTime: "2026-11-20T03:14:08Z",
         }
       - {
           type: Available,
           status: "True",
           reason: AsExpected,
-          message: shop-1 takes writes.,
+          message: shop-1 is accepting writes.,
           lastTransitionTime: "2026-11-20T03:14:08Z",
         }
       - {
           type: Stalled,
           status: "False",
           reason: AsExpected,
-          message: Nothing waits for a person.,
+          message: No action is needed.,
           lastTransitionTime: "2026-09-02T08:14:00Z",
         }
     members:
@@ -53,7 +53,7 @@ cluster:
           name: shop-0,
           role: replica,
           ready: true,
-          phase: following,
+          phase: replicating from shop-1,
           lag: 12ms,
           node: node-a,
           zone: eu-1a,
@@ -63,7 +63,7 @@ cluster:
           name: shop-1,
           role: primary,
           ready: true,
-          phase: taking writes,
+          phase: accepting writes,
           lag: 0ms,
           node: node-b,
           zone: eu-1b,
@@ -73,7 +73,7 @@ cluster:
           name: shop-2,
           role: replica,
           ready: true,
-          phase: following,
+          phase: replicating from shop-1,
           lag: 9ms,
           node: node-c,
           zone: eu-1c,
@@ -123,7 +123,7 @@ events:
         metadata: { name: a, namespace: retail },
         type: Warning,
         reason: FailedOver,
-        message: "shop-1 took over from shop-0: its mysqld died",
+        message: "shop-1 took over as primary in term 12 (mysqld-died)",
         lastTimestamp: "2026-11-20T03:14:08Z",
       }
     - {
@@ -132,6 +132,6 @@ events:
         metadata: { name: b, namespace: retail },
         type: Normal,
         reason: MemberJoined,
-        message: shop-0 follows again,
+        message: shop-0 joined the cluster in term 12,
         lastTimestamp: "2026-11-20T03:14:21Z",
       }
