@@ -140,7 +140,8 @@ export class ProxysqlFront implements Front {
     const known = new Set(rows.map(({ name }) => name));
     const unknown = this.config.variables.find((name) => !known.has(`mysql-${name}`));
     if (unknown === undefined) return;
-    this.log("exiting because the configuration sets an unknown ProxySQL variable", { variable: unknown });
+    // The controller recognises this log line by its ending (capabilities/proxy/proxysql/config.ts).
+    this.log("exiting because ProxySQL has no such variable", { variable: unknown });
     process.exit(1);
   }
 }
