@@ -209,7 +209,7 @@ describe("a user with full permissions", () => {
     const moment = await bar.getAttribute("aria-valuetext");
     expect(moment).toMatch(/^1[67] Nov 2026/);
     await page.getByRole("link", { name: "Restore to this time" }).click();
-    await page.getByText(/begins with backup nightly-202611/).waitFor();
+    await page.getByText(/is restored from backup nightly-202611/).waitFor();
     await page.getByRole("button", { name: "Restore" }).click();
     await page.getByText("In progress").waitFor();
     expect(company.find("MySQLCluster retail/shop-restored")).toBeDefined();

@@ -31,7 +31,7 @@ export const toolbox = verb({
   switches: SWITCHES,
   rest: "COMMAND [ARGS...]",
   description: [
-    "Starts a pod and deletes it when you exit. The tools are configured to log in to the primary. Use -h $REPLICAS to connect to the replicas.",
+    "Starts a pod and deletes it when you exit. The tools are configured to log in to the primary. To connect to the replicas, use -h $REPLICAS.",
   ],
   examples: `
 # Open a shell for the cluster shop

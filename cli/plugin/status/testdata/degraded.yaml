@@ -61,7 +61,7 @@ cluster:
           revision: a,
           disk: { free: 0.2Gi, total: 10Gi },
         }
-      - { name: shop-1, role: primary, ready: true, phase: accepting writes, revision: b, threads: 12 }
+      - { name: shop-1, role: primary, ready: true, phase: "primary in term 12, open for writes", revision: b, threads: 12 }
       - { name: shop-2, role: unknown, ready: false, silentSince: "2026-11-21T11:39:30Z" }
 operations:
   all:

@@ -63,7 +63,7 @@ cluster:
           name: shop-1,
           role: primary,
           ready: true,
-          phase: accepting writes,
+          phase: "primary in term 12, open for writes",
           lag: 0ms,
           node: node-b,
           zone: eu-1b,
