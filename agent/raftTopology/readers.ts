@@ -1,9 +1,9 @@
-/** The members that a leader has heard from lately, as they answered its heartbeats. Pure. */
+/** Lists the members that recently replied to the leader's heartbeats, with the health that they reported. */
 import { instanceOfMember } from "../../api/kinds/names";
 import type { State } from "../raft/types";
 import type { Reader } from "../topology/member";
 
-/** `now`: monotonic ms. */
+/** `now` is monotonic time in milliseconds. */
 export function readersOf({ role, durable, tuning }: State, now: number): readonly Reader[] {
   if (role.role !== "leader") return [];
   const silentMs = 2 * tuning.electionMaxMs;
