@@ -2,6 +2,7 @@
  * Keeps an external value equal to the latest desired value. Only one attempt runs at a time. Failed attempts
  * are retried with backoff, and successful ones are rate-limited.
  */
+import { computeBackoffMs } from "../lib/backoff";
 export interface Reconciler<T> {
   /** Sets the desired value. Does no work if that value has already been applied. */
   want(value: T): void;

@@ -1,6 +1,7 @@
 /** Executes the actions that agent/group decides on, one at a time. */
 import { isDeepStrictEqual } from "node:util";
 import { errorText } from "../../api/kinds/errorText";
+import { computeBackoffMs } from "../../lib/backoff";
 import { agreementOn } from "../group/agree";
 import { takesCopy } from "../group/copy";
 import { recent } from "../group/accounts";

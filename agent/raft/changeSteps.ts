@@ -1,4 +1,5 @@
 /** The individual steps of a configuration change. */
+import { computeBackoffMs } from "../../lib/backoff";
 import { sendHeartbeats } from "./sendHeartbeats";
 import { containsText, markerOf } from "./logComparison";
 import { chain, persist, unchanged, verb } from "./state";

@@ -2,6 +2,7 @@
  * Replaces a member's data with a donor's. Transactions that the leader does not have are reported before
  * they are removed.
  */
+import { computeBackoffMs } from "../../lib/backoff";
 import { kindOf } from "./electionBackOff";
 import { giveMysqldTo, chain, deadline, persist, unchanged, announce, verb } from "./state";
 import { markersOf } from "./logComparison";

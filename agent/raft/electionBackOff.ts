@@ -3,6 +3,7 @@
  * option or a full table needs an administrator. Until then, an election every second would drop connections
  * on all members and hide the cause.
  */
+import { computeBackoffMs } from "../../lib/backoff";
 import { deadline, unchanged } from "./state";
 import type { Input, State, Step } from "./types";
 

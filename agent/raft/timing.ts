@@ -6,6 +6,7 @@
  * FENCE_BUDGET_MS < electionMinMs` (I7).
  */
 import type { Timing } from "../../api/wire/intent";
+import { computeBackoffMs } from "../../lib/backoff";
 import type { Tuning } from "./types";
 
 /**

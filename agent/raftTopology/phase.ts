@@ -1,5 +1,6 @@
 /** Describes to users what the member is doing or waiting for. Every state has exactly one description. */
 import { instanceOfMember } from "../../api/kinds/names";
+import { formatCount } from "../../lib/formatCount";
 import { changeWaitsFor } from "../raft";
 import { lastTermOf } from "../raft/logComparison";
 import type { Candidate, Follower, Leader, State } from "../raft/types";
