@@ -41,8 +41,8 @@ describe("cluster bootstrap", () => {
   });
   const told = (state: State, ...events: Event[]) =>
     events.reduce(
-      ([now, all], event) => {
-        const [next, actions] = step(now, event, input);
+      ([current, all], event) => {
+        const [next, actions] = step(current, event, input);
         return [next, [...all, ...actions]] as const;
       },
       [state, []] as readonly [State, readonly ReturnType<typeof step>[1][number][]],

@@ -54,11 +54,11 @@ export function onIntent(state: State, event: Extract<Event, { type: "intent" }>
     ...(zones && { zones }),
     ...(lossy && { lossy }),
   };
-  const known = (now: State): State => ({ ...now, tuning, intent });
+  const known = (current: State): State => ({ ...current, tuning, intent });
   return chain(
     isSuperseded(state, event) ? joinSuccessor(state, clusterId, input) : unchanged(state),
-    (now) => (mustSayHello(now) ? onHelloTimer(known(now), input) : unchanged(known(now))),
-    (now) => (stopped === true ? onStop(now, input) : unchanged(now)),
+    (current) => (mustSayHello(current) ? onHelloTimer(known(current), input) : unchanged(known(current))),
+    (current) => (stopped === true ? onStop(current, input) : unchanged(current)),
   );
 }
 
@@ -84,8 +84,8 @@ export function onHelloTimer(state: State, input: Input): Step {
     to,
     message: { ...message, clusterId: intent.clusterId },
   }));
-  return chain([deadline(state, { hello: input.now + 2 * tuning.heartbeatMs }), sends], (now) =>
-    tryBootstrap(now, input),
+  return chain([deadline(state, { hello: input.now + 2 * tuning.heartbeatMs }), sends], (current) =>
+    tryBootstrap(current, input),
   );
 }
 
@@ -118,11 +118,11 @@ function tryBootstrap(state: State, input: Input): Step {
   const voters = present.map(({ id }) => id);
   const witnesses = present.flatMap(({ id, role }) => (role === "witness" ? [id] : []));
   const config = firstConfig(intent, voters, witnesses);
-  return chain(adopt(state, intent.clusterId, config, input), (now) => [
-    now,
-    votersOf(now)
+  return chain(adopt(state, intent.clusterId, config, input), (current) => [
+    current,
+    votersOf(current)
       .filter((id) => id !== durable.memberId)
-      .map((to) => send(now, to, { type: "bootstrap", config })),
+      .map((to) => send(current, to, { type: "bootstrap", config })),
   ]);
 }
 
@@ -179,8 +179,8 @@ export function learnConfig(state: State, clusterId: string, config: Configurati
   const news = clusterId === durable.clusterId && configNewer(config, durable.config);
   if (!news || role.role === "leader") return unchanged(state);
   const stands = role.role === "preCandidate" || role.role === "candidate";
-  return chain(persist(state, { config, left: removedVotersAfter(durable, config) }), (now) => {
-    const next = stands ? standSoon({ ...now, role: follower() }, input) : now;
+  return chain(persist(state, { config, left: removedVotersAfter(durable, config) }), (current) => {
+    const next = stands ? standSoon({ ...current, role: follower() }, input) : current;
     return unchanged(deadline(next, { hello: isVoter(next) ? undefined : input.now }));
   });
 }
@@ -188,7 +188,8 @@ export function learnConfig(state: State, clusterId: string, config: Configurati
 function adopt(state: State, clusterId: string, config: Configuration, input: Input): Step {
   return chain(
     persist({ ...state, hellos: {} }, { clusterId, config }),
-    (now) => unchanged(isVoter(now) ? rearmElection(deadline(now, { hello: undefined }), input) : now),
-    (now) => tendMysqld(now, input),
+    (current) =>
+      unchanged(isVoter(current) ? rearmElection(deadline(current, { hello: undefined }), input) : current),
+    (current) => tendMysqld(current, input),
   );
 }

@@ -21,7 +21,7 @@ export function holdersOf({ role, durable }: State, { marker }: Change, ids: rea
 
 /** Persists the configuration and immediately sends it to all members. */
 export function install(state: State, config: Configuration, input: Input, left = state.durable.left): Step {
-  return chain(persist(state, { config, left }), (now) => sendHeartbeats(now, input));
+  return chain(persist(state, { config, left }), (current) => sendHeartbeats(current, input));
 }
 
 export function mark(state: State, change: Change, input: Input): Step {
@@ -31,8 +31,8 @@ export function mark(state: State, change: Change, input: Input): Step {
   const marker = markerOf(durable.clusterId, durable.term, markers);
   const marking = role.marking + 1;
   const next: State = { ...state, role: { ...role, markers, marking, change: { ...change, marker } } };
-  return chain([next, [verb(next, { verb: "mark", to: durable.memberId, marker })]], (now) =>
-    sendHeartbeats(now, input),
+  return chain([next, [verb(next, { verb: "mark", to: durable.memberId, marker })]], (current) =>
+    sendHeartbeats(current, input),
   );
 }
 
@@ -75,5 +75,5 @@ export function raise(
   { now: since }: Input,
 ): Step {
   if (marking > 0) return unchanged(state);
-  return chain(enter(state, { ...change, stage: "raising", since }), (now) => setAcks(now, k));
+  return chain(enter(state, { ...change, stage: "raising", since }), (current) => setAcks(current, k));
 }

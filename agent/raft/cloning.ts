@@ -38,13 +38,19 @@ export function clone(state: State, how: { readonly onlyIfKept?: true } = {}): S
   const donor = heard.donor === state.durable.memberId ? heard.from : heard.donor;
   const role: Follower = { ...state.role, follow: "no", marker: undefined, markerAskedAt: undefined };
   const { abstain, cloning } = state.durable;
-  return chain(persist(state, { abstain: true, cloning: true }), (now) =>
+  return chain(persist(state, { abstain: true, cloning: true }), (current) =>
     giveMysqldTo(
-      { ...now, role, beforeClone: { abstain, cloning } },
+      { ...current, role, beforeClone: { abstain, cloning } },
       "cloning",
       // A leader that cannot open yet may be waiting for this clone. After a power loss, all replicas are
       // cloned.
-      verb(now, { verb: "clone", ...elected(heard), donor, ...how, ...(heard.open ? {} : { urgent: true }) }),
+      verb(current, {
+        verb: "clone",
+        ...elected(heard),
+        donor,
+        ...how,
+        ...(heard.open ? {} : { urgent: true }),
+      }),
     ),
   );
 }
@@ -87,8 +93,8 @@ export function onCloneAborted(
     refusedClones,
   };
   const next = deadline(running, { retry: refusedClones.until });
-  return chain(persist(next, { ...state.beforeClone, uncut: state.durable.tail }), (now) => [
-    now,
+  return chain(persist(next, { ...state.beforeClone, uncut: state.durable.tail }), (current) => [
+    current,
     [
       ...announce({ what: "VerbFailed", verb: "clone", reason }),
       ...(isNews ? announce({ what: "CloneFailed", reason }) : []),
@@ -140,7 +146,7 @@ export function onCloned(state: State, complete: boolean): Step {
       },
       { ...NO_TAIL, abstain, cloning: false, quarantined: "" },
     ),
-    (now) => [now, announce({ what: "Cloned", donor })],
+    (current) => [current, announce({ what: "Cloned", donor })],
   );
 }
 

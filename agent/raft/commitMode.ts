@@ -25,8 +25,8 @@ export function changeMode(state: State, input: Input): Step | undefined {
   if (isWantedLossy === (config.lossy === true)) return undefined;
   if (isWantedLossy) {
     // The flag must be on disk before the first commit that only this member has.
-    return chain(persist(state, { lossy: true }), (now) =>
-      install(now, { ...config, version: config.version + 1, lossy: true, k: 0 }, input),
+    return chain(persist(state, { lossy: true }), (current) =>
+      install(current, { ...config, version: config.version + 1, lossy: true, k: 0 }, input),
     );
   }
   if (safeK(config) === 0) return guarded(state, config, input);
@@ -66,12 +66,12 @@ export function continueGuarding(state: State, change: Change, input: Input): St
   if (change.marker === undefined) return mark(state, change, input);
   return holdersOf(state, change, othersWithData(state, config)) < k
     ? unchanged(state)
-    : chain(guarded(state, config, input), (now) =>
-        enter(now, { ...change, stage: "spreading", since: input.now }),
+    : chain(guarded(state, config, input), (current) =>
+        enter(current, { ...change, stage: "spreading", since: input.now }),
       );
 }
 
 const guarded = (state: State, config: Configuration, input: Input): Step =>
-  chain(persist(state, { lossy: undefined }), (now) =>
-    install(now, { ...config, version: config.version + 1, lossy: undefined, k: safeK(config) }, input),
+  chain(persist(state, { lossy: undefined }), (current) =>
+    install(current, { ...config, version: config.version + 1, lossy: undefined, k: safeK(config) }, input),
   );

@@ -81,13 +81,13 @@ export function askPreVotes(state: State, input: Input): Step {
   const asks = otherVoters(next).map((to) =>
     send(next, to, { type: "preVote", ...candidacy(next, role, standing) }),
   );
-  return chain([next, asks], (now) => countPreVotes(now, input));
+  return chain([next, asks], (current) => countPreVotes(current, input));
 }
 
 export function onPreVoteReply(state: State, reply: PreVoteReply, input: Input): Step {
   const { config, clusterId } = reply;
   const learnt = config === undefined ? unchanged(state) : learnConfig(state, clusterId, config, input);
-  return chain(learnt, (now) => onPreVoteAnswer(now, reply, input));
+  return chain(learnt, (current) => onPreVoteAnswer(current, reply, input));
 }
 
 function onPreVoteAnswer(state: State, reply: PreVoteReply, input: Input): Step {
@@ -113,9 +113,9 @@ export function becomeCandidate(
   input: Input,
 ): Step {
   const term = state.durable.term + 1;
-  return verbsFirst(persist(state, { term, vote: state.durable.memberId }), (now) => {
+  return verbsFirst(persist(state, { term, vote: state.durable.memberId }), (current) => {
     const role: Candidate = { role: "candidate", term, votes: [], transfer, cause, given, since: input.now };
-    const next = rearmElection({ ...now, role, ballot: undefined, preVotes: [] }, input);
+    const next = rearmElection({ ...current, role, ballot: undefined, preVotes: [] }, input);
     return [next, [verb(next, { verb: "stopReceiver", ...(given && { awaits: given.holds }) })]];
   });
 }
@@ -131,7 +131,7 @@ export function askVotes(state: State, input: Input): Step {
   const spared = given ? [given.by, ...given.turned] : [];
   const asked = isMajority(next, voted) ? [] : otherVoters(next).filter((id) => !spared.includes(id));
   const asks = asked.map((to) => send(next, to, { type: "vote", ...candidacy(next, role, standing) }));
-  return chain([next, asks], (now) => countVotes(now, input));
+  return chain([next, asks], (current) => countVotes(current, input));
 }
 
 export function onVoteReply(state: State, reply: VoteReply, input: Input): Step {

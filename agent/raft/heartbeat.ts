@@ -14,13 +14,13 @@ export function onHeartbeat(state: State, heartbeat: Heartbeat, input: Input): S
   if (heartbeat.term < state.durable.term) return [state, [reply(state, heartbeat)]];
   return chain(
     enterTermOf(state, heartbeat, input),
-    (now) => persist(now, learned(now, heartbeat)),
-    (now) => heard(now, heartbeat, input),
+    (current) => persist(current, learned(current, heartbeat)),
+    (current) => heard(current, heartbeat, input),
     // This runs before the reply, so that both changes are persisted in one write.
-    (now) => tendMysqld(now, input),
-    (now) => closeWhenDue(now, heartbeat),
-    (now) => [now, [reply(now, heartbeat), ...readForMarker(now, heartbeat)]],
-    (now) => storePromise(now, input),
+    (current) => tendMysqld(current, input),
+    (current) => closeWhenDue(current, heartbeat),
+    (current) => [current, [reply(current, heartbeat), ...readForMarker(current, heartbeat)]],
+    (current) => storePromise(current, input),
   );
 }
 

@@ -65,18 +65,23 @@ export function becomeLeader(state: State, { standing, cause, since }: Candidate
     [state, [verb(state, { verb: "drain" })]], // The drain creates no new transactions.
     // The tail starts here: until this member follows another leader, its writes may exist on no other
     // member.
-    (now) => persist(now, { ledTerm: term, tail: true, lossy: isLossy(now) || undefined, config: stamped }),
-    (now) => [
+    (current) =>
+      persist(current, { ledTerm: term, tail: true, lossy: isLossy(current) || undefined, config: stamped }),
+    (current) => [
       {
-        ...deadline(now, { election: undefined, recover: undefined, lease: leaseEnd(role, -Infinity, now) }),
+        ...deadline(current, {
+          election: undefined,
+          recover: undefined,
+          lease: leaseEnd(role, -Infinity, current),
+        }),
         role,
         preVotes: [],
         ballot: undefined,
       },
       [],
     ],
-    (now) => sendHeartbeats(now, input),
-    (now) => [now, publishSoon(now)],
+    (current) => sendHeartbeats(current, input),
+    (current) => [current, publishSoon(current)],
   );
 }
 
@@ -99,11 +104,11 @@ export function onHeartbeatReply(state: State, reply: HeartbeatReply, input: Inp
   const next = votersOf(state).includes(reply.from) ? heard : observe(heard, reply.from, reply.dataless);
   return chain(
     learnUuids(next, reply.serverUuids),
-    (now) => renewLease(now, input),
-    (now) => changeMembership(now, input),
-    (now) => advance(now, input),
-    (now) => quiesceWhenTurned(now, input),
-    (now) => handOver(now, input),
+    (current) => renewLease(current, input),
+    (current) => changeMembership(current, input),
+    (current) => advance(current, input),
+    (current) => quiesceWhenTurned(current, input),
+    (current) => handOver(current, input),
   );
 }
 

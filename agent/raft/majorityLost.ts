@@ -56,12 +56,12 @@ export function onRecover(
   const next = aloneAs(durable, clusterId);
   return chain(
     persist(state, next),
-    (now) => unchanged(withoutPeers(now)),
+    (current) => unchanged(withoutPeers(current)),
     fence,
-    (now) => [
-      standSoon(now, input),
+    (current) => [
+      standSoon(current, input),
       [
-        verb(now, { verb: "stopReceiver" }),
+        verb(current, { verb: "stopReceiver" }),
         {
           do: "announce",
           event: { what: "Recovered", clusterId, former: durable.clusterId, term: next.term },
@@ -99,19 +99,22 @@ export function joinSuccessor(state: State, clusterId: string, input: Input): St
   const lost = dataless ? {} : { ...NO_TAIL, cloning: true, abstain: true };
   return chain(
     resign(state, `the cluster was recovered without this member and now has the ID ${clusterId}`, input),
-    (now) =>
-      persist(now, {
+    (current) =>
+      persist(current, {
         clusterId,
         former: [...durable.former, durable.clusterId],
         config: undefined,
         left: removedVotersAfter(durable, undefined),
         ...lost,
       }),
-    (now) => unchanged(withoutPeers(now)),
+    (current) => unchanged(withoutPeers(current)),
     // The member must serve no clients until it is cloned, so it is fenced as if it were writable.
-    (now) => (now.mysqld === "running" ? closed(now) : unchanged(now)),
+    (current) => (current.mysqld === "running" ? closed(current) : unchanged(current)),
   );
 }
 
 const closed = (state: State): Step =>
-  chain(fence({ ...state, writable: true }), (now) => [now, [verb(now, { verb: "stopReceiver" })]]);
+  chain(fence({ ...state, writable: true }), (current) => [
+    current,
+    [verb(current, { verb: "stopReceiver" })],
+  ]);

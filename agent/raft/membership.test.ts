@@ -42,8 +42,8 @@ const M2 = markerOf(K, 7, 2);
 /** Applies the events in order, and returns the final state and all actions. */
 function told(state: State, ...events: Event[]): readonly [State, readonly Action[]] {
   return events.reduce<readonly [State, readonly Action[]]>(
-    ([now, all], event) => {
-      const [next, actions] = step(now, event, input);
+    ([current, all], event) => {
+      const [next, actions] = step(current, event, input);
       return [next, [...all, ...actions]];
     },
     [state, []],
@@ -148,8 +148,8 @@ describe("adding a voter", () => {
     const late = { ...input, now: NOW + 1_600 };
     const fresh = { ...roleOf(holding), rounds: [{ round: 20, sentAt: NOW + 1_590 }] };
     const [, actions] = [b, c, d].reduce<readonly [State, readonly Action[]]>(
-      ([now, all], from) => {
-        const [next, more] = step(now, heartbeatReply(from, { round: 20 }), late);
+      ([current, all], from) => {
+        const [next, more] = step(current, heartbeatReply(from, { round: 20 }), late);
         return [next, [...all, ...more]];
       },
       [{ ...holding, role: fresh }, []],

@@ -41,7 +41,7 @@ export function changeMembership(state: State, input: Input): Step {
   if (role.role !== "leader" || durable.config === undefined || !STEERED.has(role.phase))
     return unchanged(state);
   if (role.turn !== undefined) return unchanged(state); // Leave changes to the switchover target.
-  return chain(stopAcknowledging(state, input), (now) => proceed(now, input));
+  return chain(stopAcknowledging(state, input), (current) => proceed(current, input));
 }
 
 const STEERED: ReadonlySet<Leader["phase"]> = new Set(["gathering", "barrier", "leasing", "open"]);
@@ -182,9 +182,15 @@ function join(state: State, { id }: Observer, config: Configuration, input: Inpu
   const next: State = { ...state, observers: state.observers.filter((one) => one.id !== id) };
   return chain(
     install(next, config, input),
-    (now) => unchanged(now.role.role === "leader" ? { ...now, role: { ...now.role, givenUp: 0 } } : now),
-    (now) => enter(now, { kind: "add", member: id, stage: "spreading", since: input.now }),
-    (now) => [now, [{ do: "announce", event: { what: "MemberJoined", member: id, term: now.durable.term } }]],
+    (current) =>
+      unchanged(
+        current.role.role === "leader" ? { ...current, role: { ...current.role, givenUp: 0 } } : current,
+      ),
+    (current) => enter(current, { kind: "add", member: id, stage: "spreading", since: input.now }),
+    (current) => [
+      current,
+      [{ do: "announce", event: { what: "MemberJoined", member: id, term: current.durable.term } }],
+    ],
   );
 }
 
@@ -206,10 +212,10 @@ function remove(state: State, id: MemberId, input: Input): Step {
   const gone = dataless ? left : [...left.filter(({ member }) => member !== id), { member: id, address }];
   return chain(
     install({ ...state, observers }, { ...rest, version: config.version + 1, k }, input, gone),
-    (now) => enter(now, { kind: "remove", member: id, stage: "spreading", since: input.now }),
-    (now) => [
-      now,
-      [{ do: "announce", event: { what: "MemberRemoved", member: id, term: now.durable.term } }],
+    (current) => enter(current, { kind: "remove", member: id, stage: "spreading", since: input.now }),
+    (current) => [
+      current,
+      [{ do: "announce", event: { what: "MemberRemoved", member: id, term: current.durable.term } }],
     ],
   );
 }
@@ -240,8 +246,8 @@ function continueRemoval(state: State, change: Change, input: Input): Step {
       const away = elsewhere(state);
       if (away.length > 0 && holdersOf(state, change, away) === 0) return unchanged(state);
       if (config.k === full) return finish(state, config);
-      return chain(install(state, { ...config, version: config.version + 1, k: full }, input), (now) =>
-        enter(now, { ...change, stage: "lowering", since: input.now }),
+      return chain(install(state, { ...config, version: config.version + 1, k: full }, input), (current) =>
+        enter(current, { ...change, stage: "lowering", since: input.now }),
       );
     }
     default:
@@ -252,7 +258,7 @@ function continueRemoval(state: State, change: Change, input: Input): Step {
 /** A majority has persisted the configuration. Only now may k be lowered. */
 function finish(state: State, { k }: Configuration): Step {
   const lower = state.role.role === "leader" && state.role.acks !== k;
-  return chain(done(state), (now) => (lower ? setAcks(now, k) : unchanged(now)));
+  return chain(done(state), (current) => (lower ? setAcks(current, k) : unchanged(current)));
 }
 
 /** Checks whether the new member is keeping up. If not, the addition is abandoned and k is lowered again. */

@@ -39,24 +39,24 @@ export function onPromoted(
   if (ended === "armed")
     return chain(
       enter({ ...state, role: { ...state.role, acks: state.durable.config?.k ?? 0 } }, "gathering"),
-      (now) => changeMembership(now, input),
-      (now) => advance(now, input),
+      (current) => changeMembership(current, input),
+      (current) => advance(current, input),
       // Followers that wait for semi-sync are notified immediately only if the barrier needs them.
-      (now) =>
-        now.role.role === "leader" && now.role.phase === "barrier"
-          ? unchanged(now)
-          : sendHeartbeats(now, input),
+      (current) =>
+        current.role.role === "leader" && current.role.phase === "barrier"
+          ? unchanged(current)
+          : sendHeartbeats(current, input),
     );
-  if (ended === "barrierAcked") return chain(enter(state, "leasing"), (now) => advance(now, input));
+  if (ended === "barrierAcked") return chain(enter(state, "leasing"), (current) => advance(current, input));
   return opened(state, input);
 }
 
 /** From this point mysqld may be writable, so it must be fenced before this member takes any other role. */
 function arm(state: State): Step {
   const k = state.durable.config?.k ?? 0;
-  return chain(enter(state, "arming"), (now) => [
-    { ...now, writable: true },
-    [verb(now, { verb: "arm", k }), { do: "publish", term: now.durable.term }],
+  return chain(enter(state, "arming"), (current) => [
+    { ...current, writable: true },
+    [verb(current, { verb: "arm", k }), { do: "publish", term: current.durable.term }],
   ]);
 }
 
@@ -71,16 +71,22 @@ export function advance(state: State, input: Input): Step {
   const areThere = receivers(state, role) >= k || (k === 1 && oneComes(state, role));
   if (role.phase === "gathering" && areThere && stillAcknowledging(state).length === 0) {
     const { clusterId } = state.durable;
-    return chain(enter(state, "barrier"), (now) => [now, [verb(now, { verb: "barrier", clusterId })]]);
+    return chain(enter(state, "barrier"), (current) => [
+      current,
+      [verb(current, { verb: "barrier", clusterId })],
+    ]);
   }
   // I5, I7: open only with the barrier acknowledged and the lease held, and arm the watchdog first.
   if (role.phase === "leasing" && role.leaseUntil > input.now) {
-    const actions = (now: State): Action[] => [
+    const actions = (current: State): Action[] => [
       { do: "watchdog", armed: true },
       { do: "lease", until: role.leaseUntil },
-      verb(now, { verb: "open" }),
+      verb(current, { verb: "open" }),
     ];
-    return chain(enter(state, "opening"), (now) => [deadline(now, { lease: role.leaseUntil }), actions(now)]);
+    return chain(enter(state, "opening"), (current) => [
+      deadline(current, { lease: role.leaseUntil }),
+      actions(current),
+    ]);
   }
   return unchanged(state);
 }
@@ -122,8 +128,8 @@ function opened(state: State, input: Input): Step {
   const what = term === 1 ? "PrimaryElected" : role.cause === "transfer" ? "SwitchedOver" : "FailedOver";
   return chain(
     enter({ ...state, failures: 0, promotionFailures: undefined }, "open"),
-    (now) => [
-      now,
+    (current) => [
+      current,
       [
         { do: "publish", term }, // Repeated in case the API server was unavailable.
         {
@@ -133,7 +139,7 @@ function opened(state: State, input: Input): Step {
       ],
     ],
     // The request to stop the cluster may have arrived before this leader opened.
-    (now) => (now.intent?.stopped === true ? onStop(now, input) : sendHeartbeats(now, input)),
+    (current) => (current.intent?.stopped === true ? onStop(current, input) : sendHeartbeats(current, input)),
   );
 }
 

@@ -113,13 +113,13 @@ function follow(state: State, role: Follower, heard: Heartbeat): Step {
     // Persist this before receiving anything in the term, because an abstaining member votes by it.
     // Transactions of the next term may arrive from a switchover target before its first heartbeat does.
     persist(state, { receivedTerm: Math.max(receivedTerm, via === undefined ? heard.term : heard.term + 1) }),
-    (now) => [
+    (current) => [
       {
-        ...now,
+        ...current,
         role: { ...role, follow: "asked", isConnected: undefined, receivedBefore: receivedTerm },
-        acknowledging: acknowledge || now.acknowledging,
+        acknowledging: acknowledge || current.acknowledging,
       },
-      [...silence, verb(now, toFollow(state, role, heard))],
+      [...silence, verb(current, toFollow(state, role, heard))],
     ],
   );
 }
@@ -190,7 +190,7 @@ export function onFenced(state: State, killed: boolean, input: Input): Step {
   const freed: Step = [unlocked, [{ do: "watchdog", armed: false }]];
   return chain(
     freed,
-    (now) => (killed && now.mysqld === "running" ? onMysqldDown(now, input) : unchanged(now)),
+    (current) => (killed && current.mysqld === "running" ? onMysqldDown(current, input) : unchanged(current)),
     askSuccessor,
     exitWhenDone,
   );
@@ -220,7 +220,7 @@ export function onFollowed(state: State): Step {
       },
       NO_TAIL,
     ),
-    (now) => [now, news],
+    (current) => [current, news],
   );
 }
 
@@ -277,8 +277,8 @@ export function compareAgain(state: State): State {
  */
 function quarantine(state: State, errant: string, input: Input): Step {
   const all = unionText(state.durable.quarantined, errant);
-  return chain(persist(standDown(state, input), { quarantined: all }), (now) => [
-    now,
+  return chain(persist(standDown(state, input), { quarantined: all }), (current) => [
+    current,
     announce({ what: "Diverged", gtids: errant }),
   ]);
 }
@@ -298,8 +298,8 @@ export function onRewound(
     const known = explained({ ...running.durable, tail: running.durable.uncut }, errant);
     return known ? clone(running) : quarantine(running, errant, input);
   }
-  return chain(persist(running, NO_TAIL), (now) => [
-    now,
+  return chain(persist(running, NO_TAIL), (current) => [
+    current,
     errant === "" ? [] : announce({ what: "Rewound", gtids: errant, kept }),
   ]);
 }

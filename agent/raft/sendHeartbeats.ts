@@ -41,7 +41,7 @@ export function sendHeartbeats(state: State, input: Input): Step {
     message: hasUuids(next, to) ? brief : message,
   }));
   const calls = membersWithoutId(next, known).map((to): Action => ({ do: "sendByName", to, message }));
-  return chain([next, [...sends, ...calls]], (now) => renewLease(now, input));
+  return chain([next, [...sends, ...calls]], (current) => renewLease(current, input));
 }
 
 const heartbeatIntervalMs = ({ executed }: Leader, { tuning }: State): number =>

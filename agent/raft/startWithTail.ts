@@ -73,8 +73,8 @@ export function waitsForLeader({ mysqld, durable, role, shuttingDown }: State): 
  * would otherwise be mistaken for divergence later.
  */
 export const startWithTail = (state: State): Step =>
-  chain(persist(deadline(state, { recover: undefined }), { uncut: true }), (now) =>
-    giveMysqldTo(now, "starting", verb(now, { verb: "startMysqld" })),
+  chain(persist(deadline(state, { recover: undefined }), { uncut: true }), (current) =>
+    giveMysqldTo(current, "starting", verb(current, { verb: "startMysqld" })),
   );
 
 /**

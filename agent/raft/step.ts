@@ -99,7 +99,7 @@ function withoutOverwritten(actions: readonly Action[]): readonly Action[] {
  */
 function stepWhileStopping(state: State, event: Event, input: Input): Step {
   if (event.type !== "message" || event.message.type !== "heartbeat") return unchanged(state);
-  return chain(onMessage(state, event.message, input), (now) => unchanged({ ...now, deadlines: {} }));
+  return chain(onMessage(state, event.message, input), (current) => unchanged({ ...current, deadlines: {} }));
 }
 
 /** Returns the monotonic time by which the next `timer` event must arrive, or undefined if none is needed. */
@@ -111,7 +111,7 @@ export function nextDeadline({ deadlines }: State): number | undefined {
 }
 
 /** Ignores the result of an action from another term. */
-const current =
+const ifCurrentTerm =
   <E extends { readonly term: number }>(handle: (state: State, event: E, input: Input) => Step) =>
   (state: State, event: E, input: Input): Step =>
     event.term === state.durable.term ? handle(state, event, input) : unchanged(state);
@@ -120,7 +120,7 @@ const current =
 const thenTendMysqld =
   <E>(handle: (state: State, event: E, input: Input) => Step) =>
   (state: State, event: E, input: Input): Step =>
-    chain(handle(state, event, input), (now) => tendMysqld(now, input));
+    chain(handle(state, event, input), (current) => tendMysqld(current, input));
 
 const handlers: Handlers = {
   started: (state, event, input) => onStarted(state, event, input),
@@ -143,49 +143,57 @@ const handlers: Handlers = {
   mysqldReady: thenTendMysqld((state, { received, serverUuid }) =>
     chain(onMysqldReady(state, received, serverUuid), continueBallot),
   ),
-  receiverStopped: current((state, { received }, input) =>
+  receiverStopped: ifCurrentTerm((state, { received }, input) =>
     chain(
       decide(receiverStopped(state, received), input),
-      (now) => askVotes(now, input),
+      (current) => askVotes(current, input),
       reportNotAcknowledging,
     ),
   ),
-  receivedRead: current((state, { received }, input) =>
-    chain(answerPreVotes({ ...state, received }, input), (now) => askPreVotes(now, input), reportMarker),
+  receivedRead: ifCurrentTerm((state, { received }, input) =>
+    chain(
+      answerPreVotes({ ...state, received }, input),
+      (current) => askPreVotes(current, input),
+      reportMarker,
+    ),
   ),
   fenced: thenTendMysqld((state, { killed }, input) =>
-    chain(onFenced(state, killed, input), continueBallot, (now) => standAgain(now, input)),
+    chain(onFenced(state, killed, input), continueBallot, (current) => standAgain(current, input)),
   ),
-  closedAhead: current((state, _event, input) => onClosedAhead(state, input)),
-  drained: current((state, _event, input) => onPromoted(state, "drained", input)),
-  armed: current((state, _event, input) => onPromoted(state, "armed", input)),
-  barrierAcked: current((state, _event, input) => onPromoted(state, "barrierAcked", input)),
-  opened: current((state, _event, input) => onPromoted(state, "opened", input)),
-  stalled: current((state, _event, input) => onStalled(state, input)),
-  blocked: current((state, { by }) =>
+  closedAhead: ifCurrentTerm((state, _event, input) => onClosedAhead(state, input)),
+  drained: ifCurrentTerm((state, _event, input) => onPromoted(state, "drained", input)),
+  armed: ifCurrentTerm((state, _event, input) => onPromoted(state, "armed", input)),
+  barrierAcked: ifCurrentTerm((state, _event, input) => onPromoted(state, "barrierAcked", input)),
+  opened: ifCurrentTerm((state, _event, input) => onPromoted(state, "opened", input)),
+  stalled: ifCurrentTerm((state, _event, input) => onStalled(state, input)),
+  blocked: ifCurrentTerm((state, { by }) =>
     state.role.role === "leader"
       ? [state, [{ do: "announce", event: { what: "WritesBlocked", by } }]]
       : unchanged(state),
   ),
-  receiverLost: current(thenTendMysqld((state, { purged }, input) => onReceiverLost(state, purged, input))),
-  quiesced: current((state, { executed }, input) => onQuiesced(state, executed, input)),
-  followed: current(thenTendMysqld((state) => chain(onFollowed(state), reportReceiving))),
-  diverged: current((state, { errant }, input) => onDiverged(state, errant, input)),
+  receiverLost: ifCurrentTerm(
+    thenTendMysqld((state, { purged }, input) => onReceiverLost(state, purged, input)),
+  ),
+  quiesced: ifCurrentTerm((state, { executed }, input) => onQuiesced(state, executed, input)),
+  followed: ifCurrentTerm(thenTendMysqld((state) => chain(onFollowed(state), reportReceiving))),
+  diverged: ifCurrentTerm((state, { errant }, input) => onDiverged(state, errant, input)),
   rewound: thenTendMysqld(onRewound),
   discarded: onDiscarded,
   cloned: thenTendMysqld((state, { complete }) => onCloned(state, complete)),
   cloneAborted: thenTendMysqld(onCloneAborted),
   marked: (state, _, input) => onMarked(state, input),
-  acksSet: current((state, { k }, input) => chain(onAcksSet(state, k, input), (now) => advance(now, input))),
-  excluded: current((state, { member }, input) =>
-    chain(onExcluded(state, member, input), (now) => advance(now, input)),
+  acksSet: ifCurrentTerm((state, { k }, input) =>
+    chain(onAcksSet(state, k, input), (current) => advance(current, input)),
   ),
-  admitted: current((state, { member }) => onAdmitted(state, member)),
+  excluded: ifCurrentTerm((state, { member }, input) =>
+    chain(onExcluded(state, member, input), (current) => advance(current, input)),
+  ),
+  admitted: ifCurrentTerm((state, { member }) => onAdmitted(state, member)),
   recoveryPlanned: onRecoveryPlanned,
   recover: onRecover,
   failed: thenTendMysqld((state, { verb: name, term, reason, dataLost = false }, input) =>
-    chain([state, [{ do: "announce", event: { what: "VerbFailed", verb: name, reason } }]], (now) =>
-      dataLost ? onDataLost(now, input) : onFailed(now, { name, term, reason }, input),
+    chain([state, [{ do: "announce", event: { what: "VerbFailed", verb: name, reason } }]], (current) =>
+      dataLost ? onDataLost(current, input) : onFailed(current, { name, term, reason }, input),
     ),
   ),
 };
@@ -253,8 +261,8 @@ function onStarted(state: State, event: Extract<Event, { type: "started" }>, inp
   };
   // After a power loss, a relaxed replica's data cannot be trusted (protocol.md, Power loss).
   const unsafe = event.unsafeData ? { abstain: true, cloning: true } : {};
-  return chain(persist(rearmElection(next, input), unsafe), fence, (now) =>
-    running && !writable ? attach(now) : tendMysqld(now, input),
+  return chain(persist(rearmElection(next, input), unsafe), fence, (current) =>
+    running && !writable ? attach(current) : tendMysqld(current, input),
   );
 }
 
@@ -262,9 +270,9 @@ function onStarted(state: State, event: Extract<Event, { type: "started" }>, inp
 const onHeartbeatTimer = (state: State, input: Input): Step =>
   chain(
     sendHeartbeats(state, input),
-    (now) => changeMembership(now, input),
-    (now) => advance(now, input),
-    (now) => handOver(now, input),
+    (current) => changeMembership(current, input),
+    (current) => advance(current, input),
+    (current) => handOver(current, input),
   );
 
 const onTurnTimer = (state: State, input: Input): Step =>
@@ -281,21 +289,29 @@ const attach = (state: State): Step => [
 function onTimer(state: State, input: Input): Step {
   return chain(
     due(state.deadlines.lease, input) ? onLeaseEnd(state, input) : unchanged(state),
-    (now) => (due(now.deadlines.transfer, input) ? onTransferLimit(now, input) : unchanged(now)),
-    (now) => (due(now.deadlines.turn, input) ? onTurnTimer(now, input) : unchanged(now)),
-    (now) => (due(now.deadlines.heartbeat, input) ? onHeartbeatTimer(now, input) : unchanged(now)),
-    (now) => (due(now.deadlines.election, input) ? onElectionTimeout(now, input) : unchanged(now)),
-    (now) => (due(now.deadlines.hello, input) ? onHelloTimer(now, input) : unchanged(now)),
-    (now) => (due(now.deadlines.recover, input) ? onRecoverTimeout(now, input) : unchanged(now)),
-    (now) => tendMysqld(due(now.deadlines.retry, input) ? deadline(now, { retry: undefined }) : now, input),
+    (current) =>
+      due(current.deadlines.transfer, input) ? onTransferLimit(current, input) : unchanged(current),
+    (current) => (due(current.deadlines.turn, input) ? onTurnTimer(current, input) : unchanged(current)),
+    (current) =>
+      due(current.deadlines.heartbeat, input) ? onHeartbeatTimer(current, input) : unchanged(current),
+    (current) =>
+      due(current.deadlines.election, input) ? onElectionTimeout(current, input) : unchanged(current),
+    (current) => (due(current.deadlines.hello, input) ? onHelloTimer(current, input) : unchanged(current)),
+    (current) =>
+      due(current.deadlines.recover, input) ? onRecoverTimeout(current, input) : unchanged(current),
+    (current) =>
+      tendMysqld(
+        due(current.deadlines.retry, input) ? deadline(current, { retry: undefined }) : current,
+        input,
+      ),
   );
 }
 
 function onMysqldExited(state: State, input: Input): Step {
   if (state.mysqld !== "running") return unchanged(state);
   const led = state.role.role === "leader";
-  return chain(onMysqldDown(state, input), (now) =>
-    led ? onLeadersMysqldDied(now, input) : unchanged(standDown(now, input)),
+  return chain(onMysqldDown(state, input), (current) =>
+    led ? onLeadersMysqldDied(current, input) : unchanged(standDown(current, input)),
   );
 }
 

@@ -53,8 +53,8 @@ export function removedVotersAfter(
 /** Takes the next step for each removed voter. */
 export function stopAcknowledging(state: State, input: Input): Step {
   const { left } = state.durable;
-  const steps = left.map((one) => (now: State) => stopOne(now, one, input));
-  return chain(unchanged(state), ...steps, (now) => admit(now, input));
+  const steps = left.map((one) => (current: State) => stopOne(current, one, input));
+  return chain(unchanged(state), ...steps, (current) => admit(current, input));
 }
 
 /** Removes the account locks that are no longer needed. */

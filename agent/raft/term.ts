@@ -13,8 +13,8 @@ import type { Input, MemberId, Message, State, Step, Term } from "./types";
 export function enterTerm(state: State, term: Term, input: Input): Step {
   if (term <= state.durable.term) return unchanged(state); // I3
   return chain(resign(state, `another member has started the newer term ${term}`, input), (resigned) =>
-    verbsFirst(persist(resigned, { term, vote: undefined }), (now) => {
-      const next: State = { ...now, role: follower(), ballot: undefined, preVotes: [] };
+    verbsFirst(persist(resigned, { term, vote: undefined }), (current) => {
+      const next: State = { ...current, role: follower(), ballot: undefined, preVotes: [] };
       const stop = next.mysqld === "running" && !next.fencing;
       return [rearmElection(askNextLeader(next), input), stop ? [verb(next, { verb: "stopReceiver" })] : []];
     }),
@@ -29,8 +29,8 @@ export function enterTerm(state: State, term: Term, input: Input): Step {
 export function resign(state: State, reason: string, input: Input): Step {
   if (state.role.role !== "leader") return fence(state);
   const { term } = state.durable;
-  return chain([state, [{ do: "closeGate" }]], fence, (now) => [
-    rearmElection({ ...now, role: follower(), deadlines: withoutLeadership(now) }, input),
+  return chain([state, [{ do: "closeGate" }]], fence, (current) => [
+    rearmElection({ ...current, role: follower(), deadlines: withoutLeadership(current) }, input),
     [{ do: "announce", event: { what: "Fenced", term, reason } }],
   ]);
 }

@@ -125,8 +125,8 @@ export function quiesceWhenTurned(state: State, input: Input): Step {
  * proceeds without preparation.
  */
 export function onTurnLimit(state: State, role: Leader, input: Input): Step {
-  return chain(sendHeartbeats(withoutTurn(state), input), (now) =>
-    role.phase === "open" ? quiesce(now, role.transferTo, role.reason, input) : unchanged(now),
+  return chain(sendHeartbeats(withoutTurn(state), input), (current) =>
+    role.phase === "open" ? quiesce(current, role.transferTo, role.reason, input) : unchanged(current),
   );
 }
 
@@ -166,8 +166,8 @@ export function onQuiesced(state: State, executed: string, input: Input): Step {
   return chain(
     // The watchdog has no clients left to cut off, and the lease may expire before fencing finishes.
     [{ ...soon, role }, [{ do: "watchdog", armed: false }]],
-    (now) => (role.turn ? voteFor(now, role.turn.to, role, input) : handOver(now, input)),
-    (now) => (now.role.role === "leader" ? sendHeartbeats(now, input) : unchanged(now)),
+    (current) => (role.turn ? voteFor(current, role.turn.to, role, input) : handOver(current, input)),
+    (current) => (current.role.role === "leader" ? sendHeartbeats(current, input) : unchanged(current)),
   );
 }
 
@@ -179,8 +179,11 @@ function voteFor(state: State, id: MemberId, { executed, reason }: Leader, input
   const { term } = state.durable;
   return chain(
     resign(state, reason, input),
-    (now) => persist(now, { term: term + 1, vote: id }), // I4
-    (now) => [now, [send(now, id, { type: "timeoutNow", term, cause: "transfer", votedIf: executed })]],
+    (current) => persist(current, { term: term + 1, vote: id }), // I4
+    (current) => [
+      current,
+      [send(current, id, { type: "timeoutNow", term, cause: "transfer", votedIf: executed })],
+    ],
     exitWhenDone,
   );
 }
@@ -307,8 +310,8 @@ export function retire(state: State, { cause, reason }: Retirement, input: Input
   const isClosed = role.executed !== undefined || !state.writable || isClosedToClients(role);
   return chain(
     resign(state, reason, input),
-    (now) => {
-      const next = rearmElection(now, input);
+    (current) => {
+      const next = rearmElection(current, input);
       if (chosen === undefined) return unchanged(next);
       const asked: State = { ...next, successor: { id: chosen, term: next.durable.term, cause: why } };
       return isClosed ? askSuccessor(asked) : unchanged(asked);

@@ -117,7 +117,7 @@ export function enterTermOf(state: State, { from, term }: Heartbeat, input: Inpu
   const { role, durable } = state;
   const isTurned = role.role === "follower" && role.follow === "done" && role.via === from;
   if (!isTurned || term !== durable.term + 1) return enterTerm(state, term, input);
-  return chain(persist(state, { term, vote: undefined }), (now) =>
-    unchanged({ ...now, role: { ...follower(from), isConnected: true } }),
+  return chain(persist(state, { term, vote: undefined }), (current) =>
+    unchanged({ ...current, role: { ...follower(from), isConnected: true } }),
   );
 }

@@ -30,13 +30,18 @@ export function onPreVote(state: State, request: PreVote, input: Input): Step {
 
 /** Replies to the pre-votes that were waiting for `state.received` to be read. */
 export function answerPreVotes(state: State, input: Input): Step {
-  const answer = (now: State, request: PreVote): Step => {
-    if (leaderIsAlive(now, request.transfer, input)) return unchanged(now);
-    const granted = request.term > now.durable.term && grants(now, request) && !goesFirst(now, request);
-    const next = granted ? yieldTo(now, input) : standsInstead(now, request) ? standSoon(now, input) : now;
+  const answer = (current: State, request: PreVote): Step => {
+    if (leaderIsAlive(current, request.transfer, input)) return unchanged(current);
+    const granted =
+      request.term > current.durable.term && grants(current, request) && !goesFirst(current, request);
+    const next = granted
+      ? yieldTo(current, input)
+      : standsInstead(current, request)
+        ? standSoon(current, input)
+        : current;
     return [next, [preVoteReply(next, request, granted)]];
   };
-  const steps = state.preVotes.map((request) => (now: State) => answer(now, request));
+  const steps = state.preVotes.map((request) => (current: State) => answer(current, request));
   return chain([{ ...state, preVotes: [] }, []], ...steps);
 }
 
@@ -61,7 +66,9 @@ export function onVote(state: State, request: Vote, input: Input): Step {
     return unchanged(state);
   if (request.term < state.durable.term) return [state, [voteReply(state, request, false)]];
   const entered = request.term > state.durable.term; // Entering the term already stops the receiver.
-  return chain(enterTerm(state, request.term, input), (now) => openBallot(now, request, entered, input));
+  return chain(enterTerm(state, request.term, input), (current) =>
+    openBallot(current, request, entered, input),
+  );
 }
 
 /**
@@ -129,9 +136,9 @@ export function decide(state: State, input: Input): Step {
     const next = holdsMore(closed, request) ? standSoon({ ...closed, cause: request.cause }, input) : closed;
     return [next, [voteReply(next, request, false)]];
   }
-  return chain(persist(rearmElection(closed, input), { vote: request.from }), (now) => [
-    now,
-    [voteReply(now, request, true)], // I3, I4: persisted before the reply is sent.
+  return chain(persist(rearmElection(closed, input), { vote: request.from }), (current) => [
+    current,
+    [voteReply(current, request, true)], // I3, I4: persisted before the reply is sent.
   ]);
 }
 

@@ -123,7 +123,10 @@ describe("a follower's promise", () => {
 
 describe("the leader's lease", () => {
   const lease = (state: State, ...replies: Parameters<typeof heartbeatReply>[]): number => {
-    const after = replies.reduce((now, reply) => step(now, heartbeatReply(...reply), input)[0], state);
+    const after = replies.reduce(
+      (current, reply) => step(current, heartbeatReply(...reply), input)[0],
+      state,
+    );
     return (after.role as Leader).leaseUntil;
   };
   const sentAt = NOW - 10;
