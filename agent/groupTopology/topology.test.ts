@@ -87,7 +87,7 @@ const whole = (members: readonly Played[]) => () =>
 
 test("empty members bootstrap one group with one leader", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   expect(members.flatMap(({ orders }) => orders).sort()).toEqual(["found", "join", "join"]);
   const [first] = members;
   expect(first?.topology.member()).toMatchObject({ role: "primary", leadership: "open", epoch: 2 });
@@ -97,71 +97,73 @@ test("empty members bootstrap one group with one leader", async () => {
     to: "shop-0.00000001",
     reason: "bootstrap",
   });
-  await waitUntil("all know the epoch", () => members.every(({ topology }) => topology.member().epoch === 2));
+  await waitUntil("all members know the epoch", () =>
+    members.every(({ topology }) => topology.member().epoch === 2),
+  );
   expect(members[1]?.topology.report().phase).toBe("in the group with primary shop-0");
 });
 
 test("a crashed group primary is replaced, rejoins, and becomes primary again on request", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   const [first, second] = members;
   first?.die();
-  await waitUntil("another one leads", () => leader(members) === second);
+  await waitUntil("another member is the leader", () => leader(members) === second);
   expect(second?.topology.history().lastFailover).toMatchObject({ reason: "leader-silent", term: 3 });
-  await waitUntil("all are back", whole(members), LIMIT_MS);
+  await waitUntil("all members have rejoined", whole(members), LIMIT_MS);
   expect(second?.topology.successor("shop-0")).toEqual({ to: "shop-0" });
-  second?.topology.transfer({ to: "shop-0", reason: "a test asks" });
-  await waitUntil("the first leads", () => leader(members) === first);
+  second?.topology.transfer({ to: "shop-0", reason: "requested by a test" });
+  await waitUntil("shop-0 is the leader", () => leader(members) === first);
   expect(first?.topology.history().lastFailover?.reason).toBe("transfer");
   expect(first?.orders.filter((order) => order === "found")).toHaveLength(1);
 });
 
 test("an expelled primary closes because of its peers' reports, even if its mysqld has not noticed", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   const [first, ...others] = members;
   first?.freeze();
-  await waitUntil("another one leads", () => leader(others) !== undefined);
+  await waitUntil("another member is the leader", () => leader(others) !== undefined);
   expect(first?.topology.canCommit()).toBe(false);
-  await waitUntil("it is closed", () => first?.offline === true);
+  await waitUntil("shop-0 is closed", () => first?.offline === true);
   expect(first?.topology.member().role).toBe("replica");
 });
 
 test("after all members crash, the one with the most transactions bootstraps the group and the others join", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   intent = { ...intent, initialised: true };
   const [, , third] = members;
   for (const member of members) member.die();
   if (third) third.rows += 1;
-  await waitUntil("the third leads", () => leader(members) === third);
-  await waitUntil("all are back", whole(members), LIMIT_MS);
+  await waitUntil("shop-2 is the leader", () => leader(members) === third);
+  await waitUntil("all members have rejoined", whole(members), LIMIT_MS);
   expect(third?.orders).toEqual(["join", "found"]);
 });
 
 test("a terminating primary switches over before it leaves the group", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   const [first, ...others] = members;
   first?.topology.close();
-  await waitUntil("its agent ends", () => first?.isGone === true);
-  await waitUntil("another one leads", () => leader(others) !== undefined);
+  await waitUntil("the agent has exited", () => first?.isGone === true);
+  await waitUntil("another member is the leader", () => leader(others) !== undefined);
   expect(leader(others)?.topology.history().lastFailover?.reason).toBe("transfer");
 });
 
 test("a removed member leaves the group and reports that it is no longer a voter", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   intent = { ...intent, members: intent.members.slice(0, 2) };
   const voters = (): unknown[] =>
     members.map(({ topology }) => topology.member().configuration?.voters.length);
-  await waitUntil("all count two", () => voters().join() === "2,2,2");
+  await waitUntil("all members report two voters", () => voters().join() === "2,2,2");
   expect(members[0]?.topology.report().peers?.map(({ name }) => name)).toEqual(["shop-1"]);
 });
 
 test("restarting the agent leaves the group primary open in the same epoch", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   const [first] = members;
   if (first) await begin(first);
   expect(first?.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
@@ -170,10 +172,14 @@ test("restarting the agent leaves the group primary open in the same epoch", asy
 
 test("after a replication password rotation, the members rejoin one at a time and the group has a leader", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   for (const member of members) member.isOutdated = true;
-  await waitUntil("all have it", () => members.every(({ isOutdated }) => !isOutdated), LIMIT_MS);
-  await waitUntil("all are back", whole(members), LIMIT_MS);
+  await waitUntil(
+    "all members have the new password",
+    () => members.every(({ isOutdated }) => !isOutdated),
+    LIMIT_MS,
+  );
+  await waitUntil("all members have rejoined", whole(members), LIMIT_MS);
   expect(members.map(({ orders }) => orders)).toEqual([
     ["found", "join"],
     ["join", "join"],
@@ -183,57 +189,57 @@ test("after a replication password rotation, the members rejoin one at a time an
 
 test("after quorum loss recovery, returning members discard their data and join under the new cluster ID", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   intent = { ...intent, initialised: true };
   const [first, second, third] = members;
   for (const member of members) member.die();
   for (const member of [second, third]) if (member) member.isGone = true;
   const { recovery } = first?.topology ?? {};
-  await waitUntil("it waits", () => recovery?.remains().obstacle === undefined, LIMIT_MS);
+  await waitUntil("shop-0 can be recovered", () => recovery?.remains().obstacle === undefined, LIMIT_MS);
   const clusterId = NEXT;
   recovery?.continueAs(clusterId);
-  await waitUntil("it leads", () => leader(members) === first, LIMIT_MS);
+  await waitUntil("shop-0 is the leader", () => leader(members) === first, LIMIT_MS);
   intent = { ...intent, clusterId, formerClusterIds: [CLUSTER] };
   for (const member of [second, third])
     if (member) {
       member.isGone = false;
       await begin(member);
     }
-  await waitUntil("all are back", whole(members), LIMIT_MS);
+  await waitUntil("all members have rejoined", whole(members), LIMIT_MS);
   expect(second?.topology.member()).toMatchObject({ clusterId, formerClusterIds: [CLUSTER] });
   expect(second?.orders).toEqual(["join", "empty", "copy"]);
 });
 
 test("after an in-place restore, the old group never reopens and its members clone the restored data", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   const [first, ...others] = members as [Played, ...Played[]];
   expect(first.topology.closure().whyOpen).toMatch(/has not closed to clients yet/);
   intent = { ...intent, initialised: true, stopped: true };
-  await waitUntil("all are closed", () => members.every(({ topology }) => topology.report().closed));
-  await waitUntil("it leads no more", () => first.topology.closure().whyOpen === undefined);
+  await waitUntil("all members are closed", () => members.every(({ topology }) => topology.report().closed));
+  await waitUntil("shop-0 has stepped down", () => first.topology.closure().whyOpen === undefined);
   expect(members.map(({ topology }) => topology.closure().ledLast)).toEqual([true, false, false]);
 
   first.topology.close();
-  await waitUntil("its agent ends", () => first.isGone);
+  await waitUntil("the agent has exited", () => first.isGone);
   const durable = records.get(first) ?? newRecord("", "").durable;
   const restored = Object.assign(new Played(first.name, new PlayedGroup()), { rows: 1 });
   records.set(restored, exchangedRecord({ format: 1, durable, host: NEW_HOST }, NEXT).durable);
   all.set(first.name, restored);
   await begin(restored);
-  await waitUntil("it leads by itself", () => restored.topology.canCommit(), LIMIT_MS);
+  await waitUntil("the restored member is the leader", () => restored.topology.canCommit(), LIMIT_MS);
 
   intent = { ...intent, stopped: false, clusterId: NEXT, formerClusterIds: [CLUSTER] };
-  await waitUntil("the former group is over", () => first.group.members.length === 0);
+  await waitUntil("the old group has dissolved", () => first.group.members.length === 0);
   for (const other of others) other.group = restored.group;
-  await waitUntil("all are back", whole([restored, ...others]), LIMIT_MS);
+  await waitUntil("all members have rejoined", whole([restored, ...others]), LIMIT_MS);
   for (const { orders, published } of others)
     expect([orders, published]).toEqual([["join", "empty", "copy"], []]);
 });
 
 test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps one leader and can be reverted", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   const [first, second] = members;
   const writers = (): readonly string[] => leader(members)?.topology.report().group?.writers ?? [];
   intent = { ...intent, initialised: true, writers: "all" };
@@ -244,11 +250,11 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
   expect(second?.topology.report().phase).toBe("in the group with primary shop-0, accepting writes");
 
   first?.die();
-  await waitUntil("the first of the others leads", () => leader(members) === second);
-  await waitUntil("all are back", () => whole(members)() && writers().length === 3, LIMIT_MS);
+  await waitUntil("shop-1 is the leader", () => leader(members) === second);
+  await waitUntil("all members have rejoined", () => whole(members)() && writers().length === 3, LIMIT_MS);
   expect(leader(members)).toBe(second);
-  second?.topology.transfer({ to: "shop-0", reason: "a test asks" });
-  await waitUntil("the first leads", () => leader(members) === first);
+  second?.topology.transfer({ to: "shop-0", reason: "requested by a test" });
+  await waitUntil("shop-0 is the leader", () => leader(members) === first);
   expect(first?.topology.history().lastFailover?.reason).toBe("transfer");
 
   intent = { ...intent, readOnly: true };
@@ -261,7 +267,7 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
 
 test("a group keeps a single primary for as long as it replicates from another site", async () => {
   const members = await start();
-  await waitUntil("the group", whole(members), LIMIT_MS);
+  await waitUntil("the group is healthy", whole(members), LIMIT_MS);
   const { port } = members[0];
   const site = { phase: "follows", epoch: 0 };
   const { look, snapshot } = port as GroupPort;
