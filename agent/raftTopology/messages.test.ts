@@ -20,7 +20,7 @@ describe("the list of server UUIDs, which grows with each rewind and clone,", ()
 
   test("is rejected if an entry is not a string", () => {
     const knownUuids = [...uuids(2_000), 1] as unknown as string[];
-    expect(refusal(heartbeat({ knownUuids }))).toBe("heartbeat: knownUuids[2000] must be a text; got 1");
+    expect(refusal(heartbeat({ knownUuids }))).toBe("heartbeat: knownUuids[2000] must be a string; got 1");
   });
 });
 
