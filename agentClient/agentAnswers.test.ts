@@ -56,15 +56,15 @@ test("accepts a status from another release with missing fields or an unknown ro
 describe("rejects a malformed status and names the problem", () => {
   test.each<[string, object]>([
     ['term must be a number; got "7"', { term: "7" }],
-    ["errant must be a text; got nothing", { errant: undefined }],
-    ["phase must be a text; got an object", { phase: { long: "story" } }],
+    ["errant must be a string; got nothing", { errant: undefined }],
+    ["phase must be a string; got an object", { phase: { long: "story" } }],
     [
       'configuration.voters must be a list; got "all"',
       { configuration: { term: 1, version: 1, voters: "all", witnesses: [], k: 1 } },
     ],
     ["quorum.needed must be a number; got nothing", { quorum: { voters: 3 } }],
     ['disk.freeBytes must be a number; got "much"', { disk: { freeBytes: "much", totalBytes: 1 } }],
-    ["options.refused.x must be a text; got 5", { options: { refused: { x: 5 } } }],
+    ["options.refused.x must be a string; got 5", { options: { refused: { x: 5 } } }],
     [
       "lastFailover.phasesMs must be a map; got a list of 0",
       { lastFailover: { at: "", term: 1, to: "x", reason: "transfer", phasesMs: [] } },

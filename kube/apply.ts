@@ -47,7 +47,7 @@ export class ApplyError extends AggregateError {
   ) {
     const reasons = failures.map(({ reason }) => reason);
     super(reasons, reasons.map(errorText).join("; "));
-    this.name = "ApplyError";
+    this.name = "ObjectApplyError";
   }
 }
 

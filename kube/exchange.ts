@@ -28,7 +28,7 @@ const ANSWER_MAX_BYTES = 8 * 2 ** 20;
 export class TooLong extends Error {
   constructor(mostBytes: number) {
     super(`the response is larger than ${mostBytes / 2 ** 20} MiB`);
-    this.name = "TooLong";
+    this.name = "ResponseTooLargeError";
   }
 }
 

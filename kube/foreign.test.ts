@@ -68,8 +68,8 @@ describe("a new cluster with a pre-existing object", () => {
       status: "True",
       reason: "NameTaken",
       message:
-        `${kind} retail/${name} is not ours (no label porpoise.dev/cluster: shop): left alone. ` +
-        "Delete it; or label it so, then it is overwritten and goes with the cluster. " +
+        `${kind} retail/${name} is not managed by Porpoise (it has no label porpoise.dev/cluster: shop) and was not modified. ` +
+        "Delete it, or add the label to let Porpoise overwrite it and delete it with the cluster. " +
         "No pods are created or restarted until this is resolved.",
     });
     expect(world.condition("Ready")).toMatchObject({ status: "False", reason: "NameTaken" });
@@ -82,7 +82,7 @@ describe("a new cluster with a pre-existing object", () => {
     const before = await madeBeside(object);
     expect(stored(object)).toBe(before);
     expect(world.sets()).toHaveLength(3);
-    expect(world.condition("Stalled").message).toContain(`${kind} retail/${name} is not ours`);
+    expect(world.condition("Stalled").message).toContain(`${kind} retail/${name} is not managed by Porpoise`);
     expect(world.cluster().status?.phase).toBe("Creating");
   });
 
@@ -126,7 +126,9 @@ describe("when a reconciler fails", () => {
     world.kube.put(sample());
     for (let i = 0; i < 2; i++) await expect(world.run()).rejects.toThrow("refused by the test");
     expect(world.sets()).toEqual([]);
-    expect(world.condition("Stalled").message).toContain("Service retail/shop-primary is not ours");
+    expect(world.condition("Stalled").message).toContain(
+      "Service retail/shop-primary is not managed by Porpoise",
+    );
   });
 
   test("no pods are created until it has checked the ownership of its objects", async () => {
@@ -175,7 +177,7 @@ describe("a name conflict with another cluster", () => {
     const before = await madeBeside(object);
     expect(stored(object)).toBe(before);
     expect(world.condition("Stalled").message).toContain(
-      `${kind} retail/${name} belongs to cluster ${owner}: left alone. One of the two needs another name.`,
+      `${kind} retail/${name} belongs to cluster ${owner} and was not modified. Use a different name for one of the two clusters.`,
     );
   });
 
@@ -317,7 +319,7 @@ describe("a running cluster", () => {
     await world.run();
     expect(stored(object)).toBe(before);
     expect(tries).toBe(0);
-    expect(world.condition("Stalled").message).toContain("Secret retail/shop-tls is not ours");
+    expect(world.condition("Stalled").message).toContain("Secret retail/shop-tls is not managed by Porpoise");
     expect(world.condition("TLSValid").status).toBe("Unknown");
     expect(world.condition("Available").status).toBe("True");
   });

@@ -72,7 +72,9 @@ export function foreignObjectsText(
   if (foreign === undefined || foreign.length === 0) return undefined;
   const each = foreign.map(({ ref, cluster }) => notOursText(describeRef(ref), cluster, c));
   const isBlocked = arePodsBlocked(foreign, VOTERS);
-  return [...each, ...(isBlocked ? ["Until then no pod is made or restarted."] : [])].join(" ");
+  return [...each, ...(isBlocked ? ["No pods are created or restarted until this is resolved."] : [])].join(
+    " ",
+  );
 }
 
 /**

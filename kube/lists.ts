@@ -17,7 +17,7 @@ const BEGINNINGS = 3;
 export class TooMuch extends Error {
   constructor(mostBytes: number) {
     super(`the list is larger than ${mostBytes / 2 ** 20} MiB; delete unused objects of this kind`);
-    this.name = "TooMuch";
+    this.name = "ListTooLargeError";
   }
 }
 

@@ -116,6 +116,6 @@ export class WatchRefused extends Error {
     what: string,
   ) {
     super(`${what}: HTTP ${status}`);
-    this.name = "WatchRefused";
+    this.name = "WatchRejectedError";
   }
 }

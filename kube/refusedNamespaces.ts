@@ -4,6 +4,7 @@
  * logged immediately and then at growing intervals. This class only observes: callers keep retrying, and
  * other namespaces are unaffected.
  */
+import { computeBackoffMs } from "../lib/backoff";
 import { type Log } from "./log";
 import type { Namespaces } from "./scope";
 import { errorText } from "../api/kinds/errorText";

@@ -92,10 +92,14 @@ describe("recovery from quorum loss", () => {
 
   test.each<{ name: string; now: Parameters<typeof member>[0]; reason: RegExp }>([
     { name: "witness", now: { state: { dataless: true, mysqld: "down" } }, reason: /is a witness/ },
-    { name: "mysqld down", now: { state: { mysqld: "down" } }, reason: /does not run/ },
-    { name: "to be cloned", now: { durable: { cloning: true } }, reason: /no data of its own/ },
+    { name: "mysqld down", now: { state: { mysqld: "down" } }, reason: /is not running/ },
+    { name: "to be cloned", now: { durable: { cloning: true } }, reason: /has no usable data/ },
     { name: "diverged", now: { durable: { quarantined: `${K}:9` } }, reason: /has diverged/ },
-    { name: "no voter", now: { durable: { config: { ...config, voters: [b, c] } } }, reason: /no voter/ },
+    {
+      name: "no voter",
+      now: { durable: { config: { ...config, voters: [b, c] } } },
+      reason: /is not a voter/,
+    },
   ])("is rejected on an ineligible member: $name", async ({ now, reason }) => {
     state = member(now);
     expect(await recovery.handle({ step: "plan" })).toMatchObject({
@@ -133,7 +137,7 @@ describe("recovery from quorum loss", () => {
     expect(await reason()).toEqual({
       status: 409,
       reason:
-        "mysqld of x-0 does not run (down): it was waiting for the other members and is now starting; request the recovery plan again when it runs",
+        "mysqld is not running on x-0 (it is down): it was waiting for the other members and is now starting; request the recovery plan again when it runs",
     });
     expect(posted).toEqual([{ type: "recoveryPlanned" }]);
   });

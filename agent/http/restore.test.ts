@@ -30,14 +30,14 @@ const refusalOf = (state: State, take: "prepared" | "former", lying: Lying): str
 
 describe("rejects a data swap", () => {
   const cases: { state?: Partial<State>; take?: "former"; lying?: object; says: string }[] = [
-    { state: { dataless: true }, says: "shop-0 is a witness: it holds no data" },
-    { state: { shuttingDown: true }, says: "shop-0 is being stopped" },
+    { state: { dataless: true }, says: "shop-0 is a witness and has no data" },
+    { state: { shuttingDown: true }, says: "shop-0 is shutting down" },
     {
       state: { intent: { ...intent, stopped: false } },
-      says: "shop-0 does not know that the cluster is closed",
+      says: "shop-0 has not been notified yet that the cluster is closed to clients",
     },
-    { state: { writable: true }, says: "shop-0 has not closed yet" },
-    { state: { fencing: true }, says: "shop-0 has not closed yet" },
+    { state: { writable: true }, says: "shop-0 has not closed to clients yet" },
+    { state: { fencing: true }, says: "shop-0 has not closed to clients yet" },
     { lying: { prepared: false }, says: "shop-0 has no restored data to swap in" },
     { lying: { former: true }, says: "shop-0 still has the pre-restore data of an earlier restore" },
     { take: "former", says: "shop-0 has no pre-restore data to roll back to" },

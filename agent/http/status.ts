@@ -55,6 +55,7 @@ export function memberStatus(input: StatusInput): MemberStatus {
     phase: input.foreign ?? report.phase,
     crowd: snapshot.crowd,
     cause: report.cause,
+    causeReason: report.cause === undefined ? undefined : (snapshot.startErrorReason ?? "Other"),
     startupFailure: snapshot.startupFailure,
     unpublished: input.unpublished,
     mysqld: report.mysqld,

@@ -1,5 +1,6 @@
 /** Records a member's Kubernetes events in the background. */
 import { randomBytes } from "node:crypto";
+import { computeBackoffMs } from "../../lib/backoff";
 import { errorText } from "../../api/kinds/errorText";
 import type { Log } from "../log";
 import { sleep } from "../sleep";

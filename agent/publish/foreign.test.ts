@@ -46,14 +46,18 @@ test.each([
   {
     name: "created manually",
     metadata: { labels: { "kubernetes.io/service-name": "shop-primary" } },
-    says: /^EndpointSlice shop-primary is not ours \(no label porpoise.dev\/cluster: shop\): left alone.* Delete it/,
+    says: /^EndpointSlice shop-primary is not managed by Porpoise \(it has no label porpoise.dev\/cluster: shop\) and was not modified.* Delete it/,
   },
   {
     name: "owned by a cluster that has a pool of this name",
     metadata: { labels: cluster("sho"), annotations: { "porpoise.dev/term": "2" } },
-    says: /belongs to cluster sho: left alone.* One of the two needs another name/,
+    says: /belongs to cluster sho and was not modified.* Use a different name for one of the two clusters/,
   },
-  { name: "has another owner reference", metadata: { ownerReferences: owned("other") }, says: /is not ours/ },
+  {
+    name: "has another owner reference",
+    metadata: { ownerReferences: owned("other") },
+    says: /is not managed by Porpoise/,
+  },
 ])("reports an ownership conflict for a slice: $name", ({ metadata, says }) => {
   expect(foreignOf(metadata)).toMatch(says);
 });

@@ -5,6 +5,7 @@
  * The primary's slice is on the critical path of a failover. It is read while this member requests votes, so
  * that publishing during the promotion takes one conditional PUT on an open connection.
  */
+import { computeBackoffMs } from "../../lib/backoff";
 import { errorText } from "../../api/kinds/errorText";
 import type { Intent } from "../../api/wire/intent";
 import type { MemberRole } from "../../api/wire/memberStatus";

@@ -2,6 +2,7 @@
  * Writes a slice through whichever member reaches the API server first, because clients are waiting.
  * Concurrent writers are harmless, since only one conditional write (conditionalWrite.ts) succeeds.
  */
+import { computeBackoffMs } from "../../lib/backoff";
 import { sleep } from "../sleep";
 import type { PublishOutcome } from "./conditionalWrite";
 

@@ -2,6 +2,7 @@
  * Evaluates replication by GTID progress against the source. The channel's status is not enough: after a
  * reset it is connected, empty and free of errors, however much is missing. Times are monotonic milliseconds.
  */
+import { computeBackoffMs } from "../../lib/backoff";
 import {
   containsGtid,
   EMPTY,

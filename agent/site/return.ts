@@ -6,6 +6,7 @@
  * them, and only then does this cluster start replicating.
  */
 import { join } from "node:path";
+import { formatCount } from "../../lib/formatCount";
 import { errorText } from "../../api/kinds/errorText";
 import { instanceOfMember } from "../../api/kinds/names";
 import {

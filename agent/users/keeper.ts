@@ -2,6 +2,7 @@
  * Keeps mysqld's accounts and databases as the controller declares them, while this member is the leader. It
  * compares them immediately and then periodically, so manual changes are reverted.
  */
+import { escape } from "mysql2";
 import { errorText } from "../../api/kinds/errorText";
 import type { AccountsReport, DeclaredState } from "../../api/wire/accountsReport";
 import type { WantedAccounts } from "../../api/wire/users";
@@ -9,15 +10,15 @@ import type { Epoch } from "../topology/member";
 import { assertAcknowledged } from "../systemAccounts/acknowledged";
 import { hasForeignTables } from "../mysqld/foreignTables";
 import type { Server } from "../mysqld/server";
-import { errorNumber, type Session } from "../mysqld/session";
+import { errorNumber, killOther, type Session } from "../mysqld/session";
 import type { Decision } from "./decide";
 import { look, type Looked } from "./look";
 import { lengthKeeper } from "./passwordLength";
 import { stateOf, stillTrue } from "./report";
-import { endSessions } from "./sessions";
 
 /** Long enough for a DROP DATABASE that waits for a transaction. */
 const LIMIT_MS = 60_000;
+const KILL_TIMEOUT_MS = 10_000;
 /** Replicas need a moment to connect to a new primary. */
 const RETRY_MS = 2_000;
 /** A change that has no effect is attempted this many times before it is reported. */
@@ -118,7 +119,7 @@ export class DeclaredAccounts {
         const some = open.slice(from, from + TOGETHER);
         await this.carryOut(session, some, failed);
         const dropped = some.flatMap(({ changes }) => changes.flatMap((change) => change.dropped ?? []));
-        await endSessions(session, dropped);
+        await killOrphanedSessions(session, dropped);
       }
       // Retry once, because another resource may since have created a dependency such as a role.
       if (pass === 1) failed.clear();
@@ -191,4 +192,22 @@ export class DeclaredAccounts {
           failed.set(key, `MySQL rejected a change (${what}): ${errorText(error)}`);
       }
   }
+}
+
+/**
+ * Kills the connections of those `users` that have no account left for any host. MySQL would keep them open
+ * with all their privileges.
+ */
+async function killOrphanedSessions(session: Session, users: readonly string[]): Promise<void> {
+  if (users.length === 0) return;
+  const all = users.map((user) => escape(user)).join(", ");
+  const [accounts = [], connections = []] = await session.batch(
+    [
+      `SELECT user user FROM mysql.user WHERE user IN (${all})`,
+      `SELECT id id, user user FROM information_schema.processlist WHERE user IN (${all})`,
+    ],
+    KILL_TIMEOUT_MS,
+  );
+  const orphans = connections.filter(({ user }) => !accounts.some((one) => one["user"] === user));
+  for (const { id } of orphans) await killOther((sql) => session.query(sql, KILL_TIMEOUT_MS), Number(id));
 }

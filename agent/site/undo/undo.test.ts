@@ -32,7 +32,12 @@ const PARENTS = map("app", "parents");
 
 test.each<[string, Buffer[], string | undefined, number]>([
   ["ignores rows of the agents' tables", [map("porpoise", "nudge"), rows(TYPE.update, 0)], undefined, 1],
-  ["their account", [statement("ALTER USER 'porpoise'@'localhost' DISCARD OLD PASSWORD")], undefined, 1],
+  [
+    "ignores changes to the agents' accounts",
+    [statement("ALTER USER 'porpoise'@'localhost' DISCARD OLD PASSWORD")],
+    undefined,
+    1,
+  ],
   ["accepts an insert into a parent table", [PARENTS, rows(TYPE.insert, 0)], undefined, 0],
   ["accepts a logged cascade", [PARENTS, rows(TYPE.delete, 0x10)], undefined, 0],
   [

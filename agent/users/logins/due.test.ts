@@ -9,7 +9,7 @@ const local = { host: "localhost", byNetwork: false };
 const network = { host: "10.%", bySocket: false };
 
 const cases: { name: string; accounts: Partial<Account>[]; logins: string[] }[] = [
-  { name: "by the socket", accounts: [{}], logins: ["api@% p1 socket"] },
+  { name: "logs in through the socket", accounts: [{}], logins: ["api@% p1 socket"] },
   {
     name: "logs in with each of two passwords",
     accounts: [{ hashes: ["h1", "h2"] }],
