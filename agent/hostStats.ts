@@ -2,7 +2,7 @@
  * Disk and memory usage for the status and metrics. These are too slow to read on each request, so they are
  * sampled every few seconds.
  */
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { opendir, readFile, stat, statfs } from "node:fs/promises";
 import { join, relative } from "node:path";
 import type { MemberStatus } from "../api/wire/memberStatus";
@@ -40,7 +40,7 @@ export function watchHostStats(directory: string, everyMs = 10_000): HostStats {
       totalBytes: volume.blocks * volume.bsize,
     };
     const own = free && ownShare(free);
-    const kept = existsSync(former) ? formerBytes() : undefined;
+    const kept = (await stat(former).catch(() => undefined)) ? formerBytes() : undefined;
     disk = free && {
       ...free,
       ...(own !== undefined && { ownBytes: own }),

@@ -9,8 +9,8 @@
 import { errorText } from "../api/kinds/errorText";
 import type { MysqlPort } from "./replication/port";
 import type { ClockPort, CorePort, GatePort, PeersPort, PublisherPort, StorePort } from "./ports";
-import { leaderOf } from "./raft";
-import type { Action, Announcement, Event, State, Term, Verb } from "./raft/types";
+import { leaderOf, SAVE_POLL_MS, stepWhileSaving } from "./raft";
+import type { Action, Announcement, Durable, Event, State, Term, Verb } from "./raft/types";
 import { memberOf, stageOf } from "./raftTopology/member";
 import { emptyHistory, onDiscarded, onTransition, type History } from "./topology/history";
 import type { Log } from "./log";
@@ -137,7 +137,7 @@ class Loop implements Runner {
     for (const action of actions) {
       if (this.stopped) return;
       watch?.action(action);
-      const pending = this.carryOut(action);
+      const pending = this.carryOut(action, before.durable);
       if (pending) await pending; // Yield only for actions that must complete first.
     }
     if (before !== after) {
@@ -148,22 +148,36 @@ class Loop implements Runner {
     this.workingSince = undefined;
   }
 
-  /** A slow write blocks everything, including heartbeats, so the log must identify the disk as the cause. */
-  private async save(saved: Promise<void>): Promise<void> {
+  /** Waits for a write of the state. Only keep-alive messages are exchanged in the meantime. */
+  private async save(saved: Promise<void>, stored: Durable): Promise<void> {
     const { clock, log } = this.ports;
     const startedAt = clock.now();
-    await saved;
+    let readCount = 0;
+    const keepAlive = (): void => {
+      if (this.stopped) return;
+      const save = { stored, startedAt, queue: this.queue, readCount };
+      const [state, actions] = stepWhileSaving(this.state, save, {
+        now: clock.now(),
+        chance: clock.chance(),
+      });
+      this.state = state;
+      readCount = this.queue.length;
+      for (const action of actions) void this.carryOut(action, stored);
+      cancelPoll = clock.after(SAVE_POLL_MS, keepAlive);
+    };
+    let cancelPoll = clock.after(SAVE_POLL_MS, keepAlive);
+    await saved.finally(() => cancelPoll());
     const ms = Math.round(clock.now() - startedAt);
     if (ms > SLOW_DISK_MS)
       log.warn({ ms }, "writing state.json took a long time; the disk is slow or was full");
   }
 
   /** Starts the action. Returns a promise if later actions must wait for it. */
-  private carryOut(action: Action): Promise<void> | undefined {
+  private carryOut(action: Action, stored: Durable): Promise<void> | undefined {
     const { store, peers, mysql, gate, publisher } = this.ports;
     switch (action.do) {
       case "persist":
-        return this.save(store.save(action.durable)); // I3, I4: persisted before any response is sent.
+        return this.save(store.save(action.durable), stored); // I3, I4: persisted before any response is sent.
       case "send":
         return void peers.send(action.to, action.message);
       case "sendByName":

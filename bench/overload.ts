@@ -24,7 +24,14 @@ const LOADS = { "scale-out": scaleOutAndIn, "large-commits": commitLargeTransact
 
 async function scaleOutAndIn(): Promise<void> {
   for (const instances of [5, 3]) {
-    await kubectl(["-n", CLUSTER.namespace, "scale", "mysqlcluster", CLUSTER.name, `--replicas=${instances}`]);
+    await kubectl([
+      "-n",
+      CLUSTER.namespace,
+      "scale",
+      "mysqlcluster",
+      CLUSTER.name,
+      `--replicas=${instances}`,
+    ]);
     await awaitHealthy(CLUSTER, { deadlineMs: DEADLINE_MS, instances });
   }
 }
@@ -36,7 +43,10 @@ async function commitLargeTransactions(primary: string): Promise<void> {
   const sql = `DROP DATABASE IF EXISTS bulk; CREATE DATABASE bulk;
     CREATE TABLE bulk.t (id SERIAL PRIMARY KEY, data LONGBLOB); ${insert} ${insert}`;
   // A failover interrupts the client. The caller counts it.
-  await kubectl(["-n", CLUSTER.namespace, "exec", "-i", `${primary}-0`, "--", "sh", "-c", ROOT_CLIENT], { input: sql, timeoutMs: DEADLINE_MS }).catch((error: unknown) => note(String(error)));
+  await kubectl(["-n", CLUSTER.namespace, "exec", "-i", `${primary}-0`, "--", "sh", "-c", ROOT_CLIENT], {
+    input: sql,
+    timeoutMs: DEADLINE_MS,
+  }).catch((error: unknown) => note(String(error)));
   await sleep(WRITE_BACK_MS);
 }
 
@@ -55,7 +65,9 @@ async function main(): Promise<void> {
       await LOADS[load](before.primary);
       const after = await readLeadership();
       if (after.term !== before.term) disruptedRuns += 1;
-      note(`${run}/${runs}: ${before.primary} in term ${before.term} -> ${after.primary} in term ${after.term}`);
+      note(
+        `${run}/${runs}: ${before.primary} in term ${before.term} -> ${after.primary} in term ${after.term}`,
+      );
     }
   } finally {
     await writers.stop();

@@ -11,6 +11,9 @@ import {
   type ToSupervisor,
 } from "../supervisor/protocol";
 
+/** About 23 days, which is close to the longest delay of a Node.js timer. */
+const UNLIMITED_LEASE_MS = 2e9;
+
 export interface SupervisorListener {
   onExit(exit: Exit): void;
   onShutdown(limitMs: number): void;
@@ -25,6 +28,7 @@ interface Pending {
 
 export class SupervisorClient {
   private readonly pending = new Map<number, Pending>();
+  private hasUnlimitedLease = false;
   private lastId = 0;
   private readonly socket: Socket;
   private readonly connected: Promise<void>;
@@ -51,6 +55,7 @@ export class SupervisorClient {
 
   /** @throws Error with the supervisor's reason. */
   async request(request: Request): Promise<SupervisorState> {
+    if (request.do === "arm" && !request.armed) this.hasUnlimitedLease = false;
     await this.connected;
     const id = (this.lastId += 1);
     return new Promise((resolve, reject) => {
@@ -59,8 +64,14 @@ export class SupervisorClient {
     });
   }
 
+  /** Renews the watchdog's lease. Infinity suspends the watchdog until the next finite lease. */
   beat(forMs: number): void {
-    this.write({ do: "beat", forMs });
+    const renewal = { do: "beat", forMs: Math.min(forMs, UNLIMITED_LEASE_MS) } as const;
+    // The supervisor shortens a lease only by disarming. A single write keeps the agent from exiting halfway.
+    if (this.hasUnlimitedLease && forMs < Infinity)
+      this.write({ do: "arm", armed: false, id: 0 }, renewal, { do: "arm", armed: true, id: 0 });
+    else this.write(renewal);
+    this.hasUnlimitedLease = forMs === Infinity;
   }
 
   close(): void {
@@ -68,8 +79,8 @@ export class SupervisorClient {
     this.socket.destroy();
   }
 
-  private write(message: ToSupervisor): void {
-    this.socket.write(`${JSON.stringify(message)}\n`);
+  private write(...messages: readonly ToSupervisor[]): void {
+    this.socket.write(messages.map((message) => `${JSON.stringify(message)}\n`).join(""));
   }
 
   private onMessage(message: FromSupervisor): void {

@@ -276,7 +276,7 @@ export type Action =
   | { readonly do: "verb"; readonly term: Term; readonly verb: Verb }
   /**
    * Tells the supervisor the monotonic time at which the lease expires. Used only while mysqld may be
-   * writable.
+   * writable. Infinity suspends the watchdog until the next finite value.
    */
   | { readonly do: "lease"; readonly until: number }
   /**

@@ -1,6 +1,6 @@
 /** The individual steps of a configuration change. */
 import { computeBackoffMs } from "../../lib/backoff";
-import { sendHeartbeats } from "./sendHeartbeats";
+import { isSoleVoter, renewLease, sendHeartbeats } from "./sendHeartbeats";
 import { containsText, markerOf } from "./logComparison";
 import { chain, persist, unchanged, verb } from "./state";
 import type { Change, Configuration, Input, Leader, MemberId, Peer, State, Step } from "./types";
@@ -21,7 +21,19 @@ export function holdersOf({ role, durable }: State, { marker }: Change, ids: rea
 
 /** Persists the configuration and immediately sends it to all members. */
 export function install(state: State, config: Configuration, input: Input, left = state.durable.left): Step {
-  return chain(persist(state, { config, left }), (current) => sendHeartbeats(current, input));
+  return chain(
+    renewLease(state, input),
+    limitSoleVoterLease,
+    (current) => persist(current, { config, left }),
+    (current) => sendHeartbeats(current, input),
+  );
+}
+
+/** The watchdog must enforce the lease again before a second voter joins (I7). */
+function limitSoleVoterLease(state: State): Step {
+  const { role, writable } = state;
+  if (role.role !== "leader" || !writable || !isSoleVoter(state)) return unchanged(state);
+  return [state, [{ do: "lease", until: role.leaseUntil }]];
 }
 
 export function mark(state: State, change: Change, input: Input): Step {

@@ -3,7 +3,8 @@ import { instanceOfMember } from "../../api/kinds/names";
 import { changeMembership } from "./membership";
 import { fullK } from "./eligibleMembers";
 import { advance } from "./promotion";
-import { sendHeartbeats, leaseEnd, renewLease } from "./sendHeartbeats";
+import { computePromisedLease } from "./votePromise";
+import { isSoleVoter, sendHeartbeats, leaseEnd, renewLease } from "./sendHeartbeats";
 import { isLossy } from "./lossy";
 import { learnUuids } from "./serverUuids";
 import { chain, deadline, observe, persist, unchanged, verb, votersOf } from "./state";
@@ -113,7 +114,8 @@ export function onHeartbeatReply(state: State, reply: HeartbeatReply, input: Inp
 }
 
 /** Updates the leader's view of a member from its reply in this term. */
-function peerOf({ rounds, peers }: Leader, reply: HeartbeatReply, tuning: Tuning): Peer {
+function peerOf(leader: Leader, reply: HeartbeatReply, tuning: Tuning): Peer {
+  const { rounds, peers } = leader;
   const { from: id, round, receiving, term } = reply;
   const sentAt = rounds.find((one) => one.round === round)?.sentAt ?? -Infinity;
   const { answeredAt = -Infinity, followedAt = -Infinity, leaseUntil = -Infinity } = peers[id] ?? {};
@@ -121,7 +123,7 @@ function peerOf({ rounds, peers }: Leader, reply: HeartbeatReply, tuning: Tuning
     id,
     round,
     answeredAt: Math.max(sentAt, answeredAt),
-    leaseUntil: Math.max(sentAt + reply.patienceMs - (tuning.electionMinMs - tuning.leaseMs), leaseUntil),
+    leaseUntil: Math.max(computePromisedLease(leader, reply, tuning), leaseUntil),
     receiving,
     via: reply.via,
     received: reply.received,
@@ -156,6 +158,7 @@ export function onLeaseEnd(state: State, input: Input): Step {
   if (role.role !== "leader") return unchanged(deadline(state, { lease: undefined }));
   const end = leaseEnd(role, role.leaseUntil, state);
   if (input.now < end) return unchanged(deadline(state, { lease: end }));
+  if (isSoleVoter(state)) return renewLease(state, input);
   return retire(
     state,
     { cause: "stalled", reason: "a majority of voters did not respond to heartbeats in time" },

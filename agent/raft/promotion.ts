@@ -14,7 +14,7 @@
  * and the node proxies work in parallel. Until it opens, mysqld rejects clients (offline_mode) and no other
  * member serves them (I7).
  */
-import { sendHeartbeats } from "./sendHeartbeats";
+import { buildLeaseAction, sendHeartbeats } from "./sendHeartbeats";
 import { changeMembership } from "./membership";
 import { stillAcknowledging } from "./stopAcknowledging";
 import { onStop, retire } from "./transfer";
@@ -80,7 +80,7 @@ export function advance(state: State, input: Input): Step {
   if (role.phase === "leasing" && role.leaseUntil > input.now) {
     const actions = (current: State): Action[] => [
       { do: "watchdog", armed: true },
-      { do: "lease", until: role.leaseUntil },
+      buildLeaseAction(state, role.leaseUntil),
       verb(current, { verb: "open" }),
     ];
     return chain(enter(state, "opening"), (current) => [

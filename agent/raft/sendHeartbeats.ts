@@ -3,7 +3,16 @@ import { instanceOfMember } from "../../api/kinds/names";
 import { electionQuorum } from "../../api/plan/quorum";
 import { isAlive } from "./eligibleMembers";
 import { hasUuids, knownUuids, uuidsAt } from "./serverUuids";
-import { chain, envelope, isClosedToClients, otherVoters, recipients, unchanged, votersOf } from "./state";
+import {
+  chain,
+  envelope,
+  isClosedToClients,
+  isVoter,
+  otherVoters,
+  recipients,
+  unchanged,
+  votersOf,
+} from "./state";
 import type { Action, Heartbeat, Input, Leader, MemberId, State, Step } from "./types";
 import { longestWaitMs, promisedLease } from "./votePromise";
 import { silenceAt } from "./zones";
@@ -23,8 +32,7 @@ const ASK_MS = 50;
 export function sendHeartbeats(state: State, input: Input): Step {
   const { role } = state;
   if (role.role !== "leader") return unchanged(state);
-  const round = role.round + 1;
-  const rounds = [...role.rounds.slice(1 - ROUNDS_KEPT), { round, sentAt: input.now }];
+  const { round, rounds } = startRound(role, input.now);
   const silence = silenceAt(state, role, { round, now: input.now });
   const next: State = {
     ...state,
@@ -42,6 +50,11 @@ export function sendHeartbeats(state: State, input: Input): Step {
   }));
   const calls = membersWithoutId(next, known).map((to): Action => ({ do: "sendByName", to, message }));
   return chain([next, [...sends, ...calls]], (current) => renewLease(current, input));
+}
+
+/** Numbers the next round of heartbeats or keep-alive messages and records its start time. */
+export function startRound({ round, rounds }: Leader, now: number): Pick<Leader, "round" | "rounds"> {
+  return { round: round + 1, rounds: [...rounds.slice(1 - ROUNDS_KEPT), { round: round + 1, sentAt: now }] };
 }
 
 const heartbeatIntervalMs = ({ executed }: Leader, { tuning }: State): number =>
@@ -136,8 +149,16 @@ export function renewLease(state: State, input: Input): Step {
     role: { ...role, leaseUntil },
     deadlines: { ...state.deadlines, lease: leaseEnd(role, leaseUntil, state) },
   };
-  return [next, state.writable ? [{ do: "lease", until: leaseUntil }] : []];
+  return [next, state.writable ? [buildLeaseAction(state, leaseUntil)] : []];
 }
+
+/** No other member can be elected in place of the only voter, so its lease need not expire (I7). */
+export const isSoleVoter = (state: State): boolean => isVoter(state) && otherVoters(state).length === 0;
+
+export const buildLeaseAction = (state: State, leaseUntil: number): Action => ({
+  do: "lease",
+  until: isSoleVoter(state) ? Infinity : leaseUntil,
+});
 
 /**
  * Until it opens, a leader may wait for a majority for as long as the maximum promise, because it is closed

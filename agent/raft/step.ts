@@ -55,6 +55,7 @@ import {
   onTurnLimit,
 } from "./transfer";
 import { onRecoverTimeout, onRecoveryPlanned } from "./startWithTail";
+import { onKeepAlive, onKeepAliveReply } from "./keepAlive";
 import { afterPublishing, onClosedAhead } from "./turnAhead";
 import { answerPreVotes, continueBallot, decide, onPreVote, onVote } from "./vote";
 import type { Action, Event, Input, MarkerRequest, Message, State, Step, VerbName } from "./types";
@@ -207,6 +208,8 @@ const receivers: Receivers = {
   voteReply: onVoteReply,
   heartbeat: onHeartbeat,
   heartbeatReply: onHeartbeatReply,
+  keepAlive: onKeepAlive,
+  keepAliveReply: onKeepAliveReply,
   timeoutNow: onTimeoutNow,
   markerRequest: (state, request) =>
     state.role.role === "leader" && state.role.phase === "open" && request.term === state.durable.term

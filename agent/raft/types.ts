@@ -8,7 +8,8 @@
  * The caller's contract:
  *
  *  1. Actions are executed in the order given. A `persist` is flushed to disk before any later `send` of the
- *     same or a later step (I3, I4), and before the next event is handled.
+ *     same or a later step (I3, I4), and before the next event is handled. During the write, the caller
+ *     polls `stepWhileSaving` and executes its actions immediately.
  *  2. A mysqld action (`verb`) is started in order but not awaited. Its result returns as the corresponding
  *     event, with the `term` that it was started with. Each action has exactly one result, which may be
  *     `failed`. `clone` also emits `discarded` before it removes data that no leader has. `stopReceiver` and
@@ -167,6 +168,8 @@ export interface Leader {
   readonly round: number;
   /** The send times of recent heartbeat rounds, oldest first. */
   readonly rounds: readonly { readonly round: number; readonly sentAt: number }[];
+  /** When keep-alive messages were last sent. */
+  readonly keepAliveAt?: number;
   readonly leaseUntil: number;
   /** The number of known server UUIDs, and the first round that carried that many. */
   readonly uuids?: { readonly count: number; readonly since: number };

@@ -151,3 +151,13 @@ export const lastCandidacyBy = ({ tuning }: State, { peers }: Leader): number =>
   );
   return Math.max(-Infinity, ...waits.filter(Number.isFinite));
 };
+
+/** Returns the lease expiry that one follower's reply supports: its promise, less the time that fencing takes. */
+export function computePromisedLease(
+  { rounds }: Leader,
+  reply: { readonly round: number; readonly patienceMs: number },
+  { electionMinMs, leaseMs }: Tuning,
+): number {
+  const sentAt = rounds.find(({ round }) => round === reply.round)?.sentAt ?? -Infinity;
+  return sentAt + reply.patienceMs - (electionMinMs - leaseMs);
+}

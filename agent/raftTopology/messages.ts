@@ -3,7 +3,13 @@ import { RAFT_MESSAGES, type Message } from "../../api/wire/raft";
 import { messageIn } from "../../api/wire/schema";
 
 /** For these types, the newest message contains everything that older ones did. */
-const NEWEST_WINS: ReadonlySet<Message["type"]> = new Set(["heartbeat", "heartbeatReply", "hello"]);
+const NEWEST_WINS: ReadonlySet<Message["type"]> = new Set([
+  "heartbeat",
+  "heartbeatReply",
+  "keepAlive",
+  "keepAliveReply",
+  "hello",
+]);
 
 /**
  * Returns the kind by which the send queue replaces older messages (agent/peers), or undefined if each must

@@ -218,11 +218,13 @@ export class Mysqld {
       clearTimeout(this.timer);
       this.timer = undefined;
     } else if (this.timer === undefined) {
-      this.timer = setTimeout(() => this.look(), left);
+      // If this process was delayed, renewals may be waiting in its socket. Node.js reads them after the timers.
+      this.timer = setTimeout(() => setImmediate(() => this.look()), left);
     }
   }
 
   private look(): void {
+    clearTimeout(this.timer);
     this.timer = undefined;
     if (msLeft(this.watchdog, performance.now()) !== 0) return this.schedule();
     this.watchdog = DISARMED;

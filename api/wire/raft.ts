@@ -209,6 +209,16 @@ export const RAFT_MESSAGES = {
     health: HEALTH,
   }),
 
+  /** Renews only the lease, while a member waits for its disk. Agents before 0.4.0 reject both messages. */
+  keepAlive: fields({ type: literal("keepAlive"), ...ENVELOPE, term: count, round: count }),
+  keepAliveReply: fields({
+    type: literal("keepAliveReply"),
+    ...ENVELOPE,
+    term: count,
+    round: count,
+    patienceMs: number,
+  }),
+
   timeoutNow: fields({
     type: literal("timeoutNow"),
     ...ENVELOPE,
@@ -250,6 +260,8 @@ export type PreVoteReply = Messages["preVoteReply"];
 export type VoteReply = Messages["voteReply"];
 export type Heartbeat = Messages["heartbeat"];
 export type HeartbeatReply = Messages["heartbeatReply"];
+export type KeepAlive = Messages["keepAlive"];
+export type KeepAliveReply = Messages["keepAliveReply"];
 export type TimeoutNow = Messages["timeoutNow"];
 export type MarkerRequest = Messages["markerRequest"];
 export type MarkerReply = Messages["markerReply"];

@@ -6,6 +6,7 @@ import { createConnection, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { SupervisorClient } from "../../agent/mysqld/supervisorClient";
 import { writeHolder } from "../../agent/supervisor/holder";
 import compiled from "../../agent/supervisor/holder.json";
 import { compileHolder, gccVersion, sourceDigest } from "../../images/holder";
@@ -122,6 +123,37 @@ test("I7: an armed mysqld without a beat is killed; one that is not armed lives"
     wanted: false,
     watchdog: true,
   });
+});
+
+test("I7: an unlimited lease suspends the watchdog until the next finite lease", async () => {
+  await start("sleep 60");
+  await connect();
+  const pid = await startMysqld("exec sleep 60");
+  const exits = [];
+  const listener = { onExit: (event) => exits.push(event), onShutdown() {}, onLost() {} };
+  const client = new SupervisorClient(join(directory, "sup.sock"), listener);
+  client.beat(Infinity);
+  await client.request({ do: "arm", armed: true });
+  await sleep(900);
+  expect(await client.request({ do: "state" })).toMatchObject({ pid, armed: true });
+  client.beat(100);
+  await waitUntil("the watchdog", () => exits.length > 0);
+  client.close();
+  expect(exits).toMatchObject([{ pid, watchdog: true }]);
+});
+
+test("a supervisor that was paused reads pending lease renewals before it kills mysqld", async () => {
+  await start("sleep 60");
+  await connect();
+  const pid = await startMysqld("exec sleep 60");
+  socket?.write(`${JSON.stringify({ do: "beat", forMs: 2_000 })}\n`);
+  await ask({ do: "arm", armed: true });
+  supervisor.kill("SIGSTOP");
+  await sleep(2_200);
+  socket?.write(`${JSON.stringify({ do: "beat", forMs: 60_000 })}\n`);
+  supervisor.kill("SIGCONT");
+  expect(await ask({ do: "state" })).toMatchObject({ state: { pid, armed: true } });
+  await ask({ do: "signal", signal: "SIGKILL" });
 });
 
 test("I7: the lease of an agent that is gone still runs out", async () => {

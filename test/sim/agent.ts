@@ -13,6 +13,7 @@ import type {
   Announcement,
   Tuning,
 } from "../../agent/raft";
+import { SAVE_POLL_MS, stepWhileSaving } from "../../agent/raft";
 import type { Clock } from "./clock";
 import { Port, type PortHost } from "./port";
 import type { Random } from "./random";
@@ -61,6 +62,7 @@ export class AgentProcess {
   private actions: Action[] = [];
   private busy = false;
   private writing: Durable | undefined;
+  private storedBeforeStep: Durable;
   private timerAt: number | undefined;
 
   constructor(
@@ -68,6 +70,7 @@ export class AgentProcess {
     durable: Durable,
   ) {
     this.zero = host.random.between(0, 50_000);
+    this.storedBeforeStep = durable;
     this.bootedAt = host.clock.now;
     this.state = host.core.initialState(durable, host.tuning, host.dataless);
     this.port = new Port({
@@ -135,6 +138,7 @@ export class AgentProcess {
     const before = this.state;
     const input: Input = { now: this.localNow, chance: this.host.random.next() };
     const step = this.host.core.step(before, event, input);
+    this.storedBeforeStep = before.durable;
     this.state = step[0];
     if (this.state.durable.term > before.durable.term) this.port.supersede(this.state.durable.term);
     this.actions = [...step[1]];
@@ -149,6 +153,7 @@ export class AgentProcess {
       case "persist":
         if (host.diskFull()) return true;
         this.writing = action.durable;
+        this.keepAliveWhileWriting(this.localNow, 0);
         return this.pause(host.diskDelay(), () => {
           this.writing = undefined;
           host.stored(action.durable);
@@ -185,6 +190,22 @@ export class AgentProcess {
         host.exit(action.clean);
         return false;
     }
+  }
+
+  private keepAliveWhileWriting(startedAt: number, readCount: number): void {
+    const { host, writing } = this;
+    host.clock.after(SAVE_POLL_MS, () => {
+      if (this.writing !== writing) return;
+      if (host.stalledUntil() > host.clock.now) return this.keepAliveWhileWriting(startedAt, readCount);
+      const save = { stored: this.storedBeforeStep, startedAt, queue: this.events, readCount };
+      const [state, actions] = stepWhileSaving(this.state, save, {
+        now: this.localNow,
+        chance: host.random.next(),
+      });
+      this.state = state;
+      for (const action of actions) this.carryOut(action);
+      this.keepAliveWhileWriting(startedAt, this.events.length);
+    });
   }
 
   private pause(ms: number, then: () => void): boolean {

@@ -43,6 +43,8 @@ export class Member {
   /** The supervisor, whose watchdog kills mysqld, stands still with the rest of the machine. */
   frozenUntil = 0;
   slowDiskUntil = 0;
+  /** The range of the time that one write takes while the disk is slow. */
+  slowWriteMs: readonly [number, number] = [50, 600];
   failingUntil = 0;
   hangingUntil = 0;
   /** Verbs that fail here whatever the schedule says. */
@@ -256,7 +258,8 @@ export class Member {
   // ------------------------------------------------------------ supervisor
 
   private beat(until: number): void {
-    this.leaseUntil = until;
+    // Like the supervisor, the model shortens only an unlimited lease.
+    this.leaseUntil = this.armed && this.leaseUntil < Infinity ? Math.max(this.leaseUntil, until) : until;
     this.watch();
   }
 
@@ -267,7 +270,7 @@ export class Member {
   }
 
   private watch(): void {
-    if (!this.armed) return;
+    if (!this.armed || this.leaseUntil === Infinity) return;
     const endsAt = (): number =>
       Math.max(this.leaseUntil, this.armedAt + 50, this.frozenUntil) + WATCHDOG_GRACE_MS;
     this.sim.clock.at(endsAt(), () => {
@@ -344,7 +347,8 @@ export class Member {
         fateOf: (verb) => this.fateOf(verb),
       },
       stalledUntil: () => this.stalledUntil,
-      diskDelay: () => (clock.now < this.slowDiskUntil ? random.between(50, 600) : random.between(0.1, 3)),
+      diskDelay: () =>
+        clock.now < this.slowDiskUntil ? random.between(...this.slowWriteMs) : random.between(0.1, 3),
       stored: (durable) => this.store(durable),
       send: (to, message) => sim.send(name, to, message),
       beat: (until) => this.beat(until),
