@@ -20,7 +20,10 @@ const WRITE_BACK_MS = 60_000;
 const ROOT_CLIENT = `cd /etc/porpoise/secrets/root && export MYSQL_PWD="$(cat password)" &&
   exec mysql -S /run/mysqld/mysqld.sock -u "$(cat username)"`;
 
-const LOADS = { "scale-out": scaleOutAndIn, "large-commits": commitLargeTransactions };
+const LOADS: Record<"scale-out" | "large-commits", (primary: string) => Promise<void>> = {
+  "scale-out": scaleOutAndIn,
+  "large-commits": commitLargeTransactions,
+};
 
 async function scaleOutAndIn(): Promise<void> {
   for (const instances of [5, 3]) {
