@@ -1,7 +1,4 @@
-/**
- * Passwords that are changed in their Secrets while the cluster runs: the files of all members change in
- * place.
- */
+/** Tests built-in accounts and password changes in the mounted Secrets of a running cluster. */
 import { mkdir, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
@@ -28,7 +25,8 @@ async function logsIn(member: Member, account: { username: string; password: str
 }
 
 /**
- * On a busy machine the fence before it may have killed mysqld, which may have to make its own tables again.
+ * Starts mysqld first: on a busy machine the preceding fence may have killed it, and it may have to recreate
+ * its system tables.
  */
 async function lead(term: number): Promise<void> {
   await leader.run(0, { verb: "startMysqld" }, 4 * BOOT_MS);
@@ -38,18 +36,20 @@ async function lead(term: number): Promise<void> {
   await leader.run(term, { verb: "open" });
 }
 
-test("accounts that cannot be made at the opening are made when they can be", async () => {
+test("retries accounts that cannot be created during promotion", async () => {
   const inTheWay = join(leader.directory, "mysql", SECRETS.app.database);
   await mkdir(inTheWay);
   await lead(1);
-  await waitUntil("it is told", () => leader.logged.some((line) => line.startsWith("accounts not made")));
-  // Whoever comes after the refused one is made all the same.
+  await waitUntil("the failure to be logged", () =>
+    leader.logged.some((line) => line.startsWith("accounts not made")),
+  );
+  // The accounts after the failed one are still created.
   expect(leader.logged.some((line) => /^account made .*system:/.test(line))).toBe(true);
   await rmdir(inTheWay);
-  await waitUntil("the application gets in", () => logsIn(leader, SECRETS.app));
+  await waitUntil("the application to log in", () => logsIn(leader, SECRETS.app));
 });
 
-test("a new primary whose pod has the former Secret yet does not bring the former password back", async () => {
+test("a new primary with a stale Secret does not restore the previous password immediately", async () => {
   const newer = { ...SECRETS.app, password: "newer" };
   const made = (): number => leader.logged.filter((line) => /^account made .*app:app/.test(line)).length;
   await waitUntil("the first password", () => made() === 1);
@@ -62,11 +62,11 @@ test("a new primary whose pod has the former Secret yet does not bring the forme
   const isTold = (): boolean => leader.logged.slice(from).some((line) => /older Secret/.test(line));
   await waitUntil("it is told", isTold);
   expect([await logsIn(leader, newer), await logsIn(leader, SECRETS.app)]).toEqual([true, false]);
-  // Nobody's kubelet takes so long: the user wants it back.
+  // No kubelet takes this long to refresh a Secret, so the user must have reverted the password.
   await waitUntil("the former password works", () => logsIn(leader, SECRETS.app));
 });
 
-test("an account that is gone, and whose rights stayed, is made again by the next primary", async () => {
+test("the next primary recreates a deleted account whose privileges remain", async () => {
   const { username } = SECRETS.app;
   await leader.sql(`DELETE FROM mysql.user WHERE user = '${username}'`);
   await leader.sql("FLUSH PRIVILEGES");
@@ -74,26 +74,26 @@ test("an account that is gone, and whose rights stayed, is made again by the nex
   expect(await leader.sql(rights)).toEqual([{ stayed: 1 }]);
   await leader.run(3, { verb: "fence" });
   await lead(3);
-  await waitUntil("the application gets in", () => logsIn(leader, SECRETS.app));
+  await waitUntil("the application to log in", () => logsIn(leader, SECRETS.app));
 });
 
-test("a member that lacks MySQL's own tables of accounts fails in one election, and has them in the next", async () => {
+test("a member without grant tables fails one promotion and recreates them before the next", async () => {
   await leader.sql("DROP TABLE mysql.user");
   await leader.run(4, { verb: "drain" });
   const reason = expect.stringMatching(/tables of accounts .* mysqld was killed/) as string;
   expect(await leader.tryRun(4, { verb: "arm", k: 0 })).toMatchObject({ type: "failed", reason });
   await lead(5);
-  await waitUntil("the application gets in", () => logsIn(leader, SECRETS.app));
+  await waitUntil("the application to log in", () => logsIn(leader, SECRETS.app));
 });
 
-test("another password of the application works within 15 s, without a failover", async () => {
+test("a changed application password works within 15 s, without a failover", async () => {
   const cluster = await Cluster.start({ net: 29, members: 1, template: true, ...PATIENT });
   try {
     const primary = await cluster.settled();
     await waitUntil("the first password works", () => appLogsIn(primary, ACCOUNTS.app.password));
     const { term } = await primary.status();
     await writeFile(join(cluster.directory, "secrets/app/password"), "another's");
-    await waitUntil("the other one works", () => appLogsIn(primary, "another's"), 15_000);
+    await waitUntil("the new password to work", () => appLogsIn(primary, "another's"), 15_000);
     expect(await appLogsIn(primary, ACCOUNTS.app.password)).toBe(false);
     expect((await primary.status()).term).toBe(term);
   } finally {

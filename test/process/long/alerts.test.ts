@@ -1,4 +1,6 @@
-/** Each alert fires by its cause, and none in a quiet hour: by `promtool`, as Debian has it. */
+/**
+ * Uses Debian's `promtool` to check that each alert fires for its cause and none fires on a healthy cluster.
+ */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -22,16 +24,16 @@ function promtool(...words: readonly string[]): string {
   return execFileSync(program, [...leading, ...words], { cwd: folder, encoding: "utf8", stdio: "pipe" });
 }
 
-/** For all clusters, and for one alone. */
+/** Checks the rules for all clusters and the rules scoped to one cluster. */
 test.each([
   ["all.yaml", undefined],
   ["one.yaml", { namespace: "retail", cluster: "shop" }],
-])("promtool takes the rules: %s", (file, scope) => {
+])("promtool accepts the alert rules in %s", (file, scope) => {
   writeFileSync(join(folder, file), dump({ groups: [...clusterGroups(scope), ...installationGroups()] }));
   expect(promtool("check", "rules", file)).toContain("SUCCESS");
 });
 
-/** Half a minute between two samples; five where it takes days. */
+/** Samples are 30 seconds apart, or five minutes for scenarios that last days. */
 const STEPS = { short: 30, long: 300 } as const;
 type Pace = keyof typeof STEPS;
 
@@ -39,7 +41,7 @@ const secondsOf = (time: string): number => Number.parseInt(time, 10) * (time.en
 const paceOf = (after: string): Pace => (secondsOf(after) > 3 * 3_600 ? "long" : "short");
 const woken = (name: string): string => `count(ALERTS{alertname=~"${name}",alertstate="firing"}) > bool 0`;
 
-/** In `promtool`'s words for what is there at that time; `isWoken`: whether such an alert fires. */
+/** Builds a `promtool` test case that checks whether the alert is firing at time `after`. */
 function scene(name: string, { series, after, spares }: Cause, isWoken: boolean) {
   const seconds = STEPS[paceOf(after)];
   const samples = String(Math.ceil(secondsOf(after) / seconds) + 1);
@@ -59,17 +61,20 @@ function scene(name: string, { series, after, spares }: Cause, isWoken: boolean)
   };
 }
 
-test("each has a cause here", () => expect(Object.keys(CAUSES).sort()).toEqual([...ALERTS].sort()));
+test("every alert has a test scenario", () => expect(Object.keys(CAUSES).sort()).toEqual([...ALERTS].sort()));
 
-test.each(["short", "long"] as const)("each fires by its cause; a quiet time wakes nobody: %s", (pace) => {
-  const quiet = pace === "short" ? ["10m", "2h"] : ["30h"];
-  const tests = [
-    ...quiet.map((after) => scene("a quiet time", { series: {}, after }, false)),
-    ...Object.entries(CAUSES)
-      .filter(([, { after }]) => paceOf(after) === pace)
-      .map(([name, cause]) => scene(name, cause, true)),
-  ];
-  const rules = { rule_files: ["one.yaml"], evaluation_interval: `${STEPS[pace]}s`, tests };
-  writeFileSync(join(folder, `${pace}.yaml`), dump(rules, { lineWidth: -1 }));
-  expect(promtool("test", "rules", `${pace}.yaml`)).toContain("SUCCESS");
-});
+test.each(["short", "long"] as const)(
+  "alerts fire for their cause and not on a healthy cluster (%s scenarios)",
+  (pace) => {
+    const quiet = pace === "short" ? ["10m", "2h"] : ["30h"];
+    const tests = [
+      ...quiet.map((after) => scene("a quiet time", { series: {}, after }, false)),
+      ...Object.entries(CAUSES)
+        .filter(([, { after }]) => paceOf(after) === pace)
+        .map(([name, cause]) => scene(name, cause, true)),
+    ];
+    const rules = { rule_files: ["one.yaml"], evaluation_interval: `${STEPS[pace]}s`, tests };
+    writeFileSync(join(folder, `${pace}.yaml`), dump(rules, { lineWidth: -1 }));
+    expect(promtool("test", "rules", `${pace}.yaml`)).toContain("SUCCESS");
+  },
+);

@@ -1,4 +1,4 @@
-/** An API server with the module, as other tests use them (testkit/apiserver/). */
+/** Tests the harness that runs the module against a real API server (testkit/apiserver/). */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startModule, type Module } from "../../../testkit/apiserver/module";
 import {
@@ -27,7 +27,7 @@ afterAll(async () => {
 const cluster = (name: string, spec: object = {}): string =>
   JSON.stringify({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata: { name }, spec });
 
-test("the controller makes a cluster's StatefulSets", async () => {
+test("the controller creates a cluster's StatefulSets", async () => {
   await kubectl(api.kubeconfig, ["-n", "default", "apply", "-f", "-"], cluster("shop"));
   const query = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: "default" };
   const kube = kubeOf(api.kubeconfig);
@@ -36,7 +36,7 @@ test("the controller makes a cluster's StatefulSets", async () => {
   expect(sets.map(({ metadata }) => metadata.name).sort()).toEqual(["shop-0", "shop-1", "shop-2"]);
 });
 
-test("the webhook denies what is Porpoise's own", async () => {
+test("the webhook rejects an operator-managed MySQL option", async () => {
   const applied = kubectl(
     api.kubeconfig,
     ["-n", "default", "apply", "-f", "-"],
@@ -45,9 +45,9 @@ test("the webhook denies what is Porpoise's own", async () => {
   await expect(applied).rejects.toThrow("spec.config.log_bin: belongs to Porpoise; got OFF. Remove it.");
 });
 
-test("kubectl diff shows the plan beside the difference; a creation is planned where it is only tried", async () => {
+test("kubectl diff prints the change plan, and so does a dry-run creation", async () => {
   const diff = kubectl(api.kubeconfig, ["-n", "default", "diff", "-f", "-"], cluster("shop", { image: "x" }));
-  // It ends with 1 when there is a difference.
+  // kubectl diff exits with code 1 when there is a difference.
   await expect(diff).rejects.toThrow("plan: restart: shop-2, shop-1, shop-0, whoever leads then last");
   const tried = kubectl(
     api.kubeconfig,
@@ -57,14 +57,14 @@ test("kubectl diff shows the plan beside the difference; a creation is planned w
   await expect(tried).rejects.toThrow("plan: add: trial-0, trial-1, trial-2; voters 0 -> 3");
 });
 
-test("the module's account is refused nothing", () => {
+test("RBAC denies no request from the module's service accounts", () => {
   const ours = api.audit().filter(({ user }) => /:pepr-porpoise(-watcher)?$/.test(user.username));
   expect(ours.length).toBeGreaterThan(10);
   const refused = ours.filter(({ responseStatus }) => responseStatus?.code === 403);
   expect(refused.map(({ verb, requestURI }) => `${verb} ${requestURI}`)).toEqual([]);
 });
 
-test("one that ends leaves no process", async () => {
+test("stopping the API server leaves no process behind", async () => {
   const other = await startApiServer();
   await other.stop();
   for (const pid of Object.values(other.pids)) expect(() => process.kill(pid, 0)).toThrow("ESRCH");

@@ -1,4 +1,4 @@
-/** What an application's account may do on a fresh cluster, as it comes. */
+/** Tests what the application account can do on a new cluster with default settings. */
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Cluster, connectApp } from "../../../testkit/process/cluster";
@@ -24,7 +24,7 @@ afterAll(async () => {
 
 const rows = async (sql: string): Promise<unknown> => (await app.query(sql))[0];
 
-test("triggers, functions, procedures and events", async () => {
+test("the application can create triggers, functions, procedures and events", async () => {
   await app.query("CREATE TRIGGER seen BEFORE INSERT ON visits FOR EACH ROW SET NEW.seen = NEW.id + 1");
   await app.query("CREATE FUNCTION twice(n INT) RETURNS INT RETURN 2 * n");
   await app.query("CREATE PROCEDURE visit(id INT) INSERT INTO visits (id) VALUES (twice(id))");
@@ -34,7 +34,7 @@ test("triggers, functions, procedures and events", async () => {
 });
 
 test.each(["MyISAM", "MEMORY", "ARCHIVE", "BLACKHOLE", "CSV"])(
-  "a table that names %s becomes one of InnoDB, with a warning",
+  "a table with ENGINE=%s is created as InnoDB, with a warning",
   async (engine) => {
     await app.query(`CREATE TABLE t_${engine} (id INT NOT NULL) ENGINE=${engine}`);
     expect(await rows("SHOW WARNINGS")).toContainEqual({
@@ -49,13 +49,13 @@ test.each(["MyISAM", "MEMORY", "ARCHIVE", "BLACKHOLE", "CSV"])(
   },
 );
 
-test("a temporary table in memory", async () => {
+test("the application can create a temporary MEMORY table", async () => {
   await app.query("CREATE TEMPORARY TABLE basket (id INT) ENGINE=MEMORY");
   await app.query("INSERT INTO basket VALUES (1)");
   expect(await rows("SELECT id FROM basket")).toEqual([{ id: 1 }]);
 });
 
-test("all of it is on the replicas", async () => {
+test("the application's tables and routines are replicated", async () => {
   const count =
     "SELECT (SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = 'app' AND engine = 'InnoDB') tables, (SELECT COUNT(*) FROM information_schema.routines WHERE routine_schema = 'app') routines";
   for (const instance of cluster.instances)

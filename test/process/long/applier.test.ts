@@ -1,4 +1,4 @@
-/** A replica whose applier stopped by an error: it goes on by itself when the cause is gone. */
+/** Tests recovery from applier errors and the reported causes of replication lag. */
 import path from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, test } from "vitest";
@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-/** Statements past replication and read_only, on one connection, as nobody should. */
+/** Runs a statement directly on a replica, bypassing the binary log and super_read_only. */
 async function behindItsBack(instance: Instance, statement: string): Promise<void> {
   const { username: user, password } = ACCOUNTS.system;
   const socketPath = path.join(instance.directory, "run/mysqld.sock");
@@ -35,7 +35,7 @@ async function behindItsBack(instance: Instance, statement: string): Promise<voi
 const applier = async (instance: Instance): Promise<unknown> =>
   (await instance.sql("SHOW REPLICA STATUS"))[0]?.["Replica_SQL_Running"];
 
-test("a table that is in the way is removed: the replica catches up, nobody started it", async () => {
+test("the applier restarts automatically once a conflicting table is dropped", async () => {
   const primary = await cluster.settled();
   const replica = cluster.instances.find((each) => each !== primary);
   if (!replica) throw new Error("no replica");
@@ -45,7 +45,7 @@ test("a table that is in the way is removed: the replica catches up, nobody star
   await client.query("INSERT INTO app.in_the_way VALUES (1, 2)");
   client.destroy();
   await waitUntil("the applier stops", async () => (await applier(replica)) === "No");
-  await waitUntil("it serves no reads", async () => (await replica.probe("/replica")) === 503);
+  await waitUntil("the replica to stop serving reads", async () => (await replica.probe("/replica")) === 503);
   await behindItsBack(replica, "DROP TABLE app.in_the_way");
   await waitUntil("the applier runs", async () => (await applier(replica)) === "Yes");
   await cluster.settled({ ready: 3 });
@@ -53,13 +53,13 @@ test("a table that is in the way is removed: the replica catches up, nobody star
   await waitUntil("the row", async () => (await rows()).length === 1);
 });
 
-/** What the status of some replica says of why it is behind. */
+/** Returns the causes of replication lag that the members report. */
 const cause = async (): Promise<string> =>
   (await Promise.all(cluster.instances.map((each) => each.status().catch(() => undefined))))
     .map((status) => status?.lagsFor ?? "")
     .join("");
 
-test("a report left open on a replica keeps its applier out: the status names the table, who it is, and how to end it", async () => {
+test("reports the table, the connection and the remedy when an open transaction blocks the applier", async () => {
   const primary = await cluster.settled();
   const replica = cluster.instances.find((each) => each !== primary);
   if (!replica) throw new Error("no replica");
@@ -72,14 +72,14 @@ test("a report left open on a replica keeps its applier out: the status names th
   const says = new RegExp(
     `waits for table app.report that connection ${reader.threadId} of app has used since .*kill_connection.${reader.threadId}`,
   );
-  await waitUntil("it is told", async () => says.test(await cause()));
+  await waitUntil("the lag cause to be reported", async () => says.test(await cause()));
   reader.destroy();
   await waitUntil("the column", () => replica.sql("SELECT note FROM app.report").then(() => true));
-  await waitUntil("nothing is told", async () => (await cause()) === "");
+  await waitUntil("the lag cause to clear", async () => (await cause()) === "");
   writer.destroy();
 });
 
-test("rows that a session on a replica keeps locked are told, too", async () => {
+test("reports row locks on a replica that block the applier", async () => {
   const primary = await cluster.settled();
   const replica = cluster.instances.find((each) => each !== primary);
   if (!replica) throw new Error("no replica");
@@ -91,12 +91,12 @@ test("rows that a session on a replica keeps locked are told, too", async () => 
   await reader.query("SELECT * FROM app.locked FOR SHARE");
   await writer.query("UPDATE app.locked SET v = 2");
   const says = `waits for rows of app.locked that connection ${reader.threadId} of app`;
-  await waitUntil("it is told", async () => (await cause()).includes(says));
+  await waitUntil("the lag cause to be reported", async () => (await cause()).includes(says));
   reader.destroy();
   writer.destroy();
 });
 
-test("changes of a table without a primary key: the status names the table and the reason", async () => {
+test("reports a table without a primary key as the cause of replication lag", async () => {
   const primary = await cluster.settled();
   const writer = await primary.connect();
   await writer.query("CREATE TABLE app.keyless (v INT, pad CHAR(200))");
@@ -104,16 +104,16 @@ test("changes of a table without a primary key: the status names the table and t
   const rows = "WITH RECURSIVE n (v) AS (SELECT 1 UNION ALL SELECT v + 1 FROM n WHERE v < 60000)";
   await writer.query(`INSERT INTO app.keyless ${rows} SELECT v, 'x' FROM n`);
   await writer.query("DELETE FROM app.keyless WHERE v % 2 = 0");
-  await waitUntil("it is told", async () =>
+  await waitUntil("the lag cause to be reported", async () =>
     /applies changes of app.keyless, .* no primary key/.test(await cause()),
   );
   await writer.query("DROP TABLE app.keyless");
-  // What configure.md advises.
+  // Apply the setting that configure.md recommends.
   await cluster.putIntent({ onlineConfig: { sql_generate_invisible_primary_key: "ON" } });
   const key =
     "SELECT COUNT(*) n FROM information_schema.statistics WHERE table_name = 'keyed' AND index_name = 'PRIMARY'";
   const create = async (): Promise<boolean> => {
-    const later = await primary.connect(); // Sessions have the value of their beginning.
+    const later = await primary.connect(); // A session keeps the value it started with.
     await later.query("DROP TABLE IF EXISTS app.keyed");
     await later.query("CREATE TABLE app.keyed (v INT)");
     later.destroy();
@@ -121,6 +121,6 @@ test("changes of a table without a primary key: the status names the table and t
   };
   await waitUntil("a table has a key", create);
   for (const each of cluster.instances)
-    await waitUntil(`${each.name} has it`, async () => (await each.sql(key))[0]?.["n"] === 1);
+    await waitUntil(`the primary key on ${each.name}`, async () => (await each.sql(key))[0]?.["n"] === 1);
   writer.destroy();
 });

@@ -1,7 +1,7 @@
 /**
- * The archive of binary logs by its own program, on real mysqlds: all that a cluster has committed and
- * nothing else, whoever leads, through kills of the archive, of primaries and of its store. Replayed over a
- * backup by the commands of docs/manual-restore.md it is the cluster again.
+ * Tests the binary log archiver against real mysqld processes. The archive must contain exactly the committed
+ * transactions, despite failures of the archiver, the primary and the store. Replaying it over a backup with
+ * the commands in docs/manual-restore.md must reproduce the cluster's data.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
@@ -35,10 +35,10 @@ import { prepareTable, Writer } from "../writers";
 
 const KEY = "fedcba9876543210".repeat(4);
 const SOCKET = "/tmp/restored.sock";
-/** For a whole cluster, on a busy machine. */
+/** Long enough for a cluster to become healthy on a busy machine. */
 const PATIENTLY = { limitMs: 300_000 };
 
-/** What runs, the newest last: all of it ends, however far the beginning came. */
+/** Cleanups run in reverse order, even if setup fails partway. */
 const ends: (() => unknown)[] = [];
 const endAll = async (): Promise<void> => {
   for (let end = ends.pop(); end; end = ends.pop()) await end();
@@ -49,7 +49,7 @@ const setOf = (server: Parameters<typeof executed>[0]): Promise<GtidSet> =>
 const archived = (pieces: readonly ArchivedPiece[]): GtidSet =>
   pieces.map(({ gtids }) => parseGtidSet(gtids)).reduce(unionGtid, new Map());
 
-/** Numbers without a hole, and each piece begins with what the one before it ended with. */
+/** Asserts that segment numbers are consecutive and that each segment starts where the previous one ended. */
 function assertOneHistory(pieces: readonly ArchivedPiece[]): void {
   expect(pieces.map(({ number }) => number)).toEqual(pieces.map((_, at) => at + 1));
   const after = pieces.map(({ before, gtids }) =>
@@ -58,7 +58,7 @@ function assertOneHistory(pieces: readonly ArchivedPiece[]): void {
   expect(pieces.slice(1).map(({ before }) => before)).toEqual(after.slice(0, -1));
 }
 
-describe("a cluster of three", () => {
+describe("binary log archive of a three-instance cluster", () => {
   const seed = Number(process.env["SEED"] ?? Date.now() % 100_000);
   const next = random(seed);
   let cluster: Cluster;
@@ -112,7 +112,7 @@ describe("a cluster of three", () => {
   });
   afterAll(endAll);
 
-  test("its history goes on from the backup, through kills of the archive and of primaries, a second archive, and a store that is away", async () => {
+  test("stays continuous despite archiver kills, failovers, a second archiver and a store outage", async () => {
     writers.push(...[1, 2].map((each) => new Writer(cluster, `w${each}`, 20)));
     ends.push(() => Promise.all(writers.map((writer) => writer.stop())));
     archive = start();
@@ -141,19 +141,19 @@ describe("a cluster of three", () => {
     const store = join(cluster.directory, "store");
     renameSync(store, `${store}.away`);
     writeFileSync(store, "");
-    await archive.says("that the store is away", ({ problem }) => /directory .*store/.test(problem ?? ""));
+    await archive.says("the store outage", ({ problem }) => /directory .*store/.test(problem ?? ""));
     execFileSync("rm", [store]);
     renameSync(`${store}.away`, store);
-    await archive.says("that it goes on", ({ problem }) => problem === undefined);
+    await archive.says("that archiving has resumed", ({ problem }) => problem === undefined);
     await Promise.all(writers.map((writer) => writer.stop()));
     await holdsAllOf(await cluster.settled(PATIENTLY));
     assertOneHistory(archive.pieces);
     expect(archive.pieces.filter(({ lost }) => lost !== undefined)).toEqual([]);
-    const state = await archive.says("from when on", ({ from }) => from !== undefined);
+    const state = await archive.says("the start of the recovery window", ({ from }) => from !== undefined);
     expect(state).toMatchObject({ needs: [base], to: expect.any(String) });
   });
 
-  test("a plain mysqld replays it by the commands of the page: every row, equal sums, the same GTIDs", async () => {
+  test("replays into a plain mysqld with the documented commands, giving the same rows, checksums and GTIDs", async () => {
     expect(await archive.stop()).toBe(0);
     const primary = await cluster.settled(PATIENTLY);
     const programs = join(cluster.directory, "programs");
@@ -188,7 +188,7 @@ describe("a cluster of three", () => {
       const isUp = async () => (await query({ socketPath: SOCKET, user: "root" }, "SELECT 1")).length === 1;
       await waitUntil("mysqld", isUp, 120_000);
       run("replay", archive.folder);
-      // Since the replay passwords count.
+      // After the replay, mysqld enforces passwords.
       const { username: user, password } = ACCOUNTS.system;
       const restored = { sql: (text: string) => query({ socketPath: SOCKET, user, password }, text) };
       const rows = new Set((await restored.sql("SELECT id FROM app.ids")).map((row) => String(row["id"])));
@@ -207,12 +207,12 @@ describe("a cluster of three", () => {
   });
 });
 
-describe("a primary and its replica, verb by verb", () => {
+describe("binary log archive of a manually driven primary and replica", () => {
   let lab: Lab;
   let pair: Awaited<ReturnType<typeof openLeader>>;
   let service: Service;
   let archive: Archive;
-  /** Whom the Service leads to. */
+  /** The address that the Service routes to. */
   let serving: { readonly host: string; readonly port: number };
 
   const start = (more: Partial<ArchiveConfig> = {}): Archive => {
@@ -226,7 +226,7 @@ describe("a primary and its replica, verb by verb", () => {
   const isArchived = async (server: Parameters<typeof executed>[0]): Promise<boolean> =>
     containsGtid(parseGtidSet(archive.reached?.gtids ?? ""), await setOf(server));
 
-  /** The member leads alone, and the Service to it. */
+  /** Promotes the member without replicas and points the Service at it. */
   const open = async (member: Member, term: number): Promise<void> => {
     await member.run(term, { verb: "drain" });
     await member.run(term, { verb: "arm", k: 0 });
@@ -244,11 +244,11 @@ describe("a primary and its replica, verb by verb", () => {
     service = await Service.open(() => Promise.resolve(serving));
     ends.push(() => service.close());
     archive = start();
-    await waitUntil("the first moment", () => isArchived(pair.leader), 120_000);
+    await waitUntil("the first archived transactions", () => isArchived(pair.leader), 120_000);
   });
   afterAll(endAll);
 
-  test("what was purged before it was archived is told, and the archive goes on behind it", async () => {
+  test("reports a gap for transactions purged before archiving, and continues after it", async () => {
     const { leader } = pair;
     await leader.sql("INSERT INTO app.t VALUES (100)");
     await waitUntil("the row", () => isArchived(leader));
@@ -263,16 +263,16 @@ describe("a primary and its replica, verb by verb", () => {
     archive = start();
     const { gap } = await archive.says("the gap", (state) => state.gap !== undefined);
     expect(gap).toMatchObject({ gtids: lost, after: expect.any(String) });
-    await waitUntil("the row behind the gap", () => isArchived(leader));
+    await waitUntil("the row after the gap", () => isArchived(leader));
     expect(archive.pieces.filter((piece) => piece.lost !== undefined)).toEqual([
       expect.objectContaining({ lost, gaps: [gap], number: gap?.number }),
     ]);
   });
 
-  test("what the primary has purged and a replica has is archived all the same", async () => {
+  test("archives transactions from a replica when the primary has purged them", async () => {
     const { leader, replica } = pair;
     await leader.sql("INSERT INTO app.t VALUES (109)");
-    await waitUntil("a piece to go on from", () => isArchived(leader));
+    await waitUntil("a segment to resume from", () => isArchived(leader));
     expect(await archive.stop()).toBe(0);
     const [before, known] = [archive.pieces.length, parseGtidSet(archive.reached?.gtids ?? "")];
     for (const id of [110, 111]) await leader.sql(`INSERT INTO app.t VALUES (${id})`);
@@ -289,7 +289,7 @@ describe("a primary and its replica, verb by verb", () => {
     assertOneHistory(since.map((piece, at) => ({ ...piece, number: at + 1 })));
   });
 
-  test("a key that has changed begins a stretch that needs a backup of its own, and is told", async () => {
+  test("reports a gap that requires a new backup when the encryption key changes", async () => {
     const { leader } = pair;
     expect(await archive.stop()).toBe(0);
     const key = join(lab.directory, "key");
@@ -306,13 +306,13 @@ describe("a primary and its replica, verb by verb", () => {
     archive = start();
   });
 
-  test("what no replica has acknowledged stays out, also when the deposed primary commits it", async () => {
+  test("excludes an unacknowledged transaction, even if the former primary commits it", async () => {
     const { leader, replica } = pair;
     const before = await setOf(leader);
     const { done } = await waiters(pair, [await leader.connect(SECRETS.app)]);
     const rounds = archive.states.length;
     await waitUntil("some rounds", () => archive.states.length > rounds + 3);
-    // It is killed with its waiting commit, and has it when it starts again.
+    // Fencing kills mysqld while the commit is waiting. Crash recovery then commits it.
     await leader.run(2, { verb: "fence" });
     await done;
     await leader.run(2, { verb: "startMysqld" }, 120_000);
@@ -327,12 +327,12 @@ describe("a primary and its replica, verb by verb", () => {
     expect(formatGtidSet(subtractGtid(tail, all))).toBe(formatGtidSet(tail));
   });
 
-  test("a primary that lacks what is archived is given a minute; then the archive starts a new timeline", async () => {
+  test("starts a new timeline after a minute if the primary is missing archived transactions", async () => {
     const { leader } = pair;
     await open(leader, 3);
     await archive.says("what is missing", ({ problem }) => /lacks \d+ transactions/.test(problem ?? ""));
     await leader.sql("INSERT INTO app.t VALUES (300)");
-    await archive.says("that it goes on", ({ problem }) => problem === undefined, 240_000);
+    await archive.says("that archiving has resumed", ({ problem }) => problem === undefined, 240_000);
     await waitUntil("the rows of this primary", () => isArchived(leader));
     const first = archive.pieces.find(({ timeline }) => timeline !== undefined);
     expect(first).toMatchObject({ before: "", timeline: { id: 2 } });

@@ -1,7 +1,4 @@
-/**
- * Whom a receiver takes for its source when it knows no name but an address (agent/mysqld/sql.ts,
- * changeSource).
- */
+/** Tests how a replica verifies a source that it knows only by IP address (see agent/mysqld/sql.ts). */
 import { copyFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -23,14 +20,14 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-/** The receiver's state after it has tried with the certificates of `tls`. */
+/** Connects with the certificates in the `tls` directory and returns the receiver's state. */
 async function tried(tls: string): Promise<string> {
   const { host, port } = source;
   await replica.sql("STOP REPLICA");
   await replica.sql(changeSource({ host, port, tls, autoPosition: false }));
   await replica.sql(startReceiver(replicationAccount(SECRETS)));
   let state = "";
-  await waitUntil("it has tried", async () => {
+  await waitUntil("the connection attempt to finish", async () => {
     const [status] = await replica.sql("SHOW REPLICA STATUS");
     state = `${String(status?.["Replica_IO_Running"])} ${String(status?.["Last_IO_Error"])}`;
     return state !== "Connecting "; // Neither connected nor refused yet.
@@ -38,7 +35,7 @@ async function tried(tls: string): Promise<string> {
   return state;
 }
 
-test("one whose certificate the cluster's CA signed, and nobody else", async () => {
+test("a replica accepts only a source whose certificate is signed by the cluster's CA", async () => {
   const own = join(lab.directory, "tls");
   const other = join(lab.directory, "other");
   makeCertificates(join(lab.directory, "stranger"), ["127.0.9.99"]);

@@ -1,7 +1,7 @@
 /**
- * Backups and restores by the programs that Jobs run, on real mysqlds: what was acknowledged before a
- * backup is in the cluster that begins with it, and in a plain mysqld by the commands of
- * docs/manual-restore.md. What goes wrong is told, and leaves nothing.
+ * Tests the backup and restore Jobs against real mysqld processes. Every commit acknowledged before a backup
+ * must be present in a restored cluster, and in a plain mysqld restored with the commands in
+ * docs/manual-restore.md. Failures must be reported and leave no files behind.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -28,18 +28,18 @@ const KEY = "0123456789abcdef".repeat(4);
 const NEW_ID = "7d3c1a52-0000-4000-8000-00000000000";
 const MIB = 2 ** 20;
 const SUM = "CHECKSUM TABLE app.fixed";
-/** 22 MB that no compression makes smaller. */
+/** Inserts 22 MB of incompressible data. */
 const FILL =
   "INSERT INTO app.fixed (bytes) WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 150) SELECT RANDOM_BYTES(1000) FROM n a, n b";
 
-/** CLONE compares these of both servers. */
+/** CLONE requires these settings to match on donor and recipient. */
 const OTHER_TEXTS = {
   character_set_server: "latin1",
   collation_server: "latin1_german2_ci",
   character_set_filesystem: "utf8mb4",
 };
 
-/** A cluster with the table of the writers, and one that does not change. */
+/** Starts a cluster with one table for the writers and one static table. */
 async function start(members: number, net: number, config = {}): Promise<Cluster> {
   const cluster = await Cluster.start({ net, template: true, members, config, ...PATIENT });
   const primary = await cluster.settled({ limitMs: 300_000 });
@@ -48,7 +48,7 @@ async function start(members: number, net: number, config = {}): Promise<Cluster
   const app = await connectApp(primary.host, 30_000);
   await app.query("CREATE TABLE app.fixed (id INT AUTO_INCREMENT PRIMARY KEY, bytes VARBINARY(1000))");
   await app.query(FILL);
-  await primary.sql("CREATE DATABASE vacant"); // InnoDB has no file of it.
+  await primary.sql("CREATE DATABASE vacant"); // An empty database has no InnoDB file.
   app.destroy();
   return cluster;
 }
@@ -56,7 +56,7 @@ async function start(members: number, net: number, config = {}): Promise<Cluster
 const storeOf = (cluster: Cluster) =>
   ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
 
-/** What has files below a folder of the store. */
+/** Lists the files under a path in the store. */
 const objectsOf = (cluster: Cluster, path: string): string[] => leftIn(join(storeOf(cluster).path, path));
 
 async function succeeds(job: Job): Promise<Extract<JobResult, { path: string }>> {
@@ -73,13 +73,13 @@ async function failsWith(job: Job, reason: RegExp): Promise<void> {
 describe.each([
   { members: 1, net: 62, config: OTHER_TEXTS },
   { members: 3, net: 63, config: {} },
-])("a cluster of $members", ({ members, net, config }) => {
+])("physical backup of a $members-instance cluster", ({ members, net, config }) => {
   let cluster: Cluster;
   let source: Instance;
   let path = "";
   let acknowledged: readonly string[] = [];
   let sum: unknown;
-  /** That of the larger cluster is encrypted. */
+  /** Only the three-instance cluster's backup is encrypted. */
   const key: { key?: string } = {};
 
   beforeAll(async () => {
@@ -90,7 +90,7 @@ describe.each([
   });
   afterAll(() => cluster.close());
 
-  test("is backed up while clients write, from a replica where there is one", async () => {
+  test("succeeds under write load, using a replica if there is one", async () => {
     const primary = await cluster.settled();
     source = cluster.instances.find((each) => each !== primary) ?? primary;
     const writers = [1, 2].map((each) => new Writer(cluster, `w${each}`, 20));
@@ -110,7 +110,7 @@ describe.each([
     [sum] = await source.sql(SUM);
   });
 
-  test("the same attempt again finds the backup made", async () => {
+  test("finds the completed backup when the Job is retried", async () => {
     const config = {
       ...backupConfig(cluster, source, { store: storeOf(cluster), uid: "11111111", ...key }),
       path,
@@ -120,7 +120,7 @@ describe.each([
     expect(performance.now() - begun).toBeLessThan(20_000);
   });
 
-  test("a new cluster begins with it: every row, equal sums, and it goes on as a whole", async () => {
+  test("bootstraps a healthy new cluster with every row and equal checksums", async () => {
     const data = join(cluster.directory, "volume");
     const { clusterId } = cluster.intent;
     const config = restoreConfig(cluster, { store: storeOf(cluster), clusterId, data, ...key });
@@ -157,7 +157,7 @@ describe.each([
     }
   });
 
-  test("a plain mysqld opens it, by the commands of the page", async () => {
+  test("opens in a plain mysqld with the documented commands", async () => {
     const folder = join(storeOf(cluster).path, path);
     const programs = join(cluster.directory, "programs");
     mkdirSync(programs);
@@ -180,7 +180,7 @@ describe.each([
   });
 });
 
-describe("B8: what goes wrong is told, and leaves nothing", () => {
+describe("B8: backup and restore failures are reported and leave no files behind", () => {
   let cluster: Cluster;
   let primary: Instance;
   const job = (uid: string, more = {}) => {
@@ -189,7 +189,7 @@ describe("B8: what goes wrong is told, and leaves nothing", () => {
   };
   const nothingLeft = ({ path, scratch }: { readonly path: string; readonly scratch: string }): void =>
     expect([objectsOf(cluster, path), leftIn(scratch)]).toEqual([[], []]);
-  /** A file system of so many MiB. */
+  /** Mounts a file system of `size` MiB. */
   const small = (name: string, size: number): string => {
     const folder = join(cluster.directory, name);
     mkdirSync(folder);
@@ -207,15 +207,15 @@ describe("B8: what goes wrong is told, and leaves nothing", () => {
     await cluster.close();
   });
 
-  test("a backup that cannot begin asks no server for anything", async () => {
+  test("rejects an invalid key before contacting the source", async () => {
     const key = join(cluster.directory, "no-key");
     writeFileSync(key, "swordfish");
-    const host = "192.0.2.1"; // Nobody is there: a try would take its time.
+    const host = "192.0.2.1"; // Unreachable, so a connection attempt would time out.
     const source = { instance: "shop-9", host, port: 1, serves: "replica" } as const;
     await failsWith(job("20000001", { key, source }).job, /^the key must be 64 hexadecimal digits; got 9/);
   });
 
-  test("SIGTERM ends one that copies or stores within seconds; the next attempt begins anew", async () => {
+  test("SIGTERM stops a backup within seconds while it is cloning or uploading", async () => {
     for (const [phase, uid] of [
       ["copying", "30000001"],
       ["storing", "30000002"],
@@ -230,7 +230,7 @@ describe("B8: what goes wrong is told, and leaves nothing", () => {
     }
   });
 
-  test("a full scratch volume, and a full store", async () => {
+  test("fails when the scratch volume or the store is full", async () => {
     const scratch = small("small-scratch", 60);
     const tight = job("40000001", { scratch });
     await failsWith(tight.job, /space|No room|full/i);
@@ -241,7 +241,7 @@ describe("B8: what goes wrong is told, and leaves nothing", () => {
     expect([leftIn(full.config.scratch), leftIn(join(path, full.config.path))]).toEqual([[], []]);
   });
 
-  test("restoring with a wrong key, a broken part or no room; then with the accounts of the new cluster", async () => {
+  test("restore rejects a wrong key, a corrupt part and a small volume, then succeeds with the new cluster's accounts", async () => {
     const key = join(cluster.directory, "key");
     writeFileSync(key, KEY);
     const { config, job: made } = job("50000001", { key });
@@ -271,12 +271,12 @@ describe("B8: what goes wrong is told, and leaves nothing", () => {
     writeFileSync(part, good);
 
     await succeeds(restoring());
-    await succeeds(restoring()); // The answer may have been lost.
+    await succeeds(restoring()); // A retry succeeds too, in case the first result was lost.
     await failsWith(restoring({ path: undefined, clusterId: "unknown" }), /no backup of cluster unknown/);
     await assertAccounts(data);
   });
 
-  test("a source that dies fails its backup at once, by name", async () => {
+  test("fails promptly and names the source when the source crashes", async () => {
     const running = job("60000001", { bytesPerSecond: MIB });
     await running.job.reaches("copying");
     const killed = performance.now();
@@ -288,8 +288,8 @@ describe("B8: what goes wrong is told, and leaves nothing", () => {
 });
 
 /**
- * The first start of a member on restored data, whose pod has other Secrets than the cluster that was backed
- * up.
+ * Starts a member on restored data with Secrets that differ from the original cluster's, and checks its
+ * accounts.
  */
 async function assertAccounts(data: string): Promise<void> {
   const lab = await Lab.open();

@@ -1,4 +1,4 @@
-/** How mysqld boots, whatever a user or a DBA wrote. */
+/** Tests that mysqld starts fenced, regardless of user configuration and persisted variables. */
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -20,12 +20,12 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-test("our options win over the user's", async () => {
+test("operator-managed options override the user's configuration", async () => {
   await member.run(0, { verb: "startMysqld" }, BOOT_MS);
   expect((await member.sql(READ))[0]).toEqual(CLOSED);
 });
 
-test("SET PERSIST does not open the next boot; a clean stop is noted as clean", async () => {
+test("SET PERSIST does not unfence the next start, and a clean shutdown is recorded", async () => {
   await member.sql("SET PERSIST offline_mode=OFF");
   await member.sql("SET PERSIST super_read_only=OFF");
   await member.sql("SET GLOBAL super_read_only=ON");
@@ -36,7 +36,7 @@ test("SET PERSIST does not open the next boot; a clean stop is noted as clean", 
   expect((await member.sql(READ))[0]).toEqual(CLOSED);
 });
 
-test("options that go online: one that another bounds is taken, too; one that is not taken is told", async () => {
+test("applies interdependent dynamic options and reports a rejected option", async () => {
   const wanted = {
     innodb_commit_concurrency: "4",
     innodb_io_capacity: "20000",
@@ -50,13 +50,13 @@ test("options that go online: one that another bounds is taken, too; one that is
   expect((await member.sql("SELECT @@innodb_io_capacity capacity"))[0]).toEqual({ capacity: 20_000 });
 });
 
-test("an initialise that was interrupted is begun again", async () => {
+test("restarts an interrupted initialisation", async () => {
   const fresh = await lab.member(2);
   const from = fresh.logged.length;
   fresh.mysql.start(0, { verb: "startMysqld" });
   const pid = (): string | undefined =>
     /mysqld started, pid (\d+) \(initialise\)/.exec(fresh.logged.slice(from).join("\n"))?.[1];
-  await waitUntil("the initialise", () => pid() !== undefined, BOOT_MS);
+  await waitUntil("initialisation to start", () => pid() !== undefined, BOOT_MS);
   const begun = join(fresh.directory, "mysql.init", "ibdata1");
   await waitUntil("a part of the data", () => existsSync(begun), BOOT_MS);
   process.kill(Number(pid()), "SIGKILL");
@@ -67,7 +67,7 @@ test("an initialise that was interrupted is begun again", async () => {
   });
 });
 
-test("a data directory that is gone is no new one to a member with a past, unless it is to be cloned", async () => {
+test("an existing member does not reinitialise a missing data directory unless it is about to be cloned", async () => {
   await member.mysql.stop({ clean: true, limitMs: BOOT_MS });
   const config = { term: 1, version: 1, voters: [member.id], witnesses: [], k: 0 };
   await member.store.save({ ...member.store.durable, config });

@@ -1,4 +1,4 @@
-/** A buffer pool that shrinks gives its memory back: only then may the container have less. */
+/** Shrinking the buffer pool must release memory before the container's limit can be lowered. */
 import { afterEach, expect, test } from "vitest";
 import { Cluster, type Instance } from "../../../testkit/process/cluster";
 import { PATIENT } from "../../../testkit/process/options";
@@ -8,10 +8,10 @@ const MIB = 2 ** 20;
 let cluster: Cluster;
 afterEach(() => cluster.close());
 
-/** Of what mysqld holds for itself, as its agent says. */
+/** Returns mysqld's private memory as reported by the agent. */
 const heldMib = async (only: Instance): Promise<number> => ((await only.status()).mysqldBytes ?? 0) / MIB;
 
-test("the agent says how much memory mysqld holds, and that falls with the buffer pool", async () => {
+test("mysqld's reported memory usage falls when the buffer pool shrinks", async () => {
   const pool = (mib: number) => ({ innodb_buffer_pool_size: String(mib * MIB) });
   cluster = await Cluster.start({ net: 57, members: 1, template: true, ...PATIENT });
   const only = await cluster.settled();
@@ -24,6 +24,6 @@ test("the agent says how much memory mysqld holds, and that falls with the buffe
   const before = await heldMib(only);
   expect(before).toBeGreaterThan(200);
   await cluster.putIntent({ initialised: true, onlineConfig: pool(128) });
-  await waitUntil("memory given back", async () => (await heldMib(only)) < before - 50, 120_000);
+  await waitUntil("memory to be released", async () => (await heldMib(only)) < before - 50, 120_000);
   expect((await only.status()).role).toBe("primary");
 });

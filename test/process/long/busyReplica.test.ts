@@ -1,4 +1,4 @@
-/** A replica's pod ends in the middle of a transaction: its mysqld ends by itself, and lacks nothing later. */
+/** A replica that is stopped mid-transaction must shut down cleanly and lose no data. */
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { waitUntil } from "../../../testkit/waits";
@@ -30,14 +30,15 @@ afterAll(async () => {
   await lab.close();
 });
 
-const caughtUp = () => waitUntil("b has all", async () => (await b.executed()) === (await a.executed()));
+const caughtUp = () =>
+  waitUntil("the replica to catch up", async () => (await b.executed()) === (await a.executed()));
 const untilFound = (what: string, sql: string) => waitUntil(what, async () => (await b.sql(sql)).length > 0);
 
 async function endsAndComesBack(): Promise<void> {
   const pid = await b.pid();
   await b.mysql.stop({ clean: true, limitMs: 50_000 });
   const end = () => b.logged.find((line) => line.includes(`mysqld ${pid} ended`));
-  await waitUntil("its end", () => end() !== undefined);
+  await waitUntil("mysqld to exit", () => end() !== undefined);
   expect(end()).toContain("code 0");
   wire.allow(Infinity);
   await b.run(1, { verb: "startMysqld" }, BOOT_MS);
@@ -46,8 +47,8 @@ async function endsAndComesBack(): Promise<void> {
   expect(await b.sql("CHECKSUM TABLE app.big")).toEqual(await a.sql("CHECKSUM TABLE app.big"));
 }
 
-test("one that it has received a part of, for whose rest MySQL would wait a minute", async () => {
-  wire.allow(3_000_000); // Of some 6 MB.
+test("a replica shuts down cleanly without waiting a minute for a partially received transaction", async () => {
+  wire.allow(3_000_000); // The transaction is about 6 MB.
   await app.query(
     "INSERT INTO app.big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) SELECT i, REPEAT('x', 6000) FROM n",
   );
@@ -58,7 +59,7 @@ test("one that it has received a part of, for whose rest MySQL would wait a minu
   await endsAndComesBack();
 });
 
-test("one that its applier commits, in the state of a client who waits for an acknowledgement", async () => {
+test("a replica shuts down cleanly while its applier is waiting for handler commit", async () => {
   await b.sql("SET GLOBAL binlog_group_commit_sync_delay=1000000");
   for (const id of [-1, -2, -3]) await app.query("INSERT INTO app.big VALUES (?, '')", [id]);
   await untilFound(

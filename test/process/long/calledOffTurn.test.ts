@@ -1,4 +1,6 @@
-/** What a successor does with the connections of members that have turned to it (verbs/calledOffTurn.ts). */
+/**
+ * Tests how a switchover target handles the dump threads of replicas that were repointed to it in advance.
+ */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { replicationAccount } from "../../../agent/mysqld/sql";
 import { firstTerm, type Follow } from "../firstTerm";
@@ -29,7 +31,7 @@ const dumpThreads = () =>
   successor.sql(`SELECT id FROM performance_schema.processlist
     WHERE user = '${replicationAccount(SECRETS).username}' AND command IN ('Binlog Dump GTID', 'Killed')`);
 
-test("after a turn that was called off none is left when semi-sync goes on", async () => {
+test("kills dump threads from a cancelled switchover before enabling semi-sync", async () => {
   await successor.run(2, { verb: "stopReceiver" });
   await third.run(2, { verb: "stopReceiver" });
   await successor.run(2, { verb: "drain" });
@@ -40,7 +42,7 @@ test("after a turn that was called off none is left when semi-sync goes on", asy
   await successor.run(2, { verb: "barrier", clusterId: CLUSTER });
 });
 
-test("a turn that goes through keeps them", async () => {
+test("keeps the dump threads when the switchover completes", async () => {
   const before = await dumpThreads();
   await successor.run(2, { verb: "stopReceiver", awaits: await leader.executed() });
   await successor.run(2, { verb: "drain" });

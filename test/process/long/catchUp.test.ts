@@ -1,4 +1,4 @@
-/** `failover.catchUpDelay` on real mysqlds: the primary's delay comes and goes with a voter's lag. */
+/** Tests `failover.catchUpDelay`: the primary delays commits only while a voter is lagging. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Cluster, connectApp, type Instance } from "../../../testkit/process/cluster";
 import { PATIENT } from "../../../testkit/process/options";
@@ -29,7 +29,7 @@ const delayAt = async (member: Instance) =>
 const untilDelay = (member: Instance, us: number) =>
   waitUntil(`${member.name} delays commits by ${us} µs`, async () => (await delayAt(member)) === us);
 
-/** A reader holds up the applier of a replica until the primary has slowed its writers. */
+/** Blocks a replica's applier with a table lock and waits until the primary throttles writes. */
 async function behind() {
   const primary = await cluster.settled();
   const [late, other] = cluster.instances.filter((one) => one !== primary) as [Instance, Instance];
@@ -39,7 +39,7 @@ async function behind() {
   return { primary, late, other, release: () => reader.destroy() };
 }
 
-test("while a voter is behind, and afterwards the user's own value is back", async () => {
+test("throttles commits while a voter lags, then restores the user's commit delay", async () => {
   const { primary, late, release } = await behind();
   expect((await primary.status()).phase).toContain(`commits take 20 ms longer for ${late.name} to catch up`);
   release();
@@ -47,7 +47,7 @@ test("while a voter is behind, and afterwards the user's own value is back", asy
   expect((await primary.status()).phase).not.toContain("longer");
 });
 
-test("a former primary applies without it", async () => {
+test("removes the throttling delay from a former primary", async () => {
   const { primary, other, release } = await behind();
   await primary.ask("POST", "/v1/transfer", { to: other.name, reason: "a test" });
   await untilDelay(other, SLOWED);

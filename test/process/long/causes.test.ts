@@ -1,7 +1,7 @@
 /**
- * Alerts about backups, the archive, the controller and the exporter, by their cause: the controller's own
- * code with Kubernetes' part played, and somebody who is woken (testkit/monitoring/trial.ts). alerts.test.ts
- * plays all alerts, by the series that their causes leave.
+ * Triggers the backup, archive, controller and exporter alerts through their real causes, using the
+ * controller's code, simulated Kubernetes and an alert receiver (testkit/monitoring/trial.ts).
+ * alertRules.test.ts covers all alerts with synthetic series.
  */
 import { Gauge, Registry } from "prom-client";
 import { afterAll, beforeAll, test } from "vitest";
@@ -14,7 +14,7 @@ const DAY_MS = 86_400_000;
 
 let trial: Trial | undefined;
 let backups: BackedUp;
-/** In the place of the exporter's pod. */
+/** Stands in for the exporter pod. */
 let exporter: Asked;
 const members = new Registry();
 
@@ -39,31 +39,31 @@ afterAll(async () => {
 
 const play: Trial["play"] = async (name, cause) => trial?.play(name, cause);
 
-test("a schedule whose backups never succeed", () =>
+test("PorpoiseNeverBackedUp fires when no scheduled backup has succeeded", () =>
   play("PorpoiseNeverBackedUp", {
     begins: async () => backups.expectOne(),
     ends: async () => backups.noteBackup(new Date()),
   }));
 
-test("a last backup of three days ago", () =>
+test("PorpoiseBackupOverdue fires when the last backup is three days old", () =>
   play("PorpoiseBackupOverdue", {
     begins: async () => backups.noteBackup(new Date(Date.now() - 3 * DAY_MS)),
     ends: async () => backups.noteBackup(new Date()),
   }));
 
-test("an archive that has not run for a quarter of an hour", () =>
+test("PorpoiseArchiveBehind fires when archiving has stopped for 15 minutes", () =>
   play("PorpoiseArchiveBehind", {
     begins: async () => void (backups.aheadMs = 16 * 60_000),
     ends: async () => void (backups.aheadMs = 0),
   }));
 
-test("a controller that is gone", () =>
+test("PorpoiseControllerSilent fires when the controller is down", () =>
   play("PorpoiseControllerSilent", {
     begins: async () => backups.silence(),
     ends: () => backups.speak(),
   }));
 
-test("an exporter that is gone", () =>
+test("PorpoiseNoMetrics fires when the exporter is down", () =>
   play("PorpoiseNoMetrics", {
     async begins() {
       exporter.server.close();

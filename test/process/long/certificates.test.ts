@@ -1,7 +1,6 @@
 /**
- * Port 3306 shows a company's certificate: members reach each other by an entrance of their own, which a
- * cluster that runs gets by a rolling restart. A failover at any moment of it works, a copy too, and no write
- * is lost.
+ * When port 3306 presents an external certificate, members replicate through a separate port, which a running
+ * cluster gains in a rolling restart. Failover and cloning must work throughout, without data loss.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +17,7 @@ import { firstTerm } from "../firstTerm";
 import { Lab } from "../mysqld";
 import { CLEAN, prepareTable, verdict, Writer } from "../writers";
 
-/** On full cores a member is back late. */
+/** Members restart slowly on a busy machine. */
 const PATIENCE_MS = 180_000;
 
 let cluster: Cluster;
@@ -38,7 +37,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Ports by which each member lets others in, and by which it replicates. */
+/** Returns each member's replication port and the source port that it replicates from. */
 async function ports(): Promise<string[]> {
   const all = await Promise.all(cluster.instances.map((each) => each.status()));
   return all.map(({ ports: own }) => `${own?.members} ${own?.source ?? "-"}`).sort();
@@ -47,14 +46,14 @@ async function ports(): Promise<string[]> {
 const waitForPorts = (wanted: string[]): Promise<void> =>
   waitUntil(`ports ${wanted.join(", ")}`, async () => (await ports()).join() === wanted.join(), PATIENCE_MS);
 
-/** As the controller restarts a pod. */
+/** Restarts a pod as the controller would. */
 async function restart(instance: Instance): Promise<void> {
   await instance.terminate();
   await instance.start();
   await cluster.settled({ limitMs: PATIENCE_MS });
 }
 
-/** SIGKILL to the primary's mysqld; resolves when another member leads and all follow it. */
+/** Kills the primary's mysqld and waits until all members follow a new primary. */
 async function failover(): Promise<void> {
   const primary = await cluster.settled({ limitMs: PATIENCE_MS });
   const { term } = await primary.status();
@@ -68,7 +67,7 @@ const shown = (): string[] =>
 const OLD = `${PORTS.mysql} ${PORTS.mysql}`;
 const NEW = `${ADMIN_PORT} ${ADMIN_PORT}`;
 
-test("a rolling restart gives each member its own entrance; whoever leads meanwhile is followed at the port that it has", async () => {
+test("replicas use the current primary's port while a rolling restart adds the replication port", async () => {
   await waitForPorts([`${PORTS.mysql} -`, OLD, OLD]);
   await cluster.writeConfig({ admin_port: String(ADMIN_PORT) });
   const primary = await cluster.settled({ limitMs: PATIENCE_MS });
@@ -83,11 +82,13 @@ test("a rolling restart gives each member its own entrance; whoever leads meanwh
   await waitForPorts([`${ADMIN_PORT} -`, NEW, NEW].sort());
 });
 
-test("with the company's certificate on port 3306 a failover works, and nothing is lost", async () => {
+test("fails over without data loss with an external certificate on port 3306", async () => {
   const own = readFileSync(join(cluster.directory, "agent-tls/ca.crt"), "utf8");
   const leaf = await company.issue(["db.example.com"]);
   await writeCertificates(join(cluster.directory, "tls"), leaf, `${own}\n${company.certificate}`);
-  await waitUntil("all show it", () => shown().every((name) => name === "db.example.com"));
+  await waitUntil("all members to present the certificate", () =>
+    shown().every((name) => name === "db.example.com"),
+  );
   await failover();
   await waitForPorts([`${ADMIN_PORT} -`, NEW, NEW].sort());
   await writer.stop();
@@ -96,10 +97,10 @@ test("with the company's certificate on port 3306 a failover works, and nothing 
 });
 
 /**
- * As the controller changes it (capabilities/tls/rotation.ts): each step when everybody has taken up the one
- * before.
+ * Follows the controller's procedure (capabilities/tls/rotation.ts): each step starts once all members have
+ * loaded the previous one.
  */
-test("the cluster's own CA changes under a writer: whoever leads next is followed, and nothing is lost", async () => {
+test("rotates the cluster CA under write load and then fails over without data loss", async () => {
   const directories = ["tls", "agent-tls"].map((name) => join(cluster.directory, name));
   const former = readFileSync(join(cluster.directory, "agent-tls/ca.crt"), "utf8").trim();
   const next = await testAuthority("next CA");
@@ -109,7 +110,7 @@ test("the cluster's own CA changes under a writer: whoever leads next is followe
     directories.forEach((directory, at) => writeFileSync(join(directory, file), texts[at] ?? ""));
   writer = new Writer(cluster, "authority", 200);
   const both = `${former}\n${next.certificate.trim()}\n`;
-  // mysqld takes no certificate whose own CA it does not know: until now it shows the company's.
+  // mysqld rejects a certificate whose CA it does not trust, and it still presents the external one.
   write("ca.crt", [`${both}${company.certificate}`, both]);
   await takenUp();
   write(
@@ -129,7 +130,7 @@ test("the cluster's own CA changes under a writer: whoever leads next is followe
   expect(await verdict(cluster, await cluster.settled({ limitMs: PATIENCE_MS }), [writer])).toEqual(CLEAN);
 });
 
-/** All agents and mysqlds have in force what lies in the files. */
+/** Waits until every agent and mysqld has loaded the current certificate files. */
 async function takenUp(): Promise<void> {
   const digest = (name: string): string => {
     const [certificate, ca] = ["tls.crt", "ca.crt"].map((file) =>
@@ -146,20 +147,20 @@ async function takenUp(): Promise<void> {
   await waitUntil("all have taken up the files", all, PATIENCE_MS);
 }
 
-test("a member is copied by that entrance, which takes a renewed certificate up", async () => {
+test("clones a member through the replication port after its certificate is renewed", async () => {
   const lab = await Lab.open();
   try {
     const options = { userConfig: `admin_port=${ADMIN_PORT}`, limits: { filesMs: 200, probeMs: 600_000 } };
     const donor = await (await lab.member(1, options)).fromTemplate();
     const copied = await (await lab.member(2, options)).fromTemplate();
     const { verb: _, ...known } = await firstTerm(donor, [copied]);
-    await waitUntil("the entrance", () => donor.mysql.snapshot().membersPort === ADMIN_PORT);
+    await waitUntil("the replication port", () => donor.mysql.snapshot().membersPort === ADMIN_PORT);
     const entrance = { host: donor.host, port: ADMIN_PORT };
     const loads = (): number =>
       donor.logged.filter((line) => /^certificate for members loaded/.test(line)).length;
     const before = loads();
     await renewCertificate(join(lab.directory, "tls"), { commonName: "renewed" });
-    await waitUntil("it is loaded", () => loads() > before, PATIENCE_MS);
+    await waitUntil("the certificate to be loaded", () => loads() > before, PATIENCE_MS);
     expect(shownCertificate(entrance)).toBe("renewed");
     lab.detours.set(donor.id, entrance);
     expect(await copied.run(1, { verb: "clone", donor: donor.id, ...known })).toMatchObject({

@@ -1,6 +1,6 @@
 /**
- * Whole agents on real mysqlds: the main job without Kubernetes. How soon another leads is measured by
- * bench/.
+ * Tests failover with complete agents and real mysqld processes, without Kubernetes. bench/ measures failover
+ * times.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { FailoverRecord } from "../../../api/wire/memberStatus";
@@ -16,10 +16,10 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-/** How another took over from the instance that led in the term. */
+/** Waits for the record of the failover away from the instance that was primary in `term`. */
 async function takeOver(from: Instance, term: number): Promise<FailoverRecord | undefined> {
   let found: FailoverRecord | undefined;
-  await waitUntil("the record of the take-over", async () => {
+  await waitUntil("the failover record", async () => {
     const all = await Promise.all(cluster.instances.map((each) => each.status().catch(() => undefined)));
     const records = all.flatMap((status) => status?.lastFailover ?? []);
     found = records.find((record) => record.from === from.name && record.term > term);
@@ -28,7 +28,7 @@ async function takeOver(from: Instance, term: number): Promise<FailoverRecord | 
   return found;
 }
 
-test("three empty members become a cluster: one primary, published; two replicas that follow", async () => {
+test("three empty members form a cluster with one published primary and two replicas", async () => {
   const primary = await cluster.settled();
   await cluster.putIntent({ initialised: true });
   await waitUntil("the endpoint", async () => (await cluster.endpoint())?.instance === primary.name);
@@ -44,7 +44,7 @@ test("three empty members become a cluster: one primary, published; two replicas
   await prepareTable(cluster);
 });
 
-test("I1: SIGKILL of the primary's mysqld under writers loses no acknowledged id; it comes back by itself", async () => {
+test("I1: killing the primary's mysqld under write load loses no acknowledged commit, and the member rejoins", async () => {
   const primary = await cluster.settled();
   const { term } = await primary.status();
   const pid = await primary.mysqldPid();
@@ -60,7 +60,7 @@ test("I1: SIGKILL of the primary's mysqld under writers loses no acknowledged id
   expect(record).toMatchObject({ to: next.name, reason: "mysqld-died" });
 });
 
-test("I7: the primary's agent dies; its mysqld is fenced and the cluster goes on, nothing lost", async () => {
+test("I7: killing the primary's agent fences its mysqld and fails over without data loss", async () => {
   const primary = await cluster.settled();
   const { term } = await primary.status();
   const agent = await primary.agentPid();
@@ -83,7 +83,7 @@ test("I7: the primary's agent dies; its mysqld is fenced and the cluster goes on
   expect(await verdict(cluster, next, writers)).toEqual(CLEAN);
 });
 
-test("SIGTERM of the primary's pod hands over before it ends; the pod comes back as a replica", async () => {
+test("SIGTERM to the primary's pod triggers a switchover, and the pod rejoins as a replica", async () => {
   const primary = await cluster.settled();
   const { term } = await primary.status();
   const { outage, writers } = await underWriters(cluster, "sigterm", async () => {
@@ -101,12 +101,12 @@ test("SIGTERM of the primary's pod hands over before it ends; the pod comes back
   expect(await verdict(cluster, next, writers)).toEqual(CLEAN);
 });
 
-test("a primary whose mysqld hangs as a whole hands over, and comes back when it has been killed", async () => {
+test("fails over from a frozen mysqld, which is killed and rejoins", async () => {
   const primary = await cluster.settled();
   const { term } = await primary.status();
   const pid = await primary.mysqldPid();
   const { writers } = await underWriters(cluster, "hangs", async () => {
-    process.kill(pid, "SIGSTOP"); // Nobody wakes it: who fences it kills it.
+    process.kill(pid, "SIGSTOP"); // No SIGCONT follows: fencing kills the process.
     await waitUntil("another primary", async () => (await cluster.endpoint())?.instance !== primary.name);
   });
   const next = await cluster.settled({ above: term });

@@ -1,7 +1,7 @@
 /**
- * Replicas that take a commit slowly, and some that take none, on real mysqlds: who is woken, and how soon.
- * The first is no stall, however long it takes (docs/adr/0009). With the second the primary gives up within
- * seconds, so no commit waits any more, and nobody writes.
+ * Tests the alerts for slow and for frozen replicas. A slow transfer is not a stall, however long it takes
+ * (docs/adr/0009). With frozen replicas the primary steps down within seconds, so the cluster has no waiting
+ * commits and accepts no writes.
  */
 import { afterAll, beforeAll, test } from "vitest";
 import { readUsage } from "../../../testkit/cluster/usage";
@@ -13,14 +13,14 @@ import { sleep, waitUntil } from "../../../testkit/waits";
 
 const SLOW_MS = 240_000;
 const SETUP_MS = 600_000;
-/** The primary gives up when nothing gets on for ten seconds. */
+/** Must be shorter than the ten seconds without progress after which the primary steps down. */
 const TURN_MS = 4_000;
-/** Enough for some megabytes. */
+/** Long enough to receive a few megabytes. */
 const MOMENT_MS = 30;
 
 let cluster: Cluster;
 let trial: Trial;
-/** Of the replicas' MySQL, while it does not run as it likes. */
+/** Process IDs of the frozen mysqld processes. */
 let frozen: readonly number[] = [];
 
 beforeAll(async () => {
@@ -50,7 +50,7 @@ async function thaw(): Promise<void> {
   for (const pid of pids) process.kill(pid, "SIGCONT");
 }
 
-/** From time to time a replica gets a moment on the processor, as on a machine that is overloaded. */
+/** Gives one replica occasional slices of CPU time, as on an overloaded machine. */
 async function starve(): Promise<void> {
   for (let [pid] = frozen; pid !== undefined; [pid] = frozen) {
     const { cpuMs } = readUsage(pid);
@@ -65,7 +65,7 @@ async function starve(): Promise<void> {
 const LOAD = `INSERT INTO app.big (v) WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 4000)
   SELECT /*+ SET_VAR(cte_max_recursion_depth = 4000) */ REPEAT('x', 100000) FROM n`;
 
-test("a large commit that replicas take slowly", async () => {
+test("PorpoiseCommitsWait fires while replicas receive a large commit slowly", async () => {
   const primary = await cluster.settled({ limitMs: SLOW_MS });
   await primary.sql("CREATE TABLE app.big (id INT AUTO_INCREMENT PRIMARY KEY, v MEDIUMTEXT)");
   const client = await connectApp(primary.host, SLOW_MS);
@@ -77,7 +77,7 @@ test("a large commit that replicas take slowly", async () => {
   await trial.play("PorpoiseCommitsWait", {
     async begins() {
       load = client.query(LOAD);
-      load.catch(() => undefined); // It is looked at in the end.
+      load.catch(() => undefined); // The promise is awaited at the end of the test.
       await waitUntil("its commit waits", isOnItsWay, SLOW_MS);
       await freezeReplicas(primary);
       void starve();
@@ -86,12 +86,12 @@ test("a large commit that replicas take slowly", async () => {
     ends: thaw,
     limitMs: SLOW_MS,
   });
-  // It was no stall: nobody cut it off.
+  // The commit succeeds because it was not treated as a stall.
   await load;
   client.destroy();
 });
 
-test("replicas that take nothing", async () => {
+test("PorpoiseNobodyWrites fires when all replicas are frozen", async () => {
   const primary = await cluster.settled({ limitMs: SLOW_MS });
   await trial.play("PorpoiseNobodyWrites", { begins: () => freezeReplicas(primary), ends: thaw });
   await cluster.settled({ limitMs: SLOW_MS });

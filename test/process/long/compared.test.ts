@@ -1,4 +1,4 @@
-/** The data of all members are compared while clients write: no false alarm, and one changed value is found. */
+/** Data verification under write load must give no false positives and must detect a single changed value. */
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -43,7 +43,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** In one session, and without the binary log. */
+/** Runs the statements in one session, so that they can disable binary logging. */
 async function spoil({ directory }: Instance, statements: readonly string[]): Promise<void> {
   const { username: user, password } = ACCOUNTS.system;
   const socketPath = join(directory, "run/mysqld.sock");
@@ -65,14 +65,14 @@ async function compared(id: string): Promise<VerifyReport> {
   return report as VerifyReport;
 }
 
-test("all equal under writers", async () => {
+test("verification finds no differences under write load", async () => {
   const { different, skipped, failure, tables, instances, rows } = await compared("first");
   expect({ different, skipped, failure, tables }).toEqual({ different: [], skipped: [], tables: 4 });
   expect(instances).toHaveLength(2);
   expect(rows).toBeGreaterThan(4_500);
 }, 300_000);
 
-test("a value that differs on one replica: table, part and instance, and nothing of the row", async () => {
+test("verification reports the table, key range and instance of a difference without revealing row data", async () => {
   const replica = cluster.instances.find((one) => one !== primary)!;
   await spoil(replica, [
     "SET GLOBAL super_read_only=OFF",
