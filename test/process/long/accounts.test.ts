@@ -60,7 +60,7 @@ test("a new primary with a stale Secret does not restore the previous password i
   const from = leader.logged.length;
   await lead(2);
   const isTold = (): boolean => leader.logged.slice(from).some((line) => /older Secret/.test(line));
-  await waitUntil("it is told", isTold);
+  await waitUntil("the stale Secret to be logged", isTold);
   expect([await logsIn(leader, newer), await logsIn(leader, SECRETS.app)]).toEqual([true, false]);
   // No kubelet takes this long to refresh a Secret, so the user must have reverted the password.
   await waitUntil("the former password works", () => logsIn(leader, SECRETS.app));

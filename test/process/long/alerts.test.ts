@@ -68,7 +68,7 @@ test.each(["short", "long"] as const)(
   (pace) => {
     const quiet = pace === "short" ? ["10m", "2h"] : ["30h"];
     const tests = [
-      ...quiet.map((after) => scene("a quiet time", { series: {}, after }, false)),
+      ...quiet.map((after) => scene("healthy cluster", { series: {}, after }, false)),
       ...Object.entries(CAUSES)
         .filter(([, { after }]) => paceOf(after) === pace)
         .map(([name, cause]) => scene(name, cause, true)),

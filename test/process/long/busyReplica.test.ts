@@ -53,7 +53,7 @@ test("a replica shuts down cleanly without waiting a minute for a partially rece
     "INSERT INTO app.big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) SELECT i, REPEAT('x', 6000) FROM n",
   );
   await untilFound(
-    "a worker holds a part of it",
+    "a worker to apply part of the transaction",
     "SELECT 1 FROM performance_schema.data_locks WHERE object_name = 'big'",
   );
   await endsAndComesBack();

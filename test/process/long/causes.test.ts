@@ -23,7 +23,7 @@ beforeAll(async () => {
   const labelNames = ["namespace", "cluster", "instance"];
   const up = new Gauge({
     name: "porpoise_agent_up",
-    help: "as its pod tells",
+    help: "Whether the agent is reachable.",
     labelNames,
     registers: [members],
   });

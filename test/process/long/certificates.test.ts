@@ -144,7 +144,7 @@ async function takenUp(): Promise<void> {
     return [agent, mysqld, entrance].join() === wanted;
   };
   const all = async (): Promise<boolean> => (await Promise.all(cluster.instances.map(has))).every(Boolean);
-  await waitUntil("all have taken up the files", all, PATIENCE_MS);
+  await waitUntil("all members to load the certificates", all, PATIENCE_MS);
 }
 
 test("clones a member through the replication port after its certificate is renewed", async () => {
