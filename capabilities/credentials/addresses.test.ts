@@ -22,7 +22,7 @@ test.each([
   ["it says so already, in other words", `mysql://app:n%65w@${PLACE}/app`, `mysql://app:n%65w@${PLACE}/app`],
   ["without a login", `mysql://${PLACE}/app`, `mysql://${PLACE}/app`],
   ["no address", "ask the DBA", "ask the DBA"],
-])("uri: %s", (_, before, after) => expect(followed(before, login)).toBe(after));
+])("updateUriLogin %s", (_, before, after) => expect(followed(before, login)).toBe(after));
 
 test.each([
   [`mysql://app:old@${PLACE}/app?ssl-mode=REQUIRED`, `mysql://app:old@${HOST}:13306/app?ssl-mode=REQUIRED`],
@@ -30,7 +30,7 @@ test.each([
   [`jdbc:mysql://${PRIMARY}:3306/app?sslMode=VERIFY_CA`, `jdbc:mysql://${HOST}:13306/app?sslMode=VERIFY_CA`],
   ["mysql://app:old@db.example.com:3306/app", "mysql://app:old@db.example.com:3306/app"],
   ["ask the DBA", "ask the DBA"],
-])("another host of the cluster's, or another port: %s", (before, after) =>
+])("updates the host and port only if the URL points to the cluster: %s", (before, after) =>
   expect(ledTo(before, { host: HOST, port: 13_306, own: [HOST, PRIMARY] })).toBe(after),
 );
 
@@ -51,9 +51,9 @@ test.each([
     `jdbc:mysql://${PLACE}/app?user=app&password=new`,
   ],
   ["another driver's", "jdbc:mariadb:failover", "jdbc:mariadb:failover"],
-])("jdbc-url: %s", (_, before, after) => expect(followedJdbc(before, login)).toBe(after));
+])("updateJdbcUrlLogin %s", (_, before, after) => expect(followedJdbc(before, login)).toBe(after));
 
-test("whatever a password holds, the address gives it back", () => {
+test("passwords with special characters round-trip through the URI", () => {
   for (const password of ["a@b:c/d?e#f", "100%", "tab\tand line\n", "日本"]) {
     const uri = uriOf({ ...login, password }, PLACE);
     expect(decodeURIComponent(new URL(uri).password)).toBe(password);
@@ -63,7 +63,7 @@ test("whatever a password holds, the address gives it back", () => {
 
 const encoded = (text: string) => Buffer.from(text).toString("base64");
 
-test("a password that is changed in <c>-app is in its addresses after the next run; a Secret of the user's own stays", async () => {
+test("a password change in the app Secret updates its URLs, unless the Secret is user-managed", async () => {
   const w = new PlayedCluster();
   await w.ready();
   const read = (key: string) => valueOf(w.kube.find<Secret>("Secret retail/shop-app"), key);
@@ -78,7 +78,7 @@ test("a password that is changed in <c>-app is in its addresses after the next r
   expect(read("uri")).toBe(`mysql://app:secret1%0A@${PLACE}/app`);
 });
 
-test("a Secret of an earlier release gets the address for Node.js; nothing is made of a person's own uri", async () => {
+test("adds node-url to a Secret from an earlier release, unless its uri was customised", async () => {
   const w = new PlayedCluster();
   await w.ready();
   const read = (key: string) => valueOf(w.kube.find<Secret>("Secret retail/shop-app"), key);
@@ -94,14 +94,14 @@ test("a Secret of an earlier release gets the address for Node.js; nothing is ma
 
 const KEYS = ["host", "uri", "node-url", "jdbc-url"];
 
-/** Where each of the Secret's addresses leads. */
+/** Returns the distinct hosts in the app Secret. */
 const hostsIn = (w: PlayedCluster) => {
   const secret = w.kube.find<Secret>("Secret retail/shop-app");
   const hosts = KEYS.map((key) => /shop[\w-]*\.retail\.svc\.cluster\.local/.exec(valueOf(secret, key))?.[0]);
   return [...new Set(hosts)];
 };
 
-test("applications are given <c>; a Secret that names <c>-primary, as releases before did, follows", async () => {
+test("the app Secret names the main Service, replacing the primary Service that earlier releases used", async () => {
   const w = new PlayedCluster();
   await w.ready();
   expect(hostsIn(w)).toEqual([HOST]);
@@ -116,7 +116,7 @@ test("applications are given <c>; a Secret that names <c>-primary, as releases b
   expect(hostsIn(w)).toEqual([HOST]);
 });
 
-test("they are given <c>-primary where <c> is somebody else's Service", async () => {
+test("the app Secret names the primary Service if an unrelated Service has the cluster's name", async () => {
   const w = new PlayedCluster();
   w.kube.put({ apiVersion: "v1", kind: "Service", metadata: { name: "shop", namespace: "retail" } });
   await w.ready();

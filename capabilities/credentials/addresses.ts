@@ -1,22 +1,21 @@
 /**
- * `uri` and `jdbc-url` in `<c>-app`. Whoever changes the password there changes that one key; what was made
- * of it follows, and what somebody added to an address stays. Pure.
+ * Keeps the connection URLs in the `<cluster>-app` Secret up to date. A user changes only the `password` key,
+ * and the URLs follow. Parameters that the user added to a URL are preserved.
  */
 
-/** What an application logs in with. */
 export interface Login {
   readonly username: string;
   readonly password: string;
   readonly database: string;
 }
 
-/** mysql://app:…@shop.retail.svc.cluster.local:3306/app. `place`: host and port. */
+/** Builds a URI such as `mysql://app:…@shop.retail.svc.cluster.local:3306/app`. */
 export function uriOf({ username, password, database }: Login, place: string): string {
   const login = `${encodeURIComponent(username)}:${encodeURIComponent(password)}`;
   return `mysql://${login}@${place}/${encodeURIComponent(database)}`;
 }
 
-/** The address with this login in it; what says so already, has none, or is no address stays as it is. */
+/** Returns the URI unchanged if it already has this login, has no login at all, or is not a valid URL. */
 export function followed(uri: string, login: Login): string {
   const url = parse(uri);
   if (!url || url.username + url.password === "") return uri;
@@ -28,7 +27,7 @@ export function followed(uri: string, login: Login): string {
 
 const JDBC = "jdbc:";
 
-/** The same for a JDBC URL, where a login stands among the properties, if at all. */
+/** Updates the database of a JDBC URL, and its `user` and `password` properties if it has them. */
 export function followedJdbc(jdbc: string, login: Login): string {
   const url = jdbc.startsWith(JDBC) ? parse(jdbc.slice(JDBC.length)) : undefined;
   if (!url) return jdbc;
@@ -40,7 +39,7 @@ export function followedJdbc(jdbc: string, login: Login): string {
   return url.href === before ? jdbc : `${JDBC}${url.href}`;
 }
 
-/** Either address with this host and port, if its host is one of the cluster's `own`; others stay. */
+/** Sets the host and port of a URI or JDBC URL, but only if it points to one of the cluster's `own` hosts. */
 export function ledTo(
   address: string,
   { host, port, own }: { readonly host: string; readonly port: number; readonly own: readonly string[] },
@@ -57,7 +56,7 @@ function parse(text: string): URL | undefined {
   return URL.canParse(text) ? new URL(text) : undefined;
 }
 
-/** A percent sign that encodes nothing is one that somebody wrote as it is. */
+/** Treats text with an invalid percent escape as unencoded. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part);

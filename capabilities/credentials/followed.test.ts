@@ -1,4 +1,4 @@
-/** A follower's logins, by whole runs of its controller. */
+/** Tests a replica cluster's logins through complete reconciles. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Secret } from "../../kube/objects";
@@ -34,13 +34,13 @@ beforeEach(async () => {
   } as Secret);
 });
 
-test("are the writer's, in the addresses too", async () => {
+test("a replica cluster copies the source's password into its app Secret and URLs", async () => {
   await as("follows");
   expect(valueOf(app(), "password")).toBe("theirs");
   expect(valueOf(app(), "uri")).toMatch(/^mysql:\/\/app:theirs@/);
 });
 
-test("stay its own while it takes the writes, and where the other does not admit it", async () => {
+test("a cluster keeps its own password while it accepts writes or the source does not trust it", async () => {
   await as("writes");
   await as("follows", {});
   expect(valueOf(app(), "password")).not.toBe("theirs");
@@ -51,7 +51,7 @@ test("a namespace that is only allowed does not receive the source's logins", as
   expect(valueOf(app(), "password")).not.toBe("theirs");
 });
 
-test("a person's own Secret stays, and the status says what that means", async () => {
+test("a user-managed Secret is left unchanged, and the status reports the mismatch", async () => {
   w.kube.put({ ...app(), metadata: { ...app().metadata, labels: {} } });
   await as("follows");
   expect(valueOf(app(), "password")).not.toBe("theirs");

@@ -1,6 +1,6 @@
 /**
- * A follower's `<c>-app` and `<c>-root` have the logins of the cluster that it follows: so an application
- * needs no other password after a promotion.
+ * Copies the source cluster's logins into a replica cluster's `<cluster>-app` and `<cluster>-root` Secrets,
+ * so that applications keep their passwords after a promotion.
  */
 import { accessDenial } from "../../api/kinds/access";
 import { LABEL } from "../../api/kinds/labels";
@@ -16,11 +16,14 @@ import { placeNamed } from "../run/otherSite";
 const KEYS = { app: ["username", "password", "database"], root: ["username", "password"] } as const;
 type Whose = keyof typeof KEYS;
 
-/** Values in clear, by their keys. */
+/** The decoded values of each account's Secret, by key. */
 export type Logins = Readonly<Record<Whose, Readonly<Record<string, string>>>>;
 
 const NONE: Logins = { app: {}, root: {} };
-/** Of `status.replicaOf`: it has the other's accounts, and gets each change of them. */
+/**
+ * The states of `status.replicaOf` in which the cluster has the source's accounts and replicates changes to
+ * them.
+ */
 const FOLLOWS = ["Following", "CatchingUp", "Stalled", "Returning"];
 
 const loginsIn = (read: (whose: Whose, key: string) => string): Logins => {
@@ -31,7 +34,7 @@ const loginsIn = (read: (whose: Whose, key: string) => string): Logins => {
 
 export async function readFollowedLogins({ cluster, kube, initialised }: Context): Promise<Logins> {
   const { metadata, spec, status } = cluster;
-  // That Secret is of one moment.
+  // The link Secret is a snapshot that can become stale, so it is used only until the cluster is initialised.
   if (isFar(spec) && !initialised && spec.replicaOf?.secretName !== undefined) {
     const told = await readSecret(kube, metadata.namespace, spec.replicaOf.secretName);
     return loginsIn((whose, key) => valueOf(told, `${whose}-${key}`));
@@ -46,14 +49,16 @@ export async function readFollowedLogins({ cluster, kube, initialised }: Context
   return loginsIn((whose, key) => valueOf({ app, root }[whose], key));
 }
 
-/** What has to change in it, as `changeSecret` takes it; undefined = nothing. Pure. */
+/** Returns the Secret's changed keys with base64 values, or undefined if it already has the login. */
 export function loginChange(secret: Secret, login: Logins[Whose]): Record<string, string> | undefined {
   const changed = Object.entries(login).filter(([key, value]) => value !== valueOf(secret, key));
   if (changed.length === 0) return undefined;
   return Object.fromEntries(changed.map(([key, value]) => [key, Buffer.from(value).toString("base64")]));
 }
 
-/** Of those that a person has made, and that nobody else changes; undefined = none differs. Pure. */
+/**
+ * Returns a warning if a user-managed Secret, which Porpoise never changes, differs from the source's login.
+ */
 export function differing(
   c: string,
   secrets: Readonly<Record<Whose, Secret>>,

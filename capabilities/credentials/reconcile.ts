@@ -1,7 +1,7 @@
 /**
- * The Secrets `<c>-root`, `<c>-app`, `<c>-system`: their passwords are made once, the agents make the
- * accounts. Kept in step are only whose they are (retainedSecrets.ts), the cluster's identity and the CA,
- * which may be another one.
+ * Reconciles the `<cluster>-root`, `<cluster>-app` and `<cluster>-system` Secrets. Their passwords are
+ * generated once, and the agents create the accounts. Later reconciles update the owner references, the
+ * cluster ID, the CA certificate, the connection URLs and the logins of a replica cluster.
  */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
@@ -20,7 +20,7 @@ import { appValues, rootValues, systemValues, type ApplicationAddress } from "./
 import type { Secret } from "../../kube/objects";
 import type { Observed } from "../run/observed";
 
-/** Ensures the Secrets. They come after tls: `<c>-app` carries the CA. */
+/** Runs after the TLS reconciler, because `<cluster>-app` includes the CA certificate. */
 export async function reconcileCredentials(context: Context): Promise<Partial<Observed>> {
   const { cluster, name, namespace, settings } = context;
   const port = portOf(context.cluster.spec.services.primary);
@@ -33,7 +33,8 @@ export async function reconcileCredentials(context: Context): Promise<Partial<Ob
     ensureSecret(context, names.appSecret(name), async () =>
       appValues(place, { ...firstNames(cluster), password: newPassword() }, authority),
     ),
-    // The cluster's id lies beside the passwords too: whoever loses one of the two objects can restore it.
+    // The cluster ID is also stored here, so that it survives the loss of either the MySQLCluster or this
+    // Secret.
     ensureSecret(
       context,
       names.systemSecret(name),
@@ -57,13 +58,13 @@ export async function reconcileCredentials(context: Context): Promise<Partial<Ob
   return { applicationHost: place.host, secrets };
 }
 
-/** What spec.bootstrap.init calls the account of the application, and its database. */
+/** Returns the application's user name and database from `spec.bootstrap.init`. */
 function firstNames({ spec }: Context["cluster"]): Pick<Login, "username" | "database"> {
   const { owner = "app", database = "app" } = spec.bootstrap?.init ?? {};
   return { username: owner, database };
 }
 
-/** A Secret without our label is the user's own: it is read, and neither owned nor changed. */
+/** A Secret without the cluster's label is user-managed, so it is neither adopted nor changed. */
 async function keep(
   { kube, cluster, name }: Context,
   secret: Secret,
@@ -74,9 +75,9 @@ async function keep(
 }
 
 /**
- * What follows from the rest of it. A cluster made anew over kept volumes has a new CA; clients read it here.
- * The addresses have the login in them that a person may have changed, the host that applications are given
- * (releases before had `<c>-primary`), and the port of the Service. An address of another host is a person's.
+ * Returns the derived keys of the app Secret that are out of date. The CA changes when a cluster is recreated
+ * on retained volumes. The URLs follow the login, the application host (`<cluster>-primary` in earlier
+ * releases) and the Service port. A URL keeps any host that a user has set.
  */
 function appChange(
   app: Secret,
@@ -105,7 +106,9 @@ function appChange(
   return Object.fromEntries(changed.map(([key, value]) => [key, Buffer.from(value).toString("base64")]));
 }
 
-/** For a Secret of 23bafbb or c43395c4; "" where a person has written another `uri`. */
+/**
+ * Derives the key that Secrets from 0.1.0 and 0.2.0 do not have. Returns "" if a user has customised `uri`.
+ */
 function nodeUrlOf(uri: string, login: Login): string {
   const own = followed(uri, login);
   return URL.canParse(own) && new URL(own).search === "" ? `${own}?${NODE_TLS}` : "";

@@ -1,4 +1,4 @@
-/** The Secrets with the passwords of root, the application and the agents. */
+/** The reconciler for the Secrets that hold the root, application and agent passwords. */
 import { names } from "../../api/kinds/names";
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
 import { SECRETS } from "../cluster/secrets";
@@ -6,7 +6,7 @@ import type { Reconciler } from "../run/reconciler";
 import { stuck, type Facts } from "../run/status/facts";
 import { reconcileCredentials } from "./reconcile";
 
-/** Comes after tls: `<c>-app` carries the CA. Its label in metrics is older than its name here. */
+/** Its name is "accounts" because that is a released metric label value. */
 export const credentialsReconciler: Reconciler = {
   name: "accounts",
   rights: [SECRETS],

@@ -1,7 +1,4 @@
-/**
- * Secrets that a person made before the cluster: what is wrong with them is told, and not found out by a
- * login.
- */
+/** Mistakes in Secrets that a user created before the cluster must be reported before a login fails. */
 import { expect, test } from "vitest";
 import type { KubeObject } from "../../kube/objects";
 import { sample } from "../../testkit/controller/fakes";
@@ -17,7 +14,7 @@ const mine = (data: Record<string, string>) =>
     ),
   }) as KubeObject;
 
-test("a key that the pods need is not there: no pod starts, and Stalled says why", async () => {
+test("reports Stalled when a Secret is missing a key that the pods need", async () => {
   const w = new PlayedCluster();
   w.kube.put(mine({ password: "secret" }));
   w.kube.put(sample());
@@ -30,7 +27,7 @@ test("a key that the pods need is not there: no pod starts, and Stalled says why
   });
 });
 
-test("a name with a line break is told, a password with one is nobody's fault; the cluster is Ready all the same", async () => {
+test("reports a trailing line break in a user name but not in a password, and stays Ready", async () => {
   const w = new PlayedCluster();
   w.kube.put(mine({ username: "app\n", password: "secret\n", database: "app" }));
   await w.ready();

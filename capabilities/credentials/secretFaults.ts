@@ -1,7 +1,7 @@
 /**
- * What of a Secret that a person wrote keeps the pods from starting, or an application from logging in with
- * what it reads there. Passwords are taken byte for byte (agent/mysqld/secrets.ts); names are not: MySQL has
- * no database whose name ends in a line break. Pure.
+ * Finds mistakes in user-written Secrets that prevent pods from starting or applications from logging in.
+ * Passwords are used byte for byte (agent/mysqld/secrets.ts), but names are trimmed, because a MySQL database
+ * name cannot end in a line break.
  */
 import { SECRET_KEYS } from "../../api/wire/paths";
 import { valueOf } from "../cluster/secrets";
@@ -10,7 +10,6 @@ import type { Observed } from "../run/observed";
 
 const NAMES: readonly string[] = ["username", "database"];
 
-/** Of the accounts' Secrets. */
 export function secretFaults(
   secrets: Readonly<Record<keyof typeof SECRET_KEYS, Secret>>,
 ): Observed["secrets"] {

@@ -1,22 +1,22 @@
-/** The Secrets of MySQL accounts, as objects of name → values. Pure: the passwords are arguments. */
+/** Builds the contents of the Secrets of the built-in MySQL accounts. */
 import { JDBC_TLS } from "../cluster/jdbc";
 import { NODE_TLS } from "../cluster/nodeUrl";
 import { uriOf, type Login } from "./addresses";
 
 export interface ApplicationAddress {
-  /** cluster/applicationHost.ts */
+  /** The host that applications connect to (cluster/applicationHost.ts). */
   readonly host: string;
-  /** Of the primary's Service. */
+  /** The port of the primary Service. */
   readonly port: number;
   readonly replicasHost: string;
 }
 
-/** `<c>-root`: without SUPER and CONNECTION_ADMIN (protocol.md, Acknowledgements). */
+/** The root account has neither SUPER nor CONNECTION_ADMIN (protocol.md, Acknowledgements). */
 export function rootValues(password: string): Record<string, string> {
   return { username: "root", password };
 }
 
-/** `<c>-system`: the agents' local account and the account of replication. */
+/** The system Secret holds the agents' local account and the replication account. */
 export function systemValues(password: string, replicationPassword: string): Record<string, string> {
   return {
     username: "porpoise",
@@ -26,7 +26,7 @@ export function systemValues(password: string, replicationPassword: string): Rec
   };
 }
 
-/** `<c>-app`: all that an application needs to connect. */
+/** The app Secret holds everything that an application needs to connect. */
 export function appValues(
   { host, port, replicasHost }: ApplicationAddress,
   login: Login,

@@ -1,6 +1,6 @@
 /**
- * The accounts that MySQL's metrics are read with: MySQLUsers as people write them, so that password,
- * rotation and grants are looked after as theirs are. Pure.
+ * Builds the accounts that collect MySQL metrics. They are ordinary MySQLUsers, so their passwords, rotation
+ * and grants are managed like those of any other account.
  */
 import { chosenCollectors } from "../../api/kinds/collectors";
 import { clusterLabels } from "../../api/kinds/labels";
@@ -12,19 +12,19 @@ import type { Monitoring } from "./exporter";
 
 type Grants = NonNullable<MySQLUser["spec"]["grants"]>;
 
-/** The old password works for a day after that; the program reads the new one within a minute. */
+/**
+ * The old password works for a day after a rotation, and the metrics server reads the new one within a
+ * minute.
+ */
 const ROTATE = "30d";
 
-/** By what certificates one comes in where MySQL's port shows one of others. */
+/** Allows connections to the admin port, which is used when the main port serves an external certificate. */
 const ENTRANCE: Grants[number] = { scope: "*.*", privileges: ["SERVICE_CONNECTION_ADMIN"] };
-/** The state of the server, and none of the data. */
+/** Allows reading server status but no data. */
 export const MONITOR_GRANTS: Grants = [{ scope: "*.*", preset: "monitor" }];
-/**
- * Sizes of tables are told to those who have a right to the tables: this one shows how a view is defined, and
- * no row.
- */
+/** MySQL shows table sizes only to accounts with some privilege on the table. SHOW VIEW exposes no rows. */
 const TABLES: Grants[number] = { scope: "*.*", privileges: ["SHOW VIEW"] };
-/** People's queries read what they like; replicas take no writes. */
+/** Custom queries may read any data but cannot write. */
 const QUERY_GRANTS: Grants = [{ scope: "*.*", preset: "readOnly" }];
 
 export const secretOf = (user: string): string => `${user}-mysql`;

@@ -1,4 +1,6 @@
-/** ConfigMap `<c>-dashboard`: a cluster's own dashboards, for a Grafana that looks for such ConfigMaps. Pure. */
+/**
+ * Builds the `<cluster>-dashboard` ConfigMap, from which Grafana's sidecar loads the cluster's dashboards.
+ */
 import { names } from "../../api/kinds/names";
 import type { KubeObject } from "../../kube/objects";
 import type { Cluster } from "../cluster/cluster";
@@ -9,14 +11,14 @@ import type { Dashboard } from "./dashboards/panel";
 import type { Monitoring } from "./exporter";
 import { metadataOf } from "./prometheus";
 
-/** By which Grafana's side-car finds them, unless it was told otherwise. */
+/** The label that Grafana's sidecar selects by default. */
 export const FOUND_BY = { grafana_dashboard: "1" } as const;
-/** Grafana's bound of an address. */
+/** Grafana's limit for a dashboard UID. */
 const UID_MAX = 40;
 
 export function dashboardMap(cluster: Cluster, wanted: NonNullable<Monitoring["dashboard"]>): KubeObject {
   const { name: c, namespace = "", uid = "" } = cluster.metadata;
-  // Each cluster has its own: what two ConfigMaps bring under one address Grafana refuses.
+  // Each cluster needs its own UIDs, because Grafana rejects duplicates.
   const own = (dashboard: Dashboard, what: string): Dashboard => ({
     ...dashboard,
     uid: `${dashboard.uid}-${uid.slice(0, 8)}`.slice(0, UID_MAX),

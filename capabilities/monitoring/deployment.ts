@@ -1,7 +1,7 @@
 /**
- * The Deployment whose pod tells the metrics of a whole cluster: our program, which Prometheus asks, and
- * mysqld_exporter, which that one asks. Apart from MySQL's pods, it comes, changes and goes without a restart
- * of theirs. Pure.
+ * Builds the exporter Deployment, which serves the metrics of a whole cluster. Prometheus scrapes Porpoise's
+ * metrics server, which in turn queries mysqld_exporter. The pod is separate from the MySQL pods, so
+ * monitoring changes never restart them.
  */
 import type { V1Deployment, V1ResourceRequirements } from "@kubernetes/client-node";
 import { chosenCollectors } from "../../api/kinds/collectors";
@@ -33,7 +33,7 @@ export const COMPONENT = "exporter";
 export const PORT_NAME = "metrics";
 const GRACE_SECONDS = 5;
 
-/** Node.js, and one answer of each member. */
+/** Enough for Node.js and one response from each member. */
 const PROGRAM: V1ResourceRequirements = {
   requests: { cpu: "10m", memory: "64Mi" },
   limits: { cpu: "500m", memory: "256Mi" },
@@ -43,23 +43,25 @@ const EXPORTER: V1ResourceRequirements = {
   limits: { cpu: "500m", memory: "256Mi" },
 };
 
-/** Kubernetes' default is five minutes, for which nobody would hear of the cluster. */
+/** With the Kubernetes default, a lost node would leave the cluster unmonitored for five minutes. */
 const LOST_NODE = leavesLostNode(10);
 
 export interface ExporterInput {
   readonly cluster: Cluster;
   readonly wanted: Monitoring;
-  /** MySQL's port shows a certificate that others signed: the members' entrance is used. */
+  /** True if the MySQL port serves an external certificate. The exporter then uses the admin port. */
   readonly isCertified: boolean;
-  /** No object tells Prometheus of the pod: its annotations do. */
+  /** True if Prometheus must discover the pod through annotations instead of a PodMonitor. */
   readonly isAnnotated: boolean;
-  /** It has what it needs; until then there is no pod. */
+  /**
+   * True once the pod's Secrets exist, unless the cluster is stopped. Otherwise the Deployment has no
+   * replicas.
+   */
   readonly isReady: boolean;
 }
 
 export const hasExporter = ({ exporter }: Monitoring): boolean => exporter?.enabled !== false;
 
-/** Who is asked, and how. */
 export function configOf({ cluster, wanted, isCertified }: Omit<ExporterInput, "isReady" | "isAnnotated">) {
   const { name: c, namespace = "" } = cluster.metadata;
   const { exporter = {}, queriesFrom = [] } = wanted;
@@ -99,7 +101,8 @@ export function deploymentOf(input: ExporterInput, settings: Settings): Deployme
     spec: {
       replicas: input.isReady ? 1 : 0,
       revisionHistoryLimit: 0,
-      // What works goes when the next one answers: an image that nobody can pull ends nothing.
+      // The old pod stays until the new one is ready, so an image that cannot be pulled does not interrupt
+      // metrics.
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
       selector: { matchLabels: { [LABEL.cluster]: c, [LABEL.component]: COMPONENT } },
       template: buildPod({
@@ -173,7 +176,7 @@ function volumesOf({ cluster, wanted }: ExporterInput): readonly PodVolumes[] {
   ];
 }
 
-/** What does not exist yet is no reason to tell nothing at all. */
+/** The volume is optional, so that a missing query source does not block all other metrics. */
 function queriesVolume(
   { configMap, secret, key }: NonNullable<Monitoring["queriesFrom"]>[number],
   at: number,

@@ -1,4 +1,4 @@
-/** How mysqld_exporter is started. Pure. */
+/** Builds the command line of mysqld_exporter. */
 import { chosenCollectors } from "../../api/kinds/collectors";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { EXPORTER_PORT, LOGIN_FILE } from "../../api/wire/metrics";
@@ -14,8 +14,8 @@ interface Place {
 const IN_POD: Place = { address: `127.0.0.1:${EXPORTER_PORT}`, login: LOGIN_FILE };
 
 /**
- * It serves one of our programs alone, which tells it each time whom to ask. Without a name it would not
- * start before there is a login.
+ * The exporter serves only Porpoise's metrics server, which names the target in each request. The placeholder
+ * user name lets it start before the login file exists.
  */
 export function exporterArguments(
   { collectors, args = [] }: Exporter,

@@ -87,6 +87,6 @@ test.each<[string, object, object, string | undefined]>([
   ],
   ["a quota", {}, refused("True"), 'Kubernetes to make its pod: pods "x" is forbidden: exceeded quota: q'],
   ["a quota that was raised", {}, refused("False"), undefined],
-])("%s", (_, ofPod, ofDeployment, said) =>
+])("findExporterBlocker %s", (_, ofPod, ofDeployment, said) =>
   expect(hindranceOf({ status: ofDeployment }, [pod(ofPod)], now)).toBe(said),
 );

@@ -1,18 +1,18 @@
 /**
- * What keeps the pod with the metrics from running, and what a person can do. MySQL serves without it, so no
- * condition of the cluster is about it. Pure.
+ * Explains why the exporter pod is not running and how to fix it. MySQL does not depend on that pod, so no
+ * cluster condition reports this.
  */
 import type { V1ContainerStatus } from "@kubernetes/client-node";
 import type { Pod } from "../../kube/objects";
 import { podTrouble } from "../cluster/podTrouble";
 import type { Deployment } from "./deployment";
 
-/** Before, it may have ended for something that passes: a login that was new. */
+/** Fewer restarts may have a transient cause, such as a newly created login. */
 const ENDS = 3;
-/** Between two ends of a loop it runs for moments; one that has lasted longer is out of it. */
+/** A crash-looping container runs briefly between exits. One that has run for this long has recovered. */
 const LASTING_MS = 60_000;
 
-/** As the end of a sentence "waits for"; undefined = it runs, or will within moments. */
+/** Returns a phrase to follow "Waiting for", or undefined if the pod is running or starting normally. */
 export function hindranceOf(
   { status }: Pick<Deployment, "status">,
   pods: readonly Pod[],
@@ -51,7 +51,7 @@ const imageRemedy = (container: string | undefined): string =>
     ? "Mend spec.monitoring.exporter.image, or spec.imagePullSecrets"
     : "Mend spec.imagePullSecrets";
 
-/** The kubelet says the same in two ways by turns: while it tries, and while it waits to try again. */
+/** The kubelet alternates between two wordings of an image pull error. Both must produce the same status. */
 const sentence = (text: string): string =>
   text
     .replace(/^Back-off pulling image "[^"]*": (ErrImagePull: )?/, "")

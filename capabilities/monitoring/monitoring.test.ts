@@ -24,11 +24,11 @@ const built = (wanted: Monitoring, spec: MySQLClusterSpec = {}, isCertified = fa
   ];
 };
 
-test("{} is an account that reads no data, and a pod with two containers", () => {
+test("default monitoring creates an account without data access and a pod with two containers", () => {
   expectGolden(built({}), golden("plain.yaml"));
 });
 
-test("with everything that can be said: queries read with an account of their own", () => {
+test("applies every exporter option and gives custom queries a separate account", () => {
   const exporter: Monitoring["exporter"] = {
     collectors: ["info_schema.tables"],
     args: ["--collect.info_schema.tables.databases=app", "--no-collect.binlog_size"],
@@ -45,7 +45,6 @@ beforeEach(() => void (w = new PlayedCluster()));
 
 const replicas = () => w.kube.find<Deployment>(DEPLOYMENT)?.spec?.replicas;
 const pods = () => w.sets().map((name) => w.kube.find(`StatefulSet retail/${name}`));
-/** All that monitoring makes. */
 const mine = (): string[] =>
   [...w.kube.objects.values()]
     .filter(
@@ -60,13 +59,13 @@ const annotation = () =>
 const secret = (name: string) =>
   w.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace: "retail" } });
 
-test("it comes and goes, and no pod of MySQL's is another for it", async () => {
+test("enabling and disabling monitoring leaves the MySQL pods unchanged", async () => {
   await w.ready();
   const before = JSON.stringify(pods());
   w.change({ monitoring: {} });
   await w.run();
   expect(w.kube.find(ACCOUNT)).toBeDefined();
-  expect(replicas()).toBe(0); // Its account has no password yet.
+  expect(replicas()).toBe(0); // The exporter's account has no password yet.
   secret("shop-exporter-mysql");
   await w.run();
   expect(replicas()).toBe(1);
@@ -80,14 +79,14 @@ test("it comes and goes, and no pod of MySQL's is another for it", async () => {
   expect(JSON.stringify(pods())).toBe(before);
 });
 
-test("without the exporter the agents' metrics are told, and nobody needs an account", async () => {
+test("with the exporter disabled, serves agent metrics and creates no account", async () => {
   await w.ready({ monitoring: { exporter: { enabled: false } } });
   expect(w.kube.find(ACCOUNT)).toBeUndefined();
   expect(replicas()).toBe(1);
   expect(w.kube.find<Deployment>(DEPLOYMENT)?.spec?.template.spec?.containers).toHaveLength(1);
 });
 
-test("a cluster at rest is asked for nothing; what somebody deleted comes back by the clock", async () => {
+test("makes no MySQLUser requests for an idle cluster, and recreates a deleted one after ten minutes", async () => {
   secret("shop-exporter-mysql");
   await w.ready({ monitoring: {} });
   w.kube.objects.delete(ACCOUNT);
@@ -99,7 +98,7 @@ test("a cluster at rest is asked for nothing; what somebody deleted comes back b
   expect(w.kube.find(ACCOUNT)).toBeDefined();
 });
 
-test("a stopped cluster has no pod of it", async () => {
+test("a stopped cluster has no exporter pod", async () => {
   secret("shop-exporter-mysql");
   await w.ready({ monitoring: {} });
   expect(replicas()).toBe(1);
@@ -108,7 +107,7 @@ test("a stopped cluster has no pod of it", async () => {
   expect(replicas()).toBe(0);
 });
 
-test("an image that nobody can pull: the status says so, and the cluster is Ready", async () => {
+test("reports an exporter image pull error in status.pending while the cluster stays Ready", async () => {
   secret("shop-exporter-mysql");
   await w.ready({ monitoring: {} });
   expect(w.cluster().status?.pending).toBeUndefined();
@@ -130,7 +129,7 @@ test("an image that nobody can pull: the status says so, and the cluster is Read
   ]);
 });
 
-test("where nobody knows the operator's kinds, annotations say where to ask, until they are installed", async () => {
+test("uses scrape annotations until the Prometheus Operator is installed", async () => {
   const { kube } = w;
   const apply = kube.apply.bind(kube);
   let isInstalled = false;
@@ -143,14 +142,14 @@ test("where nobody knows the operator's kinds, annotations say where to ask, unt
   expect(annotation()).toBe("true");
   isInstalled = true;
   await w.run();
-  expect(kube.find("PodMonitor retail/shop")).toBeUndefined(); // Asked by the clock, not at each run.
+  expect(kube.find("PodMonitor retail/shop")).toBeUndefined(); // Checked periodically, not on every reconcile.
   w.nowMs += 600_000;
   await w.run();
   expect(kube.find("PodMonitor retail/shop")).toBeDefined();
   expect(annotation()).toBeUndefined();
 });
 
-test("each part goes alone", async () => {
+test("the PodMonitor, dashboard and alerts can be disabled without the exporter", async () => {
   const off = { enabled: false };
   await w.ready({ monitoring: {} });
   w.change({ monitoring: { podMonitor: off, dashboard: off, alerts: off } });

@@ -1,4 +1,4 @@
-/** What the Prometheus operator is told: where to look, and when to wake somebody. Pure. */
+/** Builds a cluster's PodMonitor and PrometheusRule for the Prometheus Operator. */
 import { clusterLabels, LABEL } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
 import { ownerOf, type KubeObject } from "../../kube/objects";
@@ -13,12 +13,12 @@ export type Labels = Readonly<Record<string, string>>;
 
 export const metadataOf = (cluster: Cluster, name: string, labels: Labels = {}): KubeObject["metadata"] => ({
   ...{ name, namespace: cluster.metadata.namespace },
-  // Ours decide whose it is.
+  // Porpoise's labels take precedence, because they determine ownership.
   labels: { ...labels, ...clusterLabels(cluster.metadata.name, "monitoring") },
   ownerReferences: [ownerOf(cluster)],
 });
 
-/** The pod says itself whose each metric is: its labels count, and none of the pod's own. */
+/** The exporter labels each metric with its member, so its labels take precedence over the target's. */
 export function podMonitor(cluster: Cluster, wanted: NonNullable<Monitoring["podMonitor"]>): KubeObject {
   const { name: c } = cluster.metadata;
   return {
@@ -31,7 +31,7 @@ export function podMonitor(cluster: Cluster, wanted: NonNullable<Monitoring["pod
         {
           ...{ port: PORT_NAME, path: "/metrics", honorLabels: true },
           ...(wanted.interval !== undefined && { interval: wanted.interval }),
-          // Another pod after a change would begin each series anew.
+          // With these labels, replacing the exporter pod would start new time series.
           relabelings: [{ action: "labeldrop", regex: "pod|container|endpoint" }],
         },
       ],

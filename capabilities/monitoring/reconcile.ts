@@ -1,4 +1,4 @@
-/** Keeps the pod with MySQL's metrics, and the accounts that it asks with. */
+/** Reconciles the exporter Deployment, its accounts, the Prometheus objects and the dashboards. */
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
 import { LABEL } from "../../api/kinds/labels";
 import { API_VERSION, names } from "../../api/kinds/names";
@@ -32,7 +32,6 @@ const accountRefs = ({ name, namespace }: Context): readonly Ref[] =>
     name: account,
   }));
 
-/** `unwatched`: what was made of kinds that no watch tells of. */
 export async function reconcileMonitoring(
   context: Context,
   unwatched: Unwatched,
@@ -46,7 +45,7 @@ export async function reconcileMonitoring(
     operatorRef(context, "PodMonitor"),
     operatorRef(context, "PrometheusRule"),
   ];
-  // The Deployment goes last: while it is there, what came with it is looked for.
+  // The Deployment is deleted last, because its presence is what triggers this cleanup.
   await removeAll(context, refs, unwatched);
   await removeOwn(context, dashboardRef(context.name));
   await removeOwn(context, ownDeployment(context.name));
@@ -102,11 +101,11 @@ async function waitsFor(
 
 interface Told {
   readonly foreign: readonly ForeignObject[];
-  /** Nobody here reads such objects: the pod's annotations say where to ask. */
+  /** True if the Prometheus Operator is not installed, so the pod needs scrape annotations. */
   readonly isAnnotated: boolean;
 }
 
-/** A stopped cluster wakes nobody. */
+/** A stopped cluster gets no alerting rules. */
 async function tellPrometheus(context: Context, wanted: Monitoring, unwatched: Unwatched): Promise<Told> {
   const { cluster } = context;
   const { podMonitor: asked = {}, alerts = {} } = wanted;
@@ -127,7 +126,7 @@ async function tellPrometheus(context: Context, wanted: Monitoring, unwatched: U
   return { foreign: kept.flatMap(({ foreign }) => foreign), isAnnotated };
 }
 
-/** Those that are wanted, and none of the others. */
+/** Applies the desired accounts and deletes the other monitoring accounts. */
 async function keepAccounts(
   context: Context,
   accounts: readonly KubeObject[],
@@ -141,8 +140,8 @@ async function keepAccounts(
 }
 
 /**
- * A pod that is made too soon would wait minutes for the kubelet to look again. Once it has run, its Secrets
- * are its MySQLUsers' to keep.
+ * A pod created before its Secrets would wait minutes for the kubelet to retry. Secrets that the pod already
+ * mounts are not checked again, because their MySQLUsers maintain them.
  */
 async function secretsLacking(
   { kube, namespace }: Context,

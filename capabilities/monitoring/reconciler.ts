@@ -1,4 +1,7 @@
-/** MySQL's metrics (spec.monitoring), from a pod of its own: none of MySQL's knows of it. */
+/**
+ * The reconciler for `spec.monitoring`. Metrics come from a separate pod that the MySQL pods do not depend
+ * on.
+ */
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
 import { API_VERSION } from "../../api/kinds/names";
 import { KEEP } from "../../api/kinds/rights";
@@ -8,7 +11,7 @@ import { OPERATOR } from "./prometheus";
 import { reconcileMonitoring } from "./reconcile";
 import { Unwatched } from "./unwatched";
 
-/** What it remembers lasts as long as the controller. */
+/** The cache of unwatched objects lasts for the lifetime of the controller. */
 export const createMonitoringReconciler = (unwatched = new Unwatched()): Reconciler => ({
   name: "monitoring",
   rights: [
@@ -38,7 +41,7 @@ export const createMonitoringReconciler = (unwatched = new Unwatched()): Reconci
     },
   ],
   reconcile: (context) => reconcileMonitoring(context, unwatched),
-  // No watch tells of the Secret that its account gets.
+  // No watch reports the creation of the account's Secret, so the reconciler polls for it.
   comeAgainMs: (_after, { monitoring: found }) =>
     found?.waitsFor === undefined || found.isStuck ? undefined : DEGRADED_MS,
 });

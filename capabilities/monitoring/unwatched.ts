@@ -1,7 +1,7 @@
 /**
- * Objects of kinds that the controller does not watch: MySQLUsers, which only tell it that something is new,
- * and those of the Prometheus operator, which is not everywhere. A cluster at rest costs no request: each
- * object is looked at when it is to be another, and else by the clock.
+ * Applies objects that the controller does not cache: MySQLUsers, whose watch only signals changes, and the
+ * kinds of the Prometheus Operator, which may not be installed. To avoid requests for idle clusters, an
+ * object is applied only when its desired state changes or a timer expires.
  */
 import { ApplyError } from "../../kube/apply";
 import { isAbsentKind } from "../../kube/errors";
@@ -9,12 +9,12 @@ import { deleteOwn, type ForeignObject } from "../../kube/foreign";
 import { describeRef, refOf, type KubeObject, type Ref } from "../../kube/objects";
 import type { Context } from "../run/context";
 
-/** What somebody changed by hand comes back after so long; so does a kind that was installed meanwhile. */
+/** Manual changes are reverted, and newly installed kinds are detected, after at most this long. */
 const LOOK_MS = 600_000;
 
 export interface Kept {
   readonly foreign: readonly ForeignObject[];
-  /** This Kubernetes does not know the kind. */
+  /** True if the API server does not serve the kind. */
   readonly isAbsent: boolean;
 }
 
@@ -28,7 +28,10 @@ type Around = Pick<Context, "applier" | "kube" | "name" | "now">;
 export class Unwatched {
   private readonly seen = new Map<string, Seen>();
 
-  /** Applies the object where that is due. @throws what the API server refuses, but for a missing kind */
+  /**
+   * Applies the object if it is due.
+   * @throws any API error except for an unknown kind
+   */
   async keep({ applier, now }: Around, object: KubeObject): Promise<Kept> {
     const text = JSON.stringify(object);
     return this.once(refOf(object), text, now, async () => {
@@ -43,7 +46,7 @@ export class Unwatched {
     });
   }
 
-  /** Removes the cluster's own object of that name where that is due. */
+  /** Deletes the object if it belongs to the cluster and was not deleted recently. */
   async remove({ applier, kube, name, now }: Around, ref: Ref): Promise<void> {
     await this.once(ref, "", now, async () => {
       await deleteOwn(kube, ref, name).catch((error: unknown) => {
@@ -64,7 +67,7 @@ export class Unwatched {
     return found;
   }
 
-  /** Of a cluster that has no monitoring any more. */
+  /** Drops the cached results of a cluster whose monitoring was disabled. */
   forget(refs: readonly Ref[]): void {
     for (const ref of refs) this.seen.delete(describeRef(ref));
   }

@@ -1,4 +1,4 @@
-/** One cluster: who leads, how safe the data are, and what comes next. Pure. */
+/** The dashboard for one cluster's availability, data safety and capacity. */
 import type { Dashboard } from "./panel";
 
 const of = 'namespace="$namespace",cluster="$cluster"';

@@ -1,4 +1,4 @@
-/** The controller and admission. Pure. */
+/** The dashboard for the controller and the admission webhooks. */
 import type { Dashboard } from "./panel";
 
 export const CONTROLLER_DASHBOARD: Dashboard = {

@@ -1,4 +1,4 @@
-/** All clusters at a glance. Pure. */
+/** The overview dashboard for all clusters. */
 import type { Dashboard } from "./panel";
 
 const by = "by (namespace, cluster)";

@@ -1,7 +1,6 @@
-/** A dashboard as Grafana reads it from a file or a ConfigMap. Pure. */
+/** Converts a dashboard definition to Grafana's JSON model. */
 import { queryOf, type Dashboard, type Panel, type Row, type Variable } from "./panel";
 
-/** Grafana's grid has so many columns. */
 const COLUMNS = 24;
 const SOURCE = { type: "prometheus", uid: "${source}" };
 const TYPES = { lines: "timeseries", figure: "stat", table: "table" } as const;
@@ -11,7 +10,7 @@ const SIZES: Readonly<Record<Panel["kind"], readonly [width: number, height: num
   table: [24, 8],
 };
 
-/** `chosen`: values that its variables begin with. */
+/** `defaults` holds the initial values of the dashboard's variables. */
 export function grafanaOf(dashboard: Dashboard, chosen: Readonly<Record<string, string>> = {}): object {
   return {
     ...{ uid: dashboard.uid, title: dashboard.title, tags: ["porpoise", "mysql"] },

@@ -1,13 +1,12 @@
-/** MySQL as everybody knows it: the panels that its dashboards have had for years. Pure. */
+/** The dashboard for the usual MySQL server metrics. */
 import { CLUSTER_VARIABLES } from "./cluster";
 import type { Dashboard, Panel } from "./panel";
 
 const S = "mysql_global_status_";
 const V = "mysql_global_variables_";
 
-/** What the servers count, a second. */
 const counted = (name: string): string => `rate(${S}${name}{$of}[5m])`;
-/** Of each instance. With a failover its role changes, and so its series: one line goes on. */
+/** Sums by instance, so that a line continues when a failover changes the `role` label. */
 const rate = (name: string): string => `sum by (instance) (${counted(name)})`;
 const now = (metric: string): string => `max by (instance) (${metric}{$of})`;
 const lines = (
