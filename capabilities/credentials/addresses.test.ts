@@ -12,16 +12,16 @@ const PLACE = `${HOST}:3306`;
 const login = { username: "app", password: "new", database: "app" };
 
 test.each([
-  ["another password", `mysql://app:old@${PLACE}/app`, `mysql://app:new@${PLACE}/app`],
+  ["replaces the password", `mysql://app:old@${PLACE}/app`, `mysql://app:new@${PLACE}/app`],
   [
-    "what was added stays",
+    "keeps added parameters",
     `mysql://app:old@${PLACE}/app?ssl-mode=REQUIRED`,
     `mysql://app:new@${PLACE}/app?ssl-mode=REQUIRED`,
   ],
-  ["another name and database", `mysql://web:new@${PLACE}/web`, `mysql://app:new@${PLACE}/app`],
-  ["it says so already, in other words", `mysql://app:n%65w@${PLACE}/app`, `mysql://app:n%65w@${PLACE}/app`],
-  ["without a login", `mysql://${PLACE}/app`, `mysql://${PLACE}/app`],
-  ["no address", "ask the DBA", "ask the DBA"],
+  ["replaces the user name and database", `mysql://web:new@${PLACE}/web`, `mysql://app:new@${PLACE}/app`],
+  ["keeps an equivalent encoding", `mysql://app:n%65w@${PLACE}/app`, `mysql://app:n%65w@${PLACE}/app`],
+  ["ignores a URI without a login", `mysql://${PLACE}/app`, `mysql://${PLACE}/app`],
+  ["ignores text that is not a URL", "ask the DBA", "ask the DBA"],
 ])("updateUriLogin %s", (_, before, after) => expect(followed(before, login)).toBe(after));
 
 test.each([
@@ -36,21 +36,21 @@ test.each([
 
 test.each([
   [
-    "nothing of it is the password",
+    "adds no password to a URL without one",
     `jdbc:mysql://${PLACE}/app?sslMode=VERIFY_CA`,
     `jdbc:mysql://${PLACE}/app?sslMode=VERIFY_CA`,
   ],
   [
-    "another database",
+    "replaces the database",
     `jdbc:mysql://${PLACE}/web?sslMode=VERIFY_CA`,
     `jdbc:mysql://${PLACE}/app?sslMode=VERIFY_CA`,
   ],
   [
-    "a login among the properties",
+    "replaces the password property",
     `jdbc:mysql://${PLACE}/app?user=app&password=old`,
     `jdbc:mysql://${PLACE}/app?user=app&password=new`,
   ],
-  ["another driver's", "jdbc:mariadb:failover", "jdbc:mariadb:failover"],
+  ["ignores the URL of another driver", "jdbc:mariadb:failover", "jdbc:mariadb:failover"],
 ])("updateJdbcUrlLogin %s", (_, before, after) => expect(followedJdbc(before, login)).toBe(after));
 
 test("passwords with special characters round-trip through the URI", () => {

@@ -55,5 +55,7 @@ test("a user-managed Secret is left unchanged, and the status reports the mismat
   w.kube.put({ ...app(), metadata: { ...app().metadata, labels: {} } });
   await as("follows");
   expect(valueOf(app(), "password")).not.toBe("theirs");
-  expect(w.cluster().status?.replicaOf?.secrets).toContain("Secret shop-app is not that of the other");
+  expect(w.cluster().status?.replicaOf?.secrets).toContain(
+    "Secret shop-app differs from the source cluster's",
+  );
 });

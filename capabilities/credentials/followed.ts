@@ -70,5 +70,5 @@ export function differing(
     .map((whose) => secrets[whose].metadata.name);
   return own.length === 0
     ? undefined
-    : `The login in Secret ${own.join(" and in ")} is not that of the other cluster. After a promote it alone counts, on both.`;
+    : `The login in Secret ${own.join(" and Secret ")} differs from the source cluster's. After a promotion it replaces the source's login on both clusters. Copy the source's values into the Secret to avoid this.`;
 }

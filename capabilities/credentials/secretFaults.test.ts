@@ -23,7 +23,7 @@ test("reports Stalled when a Secret is missing a key that the pods need", async 
     status: "True",
     reason: "SecretIncomplete",
     message:
-      "Keys are missing in Secret shop-app (username, database): no pod starts without them. Add them.",
+      "Required keys are missing from Secret shop-app (username, database). Add them so that the pods can start.",
   });
 });
 
@@ -32,7 +32,9 @@ test("reports a trailing line break in a user name but not in a password, and st
   w.kube.put(mine({ username: "app\n", password: "secret\n", database: "app" }));
   await w.ready();
   expect(w.condition("ConfigApplied")).toMatchObject({ status: "False", reason: "Rejected" });
-  expect(w.condition("ConfigApplied").message).toMatch(/white space in Secret shop-app \(username\)/);
+  expect(w.condition("ConfigApplied").message).toMatch(
+    /Secret shop-app \(username\) has leading or trailing white space/,
+  );
   expect(w.condition("Ready").status).toBe("True");
   expect(w.events("Refused")).toHaveLength(1);
   w.kube.put(mine({ username: "app", password: "secret\n", database: "app" }));

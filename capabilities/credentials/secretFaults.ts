@@ -25,12 +25,12 @@ export function secretFaults(
   );
   return {
     ...(lacking.length > 0 && {
-      lacking: `Keys are missing in Secret ${lacking.join(", ")}: no pod starts without them. Add them.`,
+      lacking: `Required keys are missing from Secret ${lacking.join(", ")}. Add them so that the pods can start.`,
     }),
     ...(frayed.length > 0 && {
       frayed:
-        `A name begins or ends in white space in Secret ${frayed.join(", ")}, as echo and --from-file leave it. ` +
-        "MySQL's does not: whoever logs in with the Secret's is refused. Write it by printf or --from-literal.",
+        `A name in Secret ${frayed.join(", ")} has leading or trailing white space, often left by echo or --from-file. ` +
+        "MySQL uses the trimmed name, so logins with the Secret's value fail. Rewrite it with printf or --from-literal.",
     }),
   };
 }

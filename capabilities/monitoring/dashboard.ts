@@ -24,7 +24,7 @@ export function dashboardMap(cluster: Cluster, wanted: NonNullable<Monitoring["d
     uid: `${dashboard.uid}-${uid.slice(0, 8)}`.slice(0, UID_MAX),
     title: `${what} ${namespace}/${c}`,
   });
-  const all = { cluster: own(CLUSTER, "Cluster"), mysql: own(MYSQL, "MySQL of") };
+  const all = { cluster: own(CLUSTER, "Cluster"), mysql: own(MYSQL, "MySQL") };
   const data = Object.fromEntries(
     Object.entries(all).map(([part, one]) => [
       `${namespace}-${c}-${part}.json`,

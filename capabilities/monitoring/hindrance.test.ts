@@ -15,26 +15,31 @@ const refused = (status: string) => ({
   conditions: [{ type: "ReplicaFailure", status, message: 'pods "x" is forbidden: exceeded quota: q.' }],
 });
 const LOOP =
-  "its pod shop-exporter-1: exporter ends again and again (Error, code 1). Its log says why: kubectl logs shop-exporter-1 -c exporter --previous";
+  "exporter pod shop-exporter-1 to start: container exporter keeps crashing (Error, exit code 1). Check its log: kubectl logs shop-exporter-1 -c exporter --previous";
 const NO_IMAGE =
-  "its pod shop-exporter-1: corp/exporter:1: not found. Mend spec.monitoring.exporter.image, or spec.imagePullSecrets";
+  "exporter pod shop-exporter-1 to start: corp/exporter:1: not found. Check spec.monitoring.exporter.image and spec.imagePullSecrets";
 
 test.each<[string, object, object, string | undefined]>([
-  ["it runs", { containerStatuses: [container("exporter", since("2026-11-21T11:59:59Z"))] }, {}, undefined],
   [
-    "it is being made",
+    "ignores a running container",
+    { containerStatuses: [container("exporter", since("2026-11-21T11:59:59Z"))] },
+    {},
+    undefined,
+  ],
+  [
+    "ignores a container that is being created",
     { containerStatuses: [container("exporter", waiting("ContainerCreating"))] },
     {},
     undefined,
   ],
   [
-    "no image",
+    "reports an image pull error",
     { containerStatuses: [container("exporter", waiting("ErrImagePull", "corp/exporter:1: not found"))] },
     {},
     NO_IMAGE,
   ],
   [
-    "no image, a moment later: the same words",
+    "reports the same image pull error during backoff",
     {
       containerStatuses: [
         container(
@@ -50,13 +55,13 @@ test.each<[string, object, object, string | undefined]>([
     NO_IMAGE,
   ],
   [
-    "no node",
+    "reports an unschedulable pod",
     { conditions: [{ type: "PodScheduled", status: "False", message: "0/3 nodes are available." }] },
     {},
-    "its pod shop-exporter-1: 0/3 nodes are available",
+    "exporter pod shop-exporter-1 to start: 0/3 nodes are available",
   ],
   [
-    "it ends again and again",
+    "reports a crash loop",
     {
       containerStatuses: [
         container("exporter", { ...waiting("CrashLoopBackOff", "back-off 40s"), ...ended }),
@@ -66,7 +71,7 @@ test.each<[string, object, object, string | undefined]>([
     LOOP,
   ],
   [
-    "… and runs for a moment in between",
+    "reports a crash loop while the container is briefly running",
     {
       containerStatuses: [
         container("exporter", { ...since("2026-11-21T11:59:50Z"), ...ended, restartCount: 5 }),
@@ -76,7 +81,7 @@ test.each<[string, object, object, string | undefined]>([
     LOOP,
   ],
   [
-    "it has got over it",
+    "ignores a container that has recovered from a crash loop",
     {
       containerStatuses: [
         container("exporter", { ...since("2026-11-21T11:50:00Z"), ...ended, restartCount: 5 }),
@@ -85,8 +90,13 @@ test.each<[string, object, object, string | undefined]>([
     {},
     undefined,
   ],
-  ["a quota", {}, refused("True"), 'Kubernetes to make its pod: pods "x" is forbidden: exceeded quota: q'],
-  ["a quota that was raised", {}, refused("False"), undefined],
+  [
+    "reports an exceeded quota",
+    {},
+    refused("True"),
+    'Kubernetes to create the exporter pod: pods "x" is forbidden: exceeded quota: q',
+  ],
+  ["ignores a quota that has been raised", {}, refused("False"), undefined],
 ])("findExporterBlocker %s", (_, ofPod, ofDeployment, said) =>
   expect(hindranceOf({ status: ofDeployment }, [pod(ofPod)], now)).toBe(said),
 );

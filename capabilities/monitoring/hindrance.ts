@@ -21,7 +21,8 @@ export function hindranceOf(
   const refused = status?.conditions?.find(
     ({ type, status: is }) => type === "ReplicaFailure" && is === "True",
   );
-  if (refused) return `Kubernetes to make its pod: ${sentence(refused.message ?? "it refuses")}`;
+  if (refused)
+    return `Kubernetes to create the exporter pod: ${sentence(refused.message ?? "the request was rejected")}`;
   return pods.flatMap((pod) => ofPod(pod, now) ?? [])[0];
 }
 
@@ -32,11 +33,11 @@ function ofPod(pod: Pod, now: Date): string | undefined {
   if (ending) {
     const { exitCode = "?", reason = "Error" } = ending.lastState?.terminated ?? {};
     const log = `kubectl logs ${name} -c ${ending.name} --previous`;
-    return `its pod ${name}: ${ending.name} ends again and again (${reason}, code ${exitCode}). Its log says why: ${log}`;
+    return `exporter pod ${name} to start: container ${ending.name} keeps crashing (${reason}, exit code ${exitCode}). Check its log: ${log}`;
   }
   const { reason, message = "", container } = podTrouble(pod) ?? {};
   if (reason === undefined) return undefined;
-  const said = `its pod ${name}: ${sentence(message)}`;
+  const said = `exporter pod ${name} to start: ${sentence(message)}`;
   return reason === "ImagePull" ? `${said}. ${imageRemedy(container)}` : said;
 }
 
@@ -48,8 +49,8 @@ function endsAgain({ restartCount, state, lastState }: V1ContainerStatus, now: D
 
 const imageRemedy = (container: string | undefined): string =>
   container === "exporter"
-    ? "Mend spec.monitoring.exporter.image, or spec.imagePullSecrets"
-    : "Mend spec.imagePullSecrets";
+    ? "Check spec.monitoring.exporter.image and spec.imagePullSecrets"
+    : "Check spec.imagePullSecrets";
 
 /** The kubelet alternates between two wordings of an image pull error. Both must produce the same status. */
 const sentence = (text: string): string =>

@@ -122,7 +122,9 @@ test("reports an exporter image pull error in status.pending while the cluster s
   } as never);
   await w.run();
   expect(w.cluster().status?.pending).toEqual([
-    expect.stringMatching(/^monitoring: waits for its pod shop-exporter-1: no such image\. Mend spec\.mon/),
+    expect.stringMatching(
+      /^monitoring: waiting for exporter pod shop-exporter-1 to start: no such image\. Check spec\.mon/,
+    ),
   ]);
   expect([w.cluster().status?.phase, w.condition("Ready").status, w.condition("Stalled").status]).toEqual([
     ...["Ready", "True", "False"],

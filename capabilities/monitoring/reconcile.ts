@@ -90,7 +90,7 @@ async function waitsFor(
   { kube, name, namespace, now }: Context,
   { stored, lacking }: Awaited,
 ): Promise<Observed["monitoring"]> {
-  if (lacking.length > 0) return { waitsFor: `Secret ${lacking.join(", ")}` };
+  if (lacking.length > 0) return { waitsFor: `Secret ${lacking.join(" and Secret ")} to be created` };
   if (stored === undefined) return {};
   const labels = { [LABEL.cluster]: name, [LABEL.component]: COMPONENT };
   const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });

@@ -3,28 +3,30 @@ import type { Dashboard } from "./panel";
 
 export const CONTROLLER_DASHBOARD: Dashboard = {
   uid: "porpoise-controller",
-  title: "Porpoise: the controller",
+  title: "Porpoise: Controller",
   variables: [],
   of: "",
   rows: [
     {
-      title: "Now",
+      title: "Overview",
       panels: [
         {
-          ...{ title: "Last sweep, ago", kind: "figure", unit: "s" },
-          queries: { ago: `time() - max(porpoise_last_sweep_timestamp_seconds)` },
+          ...{ title: "Time since last resync", kind: "figure", unit: "s" },
+          queries: { elapsed: `time() - max(porpoise_last_sweep_timestamp_seconds)` },
         },
         {
-          ...{ title: "A change waits", kind: "figure", unit: "s" },
+          ...{ title: "Oldest queued change", kind: "figure", unit: "s" },
           queries: { longest: `max(porpoise_queue_oldest_seconds)` },
         },
         {
-          ...{ title: "Agents without an answer", kind: "figure" },
+          ...{ title: "Unreachable agents", kind: "figure" },
           queries: { agents: `max(porpoise_agents_unreachable)` },
         },
         {
-          ...{ title: "Webhooks' certificate, left", kind: "figure", unit: "s" },
-          queries: { left: `min(porpoise_webhook_served_certificate_expiration_timestamp_seconds) - time()` },
+          ...{ title: "Webhook cert expires in", kind: "figure", unit: "s" },
+          queries: {
+            remaining: `min(porpoise_webhook_served_certificate_expiration_timestamp_seconds) - time()`,
+          },
         },
         {
           ...{ title: "Clusters by phase", kind: "figure" },
@@ -33,30 +35,28 @@ export const CONTROLLER_DASHBOARD: Dashboard = {
       ],
     },
     {
-      title: "Work",
+      title: "Activity",
       panels: [
         {
           ...{ title: "Reconciles", kind: "lines", unit: "ops" },
           queries: { "{{result}}": `sum by (result) (rate(porpoise_reconciles_total[5m]))` },
         },
         {
-          ...{ title: "A reconcile takes, 19 of 20", kind: "lines", unit: "s" },
+          ...{ title: "Reconcile duration (p95)", kind: "lines", unit: "s" },
           queries: {
             seconds: `histogram_quantile(0.95, sum by (le) (rate(porpoise_reconcile_seconds_bucket[5m])))`,
           },
         },
         {
-          ...{ title: "Parts that take longest", kind: "lines", unit: "s" },
-          queries: {
-            "{{reconciler}}": `topk(5, sum by (reconciler) (rate(porpoise_concern_seconds_sum[5m])))`,
-          },
+          ...{ title: "Slowest reconcilers", kind: "lines", unit: "s" },
+          queries: { "{{concern}}": `topk(5, sum by (concern) (rate(porpoise_concern_seconds_sum[5m])))` },
         },
         {
-          ...{ title: "Requests to the API server", kind: "lines", unit: "ops" },
+          ...{ title: "API server requests", kind: "lines", unit: "ops" },
           queries: { "{{verb}} {{code}}": `sum by (verb, code) (rate(porpoise_api_requests_total[5m]))` },
         },
         {
-          ...{ title: "Admission", kind: "lines", unit: "ops" },
+          ...{ title: "Admission requests", kind: "lines", unit: "ops" },
           queries: { "{{result}}": `sum by (result) (rate(porpoise_admission_requests_total[5m]))` },
         },
         {

@@ -38,21 +38,21 @@ export const MYSQL: Dashboard = {
           queries: { "{{version}}": `count by (version) (mysql_version_info{$of})` },
         },
         {
-          ...{ title: "Buffer pool", kind: "figure", unit: "bytes" },
+          ...{ title: "Buffer pool size", kind: "figure", unit: "bytes" },
           queries: { "{{instance}}": now(`${V}innodb_buffer_pool_size`) },
         },
         {
-          ...{ title: "Threads that run", kind: "figure" },
+          ...{ title: "Threads running", kind: "figure" },
           queries: { "{{instance}}": now(`${S}threads_running`) },
         },
       ],
     },
     {
-      title: "Work",
+      title: "Workload",
       panels: [
         lines(
           "Questions",
-          { "{{instance}}": rate("questions"), "{{instance}}, all": rate("queries") },
+          { "{{instance}}": rate("questions"), "{{instance}}, queries": rate("queries") },
           "ops",
         ),
         lines(
@@ -61,7 +61,7 @@ export const MYSQL: Dashboard = {
           "ops",
         ),
         lines(
-          "Rows read and written",
+          "Handler operations",
           { "{{handler}}": `sum by (handler) (${counted("handlers_total")})` },
           "ops",
         ),
@@ -70,7 +70,7 @@ export const MYSQL: Dashboard = {
           "{{command}} {{state}}": `topk(10, sum by (command, state) (mysql_info_schema_processlist_threads{$of}))`,
         }),
         lines(
-          "Joins without an index, and scans",
+          "Select types",
           {
             "full join": `sum(${counted("select_full_join")})`,
             "full range join": `sum(${counted("select_full_range_join")})`,
@@ -87,34 +87,34 @@ export const MYSQL: Dashboard = {
       panels: [
         lines("Connections", {
           "{{instance}}": now(`${S}threads_connected`),
-          "{{instance}}, most so far": now(`${S}max_used_connections`),
-          "{{instance}}, allowed": now(`${V}max_connections`),
+          "{{instance}}, max used": now(`${S}max_used_connections`),
+          "{{instance}}, limit": now(`${V}max_connections`),
         }),
-        lines("Refused and broken", {
-          "{{instance}}, refused": rate("aborted_connects"),
-          "{{instance}}, broken": rate("aborted_clients"),
+        lines("Aborted connections", {
+          "{{instance}}, aborted connects": rate("aborted_connects"),
+          "{{instance}}, aborted clients": rate("aborted_clients"),
         }),
         lines("Threads", {
-          "{{instance}}, run": now(`${S}threads_running`),
-          "{{instance}}, kept": now(`${S}threads_cached`),
-          "{{instance}}, kept at most": now(`${V}thread_cache_size`),
-          "{{instance}}, made": rate("threads_created"),
+          "{{instance}}, running": now(`${S}threads_running`),
+          "{{instance}}, cached": now(`${S}threads_cached`),
+          "{{instance}}, cache size": now(`${V}thread_cache_size`),
+          "{{instance}}, created per second": rate("threads_created"),
         }),
       ],
     },
     {
       title: "InnoDB",
       panels: [
-        lines("Pages of the buffer pool", { "{{state}}": `sum by (state) (${S}buffer_pool_pages{$of})` }),
+        lines("Buffer pool pages", { "{{state}}": `sum by (state) (${S}buffer_pool_pages{$of})` }),
         lines(
-          "Found in the buffer pool",
+          "Buffer pool hit ratio",
           {
             "{{instance}}": `1 - ${rate("innodb_buffer_pool_reads")} / (${rate("innodb_buffer_pool_read_requests")} > 0)`,
           },
           "percentunit",
         ),
         lines(
-          "Disk",
+          "Disk I/O",
           {
             "{{instance}}, reads": rate("innodb_data_reads"),
             "{{instance}}, writes": rate("innodb_data_writes"),
@@ -122,20 +122,23 @@ export const MYSQL: Dashboard = {
           },
           "ops",
         ),
-        lines("Waits for the redo log", { "{{instance}}": rate("innodb_log_waits") }, "ops"),
+        lines("Redo log waits", { "{{instance}}": rate("innodb_log_waits") }, "ops"),
         lines(
-          "Waits for locks of rows",
-          { "{{instance}}": rate("innodb_row_lock_waits"), "{{instance}}, ms": rate("innodb_row_lock_time") },
+          "Row lock waits",
+          {
+            "{{instance}}": rate("innodb_row_lock_waits"),
+            "{{instance}}, wait time (ms)": rate("innodb_row_lock_time"),
+          },
           "ops",
         ),
-        lines("Waits for locks of tables", {
+        lines("Table locks", {
           "{{instance}}, waited": rate("table_locks_waited"),
-          "{{instance}}, at once": rate("table_locks_immediate"),
+          "{{instance}}, immediate": rate("table_locks_immediate"),
         }),
       ],
     },
     {
-      title: "Memory, files, network",
+      title: "Memory, files and network",
       panels: [
         lines("Temporary tables", {
           "in memory": `sum(${counted("created_tmp_tables")})`,
@@ -156,37 +159,37 @@ export const MYSQL: Dashboard = {
         lines("Open files", {
           "{{instance}}": now(`${S}open_files`),
           "{{instance}}, InnoDB": now(`${S}innodb_num_open_files`),
-          "{{instance}}, allowed": now(`${V}open_files_limit`),
-          "{{instance}}, opened a second": rate("opened_files"),
+          "{{instance}}, limit": now(`${V}open_files_limit`),
+          "{{instance}}, opened per second": rate("opened_files"),
         }),
         lines("Open tables", {
           "{{instance}}": now(`${S}open_tables`),
-          "{{instance}}, at most": now(`${V}table_open_cache`),
-          "{{instance}}, opened a second": rate("opened_tables"),
+          "{{instance}}, cache size": now(`${V}table_open_cache`),
+          "{{instance}}, opened per second": rate("opened_tables"),
         }),
         lines(
-          "Found among the open tables",
+          "Table open cache hit ratio",
           {
             "{{instance}}": `${rate("table_open_cache_hits")} / (${rate("table_open_cache_hits")} + ${rate("table_open_cache_misses")} > 0)`,
           },
           "percentunit",
         ),
-        lines("Definitions of tables", {
+        lines("Table definition cache", {
           "{{instance}}": now(`${S}open_table_definitions`),
-          "{{instance}}, at most": now(`${V}table_definition_cache`),
+          "{{instance}}, cache size": now(`${V}table_definition_cache`),
         }),
       ],
     },
     {
       title: "Replication",
       panels: [
-        lines("Receives and applies", {
-          "{{instance}}, receives": now("mysql_slave_status_replica_io_running"),
-          "{{instance}}, applies": now("mysql_slave_status_replica_sql_running"),
+        lines("Replication threads running", {
+          "{{instance}}, I/O thread": now("mysql_slave_status_replica_io_running"),
+          "{{instance}}, SQL thread": now("mysql_slave_status_replica_sql_running"),
         }),
-        lines("Behind", { "{{instance}}": now("mysql_slave_status_seconds_behind_source") }, "s"),
-        lines("Relay logs", { "{{instance}}": now("mysql_slave_status_relay_log_space") }, "bytes"),
-        lines("Binary logs", { "{{instance}}": now("mysql_binlog_size_bytes") }, "bytes"),
+        lines("Replication lag", { "{{instance}}": now("mysql_slave_status_seconds_behind_source") }, "s"),
+        lines("Relay log size", { "{{instance}}": now("mysql_slave_status_relay_log_space") }, "bytes"),
+        lines("Binary log size", { "{{instance}}": now("mysql_binlog_size_bytes") }, "bytes"),
       ],
     },
   ],
