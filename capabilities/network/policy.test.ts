@@ -12,11 +12,11 @@ let w: PlayedCluster;
 
 beforeEach(() => void (w = new PlayedCluster()));
 
-test("with {} anybody may use MySQL and read metrics, and only peers and the controller reach the agents", () => {
+test("the default policy opens MySQL and metrics to all, and the agent port only to members and the controller", () => {
   expectGolden([networkPolicy(place, {})], golden("policy.yaml"));
 });
 
-test("clients and monitoring by name; the members and Jobs of backups still get there", () => {
+test("a policy that restricts clients and monitoring still allows members and backup Jobs", () => {
   const clients = [
     { namespaceSelector: { matchLabels: { team: "retail" } } },
     { ipBlock: { cidr: "10.0.0.0/8" } },
@@ -27,13 +27,13 @@ test("clients and monitoring by name; the members and Jobs of backups still get 
   expectGolden([networkPolicy(place, { clients, monitoring })], golden("named.yaml"));
 });
 
-test("the controller is known by the labels that its installation gives it", () => {
+test("the policy selects the controller by the labels of its installed pods", () => {
   const [, agents] = networkPolicy(place, {}).spec?.ingress ?? [];
   const labels = agents?.from?.map(({ podSelector }) => podSelector?.matchLabels);
   expect(PODS.watcher).toMatchObject(labels?.[1] ?? { none: true });
 });
 
-test("it comes when it is asked for, and goes when it is turned off", async () => {
+test("creates the NetworkPolicy when enabled and deletes it when disabled", async () => {
   await w.ready();
   expect(w.kube.find(POLICY)).toBeUndefined();
   for (const [networkPolicy, isThere] of [

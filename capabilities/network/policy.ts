@@ -1,7 +1,7 @@
 /**
- * Who may connect to the cluster's pods, where the network enforces policies. The agents' port is for the
- * members and the controller: whoever reaches it can keep the loop that holds the lease busy. Probes come
- * from the node, which no policy keeps out. Pure.
+ * Builds a cluster's NetworkPolicies. Only members and the controller may reach the agent port, because any
+ * client could overload the event loop that renews the lease. Probes come from the node, which policies never
+ * block.
  */
 import type {
   V1NetworkPolicy,
@@ -22,11 +22,11 @@ const controller: V1NetworkPolicyPeer = {
 };
 
 type PolicySpec = NonNullable<MySQLClusterSpec["networkPolicy"]>;
-/** As the user wrote them: the API server judges them. */
+/** Passes the user's peers through unchanged. The API server validates them. */
 const peers = (from: PolicySpec["clients"]): readonly V1NetworkPolicyPeer[] | undefined =>
   from as readonly V1NetworkPolicyPeer[] | undefined;
 
-/** The proxies' port for people's programs is MySQL's: whoever may not come there may not come round it. */
+/** Applies the MySQL port's client restrictions to the proxies, so that they cannot be used to bypass it. */
 export function proxyPolicy(
   { cluster, name, namespace }: ClusterPlace,
   wanted: PolicySpec,
@@ -52,7 +52,7 @@ export function proxyPolicy(
   };
 }
 
-/** The link and the first copy of a cluster that follows this one from a namespace that it admits. */
+/** Selects the link and restore pods of replica clusters in the given namespaces. */
 function sitesOf(values: readonly string[]): V1NetworkPolicyPeer[] {
   if (values.length === 0) return [];
   const named = {
@@ -72,7 +72,7 @@ export function networkPolicy(
 ): Built<V1NetworkPolicy> {
   const [clients, monitoring] = [peers(wanted.clients), peers(wanted.monitoring)];
   const members: V1NetworkPolicyPeer = { podSelector: { matchLabels: { [LABEL.cluster]: name } } };
-  // Jobs of backups, and what else Porpoise runs here.
+  // Backup Jobs and the other pods that Porpoise runs in this namespace.
   const helpers: V1NetworkPolicyPeer = { podSelector: { matchLabels: { [LABEL.managedBy]: MANAGER } } };
   const open = (port: number, from?: readonly V1NetworkPolicyPeer[]): V1NetworkPolicyIngressRule => ({
     ports: [{ protocol: "TCP", port }],
@@ -94,7 +94,7 @@ export function networkPolicy(
         open(MYSQL_PORT, clients && [members, helpers, ...clients]),
         open(AGENT_PORT, [members, controller]),
         open(HEALTH_PORT, monitoring && [members, controller, ...monitoring]),
-        // Where members reach each other, if MySQL's port shows a certificate of others.
+        // Members connect to each other on this port when the MySQL port serves an external certificate.
         open(ADMIN_PORT, [members, helpers, ...sitesOf(admitted)]),
       ],
     },

@@ -1,4 +1,6 @@
-/** `spec.networkPolicy`: only where it is written (docs/adr/0013-network-policies-are-asked-for.md). */
+/**
+ * The reconciler for `spec.networkPolicy`, which is opt-in (docs/adr/0013-network-policies-are-asked-for.md).
+ */
 import { admittedBy } from "../../api/kinds/allowedNamespaces";
 import { names } from "../../api/kinds/names";
 import { KEEP } from "../../api/kinds/rights";

@@ -1,6 +1,7 @@
 /**
- * The proxies' pods: the proxy as its makers publish it, and our program beside it, which tells it where to
- * send clients (proxy/). Nothing in them changes with the cluster's members. Pure.
+ * Builds the proxy Deployment and its PodDisruptionBudget. Each pod runs the upstream proxy image and
+ * Porpoise's sidecar (proxy/), which supplies the backends. The pod template does not depend on the cluster's
+ * members.
  */
 import type { V1Affinity, V1Deployment, V1ResourceRequirements } from "@kubernetes/client-node";
 import { ANNOTATION, clusterLabels, LABEL } from "../../api/kinds/labels";
@@ -22,7 +23,7 @@ import { GUIDE, type Proxy, type ProxyInput, type ProxyKind } from "./kind";
 export type Deployment = Built<V1Deployment>;
 
 export const COMPONENT = "proxy";
-/** Its clients are let go within 13 s. */
+/** Draining client connections takes at most 13 s. */
 const GRACE_SECONDS = 30;
 /**
  * A rollout does not wait for a terminating pod, which may use its whole grace period. With this delay it is
@@ -36,7 +37,9 @@ const GUIDE_RESOURCES: V1ResourceRequirements = {
   limits: { cpu: "500m", memory: "128Mi" },
 };
 
-/** Kubernetes' default is five minutes, in which a second lost node could take the other one. */
+/**
+ * During the Kubernetes default of five minutes, a second node failure could take down the remaining proxy.
+ */
 const LOST_NODE = leavesLostNode(30);
 
 export const podLabels = (c: string) => ({ [LABEL.cluster]: c, [LABEL.component]: COMPONENT });
@@ -69,7 +72,7 @@ export function deploymentOf(input: ProxyInput, settings: Settings): Deployment 
       replicas: isStopped(cluster) ? 0 : (proxy.instances ?? INSTANCES),
       revisionHistoryLimit: 0,
       minReadySeconds: MIN_READY_SECONDS,
-      // What works goes when the next one answers: lines that the proxy refuses end nothing.
+      // An old pod stays until its replacement is ready, so an invalid configuration causes no outage.
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
       selector: { matchLabels: podLabels(c) },
       template: buildPod({
@@ -114,7 +117,7 @@ const termOf = (c: string, { topologyKey = HOST }: Pod) => ({
   topologyKey,
 });
 
-/** One node will do. */
+/** Spreading is only preferred, so the proxies can also run on a single node. */
 function spread(c: string, pod: Pod): PodOptions["topologySpreadConstraints"] {
   if ((pod.antiAffinity ?? "preferred") !== "preferred") return undefined;
   return [{ ...termOf(c, pod), maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" }];

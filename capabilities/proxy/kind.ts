@@ -1,4 +1,4 @@
-/** What the kinds of proxies have in common, and what each of them says of itself. Pure. */
+/** The interface that each proxy type implements, and the defaults that they share. */
 import type { V1EnvVar, V1ResourceRequirements, V1VolumeMount } from "@kubernetes/client-node";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { parseQuantity } from "../../api/kinds/quantity";
@@ -10,11 +10,10 @@ import { chosenOr } from "../cluster/pods/resources";
 
 export type Proxy = NonNullable<MySQLClusterSpec["proxy"]>;
 
-/** Where nobody says how many it may use. */
 const CORES = 2;
 /**
- * At each port, where nobody says how many. Of a client's connections some 50 kB are in memory at the same
- * time, of silent ones a tenth.
+ * The default limit per port. An active connection uses about 50 kB of memory, and an idle one a tenth of
+ * that.
  */
 export const CONNECTIONS = 4_000;
 
@@ -26,11 +25,11 @@ export interface ProxyInput {
   readonly certificate: Certificate;
 }
 
-/** Of MySQL's port. */
+/** Describes the certificate on the MySQL port. */
 export interface Certificate {
-  /** Of it and of the CAs that it is checked by: a proxy reads them when it starts. */
+  /** A hash of the certificate and its CAs, which a proxy reads only at startup. */
   readonly digest: string;
-  /** Others have signed it, or the one that some members still show. */
+  /** True if the certificate is external, or some members may still serve an external one. */
   readonly isOthers: boolean;
   readonly hasRsaKey: boolean;
 }
@@ -38,42 +37,37 @@ export interface Certificate {
 type Common = "clusterId" | "hosts" | "healthPort" | "mysqlPort" | "listen";
 
 export interface ProxyKind {
-  /** Its configurations, by the annotations of its pods. */
+  /** Returns the proxy's configuration files, keyed by the pod annotation that carries each. */
   files(input: ProxyInput): Readonly<Record<string, string>>;
-  /** What our program has to know of this kind. */
+  /** Returns the sidecar settings that are specific to this proxy type. */
   guide(input: ProxyInput): Omit<HaproxyGuide, Common> | Omit<ProxysqlGuide, Common>;
-  /** Beside our program. The first one is CONTAINER. */
+  /** Returns all containers except the sidecar. The first is named PROXY_CONTAINER_NAME. */
   containers(input: ProxyInput, images: Images): readonly [ForeignRecipe, ...ForeignRecipe[]];
-  /** What our program finds in volumes of theirs. */
+  /** Additional volume mounts for the sidecar. */
   readonly forGuide?: readonly V1VolumeMount[];
-  /**
-   * Why it does not take its configuration, by the last words of the pod's containers; undefined = they are
-   * about something else.
-   */
+  /** Returns the configuration error in the containers' termination messages, if there is one. */
   refusal(said: (container: string) => string, proxy: Proxy): string | undefined;
 }
 
-/** Names of the containers with the proxy, and with our program. */
 export const CONTAINER = "proxy";
 export const GUIDE = "guide";
 
-/** Connections cost it memory, and traffic the processor: 15,000 small statements a second took one core. */
+/** Memory grows with connections and CPU with traffic: 15,000 small statements per second used one core. */
 const RESOURCES: V1ResourceRequirements = {
   requests: { cpu: "100m", memory: "64Mi" },
   limits: { cpu: String(CORES), memory: "512Mi" },
 };
 
-/** What its user says about the container of a proxy. */
+/** Returns the user's environment variables and resources, merged with the defaults. */
 export const chosen = ({ pod, resources }: Proxy): Pick<ForeignRecipe, "env" | "resources"> => ({
   env: [podField("POD_IP", "status.podIP"), ...((pod?.env ?? []) as V1EnvVar[])],
   resources: chosenOr(RESOURCES, resources),
 });
 
-/** One for each core that it may use. */
+/** Returns one thread for each core that the proxy may use. */
 export const threadsOf = ({ limits, requests }: NonNullable<Proxy["resources"]>): number =>
   Math.max(1, Math.ceil(parseQuantity(limits?.cpu ?? requests?.cpu ?? CORES)));
 
-/** Its Service has an IPv4 and an IPv6 address. */
 export const hasBothFamilies = ({ service = {} }: Proxy): boolean =>
   (service.ipFamilyPolicy ?? "SingleStack") !== "SingleStack";
 

@@ -1,4 +1,4 @@
-/** The proxies that a cluster can have, one row and one folder each. Pure. */
+/** The supported proxy types. Each has its own folder. */
 import { haproxy } from "./haproxy/pod";
 import type { Proxy, ProxyKind } from "./kind";
 import { proxysql } from "./proxysql/pod";
@@ -6,5 +6,5 @@ import { router } from "./router/pod";
 
 const KINDS: Readonly<Partial<Record<NonNullable<Proxy["type"]>, ProxyKind>>> = { haproxy, router, proxysql };
 
-/** Undefined: the cluster has none. */
+/** Returns undefined if the cluster has no proxy. */
 export const kindOf = ({ type = "none" }: Proxy = {}): ProxyKind | undefined => KINDS[type];

@@ -24,11 +24,11 @@ const built = (proxy: Proxy, spec: MySQLClusterSpec = {}) => {
   return [deploymentOf({ cluster, clusterId: ID, proxy, kind, certificate }, settings), budgetOf(cluster)];
 };
 
-test("two pods, each with HAProxy and our program", () => {
+test("builds two pods with HAProxy and the sidecar by default", () => {
   expectGolden(built({ type: "haproxy" }), golden("plain.yaml"));
 });
 
-test("with everything that can be said", () => {
+test("applies every proxy option to the Deployment", () => {
   const proxy: Proxy = {
     ...{ type: "haproxy", instances: 3, maxConnections: 200, config: "timeout client 1h\n" },
     check: { interval: "5s", fall: 2, rise: 1 },
@@ -39,65 +39,65 @@ test("with everything that can be said", () => {
   expectGolden(built(proxy), golden("whole.yaml"));
 });
 
-test("with MySQL Router behind HAProxy's doors, and HAProxy's behind its own", () => {
+test("builds a MySQL Router pod that includes HAProxy", () => {
   expectGolden(built({ type: "router", config: "client_connect_timeout=5" }), golden("router.yaml"));
 });
 
-test("with ProxySQL, which knows no password but from a Secret", () => {
+test("builds a ProxySQL pod that reads passwords only from a Secret", () => {
   expectGolden(built({ type: "proxysql", config: "default_query_timeout=3600000" }), golden("proxysql.yaml"));
 });
 
-describe("ProxySQL's rules", () => {
+describe("ProxySQL query rules", () => {
   const rules = proxysqlConfig({}, inPod({}))
     .split("\n")
     .filter((line) => line.includes("rule_id"));
 
-  test("belong to ports, so that new accounts have them", () => {
+  test("match on the port, so they also apply to new accounts", () => {
     expect(rules.length).toBeGreaterThan(0);
     expect(rules.filter((line) => !line.includes("proxy_port=") || line.includes("username"))).toEqual([]);
   });
 
-  test("split by statement at port 3308 alone", () => {
+  test("split reads from writes only on port 3308", () => {
     const split = rules.filter((line) => line.includes("SELECT"));
     expect(split.filter((line) => !line.includes("proxy_port=3308"))).toEqual([]);
   });
 });
 
-describe("what ProxySQL says of a wrong line", () => {
+describe("ProxySQL configuration errors", () => {
   const proxy: Proxy = { type: "proxysql", config: "default_query_timeout=1000\nwait_timeuot=5" };
   const refusal = (container: string, said: string): string | undefined =>
     kindOf(proxy)?.refusal((one) => (one === container ? said : ""), proxy);
 
-  test("that it cannot read", () => {
+  test("reports the line of a syntax error", () => {
     const at = proxysqlConfig(proxy, inPod(proxy)).split("\n").indexOf("wait_timeuot=5") + 1;
     expect(refusal("proxy", `Parse error at /etc/porpoise/proxy/proxysql.cnf:${at} - syntax error`)).toBe(
       'line 2 of spec.proxy.config, "wait_timeuot=5": syntax error',
     );
   });
 
-  test("that it would pass over", () => {
+  test("reports the line of an unknown variable that ProxySQL would ignore", () => {
     const said = '{"message":"ends: ProxySQL has no such variable","variable":"wait_timeuot"}';
     expect(refusal("guide", said)).toBe("line 2 of spec.proxy.config: ProxySQL has no variable wait_timeuot");
   });
 });
 
-describe("what HAProxy says of a wrong line", () => {
+describe("HAProxy configuration errors", () => {
   const proxy: Proxy = { config: "timeout client 1h\n  timeout cliend 1h" };
   const lines = haproxyConfig(proxy).split("\n");
   const said = (line: string, why: string): string =>
     `[NOTICE]   (1) : haproxy version is 3.2.26\n[ALERT]    (1) : config : parsing [/x/haproxy.cfg:${lines.indexOf(line) + 1}] : ${why}\n[ALERT] (1) : config : Error(s) found`;
 
-  test("is told by the line that its user wrote", () => {
+  test("reports the line number within spec.proxy.config", () => {
     expect(refusalIn(said("  timeout cliend 1h", "unknown 'cliend'"), proxy)).toBe(
       `line 2 of spec.proxy.config, "timeout cliend 1h": unknown 'cliend'`,
     );
   });
 
-  test("and one of ours, which it does not like beside them, by its own words", () => {
+  test("reports only HAProxy's message for an error in a generated line", () => {
     expect(refusalIn(said("frontend writes from porpoise", "twice"), proxy)).toBe("twice");
   });
 
-  test("another end is none", () => {
+  test("reports nothing if HAProxy exited for another reason", () => {
     expect(refusalIn("[NOTICE] (1) : exiting", proxy)).toBeUndefined();
   });
 });
@@ -119,7 +119,7 @@ const available = (count: number): void => {
 };
 const mysqlPods = () => JSON.stringify(w.sets().map((name) => w.kube.find(`StatefulSet retail/${name}`)));
 
-test("applications are led to it when it takes connections, and away before it goes", async () => {
+test("the main Service switches to the proxies once they are ready, and back before they are deleted", async () => {
   await w.ready();
   const before = mysqlPods();
   w.change({ proxy: { type: "haproxy" }, networkPolicy: {} });
@@ -144,7 +144,7 @@ test("applications are led to it when it takes connections, and away before it g
 
 const template = (): string => JSON.stringify(w.kube.find<Deployment>(DEPLOYMENT)?.spec?.template);
 
-/** The different pods that the Deployment asks for, in so many runs. */
+/** Returns the distinct pod templates seen over several reconciles. */
 async function templatesIn(runs: number): Promise<ReadonlySet<string>> {
   const seen = new Set<string>();
   for (let run = 0; run < runs; run += 1) {
@@ -155,29 +155,29 @@ async function templatesIn(runs: number): Promise<ReadonlySet<string>> {
 }
 
 describe.each(["haproxy", "router", "proxysql"] as const)("%s is rolled out once", (type) => {
-  test("when it is turned on, though MySQL's certificate gets its name then", async () => {
+  test("when enabled, although that adds a name to the server certificate", async () => {
     await w.ready();
     w.change({ proxy: { type } });
     expect((await templatesIn(4)).size).toBe(1);
   });
 
-  test("in a new cluster, whose certificate is made in the same run", async () => {
+  test("in a new cluster, whose certificate is issued in the same reconcile", async () => {
     w.kube.put(sample({ proxy: { type } }));
     expect((await templatesIn(4)).size).toBe(1);
   });
 });
 
-describe("MySQL Router, which reads certificates when it starts and checks the members'", () => {
+describe("MySQL Router certificate handling", () => {
   const found = (values: Readonly<Record<string, string>>) => {
     const data = Object.entries({ "tls.crt": "same", ...values }).map(([key, text]) => [key, btoa(text)]);
     return certificateIn({ metadata: {}, data: Object.fromEntries(data) } as Secret);
   };
 
-  test("is started anew when it is told of the next CA, before that signs anything", () => {
+  test("restarts Router when a new CA is trusted, before that CA signs anything", () => {
     expect(found({ "ca.crt": "former next" }).digest).not.toBe(found({ "ca.crt": "former" }).digest);
   });
 
-  test("checks none while some members may still show a certificate of others", () => {
+  test("disables verification while some members may still serve an external certificate", () => {
     expect(found({}).isOthers).toBe(false);
     expect(found({ [CLIENTS_KEY]: "another's" }).isOthers).toBe(true);
   });
@@ -193,7 +193,7 @@ const proxyPod = (message: string): Pod => {
   } as unknown as Pod;
 };
 
-test("lines that HAProxy refuses end nothing, and are named", async () => {
+test("reports an invalid HAProxy configuration line while the cluster stays available", async () => {
   await w.ready();
   w.change({ proxy: { type: "haproxy", config: "nonsense" } });
   await w.run();
@@ -210,7 +210,7 @@ test("lines that HAProxy refuses end nothing, and are named", async () => {
   expect(w.condition("Available").status).toBe("True");
 });
 
-test("a cluster that nobody gets through to is not called available", async () => {
+test("reports the cluster as unavailable when no proxy accepts connections", async () => {
   await w.ready();
   w.change({ proxy: { type: "haproxy" } });
   await w.run();

@@ -1,4 +1,6 @@
-/** Keeps a cluster's proxies. `<c>` is turned to them, and away, where the Services are made. */
+/**
+ * Reconciles a cluster's proxies. The Services reconciler decides whether the main Service routes to them.
+ */
 import { createHash, X509Certificate } from "node:crypto";
 import { names } from "../../api/kinds/names";
 import type { Pod, Secret } from "../../kube/objects";
@@ -15,12 +17,12 @@ import type { Certificate, Proxy, ProxyKind } from "./kind";
 import { kindOf } from "./kinds";
 
 /**
- * They stay for so long after `<c>` has left them: names are cached for half a minute on the way, and by
- * some programs for longer.
+ * How long disabled proxies keep running after the main Service stops routing to them. DNS resolvers cache
+ * names for 30 s, and some clients for longer.
  */
 export const LINGER_MS = 120_000;
 
-/** By "namespace/name": since when the proxies are not wanted, ms since 1970. */
+/** When each cluster's proxies were disabled, in Unix milliseconds, by "namespace/name". */
 export type Turned = Map<string, number>;
 
 export async function reconcileProxies(context: Context, turned: Turned): Promise<Partial<Observed>> {
@@ -38,13 +40,13 @@ export async function reconcileProxies(context: Context, turned: Turned): Promis
   if (now.getTime() - since < LINGER_MS) return {};
   await removeOwn(context, { apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: names.proxy(name) });
   await forgetAccounts(context);
-  // The last one: while it is there, what came with it is looked for.
+  // The Deployment is deleted last, because its presence is what triggers this cleanup.
   await removeOwn(context, proxiesRef(name));
   turned.delete(key);
   return {};
 }
 
-/** What ProxySQL had to know; others check no passwords. */
+/** Only ProxySQL needs this Secret. The other proxies do not check passwords. */
 async function forgetAccounts(context: Context): Promise<void> {
   const name = names.proxy(context.name);
   if (context.secrets.has(name)) await removeOwn(context, { apiVersion: "v1", kind: "Secret", name });
@@ -52,7 +54,7 @@ async function forgetAccounts(context: Context): Promise<void> {
 
 async function keep(context: Context, proxy: Proxy, kind: ProxyKind): Promise<Partial<Observed>> {
   const { cluster, clusterId, settings, applier, kube, namespace, name } = context;
-  // Not as it was when the run began: a proxy that is turned on adds its name to the certificate.
+  // Read the Secret again, because enabling a proxy adds a name to the certificate earlier in this reconcile.
   const tls = { apiVersion: "v1", kind: "Secret", namespace, name: names.tlsSecret(name) };
   const certificate = certificateIn(await kube.get<Secret>(tls));
   const wanted = deploymentOf({ cluster, clusterId, proxy, kind, certificate }, settings);
@@ -71,7 +73,6 @@ async function keep(context: Context, proxy: Proxy, kind: ProxyKind): Promise<Pa
   };
 }
 
-/** Pure. */
 export function certificateIn(tls: Secret | undefined): Certificate {
   const read = valueOf(tls, "tls.crt") + valueOf(tls, "ca.crt");
   return {
@@ -91,7 +92,7 @@ export function hasRsaKey(certificate: string): boolean {
 
 type Trouble = Pick<Observed["proxies"], "refused" | "trouble">;
 
-/** Of the youngest pod: it has the present configuration. Pure. */
+/** Inspects only the newest pod, which has the current configuration. */
 export function troubleOf(pods: readonly Pod[], proxy: Proxy, kind: ProxyKind): Trouble {
   const madeAt = ({ metadata }: Pod): string => String(metadata.creationTimestamp ?? "");
   const [youngest] = [...pods].sort((a, b) => madeAt(b).localeCompare(madeAt(a)));
@@ -102,7 +103,7 @@ export function troubleOf(pods: readonly Pod[], proxy: Proxy, kind: ProxyKind): 
   return trouble ? { trouble } : {};
 }
 
-/** Of a container, while that does not run. */
+/** Returns "" for a container that is ready. */
 function lastWords({ status }: Pod, container: string): string {
   const own = status?.containerStatuses?.find(({ name }) => name === container);
   if (own === undefined || own.ready) return "";

@@ -1,4 +1,4 @@
-/** Proxies in front of a cluster (spec.proxy), from pods of their own: none of MySQL's knows of them. */
+/** The reconciler for `spec.proxy`. Proxies run in separate pods that the MySQL pods do not depend on. */
 import { names } from "../../api/kinds/names";
 import { KEEP } from "../../api/kinds/rights";
 import { isStopped } from "../cluster/cluster";
@@ -7,7 +7,7 @@ import { DEGRADED_MS } from "../run/pace";
 import { bad, stuck, type Facts, type Finding } from "../run/status/facts";
 import { reconcileProxies, type Turned } from "./reconcile";
 
-/** What it remembers lasts as long as the controller: proxies that are turned off stay longer for it. */
+/** `disabledTimes` is kept in memory, so a controller restart delays the removal of disabled proxies. */
 export const createProxyReconciler = (turned: Turned = new Map()): Reconciler => ({
   name: "proxy",
   rights: [

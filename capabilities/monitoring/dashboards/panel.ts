@@ -1,4 +1,4 @@
-/** What a dashboard is made of, and its form in Grafana. Pure. */
+/** The types that define a dashboard. grafana.ts converts them to Grafana's format. */
 
 export type Unit =
   | "short"
@@ -13,13 +13,13 @@ export type Unit =
 
 export interface Panel {
   readonly title: string;
-  /** What one sees, and when it is bad. */
+  /** The panel's description: what it shows and which values indicate a problem. */
   readonly about?: string;
   readonly kind: "lines" | "figure" | "table";
   readonly unit?: Unit;
-  /** A figure whose answer is the legend: who it is, not how many. */
+  /** Makes a stat panel show the series name instead of its value. */
   readonly isNamed?: true;
-  /** Legend → query; `$of` stands for the labels that the dashboard chooses. */
+  /** Queries by legend. `$of` is a placeholder for the dashboard's label matchers. */
   readonly queries: Readonly<Record<string, string>>;
 }
 
@@ -30,18 +30,18 @@ export interface Row {
 
 export interface Variable {
   readonly name: string;
-  /** Query that lists its values. */
+  /** The query that lists the variable's values. */
   readonly query: string;
-  /** Several at once, or all. */
+  /** Allows selecting several or all values. */
   readonly isMany?: true;
 }
 
 export interface Dashboard {
-  /** Part of its address in Grafana; it never changes. */
+  /** Part of the dashboard's URL in Grafana, so it must never change. */
   readonly uid: string;
   readonly title: string;
   readonly variables: readonly Variable[];
-  /** In the place of `$of` in each query. */
+  /** The label matchers that replace `$of` in each query. */
   readonly of: string;
   readonly rows: readonly Row[];
 }
@@ -49,6 +49,6 @@ export interface Dashboard {
 export const panelsOf = ({ rows }: Pick<Dashboard, "rows">): readonly Panel[] =>
   rows.flatMap(({ panels }) => panels);
 
-/** The query as Grafana sends it, before it puts in what the variables say. */
+/** Replaces `$of` with the label matchers. Grafana substitutes its own variables later. */
 export const queryOf = (text: string, of: string): string =>
   of === "" ? text.replaceAll("{$of}", "").replaceAll("$of,", "") : text.replaceAll("$of", of);

@@ -1,36 +1,35 @@
-/** What an alert is made of. Pure. */
+/** The types that define alerting and recording rules. */
 
 export interface Alert {
-  /** Its name in Alertmanager; it never changes. */
+  /** The name in Alertmanager. It must never change. */
   readonly name: string;
   readonly severity: "critical" | "warning";
-  /** `$of` stands for the labels that choose the clusters: `porpoise_primary{$of}`. */
+  /** `$of` is a placeholder for the label matchers that select clusters, as in `porpoise_primary{$of}`. */
   readonly expr: string;
-  /** How long it has to hold. */
+  /** How long the expression must be true before the alert fires. */
   readonly for: string;
-  /** What is wrong, in a sentence; `{{ $labels.… }}` and `{{ $value }}` are Prometheus' own. */
+  /** A sentence that states the problem. It may use Prometheus templates such as `{{ $value }}`. */
   readonly summary: string;
-  /** What to do. */
+  /** What the user should do. */
   readonly remedy: string;
-  /** Page of the manual, and its part. */
+  /** The manual page, optionally with an anchor. */
   readonly page: string;
-  /** Of a missing series nobody could say whose it is: it is asked in the rules of one cluster alone. */
+  /** Limits the alert to per-cluster rules. Shared rules cannot attribute a missing series to a cluster. */
   readonly isOfOne?: true;
 }
 
-/** A series that is computed ahead of time. */
 export interface Recording {
   readonly record: string;
   readonly expr: string;
 }
 
-/** The clusters that a rule is about; none = all. */
+/** Selects the clusters that a rule covers. An empty scope covers all clusters. */
 export interface Scope {
   readonly namespace?: string;
   readonly cluster?: string;
 }
 
-/** With the labels of the scope in the place of `$of`. */
+/** Replaces `$of` with the scope's label matchers. */
 export function scoped(expr: string, { namespace, cluster }: Scope = {}): string {
   const labels = Object.entries({ namespace, cluster }).flatMap(([name, value]) =>
     value === undefined ? [] : [`${name}="${value}"`],

@@ -1,4 +1,4 @@
-/** Alerts about each cluster. What they need comes from its exporter's pod and from the controller. Pure. */
+/** Per-cluster alerts, based on metrics from the exporter pod and the controller. */
 import type { Alert, Recording } from "./alert";
 
 const by = "by (namespace, cluster)";
@@ -6,16 +6,16 @@ const SHOP = "{{ $labels.namespace }}/{{ $labels.cluster }}";
 const MEMBER = "{{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }}";
 
 /**
- * Somebody is open for writes, or was within a minute: one look in the midst of a failover is no lost minute.
- * What is shorter is in the agents' own count, to the millisecond, but for an outage after which a member
- * leads that was restarted in it: that one does not know when it began.
+ * 1 if a member accepted writes within the last minute, so that a single scrape during a failover does not
+ * count as a minute of downtime. The agents measure shorter outages to the millisecond, except when the new
+ * primary restarted during the outage and does not know when it began.
  */
 const WRITABLE: Recording = {
   record: "porpoise:writable",
   expr: `clamp_max(sum ${by} (max_over_time(porpoise_primary{$of}[1m])), 1)`,
 };
 
-/** Share of a window in which writes succeeded: the worse of what Prometheus saw and what the agents counted. */
+/** Write availability over a window: the lower of what Prometheus observed and what the agents measured. */
 function writableOver(window: string): Recording {
   const counted = `1 - sum ${by} (increase(porpoise_outage_seconds_total{$of}[${window}])) / ${secondsOf(window)}`;
   return {
@@ -29,9 +29,9 @@ const secondsOf = (window: string): number =>
 
 export const CLUSTER_RECORDINGS: readonly Recording[] = [WRITABLE, ...["5m", "1h", "30d"].map(writableOver)];
 
-/** Of a month: 21 minutes without writes. */
+/** Allows 21 minutes of write downtime per month. */
 export const GOAL = 0.9995;
-/** At this pace the month's allowance is gone within two days. */
+/** At this burn rate, the monthly error budget lasts two days. */
 const PACE = 15;
 const WORST = Number((1 - PACE * (1 - GOAL)).toFixed(4));
 
@@ -58,7 +58,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
   {
     name: "PorpoiseCommitsWait",
     severity: "critical",
-    // A primary whose replicas take nothing gives up after ten seconds: PorpoiseNobodyWrites.
+    // If the replicas receive nothing at all, the primary steps down after ten seconds and
+    // PorpoiseNobodyWrites fires instead.
     expr: `max ${by} (porpoise_commits_waiting{$of}) > 0 and sum ${by} (rate(porpoise_acknowledgement_waits_total{$of}[2m])) == 0`,
     for: "1m",
     summary: `All commits of ${SHOP} wait behind one that the replicas have not got yet.`,

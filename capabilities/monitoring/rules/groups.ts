@@ -1,4 +1,4 @@
-/** The rules as Prometheus reads them. Pure. */
+/** Converts the rule definitions to the format of a Prometheus rules file. */
 import { scoped, type Alert, type Recording, type Scope } from "./alert";
 import { CLUSTER_ALERTS, CLUSTER_RECORDINGS } from "./clusters";
 import { INSTALLATION_ALERTS } from "./installation";
@@ -29,7 +29,7 @@ export const recordingRule = ({ record, expr }: Recording, scope?: Scope): Recor
   expr: scoped(expr, scope),
 });
 
-/** About these clusters; without a scope about all that this Prometheus knows. */
+/** Without a scope, the rules cover every cluster that Prometheus scrapes. */
 export const clusterGroups = (scope?: Scope): readonly RuleGroup[] => [
   { name: "porpoise-goals", rules: CLUSTER_RECORDINGS.map((one) => recordingRule(one, scope)) },
   {
@@ -40,7 +40,7 @@ export const clusterGroups = (scope?: Scope): readonly RuleGroup[] => [
   },
 ];
 
-/** About the controller and admission. */
+/** Builds the rules for the controller and the admission webhooks. */
 export const installationGroups = (): readonly RuleGroup[] => [
   { name: "porpoise-installation", rules: INSTALLATION_ALERTS.map((one) => alertRule(one)) },
 ];

@@ -1,11 +1,11 @@
-/** Alerts about the controller and admission, by their own metrics. Pure. */
+/** Alerts for the controller and the admission webhooks, based on their own metrics. */
 import { CONTROLLER } from "../../../api/kinds/names";
 import type { Alert } from "./alert";
 
 const LOGS = `kubectl -n ${CONTROLLER.namespace} logs deployment`;
 const LOG = `${LOGS}/${CONTROLLER.app}`;
 const ADMISSION = "porpoise_webhook_served_certificate_expiration_timestamp_seconds";
-/** With the namespace that each is about. */
+/** Selects the watches that receive nothing, and labels each with its namespace. */
 const SILENT = `label_replace(porpoise_watch_silent_seconds > 120, "namespace", "$1", "watch", ".* in (.*)")`;
 
 export const INSTALLATION_ALERTS: readonly Alert[] = [
@@ -31,9 +31,9 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
   {
     name: "PorpoiseControllerDeaf",
     severity: "warning",
-    // A watch that works is silent for 90 s at most. After 240 s the probe has the controller restarted,
-    // which begins to count anew. Not when PorpoiseNamespaceRefused says why, or the API server is away as a
-    // whole (PorpoiseControllerSilent).
+    // A healthy watch is idle for at most 90 s. After 240 s the liveness probe restarts the controller, which
+    // resets the metric. The alert is suppressed when PorpoiseNamespaceRefused explains the problem, or when
+    // the API server is down (PorpoiseControllerSilent).
     expr: `count(${SILENT} unless on (namespace) porpoise_namespace_refused == 1) and on () time() - max(porpoise_last_sweep_timestamp_seconds) < 90`,
     for: "30s",
     summary: "The controller hears of changes late, by its sweeps alone: {{ $value }} watches are silent.",
@@ -52,7 +52,7 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
   {
     name: "PorpoiseControllerFails",
     severity: "warning",
-    // What fails comes again every 30 s. Many fail together when the API server is away for a moment.
+    // A persistent failure repeats every 30 s. The threshold ignores a brief API server outage.
     expr: `sum by (reconciler) (increase(porpoise_concern_errors_total[5m])) > 3`,
     for: "10m",
     summary: "A part of the controller keeps failing: {{ $labels.reconciler }}.",
@@ -62,7 +62,8 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
   {
     name: "PorpoiseAdmissionFails",
     severity: "warning",
-    // Who is gone counts no failures. An installation whose admission was never asked has no such alert.
+    // A pod that is down counts no failures, so the alert also fires when its metrics disappear, unless they
+    // were never scraped.
     expr: `sum(increase(porpoise_admission_requests_total{result="failed"}[5m])) > 0 or absent(${ADMISSION}) and on () last_over_time(${ADMISSION}[1d])`,
     for: "2m",
     summary: "Admission fails: changes of clusters are refused.",

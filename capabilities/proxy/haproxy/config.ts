@@ -1,33 +1,32 @@
 /**
- * HAProxy's configuration. It names no server: those come from the agents while it runs (proxy/), so that it
- * starts in any order, and members come and go without a restart of it. Pure.
+ * Builds the HAProxy configuration. It lists no members, because the sidecar (proxy/) adds them at run time.
+ * HAProxy can therefore start before the members, and membership changes do not restart it.
  */
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { HEALTH_PORT } from "../../../api/wire/agent";
 import { ORDERS, PROXY_PATHS, PROXY_PORTS, WAITING_ROOM } from "../../../api/wire/proxy";
 import { CONNECTIONS, hasBothFamilies, threadsOf, type Proxy } from "../kind";
 
-/** For whoever asks how it is. */
+/** Reserved for health checks and metrics. */
 const FURTHER_CONNECTIONS = 50;
 
-/** So long a client waits for a primary. */
+/** How long a client waits for a primary. */
 const WAIT_MS = 10_000;
 /**
- * Of the connection to a member, and HAProxy's pause after one that was refused: a primary that died without
- * a word is tried again until the next one is known. Between regions it can be too short for an answer.
+ * The timeout for connecting to a member, which is also HAProxy's delay after a refused connection. A crashed
+ * primary is retried until the new one is known. The timeout can be too short between regions.
  */
 const TRY_MS = 250;
 
 export interface Places {
-  /** Addresses in HAProxy's words, each before ":port". */
+  /** Listen addresses in HAProxy syntax, without ports. */
   readonly listen: readonly string[];
-  /** For its sockets. */
+  /** The directory for Unix sockets. */
   readonly run: string;
 }
 
-/** Of its pod, and the pod's own for `kubectl port-forward`. */
+/** Listens on the pod IP, and on the loopback address for `kubectl port-forward`. */
 const IN_POD: Places = { listen: ['"${POD_IP}"', "127.0.0.1"], run: PROXY_PATHS.run };
-/** Where a Service has an IPv4 and an IPv6 address. */
 const BOTH_FAMILIES = ["[::]"];
 
 const binds = (listen: readonly string[], port: number, words = ""): string[] =>
@@ -36,21 +35,23 @@ const binds = (listen: readonly string[], port: number, words = ""): string[] =>
     return `    bind ${address}:${port}${both}${words}`.replace(`":${port}`, `:${port}"`);
   });
 
-/** What HAProxy itself looks at, at those that are read: whether they can be reached, never who leads. */
+/**
+ * HAProxy's own check of read backends tests only reachability. It never decides which member is the primary.
+ */
 export function checkOf({ check = {} }: Proxy): string {
   const { interval = "1s", fall = 3, rise = 2 } = check;
   const every = `inter ${parseDurationMs(interval)}ms fall ${fall} rise ${rise}`;
   return `check port ${HEALTH_PORT} ${every} on-marked-down shutdown-sessions`;
 }
 
-/** Lines before those of `proxy.config`. */
+/** Returns the lines that precede `proxy.config`. */
 function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, run: string): string[] {
   return [
     "global",
     "    log stdout format raw local0 notice",
     `    stats socket ${run}/${ORDERS} mode 660 level admin`,
     `    maxconn ${maxConnections + FURTHER_CONNECTIONS}`,
-    // By itself it would start one for each core of its node.
+    // By default, HAProxy would start a thread for every core of the node.
     `    nbthread ${threadsOf(resources)}`,
     "",
     "defaults porpoise",
@@ -85,8 +86,8 @@ function doors({ maxConnections = CONNECTIONS }: Proxy, listen: readonly string[
 }
 
 /**
- * Without another server clients come to `waiting`, which is always full (proxy/haproxy/waitingRoom.ts): so
- * they wait until one opens.
+ * Without a primary, clients are routed to the `waiting` server, which is always full
+ * (proxy/haproxy/waitingRoom.ts), so they queue until a primary is available.
  */
 const servers = (run: string): string[] => [
   ...["", "frontend entrance from porpoise", "    mode tcp"],
@@ -116,7 +117,7 @@ export function haproxyConfig(proxy: Proxy, places: Places = IN_POD): string {
 
 const ownLines = (config: string): string[] => (config === "" ? [] : config.replace(/\n$/, "").split("\n"));
 
-/** What HAProxy says of a configuration that it refuses; undefined = that was not why it ended. */
+/** Returns undefined if HAProxy exited for a reason other than its configuration. */
 export function refusalIn(said: string, proxy: Proxy): string | undefined {
   const found = /\[ALERT\][^\n]*?\[[^\]\n]*:(\d+)\]\s*:\s*([^\n]*)/.exec(said);
   if (!found) return undefined;

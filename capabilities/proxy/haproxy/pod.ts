@@ -1,4 +1,4 @@
-/** HAProxy in a pod of the proxies. Pure. */
+/** Defines the HAProxy container of a proxy pod. */
 import type { Images } from "../../../api/mysql/images";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
@@ -31,10 +31,10 @@ export function haproxyContainer({ proxy }: Pick<ProxyInput, "proxy">, images: I
       ...[portOf("mysql", write), portOf("reads", read), portOf("announced", announced)],
       portOf("metrics", metrics),
     ],
-    // That it takes connections, never that there is a primary: without one clients wait.
+    // Readiness does not require a primary, because clients queue while there is none.
     probes: { readinessProbe: { httpGet: { path: "/healthz", port: metrics }, periodSeconds: 2 } },
     ending: {
-      // Answered when its clients are gone.
+      // The sidecar responds once all client connections have drained.
       lifecycle: { preStop: { httpGet: { path: "/ended", port: told } } },
       terminationMessagePolicy: "FallbackToLogsOnError",
     },

@@ -1,25 +1,24 @@
 /**
- * ProxySQL's configuration. It names no server and no account: those come while it runs (proxy/proxysql), and
- * so no password stands here. What is read and what is written is decided by the port, never by the account.
- * Pure.
+ * Builds the ProxySQL configuration. It contains no servers, accounts or passwords, because the sidecar
+ * (proxy/proxysql) adds them at run time. Routing depends on the port, never on the account.
  */
 import { ADMIN, ORDERS, PROXY_PATHS, PROXY_PORTS } from "../../../api/wire/proxy";
 import { CONNECTIONS, hasBothFamilies, threadsOf, type Proxy } from "../kind";
 import { restrictTlsVersions, type TlsRules } from "../tlsRules";
 
-/** So long a client waits for a primary. */
+/** How long a client waits for a primary. */
 const WAIT_MS = 10_000;
 /** Written when the container starts, and included by the configuration. */
 const CREDENTIALS = "credentials.cnf";
 
 export interface ProxysqlPlaces {
-  /** Addresses, each before ":port". */
+  /** The listen address, without a port. */
   readonly listen: string;
-  /** For its sockets. */
+  /** The directory for Unix sockets. */
   readonly run: string;
-  /** For what it keeps. */
+  /** ProxySQL's data directory. */
   readonly data: string;
-  /** Of MySQL, as clients are told. */
+  /** The MySQL version reported to clients. */
   readonly version: string;
 }
 
@@ -36,7 +35,7 @@ export function inPod(proxy: Proxy, version = ""): ProxysqlPlaces {
   return { listen, version, run: PROXY_PATHS.run, data: PROXYSQL_PATHS.data };
 }
 
-/** Lines before those of `proxy.config`. */
+/** Returns the lines that precede `proxy.config`. */
 function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, places: ProxysqlPlaces): string[] {
   const { write, read, split, metrics } = PROXY_PORTS;
   const doors = [write, read, split].map((port) => `${places.listen}:${port}`);
@@ -78,7 +77,7 @@ function head({ maxConnections = CONNECTIONS, resources = {} }: Proxy, places: P
   ];
 }
 
-/** By the port; the first that fits counts. Without one a statement goes to the primary. */
+/** The first matching rule applies. A statement that matches none goes to the primary. */
 const RULES: readonly (readonly [port: number, digest: string, hostgroup: number])[] = [
   [PROXY_PORTS.read, ".", 1],
   [PROXY_PORTS.split, "^SELECT.*(FOR UPDATE|FOR SHARE|LOCK IN SHARE MODE)", 0],
@@ -100,7 +99,7 @@ const ownLines = ({ config = "" }: Proxy): string[] =>
 export const proxysqlConfig = (proxy: Proxy, places: ProxysqlPlaces): string =>
   [...head(proxy, places), ...ownLines(proxy), ...rules()].join("\n");
 
-/** What its user has set. */
+/** Returns the names of the variables set in `proxy.config`. */
 export const variablesIn = (proxy: Proxy): readonly string[] =>
   ownLines(proxy).flatMap((line) => /^\s*(\w+)\s*[=:]/.exec(line)?.[1] ?? []);
 
@@ -126,7 +125,10 @@ function generateCredentials(run: string): string {
   return `{ [ -s ${run}/${CREDENTIALS} ] || (${commands.join(" && ")}); }`;
 }
 
-/** Its certificate has the names that it looks for; with what it has kept, it lets clients in at once. */
+/**
+ * Links the certificate files under the names that ProxySQL expects. The data directory is kept, so ProxySQL
+ * accepts logins immediately after a container restart.
+ */
 export const proxysqlStart = (
   file: string,
   { run, data, tls }: Readonly<Record<"run" | "data" | "tls", string>>,
@@ -139,11 +141,11 @@ export const proxysqlStart = (
     `ln -sf ${tls}/ca.crt ${data}/proxysql-ca.pem`,
     `ln -sf ${tls}/tls.crt ${data}/proxysql-cert.pem`,
     `ln -sf ${tls}/tls.key ${data}/proxysql-key.pem`,
-    // Without the switch it asks its makers for the newest version.
+    // Without --no-version-check, ProxySQL contacts its vendor to look for updates.
     `exec proxysql -f --no-version-check -c ${file} -D ${data}`,
   ].join(" && ");
 
-/** What it says of a line that it cannot read; undefined = that was not why it ended. */
+/** Returns undefined if ProxySQL exited for a reason other than a syntax error. */
 export function refusalIn(said: string, proxy: Proxy): string | undefined {
   const found = /Parse error at [^\n]*?:(\d+) - ([^\n]*)/.exec(said);
   if (!found) return undefined;
@@ -154,7 +156,7 @@ export function refusalIn(said: string, proxy: Proxy): string | undefined {
   return isOwn ? `line ${line} of spec.proxy.config, "${own[line - 1]?.trim()}": ${why}` : why;
 }
 
-/** What our program says of a variable that ProxySQL passes over. */
+/** ProxySQL ignores an unknown variable, so the sidecar logs it under the key `variable` and exits. */
 export function unknownIn(said: string, proxy: Proxy): string | undefined {
   const [, name] = /no such variable","variable":"(\w+)"/.exec(said) ?? [];
   if (name === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** ProxySQL in a pod of the proxies. Pure. */
+/** Defines the ProxySQL container of a proxy pod. */
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { names } from "../../../api/kinds/names";
 import type { Images } from "../../../api/mysql/images";
@@ -57,7 +57,7 @@ function proxysqlContainer({ cluster, proxy }: ProxyInput, images: Images): Fore
       portOf("split", split),
       portOf("metrics", metrics),
     ],
-    // That it takes connections, never that there is a primary: without one clients wait.
+    // Readiness does not require a primary, because clients queue while there is none.
     probes: { readinessProbe: { tcpSocket: { port: write }, periodSeconds: 2 } },
     ending: {
       lifecycle: { preStop: { httpGet: { path: "/ended", port: guide } } },
@@ -65,10 +65,10 @@ function proxysqlContainer({ cluster, proxy }: ProxyInput, images: Images): Fore
     },
     volumes: [
       readOnly({ name: "config", downwardAPI: { items } }, PROXY_PATHS.config),
-      // In memory: it keeps the accounts there.
+      // The volume is in memory because ProxySQL stores the accounts there.
       writable({ name: "run", emptyDir: { medium: "Memory", sizeLimit: "64Mi" } }, PROXY_PATHS.run),
       readOnly(secretVolume("tls", names.tlsSecret(c), ["tls.crt", "tls.key", "ca.crt"]), PROXYSQL_PATHS.tls),
-      // Our program's alone.
+      // Only the sidecar mounts this volume.
       { volumes: [secretVolume("accounts", names.proxy(c), [ACCOUNTS])], mounts: [] },
     ],
   };

@@ -1,16 +1,15 @@
 /**
- * MySQL Router's configuration: one door, where each statement goes to the primary or to a replica. Behind it
- * are the doors of HAProxy in the same pod, which know where those are; so Router follows no cluster, and
- * nothing here changes with the members. Pure.
+ * Builds the MySQL Router configuration: one port that routes each statement to the primary or a replica. Its
+ * backends are the ports of HAProxy in the same pod, so the configuration does not depend on the members.
  */
 import { PROXY_PATHS, PROXY_PORTS, type RouterConfig } from "../../../api/wire/proxy";
 import { CONNECTIONS, threadsOf, type Certificate, type Proxy } from "../kind";
 import { restrictTlsVersions, type TlsRules } from "../tlsRules";
 
 export interface RouterPlaces {
-  /** For files that it writes. */
+  /** The directory for files that Router writes. */
   readonly run: string;
-  /** With tls.crt, tls.key and ca.crt. */
+  /** The directory with tls.crt, tls.key and ca.crt. */
   readonly tls: string;
   readonly certificate: Certificate;
   readonly tlsRules: TlsRules;
@@ -18,14 +17,14 @@ export interface RouterPlaces {
 
 export const ROUTER_PATHS = { run: `${PROXY_PATHS.run}/router`, tls: "/etc/porpoise/tls" } as const;
 
-/** Doors of the pod's own, for the program that answers Router. */
+/** The loopback addresses that the sidecar needs to answer Router's metadata queries. */
 export const ROUTER_GUIDE: RouterConfig = {
   asked: `127.0.0.1:${PROXY_PORTS.asked}`,
   write: `127.0.0.1:${PROXY_PORTS.write}`,
   read: `127.0.0.1:${PROXY_PORTS.read}`,
 };
 
-/** Lines before those of `proxy.config`. */
+/** Returns the lines that precede `proxy.config`. */
 function head(
   { maxConnections = CONNECTIONS, resources = {}, config = "" }: Proxy,
   places: RouterPlaces,
@@ -62,7 +61,8 @@ function head(
     "[routing:split]",
     `bind_port=${PROXY_PORTS.split}`,
     "destinations=metadata-cache://porpoise/?role=PRIMARY_AND_SECONDARY",
-    // With round-robin some of many who begin at once find no server (2003). HAProxy deals out the reads.
+    // With round-robin, some clients in a burst find no server (error 2003). HAProxy balances the reads
+    // instead.
     "routing_strategy=first-available",
     "protocol=classic",
     "access_mode=auto",
@@ -74,7 +74,7 @@ function head(
     `client_ssl_cert=${tls}/tls.crt`,
     `client_ssl_key=${tls}/tls.key`,
     "server_ssl_mode=PREFERRED",
-    // Who has signed that of others may be known to clients alone.
+    // The CA of an external certificate may be known only to clients, so it cannot be verified here.
     ...(certificate.isOthers ? [] : ["server_ssl_verify=VERIFY_CA", `server_ssl_ca=${tls}/ca.crt`]),
     "# spec.proxy.config",
   ];
@@ -96,7 +96,7 @@ function clientTlsOptions(config: string, { certificate, tlsRules }: RouterPlace
 
 const STATE = "state.json";
 const KEYRING = "keyring";
-/** Nobody is asked for a password where it asks about the cluster. */
+/** A placeholder: the sidecar's metadata server does not authenticate. */
 const NOBODY = "nobody";
 
 export const routerConfig = (proxy: Proxy, places: RouterPlaces): string =>
@@ -104,15 +104,15 @@ export const routerConfig = (proxy: Proxy, places: RouterPlaces): string =>
 
 export interface RouterStart extends Pick<RouterPlaces, "run" | "tlsRules"> {
   readonly file: string;
-  /** As a shell reads it. */
+  /** The listen address, as a shell expression. */
   readonly listen: string;
-  /** Whom it asks. */
+  /** The address of the metadata server. */
   readonly asked: string;
 }
 
 /**
- * It wants three files that say nothing: a keyring for the password that there is not, its key, and where to
- * ask for the first time.
+ * Creates the three files that Router requires: a keyring with an empty password, its key, and a state file
+ * that names the initial metadata server.
  */
 export function routerStart({ file, run, listen, asked, tlsRules }: RouterStart): string {
   const servers = { "group-replication-id": "porpoise", "cluster-metadata-servers": [`mysql://${asked}`] };
@@ -130,7 +130,7 @@ export function routerStart({ file, run, listen, asked, tlsRules }: RouterStart)
   ].join(" && ");
 }
 
-/** What Router says of a configuration that it refuses; undefined = that was not why it ended. */
+/** Returns undefined if Router exited for a reason other than its configuration. */
 export function refusalIn(said: string): string | undefined {
   const found = /\b(?:Configuration error|Error): ([^\n]*)/.exec(said);
   return found?.[1];

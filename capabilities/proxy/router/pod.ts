@@ -1,4 +1,7 @@
-/** MySQL Router in a pod of the proxies, with HAProxy before and behind it. Pure. */
+/**
+ * Defines a proxy pod with MySQL Router. HAProxy serves the write and read ports and is also Router's
+ * backend.
+ */
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { names } from "../../../api/kinds/names";
 import type { Images } from "../../../api/mysql/images";
@@ -15,7 +18,7 @@ const NAME = "router";
 const FILE = "router.conf";
 const OWN = "/etc/porpoise/router";
 
-/** `proxy.config` is Router's. */
+/** `proxy.config` applies to Router, so HAProxy must not receive it. */
 const withoutLines = ({ config: _, ...proxy }: Proxy): Proxy => proxy;
 
 export const router: ProxyKind = {
