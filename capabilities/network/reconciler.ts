@@ -18,7 +18,7 @@ export const networkPolicyReconciler: Reconciler = {
       apiVersion: "networking.k8s.io/v1",
       kinds: ["NetworkPolicy"],
       verbs: KEEP,
-      why: "limits who may connect to the pods, until `spec.networkPolicy` is turned off",
+      why: "restricts connections to the pods of clusters with `spec.networkPolicy`",
     },
   ],
   reconcile,

@@ -21,7 +21,7 @@ export const createProxyReconciler = (turned: Turned = new Map()): Reconciler =>
       apiVersion: "policy/v1",
       kinds: ["PodDisruptionBudget"],
       verbs: KEEP,
-      why: "lets drains take one proxy of a cluster at a time",
+      why: "limits node drains to evicting one proxy per cluster at a time",
     },
   ],
   reconcile: (context) => reconcileProxies(context, turned),
@@ -37,8 +37,8 @@ function findings({ cluster, observed: { proxies: found } }: Facts): readonly Fi
   if (found === undefined || isStopped(cluster)) return [];
   const { refused, trouble, areUsed, ready } = found;
   const c = cluster.metadata.name;
-  const others = ready > 0 ? "Those that run go on as they are." : "None runs.";
-  const why = refused ?? trouble?.message ?? "they are being started";
+  const others = ready > 0 ? "The running proxies are not affected." : "No proxy is running.";
+  const why = refused ?? trouble?.message ?? "the proxy pods are starting";
   const STUCK = ["ImagePull", "Unschedulable", "SecretIncomplete"] as const;
   const reason = STUCK.find((one) => one === trouble?.reason);
   return [
@@ -47,13 +47,19 @@ function findings({ cluster, observed: { proxies: found } }: Facts): readonly Fi
           bad(
             "Available",
             "NotPublished",
-            `Service ${names.service(c)} leads to the proxies, of which none takes connections: ${why}. ${names.primaryService(c)} leads to the primary.`,
+            `Service ${names.service(c)} routes to the proxies, but none is accepting connections: ${why}. Use Service ${names.primaryService(c)} to reach the primary directly.`,
           ),
         ]
       : []),
     ...(refused === undefined
       ? []
-      : [bad("ConfigApplied", "Rejected", `New proxies do not start: ${refused}. ${others} Correct it.`)]),
-    ...(reason === undefined ? [] : [stuck(reason, `A proxy does not start: ${why}. ${others}`)]),
+      : [
+          bad(
+            "ConfigApplied",
+            "Rejected",
+            `New proxy pods cannot start: ${refused}. ${others} Correct spec.proxy.config.`,
+          ),
+        ]),
+    ...(reason === undefined ? [] : [stuck(reason, `A proxy pod cannot start: ${why}. ${others}`)]),
   ];
 }

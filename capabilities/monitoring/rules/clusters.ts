@@ -42,8 +42,9 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     expr: `absent(porpoise_agent_up{$of})`,
     for: "10m",
     isOfOne: true,
-    summary: `Nobody tells how ${SHOP} is: no other alert about it can come.`,
-    remedy: "See status.pending of the MySQLCluster, and whether Prometheus finds the pod of its exporter.",
+    summary: `Metrics for MySQL cluster ${SHOP} are missing, so alerts that depend on them cannot fire.`,
+    remedy:
+      "Check status.pending of the MySQLCluster, and check that Prometheus discovers the cluster's exporter pod.",
     page: "monitoring.md#missing-metrics",
   },
   {
@@ -51,8 +52,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "critical",
     expr: `sum ${by} (porpoise_primary{$of}) == 0`,
     for: "1m",
-    summary: `Nobody takes writes in ${SHOP}.`,
-    remedy: "See who is missing, and bring back a majority.",
+    summary: `MySQL cluster ${SHOP} has no primary and is not accepting writes.`,
+    remedy: "Run kubectl porpoise status to see which members are down, and bring a majority back online.",
     page: "failover.md#failure-scenarios",
   },
   {
@@ -62,9 +63,9 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     // PorpoiseNobodyWrites fires instead.
     expr: `max ${by} (porpoise_commits_waiting{$of}) > 0 and sum ${by} (rate(porpoise_acknowledgement_waits_total{$of}[2m])) == 0`,
     for: "1m",
-    summary: `All commits of ${SHOP} wait behind one that the replicas have not got yet.`,
+    summary: `All commits in MySQL cluster ${SHOP} are blocked by a transaction that the replicas have not yet received.`,
     remedy:
-      "Condition Available names the session. Let it end, and make the next commit smaller; or see what keeps the replicas busy.",
+      "The cluster's Available condition identifies the session. Let it finish and use smaller transactions, or check whether the replicas are overloaded.",
     page: "troubleshooting.md#a-session-that-blocks-all-writes",
   },
   {
@@ -72,8 +73,9 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `max ${by} (porpoise_voters_alive{$of}) <= max ${by} (porpoise_voters_needed{$of}) and max ${by} (porpoise_voters_alive{$of}) < max ${by} (porpoise_voters{$of})`,
     for: "5m",
-    summary: `The next loss of a member stops writes in ${SHOP}: {{ $value }} voters are left.`,
-    remedy: "Bring back the one that is missing, or rebuild it.",
+    summary: `MySQL cluster ${SHOP} will stop accepting writes if it loses another member (reachable voting members: {{ $value }}).`,
+    remedy:
+      "Run kubectl porpoise status to find the unavailable member, then bring it back online or rebuild it.",
     page: "troubleshooting.md#symptoms",
   },
   {
@@ -81,8 +83,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `max by (namespace, cluster, instance) (mysql_up{$of}) == 0`,
     for: "5m",
-    summary: `MySQL does not answer on ${MEMBER}.`,
-    remedy: "Read what the member says of itself: kubectl porpoise status.",
+    summary: `MySQL is not responding on member ${MEMBER}.`,
+    remedy: "Run kubectl porpoise status to see the member's state and the cause.",
     page: "troubleshooting.md#symptoms",
   },
   {
@@ -90,9 +92,9 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `porpoise_replication_lag_seconds{$of} > 30 and on (namespace, cluster, instance) porpoise_role{$of,role="replica"}`,
     for: "5m",
-    summary: `${MEMBER} is {{ $value | humanizeDuration }} behind.`,
+    summary: `Replica ${MEMBER} has a replication lag of {{ $value | humanizeDuration }}.`,
     remedy:
-      "A failover would have to apply that first. Look for long transactions and tables without a primary key.",
+      "Lag delays a failover, because the replica must catch up first. Look for long transactions and tables without a primary key.",
     page: "troubleshooting.md#symptoms",
   },
   {
@@ -100,8 +102,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `min by (namespace, cluster, instance) (mysql_slave_status_replica_sql_running{$of,role=~"replica|learner"}) == 0`,
     for: "5m",
-    summary: `${MEMBER} does not apply what it receives.`,
-    remedy: "Its status says why: kubectl porpoise status.",
+    summary: `The replication SQL thread has stopped on replica ${MEMBER}.`,
+    remedy: "Run kubectl porpoise status to see the replication error.",
     page: "troubleshooting.md#symptoms",
   },
   {
@@ -109,8 +111,9 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `max by (namespace, cluster, instance) (porpoise_diverged{$of}) == 1`,
     for: "1m",
-    summary: `${MEMBER} holds transactions that no primary has.`,
-    remedy: "Somebody wrote on a replica. Look at what it was, then rebuild the member.",
+    summary: `Replica ${MEMBER} has errant transactions that did not come from a primary.`,
+    remedy:
+      "A client wrote directly to the replica. Review the errant transactions, then rebuild the member.",
     page: "troubleshooting.md#symptoms",
   },
   {
@@ -136,8 +139,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `time() - (porpoise_last_good_backup_timestamp_seconds{$of} > 0) > 2 * 86400`,
     for: "10m",
-    summary: `The last good backup of ${SHOP} is {{ $value | humanizeDuration }} old.`,
-    remedy: "The newest MySQLBackup says why it failed.",
+    summary: `The last successful backup of MySQL cluster ${SHOP} is {{ $value | humanizeDuration }} old.`,
+    remedy: "Check the status of the cluster's most recent MySQLBackup for the cause.",
     page: "backup.md#monitoring-backup-age",
   },
   {
@@ -145,8 +148,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `porpoise_last_good_backup_timestamp_seconds{$of} == 0`,
     for: "26h",
-    summary: `${SHOP} has a schedule for backups, and no good backup.`,
-    remedy: "The newest MySQLBackup says why it failed.",
+    summary: `MySQL cluster ${SHOP} has a backup schedule, but no backup has succeeded.`,
+    remedy: "Check the status of the cluster's most recent MySQLBackup for the cause.",
     page: "backup.md#monitoring-backup-age",
   },
   {
@@ -154,8 +157,9 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `porpoise_archive_lag_seconds{$of} > 900`,
     for: "5m",
-    summary: `The last {{ $value | humanizeDuration }} of ${SHOP} cannot be restored.`,
-    remedy: "Condition Recoverable says what keeps the archive: the store, or its pod.",
+    summary: `Binary log archiving for MySQL cluster ${SHOP} is {{ $value | humanizeDuration }} behind. Point-in-time recovery does not cover that period.`,
+    remedy:
+      "Check the cluster's Recoverable condition for a problem with the backup store or the archiver pod.",
     page: "archive.md#archive-lag",
   },
   {
@@ -163,8 +167,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `porpoise_cluster_trouble{$of,condition="Recoverable",reason="ArchiveGap"} == 1`,
     for: "5m",
-    summary: `The archive of ${SHOP} has a gap: not every moment can be restored.`,
-    remedy: "Make a backup now; from it on every moment counts again.",
+    summary: `The binary log archive of MySQL cluster ${SHOP} has a gap, so some points in time cannot be restored.`,
+    remedy: "Take a backup now. Point-in-time recovery is available again from that backup onwards.",
     page: "archive.md#gaps-in-the-archive",
   },
   {
@@ -172,8 +176,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `predict_linear(porpoise_volume_free_bytes{$of}[6h], 86400) < 0 and porpoise_volume_free_bytes{$of} / porpoise_volume_size_bytes{$of} < 0.4`,
     for: "30m",
-    summary: `The volume of ${MEMBER} will be full within a day.`,
-    remedy: "Ask for more in spec.storage.size, or let it grow by itself.",
+    summary: `The data volume of member ${MEMBER} is predicted to fill up within a day.`,
+    remedy: "Increase spec.storage.size, or enable spec.storage.autoGrow.",
     page: "storage.md#when-a-volume-fills-up",
   },
   {
@@ -181,8 +185,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "critical",
     expr: `porpoise_volume_free_bytes{$of} / porpoise_volume_size_bytes{$of} < 0.1`,
     for: "5m",
-    summary: `The volume of ${MEMBER} has {{ $value | humanizePercentage }} left.`,
-    remedy: "Ask for more in spec.storage.size now: MySQL stops when it is full.",
+    summary: `The data volume of member ${MEMBER} has only {{ $value | humanizePercentage }} free space.`,
+    remedy: "Increase spec.storage.size now. MySQL stops when the volume is full.",
     page: "storage.md#when-a-volume-fills-up",
   },
   {
@@ -190,8 +194,9 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `min by (namespace, cluster, instance) (porpoise_certificate_expiration_timestamp_seconds{$of} or mysql_global_status_ssl_server_not_after{$of}) - time() < 7 * 86400`,
     for: "1h",
-    summary: `The certificate of ${MEMBER} ends in {{ $value | humanizeDuration }}.`,
-    remedy: "It was to be renewed by now. Condition TLSValid says what is in the way.",
+    summary: `The TLS certificate of member ${MEMBER} expires in {{ $value | humanizeDuration }}.`,
+    remedy:
+      "The certificate should already have been renewed. Check the cluster's TLSValid condition for the cause.",
     page: "certificates.md",
   },
   {
@@ -199,8 +204,9 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `mysql_global_status_threads_connected{$of} / mysql_global_variables_max_connections{$of} > 0.8 or porpoise_connections_used_up{$of} == 1`,
     for: "5m",
-    summary: `Clients have nearly all connections of ${MEMBER}.`,
-    remedy: "See which account has them, and raise max_connections or lower the pools.",
+    summary: `Member ${MEMBER} is at or near its connection limit.`,
+    remedy:
+      "Find the account that holds the most connections, then increase max_connections or reduce the size of its connection pools.",
     page: "configure.md#too-many-connections",
   },
   {
@@ -208,8 +214,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `mysql_global_status_innodb_row_lock_current_waits{$of} > 0 or sum by (namespace, cluster, instance, role) (mysql_info_schema_processlist_threads{$of,state=~"waiting_for_table_.*lock"}) > 0`,
     for: "2m",
-    summary: `Statements on ${MEMBER} wait for a lock that somebody keeps.`,
-    remedy: "SELECT * FROM sys.innodb_lock_waits, and sys.schema_table_lock_waits, name who it is.",
+    summary: `Statements on member ${MEMBER} are blocked waiting for locks.`,
+    remedy: "Query sys.innodb_lock_waits and sys.schema_table_lock_waits to find the blocking session.",
     page: "troubleshooting.md#symptoms",
   },
   {
@@ -217,8 +223,9 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `sum ${by} (increase(porpoise_elections_total{$of,result="won"}[1h])) > 4`,
     for: "0m",
-    summary: `${SHOP} has changed its primary {{ $value | humanize }} times within an hour.`,
-    remedy: "Look at the members' nodes, network and memory; events say why each happened.",
+    summary: `The primary of MySQL cluster ${SHOP} changed {{ $value | humanize }} times in the last hour.`,
+    remedy:
+      "The cluster's events give the cause of each change. Check the members' nodes, network and memory.",
     page: "failover.md",
   },
   {
@@ -226,8 +233,8 @@ export const CLUSTER_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `porpoise:writable:ratio_1h{$of} < ${WORST} and porpoise:writable:ratio_5m{$of} < ${WORST}`,
     for: "2m",
-    summary: `Writes to ${SHOP} fail so often that a month's allowance (0.05 %) is gone within two days.`,
-    remedy: "The other alerts say why.",
+    summary: `MySQL cluster ${SHOP} is missing its 99.95% write availability objective. At this rate, the monthly error budget lasts less than two days.`,
+    remedy: "Check the cluster's other alerts for the cause.",
     page: "monitoring.md#availability-objective-slo",
   },
 ];

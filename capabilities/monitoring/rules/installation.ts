@@ -14,8 +14,8 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     severity: "critical",
     expr: `time() - max(porpoise_last_sweep_timestamp_seconds) > 300 or absent(porpoise_last_sweep_timestamp_seconds)`,
     for: "5m",
-    summary: "The controller completes no sweep over the clusters.",
-    remedy: `Clusters fail over without it; changes wait. Read its log: ${LOG}.`,
+    summary: "The Porpoise controller is down or is not completing its periodic resync.",
+    remedy: `Failover still works, but changes to clusters are not applied. Check the controller's log: ${LOG}.`,
     page: "monitoring.md#controller-and-admission-health-probes",
   },
   {
@@ -23,9 +23,10 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `max(porpoise_queue_oldest_seconds) > 60`,
     for: "30s",
-    summary: "A change of a cluster has waited for {{ $value | humanizeDuration }}.",
+    summary:
+      "A cluster change has been queued in the Porpoise controller for {{ $value | humanizeDuration }}.",
     remedy:
-      "Somebody answers the controller slowly: the API server, an admission webhook, an agent. Its dashboard shows which parts take longest.",
+      "The API server, an admission webhook or an agent is responding slowly. The controller dashboard shows the slowest reconcilers.",
     page: "monitoring.md#dashboards",
   },
   {
@@ -36,8 +37,9 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     // the API server is down (PorpoiseControllerSilent).
     expr: `count(${SILENT} unless on (namespace) porpoise_namespace_refused == 1) and on () time() - max(porpoise_last_sweep_timestamp_seconds) < 90`,
     for: "30s",
-    summary: "The controller hears of changes late, by its sweeps alone: {{ $value }} watches are silent.",
-    remedy: `The API server answers it, but no watch gets through: a right is missing, or something between the two holds back long answers. Its log says which: ${LOG}.`,
+    summary:
+      "The Porpoise controller detects changes only through its periodic resync, because its watches receive no data (stalled watches: {{ $value }}).",
+    remedy: `The API server responds to other requests. Either the watch permission is missing or a proxy blocks streaming responses. Check the controller's log: ${LOG}.`,
     page: "monitoring.md#controller-and-admission-health-probes",
   },
   {
@@ -45,18 +47,19 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `porpoise_namespace_refused == 1`,
     for: "5m",
-    summary: "The controller has no rights in {{ $labels.namespace }}, which it should look after.",
-    remedy: "Give them back, or take the namespace off the list.",
+    summary: "The Porpoise controller has no permissions in watched namespace {{ $labels.namespace }}.",
+    remedy:
+      "Restore the controller's RoleBinding in that namespace, or remove the namespace from the watched namespaces.",
     page: "security.md#deleting-or-adding-a-watched-namespace",
   },
   {
     name: "PorpoiseControllerFails",
     severity: "warning",
     // A persistent failure repeats every 30 s. The threshold ignores a brief API server outage.
-    expr: `sum by (reconciler) (increase(porpoise_concern_errors_total[5m])) > 3`,
+    expr: `sum by (concern) (increase(porpoise_concern_errors_total[5m])) > 3`,
     for: "10m",
-    summary: "A part of the controller keeps failing: {{ $labels.reconciler }}.",
-    remedy: `Its log has the error: ${LOG}. What a person has to mend is in the cluster's condition Stalled, too.`,
+    summary: "The {{ $labels.concern }} reconciler of the Porpoise controller keeps failing.",
+    remedy: `Check the controller's log for the error: ${LOG}. Problems that need manual action also appear in the cluster's Stalled condition.`,
     page: "monitoring.md#logs",
   },
   {
@@ -66,8 +69,8 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     // were never scraped.
     expr: `sum(increase(porpoise_admission_requests_total{result="failed"}[5m])) > 0 or absent(${ADMISSION}) and on () last_over_time(${ADMISSION}[1d])`,
     for: "2m",
-    summary: "Admission fails: changes of clusters are refused.",
-    remedy: `Running clusters are not affected. See whether its pods run, and read their log: ${LOGS}/pepr-porpoise.`,
+    summary: "The Porpoise admission webhooks are failing, so changes to clusters are rejected.",
+    remedy: `Running clusters are not affected. Check that the admission pods are running, and read their log: ${LOGS}/pepr-porpoise.`,
     page: "troubleshooting.md#kubectl-errors-and-warnings",
   },
   {
@@ -75,8 +78,10 @@ export const INSTALLATION_ALERTS: readonly Alert[] = [
     severity: "warning",
     expr: `min(${ADMISSION}) - time() < 20 * 86400`,
     for: "1h",
-    summary: "The webhooks' certificate ends in {{ $value | humanizeDuration }} and was not renewed.",
-    remedy: "The controller renews it; a certificate of your own you renew yourself.",
+    summary:
+      "The Porpoise webhook certificate expires in {{ $value | humanizeDuration }} and has not been renewed.",
+    remedy:
+      "If you supplied the certificate, renew it. Otherwise, check the controller's log for renewal errors.",
     page: "monitoring.md#webhook-certificate",
   },
 ];

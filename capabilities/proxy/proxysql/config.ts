@@ -158,7 +158,7 @@ export function refusalIn(said: string, proxy: Proxy): string | undefined {
 
 /** ProxySQL ignores an unknown variable, so the sidecar logs it under the key `variable` and exits. */
 export function unknownIn(said: string, proxy: Proxy): string | undefined {
-  const [, name] = /no such variable","variable":"(\w+)"/.exec(said) ?? [];
+  const [, name] = /"variable":"(\w+)"/.exec(said) ?? [];
   if (name === undefined) return undefined;
   const line = ownLines(proxy).findIndex((one) => new RegExp(`^\\s*${name}\\b`).test(one)) + 1;
   return `line ${line} of spec.proxy.config: ProxySQL has no variable ${name}`;
