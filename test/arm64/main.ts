@@ -1,7 +1,7 @@
 /**
- * `make arm64`: supervisor, agent and mysqld of our arm64 images, by qemu on this machine: they start, take a
- * write and stop. Everything is ten times slower than on such a processor, so this shows that it runs, and
- * nothing of how fast.
+ * `make arm64`: runs the supervisor, agent and mysqld of the arm64 images under QEMU, and checks that they
+ * start, accept a write and stop. Emulation is ten times slower than native, so the run says nothing about
+ * performance.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, renameSync, writeFileSync } from "node:fs";
@@ -15,18 +15,18 @@ import { Cluster } from "../../testkit/process/cluster";
 import { waitUntil } from "../../testkit/waits";
 
 const LIMIT_MS = 1_800_000;
-/** By its name it keeps the first argument, by which mysqld finds its files. */
+/** The -P variant preserves argv[0], which mysqld uses to find its files. */
 const EMULATOR = "/usr/libexec/qemu-binfmt/aarch64-binfmt-P";
 const BINFMT = "/proc/sys/fs/binfmt_misc";
 const OURS = join(BINFMT, "porpoise-arm64");
 
-/** The first 20 bytes of a program for arm64, and which bits of them count. */
+/** The first 20 bytes of an arm64 ELF executable, and the mask of the bits to compare. */
 const MAGIC = {
   bytes: String.raw`\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\xb7\x00`,
   mask: String.raw`\xff\xff\xff\xff\xff\xff\xff\x00\xff\xff\xff\xff\xff\xff\xff\xff\xfe\xff\xff\xff`,
 };
 
-/** The kernel starts programs for arm64 by the emulator, in any root file system. Undone by the result. */
+/** Makes the kernel run arm64 executables with QEMU in any root file system. Returns an undo function. */
 function emulate(): () => void {
   if (process.arch === "arm64" || existsSync(join(BINFMT, "qemu-aarch64"))) return () => undefined;
   if (!existsSync(EMULATOR)) throw new Refusal("qemu is missing: apt-get install qemu-user-static");
@@ -56,7 +56,7 @@ async function main(): Promise<void> {
       env: { PORPOISE_PEER_TIMEOUT_MS: "30000", PORPOISE_WATCHDOG_GRACE_MS: "600000" },
     });
     const primary = await cluster.settled({ limitMs: LIMIT_MS });
-    // The new primary makes the application's database first.
+    // The new primary creates the application database first.
     const create = () => primary.sql("CREATE TABLE IF NOT EXISTS app.orders (id INT PRIMARY KEY)");
     await waitUntil("a table", async () => (await create()).length === 0, LIMIT_MS);
     await primary.sql("INSERT INTO app.orders VALUES (1)");

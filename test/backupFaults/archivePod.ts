@@ -1,6 +1,6 @@
 /**
- * The pod that archives, started again whenever it ends, as its Deployment does; and all that it has
- * promised.
+ * The archiver pod. Restarts the archiver whenever it exits, as its Deployment would, and tracks the latest
+ * restorable time that it has reported.
  */
 import type { ArchiveConfig } from "../../api/wire/archive";
 import type { ArchiveState } from "../../api/wire/archiveState";
@@ -8,14 +8,14 @@ import type { Job } from "../../testkit/process/backupJob";
 import { sleep } from "../../testkit/waits";
 import type { Pod } from "./pod";
 
-/** Kubernetes waits longer. */
+/** The restart delay is shorter than in Kubernetes. */
 const RESTART_MS = 500;
 
 export class ArchivePod {
   private isWanted = true;
   private readonly running: Promise<void>;
   private readonly told = { jobs: 0, to: "" };
-  /** Why it did not go on, in its words → how often it said so. */
+  /** How often the archiver reported each problem message. */
   readonly problems = new Map<string, number>();
 
   constructor(
@@ -35,14 +35,14 @@ export class ArchivePod {
     }
   }
 
-  /** The latest moment that it has ever called restorable; "" = none yet. */
+  /** The latest time that the archiver has ever reported as restorable, or "" if there is none yet. */
   get restorableTo(): string {
     const { jobs } = this.pod;
     const current = jobs.length > this.told.jobs ? jobs.at(-1) : undefined;
     return current ? latestOf(statesOf(current), this.told.to) : this.told.to;
   }
 
-  /** What it said last. */
+  /** The last state that the archiver reported. */
   get state(): ArchiveState | undefined {
     const last = this.pod.jobs.at(-1);
     return last && statesOf(last).at(-1);

@@ -1,4 +1,4 @@
-/** The faults of one incident, each at its time. Whatever comes, all are over at the end. */
+/** Injects the faults of one incident at their planned times, and always undoes them afterwards. */
 import { random } from "../../testkit/random";
 import { faultOf, type Scene } from "./faults";
 import type { IncidentPlan, PlannedFault } from "./plan";
@@ -9,14 +9,14 @@ export class Disturbance {
   private readonly over = new AbortController();
   private readonly begun: Promise<void>[] = [];
 
-  /** `usualMs`: what the work takes without a fault. */
+  /** `usualMs` is the duration of the task without faults. */
   constructor(
     private readonly scene: Omit<Scene, "random">,
     private readonly plan: Pick<IncidentPlan, "faults">,
     private readonly usualMs: number,
   ) {}
 
-  /** Those that are there before the work begins. */
+  /** Injects the faults that must be in effect before the task starts. */
   async early(): Promise<void> {
     for (const planned of this.plan.faults.filter(isEarly))
       await new Promise<void>((inEffect, failed) => {
@@ -26,7 +26,7 @@ export class Disturbance {
       });
   }
 
-  /** The others begin with the work. @throws what a fault could not do */
+  /** Injects the remaining faults while `work` runs. Throws if a fault cannot be injected or undone. */
   async beside<T>(work: Promise<T>): Promise<T> {
     for (const planned of this.plan.faults.filter((each) => !isEarly(each)))
       this.begun.push(this.befall(planned, () => undefined));
@@ -46,14 +46,14 @@ export class Disturbance {
     inEffect: () => void,
   ): Promise<void> {
     await this.pause(at * this.usualMs);
-    if (this.over.signal.aborted) return; // The work was quicker.
+    if (this.over.signal.aborted) return; // The task has already finished.
     const undo = await faultOf(fault).inject({ ...this.scene, random: random(seed) });
     inEffect();
     await this.pause(stays ? undefined : lastsMs);
     await undo();
   }
 
-  /** So long, or until the work has ended. */
+  /** Waits for `ms`, or until the task finishes. */
   private pause(ms: number | undefined): Promise<void> {
     const { signal } = this.over;
     return new Promise((resolve) => {

@@ -1,6 +1,6 @@
 /**
- * What befalls a backup, an archive or a restore while it works, each with its undo. In effect when its
- * promise resolves.
+ * Faults to inject into a running backup, archiver or restore. A fault is in effect when `inject` resolves,
+ * and `inject` returns a function that undoes it.
  */
 import { writeFileSync } from "node:fs";
 import type { Random } from "../../testkit/random";
@@ -15,21 +15,21 @@ export type Work = "backup" | "archive" | "restore";
 
 export interface Scene {
   readonly lab: Lab;
-  /** Whose program does the work. */
+  /** The pod that runs the task. */
   readonly pod: Pod;
-  /** The member that it reads; for a restore the primary. */
+  /** The member that the task reads from, or the primary for a restore. */
   readonly source: Member;
   readonly random: Random;
 }
 
 interface Fault {
-  /** What it can befall; default: all. */
+  /** The tasks to which the fault applies. Defaults to all tasks. */
   readonly works?: readonly Work[];
-  /** It is there before the work begins. */
+  /** The fault is injected before the task starts. */
   readonly isEarly?: boolean;
-  /** Members of the cluster need time to be whole again. */
+  /** The cluster's members need time to recover from the fault. */
   readonly hitsCluster?: boolean;
-  /** It may stay until the work has ended. */
+  /** The fault may last until the task finishes. */
   readonly mayStay?: boolean;
   readonly inject: (scene: Scene) => Promise<Undo> | Undo;
 }
@@ -49,7 +49,7 @@ const ofTheStore = (trouble: Trouble): Fault => ({
   inject: ({ lab }) => lab.store.befall(trouble),
 });
 
-/** Kills the pod of a member, which comes back when the fault is over. */
+/** Kills a member's pod. Undoing the fault restarts it. */
 async function killPod(member: Member): Promise<Undo> {
   await member.kill();
   return () => {
@@ -111,7 +111,7 @@ export const FAULTS = {
       return nothing;
     },
   },
-  /** It copies the data of another member, and so has no older binary logs; then it leads. */
+  /** A freshly cloned member, which has no older binary logs, becomes the primary. */
   "copied-member-leads": {
     ...{ works: ["archive"], hitsCluster: true },
     inject: ({ lab }) => lab.copiedMemberLeads(),
@@ -146,7 +146,7 @@ export const FAULTS = {
     ...{ isEarly: true, mayStay: true },
     inject({ lab, pod, random }) {
       writeFileSync(lab.key.file, random() < 0.5 ? lab.key.text.slice(1) : "swordfish");
-      // The archive has read it long ago.
+      // The archiver reads the key only at startup.
       if (pod === lab.archive.pod) pod.signal("SIGKILL");
       return () => writeFileSync(lab.key.file, lab.key.text);
     },

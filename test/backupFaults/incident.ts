@@ -1,7 +1,4 @@
-/**
- * One incident: a backup, a restore or the archive is at work, faults befall it, and what it says afterwards
- * is judged.
- */
+/** Runs one incident: injects faults into a backup, a restore or the archiver, and checks the result. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { JobResult } from "../../api/wire/backups";
@@ -22,25 +19,25 @@ import { judgeReason, judgeUntil } from "./verdict";
 
 export interface Incident {
   readonly plan: IncidentPlan;
-  /** What the disturbed work came to; of an archive whether it had to begin anew. */
+  /** The outcome of the task. For the archiver it is "went on", which means that it continued. */
   readonly outcome: "succeeded" | "failed" | "killed" | "went on";
-  /** In its own words. */
+  /** The error that the task reported. */
   readonly reason?: string;
   readonly ms: number;
-  /** Empty = the verdict is good. */
+  /** The failed checks. Empty if the incident passed. */
   readonly wrong: readonly string[];
 }
 
 type Judged = Omit<Incident, "plan" | "ms">;
 type Good = Extract<JobResult, { path: string }>;
 
-/** Stores are given two minutes, three requests of theirs half a minute each; a busy machine needs more. */
+/** A Job waits 2 minutes for a store, and 30 s for each of three requests. A busy machine needs longer. */
 const JOB_MS = 480_000;
 const ARCHIVED_MS = 300_000;
-/** What an archive is watched for under its faults. */
+/** How long the archiver is observed under faults. */
 const WATCHED_MS = 5_000;
 
-/** How long a work without a fault takes here: faults begin within it. */
+/** Estimates how long each task takes without faults, so that faults can start while it runs. */
 export class Pace {
   private readonly lately: Record<"backup" | "restore", number> = { backup: 8_000, restore: 8_000 };
   of = (work: IncidentPlan["work"]): number => (work === "archive" ? WATCHED_MS : this.lately[work]);
@@ -74,14 +71,14 @@ async function disturbBackup(lab: Lab, plan: IncidentPlan, pace: Pace): Promise<
   const wrong = judgeFailure(answer);
   if (backupsAmong((await objectsIn(lab.store.eyes, config.path)).map(({ key }) => key)).length > 0)
     wrong.push(`${config.path} has failed, and the store has it as a backup`);
-  // As the controller tidies up after it, before it makes the next one.
+  // Delete the failed backup before taking the next one, as the controller does.
   const { store, path } = config;
   const tidied = await endOf(lab.job.start("delete", { store, path }));
   if (tidied === undefined || "error" in tidied) wrong.push(`not deleted: ${JSON.stringify(tidied)}`);
   return { ...failureOf(answer), wrong: [...wrong, ...(await makeBackup(lab, plan.seed, pace))] };
 }
 
-/** One without a fault. @returns what is wrong */
+/** Takes a backup and returns the failed checks. */
 export async function makeBackup(lab: Lab, seed: number, pace: Pace): Promise<string[]> {
   const config = lab.backupConfig(await lab.source(seeded(seed)));
   const from = performance.now();
@@ -110,7 +107,7 @@ async function disturbRestore(lab: Lab, plan: IncidentPlan, pace: Pace): Promise
   return { ...failureOf(answer), wrong: [...wrong, ...(await restoreAgain(lab, aim, pace))] };
 }
 
-/** Without a fault, on the volume as it is. @returns what is wrong */
+/** Restores onto the volume without clearing it first, and returns the failed checks. */
 export async function restoreAgain(lab: Lab, aim: Aim, pace: Pace): Promise<string[]> {
   const from = performance.now();
   const config = lab.restoreConfig({ path: aim.made.path, ...(aim.to && { to: aim.to }) });
@@ -130,7 +127,10 @@ async function disturbArchive(lab: Lab, plan: IncidentPlan, pace: Pace): Promise
   return { outcome: "went on", ...(reason !== undefined && { reason }), wrong };
 }
 
-/** All that is acknowledged by now is archived soon, and what was ever called restorable is there. */
+/**
+ * Checks that every commit acknowledged so far is archived soon, and that the archive contains everything
+ * that it has ever reported as restorable.
+ */
 async function judgeArchive(lab: Lab): Promise<string[]> {
   const { archive, writers } = lab;
   const [now, promised] = [Date.now(), archive.restorableTo];
@@ -170,7 +170,7 @@ async function archived(
 
 const isGood = (result: JobResult | undefined): result is Good => result !== undefined && "path" in result;
 
-/** What its pod would answer. Undefined = it was killed. */
+/** Returns the result that the Job's pod would report, or undefined if the Job was killed. */
 async function endOf(job: Job): Promise<JobResult | undefined> {
   const { code, result } = await limit(JOB_MS, job.ended);
   return code === 0 || (result !== undefined && "error" in result) ? result : undefined;

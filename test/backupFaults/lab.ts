@@ -1,4 +1,4 @@
-/** One cluster under constant writers, its archive, its store, and the pod in which Jobs run. */
+/** The test environment: a cluster under constant writes, its archiver, its store and a pod for Jobs. */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { backupPath, type BackupConfig, type JobResult, type RestoreConfig } from "../../api/wire/backups";
@@ -20,15 +20,14 @@ import { openTestStore, type StoreKind, type TestStore } from "./stores";
 import { TABLES, Writers } from "./writers";
 
 export interface LabSettings extends SharedSettings {
-  /** The bundle backup.js. */
+  /** Path of the backup.js bundle. */
   readonly program: string;
 }
 
-/** A backup that is called Succeeded. */
 export interface Made {
   readonly path: string;
   readonly result: Extract<JobResult, { path: string }>;
-  /** A restore has shown that it is one. */
+  /** The backup has been verified by restoring it. */
   isProven: boolean;
 }
 
@@ -70,7 +69,7 @@ export class Lab {
     return this.parts.writers;
   }
 
-  /** In which Jobs run, one after the other. */
+  /** The pod that runs Jobs, one at a time. */
   get job(): Pod {
     return this.parts.job;
   }
@@ -119,14 +118,14 @@ export class Lab {
     return new Lab({ cluster, store, service, job, archive, writers, mysqld });
   }
 
-  /** Of the members, as the controller chooses one: a replica that follows. */
+  /** Chooses a healthy replica as the backup source, as the controller does. */
   async source(by: Random): Promise<Member> {
     const { primary } = await this.cluster.whole(WHOLE_MS);
     const replicas = this.cluster.data.filter((member) => member !== primary);
     return replicas[Math.floor(by() * replicas.length)] ?? primary;
   }
 
-  /** As the controller writes it. */
+  /** Builds the configuration that the controller would write for a backup Job. */
   backupConfig({ name, host }: Member): BackupConfig {
     const { cluster, store, key, job, mysqld } = this;
     const { clusterId } = cluster.intent;
@@ -148,23 +147,23 @@ export class Lab {
     return { store: store.config, key: key.file, data: this.volume, mysqld: mysqld.command, ...more };
   }
 
-  /** Where a restore puts its data. */
+  /** The target directory of restores. */
   get volume(): string {
     return join(this.job.disk.path, "volume");
   }
 
-  /** A follower with an empty volume copies another member; then it is asked to lead. */
+  /** Wipes a replica so that it clones another member, then switches over to it. */
   async copiedMemberLeads(): Promise<Undo> {
     const { cluster } = this;
     const { primary } = await cluster.whole(WHOLE_MS);
     const follower = cluster.data.find((member) => member !== primary) ?? primary;
-    // Without its archive nobody has read what is committed from now on.
+    // Pause the archiver, so that the following commits are not archived.
     this.archive.pod.signal("SIGSTOP");
     await follower.kill();
     await follower.wipe();
     follower.start();
     await cluster.whole(WHOLE_MS);
-    // As the controller does: one that does not vote yet is refused.
+    // Retry as the controller does, because a switchover to a member that does not vote yet is rejected.
     const leads = async (): Promise<boolean> => {
       if ((await cluster.primary()) === follower) return true;
       await cluster.transfer(primary, follower.name);
@@ -185,7 +184,7 @@ export class Lab {
   }
 }
 
-/** What a Job's pod mounts: the account of the replicas, and whom it trusts. */
+/** Prepares what a Job's pod mounts: the replication account and the trusted CA. */
 function accessTo(directory: string): { readonly account: string; readonly tls: string } {
   const account = join(directory, "job-account");
   mkdirSync(account, { recursive: true });
@@ -195,8 +194,8 @@ function accessTo(directory: string): { readonly account: string; readonly tls: 
 }
 
 /**
- * mysqld for Jobs. It takes the data directory that each backup begins with from a template: 2 s of a
- * processor less.
+ * Creates the mysqld wrapper for Jobs. It copies each backup's initial data directory from a template, which
+ * saves 2 s of CPU time.
  */
 async function programFor({ directory: home }: LabSettings, directory: string): Promise<Program> {
   const script = mysqldScript(directory, mysqlPackage());

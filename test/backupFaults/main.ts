@@ -1,9 +1,9 @@
 /**
- * `make backup-faults N=200 SEED=1 [FROM=12] [FAULT=…] [STORE=s3] [LANES=2]`: real members under constant
- * writers, the real archive and the real programs of Jobs, real stores, and a fault in the midst of each
- * backup, restore and hour of archiving. Prints a line for each incident and a table at the end; the first
- * bad verdict ends the run, and out/backup-faults-failure/ has what is needed to understand it. NAME= names
- * the files in out/, so that two runs can go on at once.
+ * `make backup-faults N=200 SEED=1 [FROM=12] [FAULT=…] [STORE=s3] [LANES=2]`: injects a fault into each
+ * backup, restore and period of archiving, using real members under constant writes, the real archiver, real
+ * Jobs and real stores. Prints a line per incident and a summary table. The first failed incident stops the
+ * run and saves diagnostics in out/backup-faults-failure/. NAME= sets the file names in out/, so that two
+ * runs can proceed concurrently.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -52,7 +52,7 @@ async function main(): Promise<void> {
   const settings = settingsOf(0);
   const { from, to, lanes, records, failure } = settings;
   if (from > to) throw new Error(`FROM=${from} is behind the last incident, N=${to}`);
-  // The namespaces have no way out.
+  // Download these first, because the namespaces have no external network access.
   await buildTool("versitygw");
   await installMysqlPackage();
   mkdirSync(OUT, { recursive: true });
@@ -79,13 +79,13 @@ async function runOne(directory: string, settings: LaneSettings): Promise<void> 
   const shared: LabSettings = {
     ...{ directory, bundles: directory, node: NODE, shimLibrary: await buildShim(directory) },
     ...{ dataMegabytes: 1_000, disk: "memory", electionTimeoutMs },
-    // Agents that stall for seconds, beside much else, must not change the primary by that alone.
+    // On a busy machine, agents stall for seconds. That alone must not cause a failover.
     heartbeatMs: Math.round(electionTimeoutMs / 8),
     env: { [LOCAL_ENV.peerTimeoutMs]: String(electionTimeoutMs / 2) },
     program: join(directory, "backup.js"),
   };
   const isGood = await runLane(shared, settings);
-  // The namespaces end with this process, and with them all that still runs there.
+  // Exiting destroys the namespaces and every process in them.
   process.exit(isGood ? 0 : 1);
 }
 

@@ -1,22 +1,19 @@
-/**
- * Which work an incident disturbs, by what, and when: all drawn from the run's seed and the incident's
- * number. Pure.
- */
+/** Derives an incident's task, faults and timing from the run's seed and the incident number. Pure. */
 import { random as seeded, type Random } from "../../testkit/random";
 import { pick } from "../faults/plan";
 import { FAULTS, faultOf, fits, type FaultName, type Work } from "./faults";
 
-/** How far a restore goes: the backup alone, or to a moment after it. */
+/** A restore stops either at the end of the backup or at a later point in time. */
 export type Goal = "backup" | "latest" | "time" | "gtid" | "beforeGtid";
 
 export interface PlannedFault {
   readonly fault: FaultName;
-  /** When it begins, as a share of the time that such a work usually takes. */
+  /** The start time, as a fraction of the task's usual duration. */
   readonly at: number;
   readonly lastsMs: number;
-  /** It lasts until the work has ended. */
+  /** The fault lasts until the task finishes. */
   readonly stays: boolean;
-  /** Of all that the fault itself leaves open. */
+  /** The seed for the fault's own random choices. */
   readonly seed: number;
 }
 
@@ -25,19 +22,19 @@ export interface IncidentPlan {
   readonly work: Work;
   readonly goal: Goal;
   readonly seed: number;
-  /** One, or in a fourth of the incidents two. */
+  /** One fault, or two in a quarter of the incidents. */
   readonly faults: readonly PlannedFault[];
 }
 
 const WORKS: readonly Work[] = ["backup", "backup", "restore", "restore", "archive"];
 const GOALS: readonly Goal[] = ["backup", "latest", "latest", "time", "time", "gtid", "beforeGtid"];
-/** A store that stays away is awaited for two minutes. */
+/** Persistent faults are rare, because a Job waits two minutes for an unavailable store. */
 const STAYS = 0.1;
 
-/** Whatever other incidents there are: a run can be repeated from any of them. */
+/** A plan does not depend on other incidents, so a run can be repeated from any incident. */
 export function planOf(seed: number, number: number, only?: FaultName): IncidentPlan {
   const random = seeded(seed * 1_000_003 + number);
-  random(); // Neighbouring seeds begin alike.
+  random(); // Adjacent seeds produce similar first values.
   const works = WORKS.filter((work) => only === undefined || fits(only, work));
   const work = pick(works, random);
   const first = draw(work, random, only);

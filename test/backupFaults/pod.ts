@@ -1,5 +1,5 @@
 /**
- * A pod of the backup's programs without Kubernetes: a network, a disk and processes of its own, which end
+ * Emulates a pod for backup Jobs without Kubernetes. It has its own network and disk, and its processes exit
  * together.
  */
 import { mkdirSync } from "node:fs";
@@ -13,16 +13,16 @@ import { Volume } from "./volume";
 
 export interface PodOptions {
   readonly cable: Cable;
-  /** Its own: configuration, log, disk. */
+  /** The directory for the pod's configuration, log and disk. */
   readonly directory: string;
   readonly megabytes: number;
   readonly shimLibrary: string;
-  /** The bundle backup.js. */
+  /** Path of the backup.js bundle. */
   readonly program: string;
 }
 
 export class Pod {
-  /** What it has run, the newest last. */
+  /** The Jobs that the pod has run, oldest first. */
   readonly jobs: Job[] = [];
 
   private constructor(
@@ -55,13 +55,16 @@ export class Pod {
     return job;
   }
 
-  /** To its first process, as the kubelet does: by SIGKILL all of them end. False when there is none. */
+  /**
+   * Signals the pod's first process, as the kubelet does. SIGKILL kills all of the pod's processes. Returns
+   * false if nothing is running.
+   */
   signal(name: NodeJS.Signals): boolean {
     const [first] = childrenOf(this.jobs.at(-1)?.child.pid ?? 0);
     return first !== undefined && send(first, name);
   }
 
-  /** Kills the mysqld that its program has started. False when there is none. */
+  /** Kills the mysqld that the Job started. Returns false if there is none. */
   killMysqld(): boolean {
     const isMysqld = (pid: number): boolean => wordsOf(pid).some((word) => word.endsWith("/usr/sbin/mysqld"));
     const found = descendants(this.jobs.at(-1)?.child.pid ?? 0).find(isMysqld);

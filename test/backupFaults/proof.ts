@@ -1,4 +1,4 @@
-/** Restores to any goal, and judges what came of them. */
+/** Chooses restore targets and verifies the restored data. */
 import { rmSync } from "node:fs";
 import type { JobResult, RestoreTarget } from "../../api/wire/backups";
 import { formatGtidSet, hasGtid, parseGtidSet } from "../../api/mysql/gtid";
@@ -10,20 +10,20 @@ import type { Goal } from "./plan";
 import { readRestored } from "./restored";
 import { judgeAfter, judgeRows, judgeUntil, type RestoredRows, type Written } from "./verdict";
 
-/** A restore that is asked for, and by what it is judged. */
+/** A restore to perform, and the facts needed to verify it. */
 export interface Aim {
   readonly made: Made;
   readonly to?: RestoreTarget;
-  /** The row that `to` goes by. */
+  /** The row from which `to` is derived. */
   readonly mark?: Written;
-  /** What the archive had promised when it was asked. */
+  /** The latest restorable time that the archiver had reported when the restore was planned. */
   readonly restorableTo: string;
 }
 
-/** For the archive to go beyond the end of the backup. */
+/** How long to wait for the archive to pass the end of the backup. */
 const BEYOND_MS = 180_000;
 
-/** Something was committed and archived after the backup: else there is nowhere to go. */
+/** Chooses a backup and a target. For PITR, waits until a commit after the backup has been archived. */
 export async function aimAt(lab: Lab, goal: Goal, random: Random): Promise<Aim> {
   const made = lab.made.find(({ isProven }) => !isProven) ?? lab.made.at(-1);
   if (made === undefined) throw new Error("there is no backup to restore");
@@ -55,7 +55,7 @@ function targetOf(goal: Exclude<Goal, "backup">, { gtid = "", ackedAt = 0 }: Wri
   }
 }
 
-/** Opens what was restored, judges it, and removes it. @returns what is wrong */
+/** Reads, checks and deletes the restored data. Returns the failed checks. */
 export async function judgeRestored(
   lab: Lab,
   aim: Aim,

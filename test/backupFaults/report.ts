@@ -1,4 +1,4 @@
-/** What a run prints: a line for each incident, and how often each fault befell each work. */
+/** Formats a run's output: a line per incident, and how often each fault was injected into each task. */
 import { table } from "../../testkit/command/terminal";
 import type { FaultName, Work } from "./faults";
 import type { Incident } from "./incident";
@@ -40,7 +40,7 @@ export function summary(told: readonly Told[]): readonly string[] {
   return table(["fault", ...WORKS, "all"], [...names.map(row), row()], [1, 2, 3, 4]);
 }
 
-/** The last line: what came of how many. */
+/** Formats the last line of a run, which counts the incidents by outcome. */
 export function lastLine(told: readonly Told[], wanted: number): string {
   const bad = told.filter(({ wrong }) => wrong.length > 0).length;
   const of = (outcome: Incident["outcome"]): number => told.filter((one) => one.outcome === outcome).length;

@@ -1,4 +1,4 @@
-/** What a restore has left on its volume, read by a mysqld of its own. */
+/** Reads the restored volume with a temporary mysqld. */
 import { join } from "node:path";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { FOREIGN_DATA, Mysqld, PASSING, type Program } from "../../backup/copy/mysqld";

@@ -1,5 +1,6 @@
 /**
- * Runs a lane's incidents, a cluster for every few of them, and keeps what is needed to understand a bad one.
+ * Runs the incidents of one lane (a parallel worker), with a new cluster for each group of incidents. Saves
+ * diagnostics when an incident fails.
  */
 import { appendFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +15,7 @@ import { planOf, type IncidentPlan } from "./plan";
 import { lineOf, type Told } from "./report";
 import type { StoreKind } from "./stores";
 
-/** Sets of GTIDs grow with every failover, and restores to the latest with every row. */
+/** Clusters are replaced because GTID sets grow with every failover, and PITR slows with every row. */
 const OF_A_CLUSTER = 20;
 
 export interface LaneSettings {
@@ -23,18 +24,18 @@ export interface LaneSettings {
   readonly from: number;
   readonly to: number;
   readonly only?: FaultName;
-  /** Default: in turns. */
+  /** Defaults to alternating between the store kinds. */
   readonly store?: StoreKind;
-  /** This lane, and how many there are. */
+  /** The index of this lane, out of `lanes`. */
   readonly lane: number;
   readonly lanes: number;
-  /** A line for each incident goes there. */
+  /** The file to which a line is appended for each incident. */
   readonly records: string;
-  /** A bad incident makes this folder; then no lane begins another one. */
+  /** The directory that a failed incident creates. Once it exists, no lane starts another incident. */
   readonly failure: string;
 }
 
-/** @returns whether all verdicts were good */
+/** Returns true if every incident passed. */
 export async function runLane(shared: LabSettings, settings: LaneSettings): Promise<boolean> {
   const { seed, from, to, only, lane, lanes } = settings;
   const numbers = Array.from({ length: to - from + 1 }, (_, at) => from + at);
@@ -91,7 +92,7 @@ async function tried(lab: Lab, plan: IncidentPlan, pace: Pace): Promise<Incident
   }
 }
 
-/** Every backup that is called Succeeded restores. */
+/** Restores the backups that no incident has restored, because every successful backup must be restorable. */
 async function proveRest(lab: Lab, { failure }: LaneSettings, pace: Pace): Promise<boolean> {
   for (const made of lab.made.filter(({ isProven }) => !isProven)) {
     const wrong = await restoreAgain(lab, { made, restorableTo: "" }, pace);
@@ -104,7 +105,7 @@ async function proveRest(lab: Lab, { failure }: LaneSettings, pace: Pace): Promi
   return true;
 }
 
-/** The members' story, all that the programs said, the archive's manifests, and what the writers know. */
+/** Saves the members' merged log, the Jobs' output, the archive's manifests and the writers' records. */
 async function keepAll(
   lab: Lab,
   { plan, wrong }: { readonly plan?: IncidentPlan; readonly wrong: readonly string[] },

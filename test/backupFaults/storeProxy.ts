@@ -1,6 +1,5 @@
 /**
- * The way to an object store, and what can be wrong with a store: it is away, silent, slow, full, or answers
- * errors.
+ * A TCP proxy that makes an object store appear unavailable, unresponsive, slow, full, read-only or failing.
  */
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
@@ -11,7 +10,7 @@ const REQUEST = /^(GET|HEAD|PUT|POST|DELETE) \S+ HTTP\/1/;
 const WRITES = new Set(["PUT", "POST"]);
 const CHANGES = new Set(["PUT", "POST", "DELETE"]);
 
-/** As servers of that protocol say it. */
+/** The error responses of S3 servers. `of` selects the HTTP methods that fail. */
 const ANSWERS = {
   errors: { status: "503 Service Unavailable", code: "SlowDown", of: (_: string) => true },
   full: {
@@ -44,7 +43,7 @@ export class StoreProxy {
     return (this.server.address() as AddressInfo).port;
   }
 
-  /** Undefined: all is well. Connections from before break where the store itself would break them. */
+  /** Sets the fault, or clears it with undefined. Resets open connections where a real store would. */
   has(trouble: Trouble | undefined): void {
     const isOver = trouble === undefined && this.trouble === "silent";
     this.trouble = trouble;
@@ -89,7 +88,7 @@ export class StoreProxy {
     }
   }
 
-  /** What the store answers to the request that begins here; undefined = it takes it. */
+  /** Returns the error response for the request that starts in `chunk`, or undefined to forward it. */
   private refusal(chunk: Buffer): string | undefined {
     const { trouble } = this;
     if (trouble !== "errors" && trouble !== "full" && trouble !== "read-only") return undefined;

@@ -1,4 +1,4 @@
-/** The store of a cluster's backups and archive: a volume, or a real S3 server; and what can befall it. */
+/** A backup store with fault injection, backed by a volume or a real S3 server. */
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { StoreConfig } from "../../api/wire/backups";
@@ -13,17 +13,17 @@ export const STORES = { volume: true, s3: true } as const;
 export type StoreKind = keyof typeof STORES;
 
 export interface TestStore {
-  /** As Jobs are told. */
+  /** The configuration that Jobs use. */
   readonly config: StoreConfig;
-  /** The harness's own look at it, which no trouble reaches. */
+  /** Direct access to the store for the harness, unaffected by faults. */
   readonly eyes: Store;
-  /** Resolves when it is in effect. @returns what ends it */
+  /** Resolves when the fault is in effect, with a function that undoes it. */
   befall(trouble: Trouble): Promise<() => Promise<void>>;
   close(): Promise<void>;
 }
 
 const MEGABYTES = 3_000;
-/** The first objects still fit. */
+/** A full store still has space for the first few objects. */
 const LEFT_BYTES = 300_000;
 
 export const openTestStore = (kind: StoreKind, directory: string): Promise<TestStore> =>
@@ -50,7 +50,7 @@ async function objectStore(directory: string): Promise<TestStore> {
   };
 }
 
-/** Jobs reach the volume by a name, which can lead to nothing: as when its server is gone. */
+/** Jobs reach the volume through a symlink, which is removed to emulate the loss of the volume's server. */
 async function volumeStore(directory: string): Promise<TestStore> {
   const volume = await Volume.mount(join(directory, "volume"), MEGABYTES);
   const real = join(volume.path, "data");

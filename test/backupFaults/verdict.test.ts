@@ -1,4 +1,4 @@
-/** The verdicts can be bad; and a plan is that of its seed and number. */
+/** Tests that the checks detect failures, and that incident plans are deterministic. */
 import { describe, expect, test } from "vitest";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { FAULTS, fits } from "./faults";
@@ -16,7 +16,7 @@ const restored = (gtids: string, rows: readonly number[], total = rows.length) =
   totals: new Map([[1, total]]),
 });
 
-describe("rows are those of the GTID set", () => {
+describe("comparing restored rows with the GTID set", () => {
   test.each([
     ["exactly", restored("1-2", [1, 2]), /^$/],
     ["with one of which nobody knows", restored("1-2", [1, 2, 4]), /^$/],
@@ -26,7 +26,7 @@ describe("rows are those of the GTID set", () => {
   ])("%s", (_, of, says) => expect(judgeRows(written, of).join()).toMatch(says));
 });
 
-test("what was acknowledged before a moment must be there, what was sent after it must not", () => {
+test("requires the commits acknowledged before the target time, and rejects those sent after it", () => {
   const held = parseGtidSet(`${UUID}:1:3`);
   expect(judgeUntil(written, 20, held)).toEqual([]);
   expect(judgeUntil(written, 30, held)).toEqual([expect.stringMatching(/^1 rows acknowledged .*: 1\/2$/)]);
@@ -40,9 +40,11 @@ test.each([
   ["ECONNRESET: read", false],
   ["it failed", false],
   ["", false],
-])("a reason that helps: %j %s", (text, isGood) => expect(judgeReason(text).length === 0).toBe(isGood));
+])("classifies the error message %j as helpful: %s", (text, isGood) =>
+  expect(judgeReason(text).length === 0).toBe(isGood),
+);
 
-test("the same seed and number give the same incident, whatever else runs; each fault befalls what it can", () => {
+test("incident plans depend only on seed and number, and use every fault only on tasks to which it applies", () => {
   const all = Array.from({ length: 400 }, (_, at) => planOf(1, at + 1));
   expect(planOf(1, 77)).toEqual(all[76]);
   expect(planOf(2, 77)).not.toEqual(all[76]);

@@ -1,9 +1,9 @@
-/** Whether what was restored is what it says, and whether the archive has what it promises. Pure. */
+/** Pure checks of restored data, archive contents and error messages. Each returns a list of failures. */
 import { hasGtid, type GtidSet } from "../../api/mysql/gtid";
 
 /**
- * A row that a writer has sent. Without `ackedAt` nobody knows whether it was committed. Times in ms since
- * 1970.
+ * A row that a writer sent. Without `ackedAt`, it may or may not have been committed. Times are in
+ * milliseconds since the epoch.
  */
 export interface Written {
   readonly writer: number;
@@ -15,9 +15,9 @@ export interface Written {
 
 export interface RestoredRows {
   readonly gtids: GtidSet;
-  /** As "writer/seq". */
+  /** Row keys in the form "writer/seq". */
   readonly rows: ReadonlySet<string>;
-  /** Of each writer, as its trigger has counted. */
+  /** The row count per writer, as maintained by the trigger. */
   readonly totals: ReadonlyMap<number, number>;
 }
 
@@ -27,7 +27,7 @@ const SHOWN = 5;
 const tell = (what: string, rows: readonly string[]): string[] =>
   rows.length === 0 ? [] : [`${rows.length} rows ${what}: ${rows.slice(0, SHOWN).join(", ")}`];
 
-/** The rows are those of the GTID set: no more, no less. @returns what is wrong */
+/** Checks that the restored rows are exactly those of the restored GTID set. */
 export function judgeRows(written: readonly Written[], { gtids, rows, totals }: RestoredRows): string[] {
   const acked = written.filter(({ gtid }) => gtid !== undefined);
   const held = acked.filter(({ gtid = "" }) => hasGtid(gtids, gtid));
@@ -55,20 +55,17 @@ export function judgeRows(written: readonly Written[], { gtids, rows, totals }: 
   ];
 }
 
-/**
- * What was acknowledged before this moment is in the set. `at`: ms since 1970, or a time. @returns what is
- * wrong
- */
+/** Checks that `held` contains every commit acknowledged before `at` (epoch milliseconds or a timestamp). */
 export function judgeUntil(written: readonly Written[], at: number | string, held: GtidSet): string[] {
   const moment = typeof at === "number" ? at : Date.parse(at);
-  // Both clocks tell whole milliseconds here.
+  // Both clocks have a resolution of one millisecond.
   const lost = written.filter(
     ({ ackedAt = Infinity, gtid = "" }) => ackedAt < moment && !hasGtid(held, gtid),
   );
   return tell(`acknowledged before ${new Date(moment).toISOString()} are missing`, lost.map(nameOf));
 }
 
-/** What was sent after this moment is not in the set. */
+/** Checks that `held` contains no commit sent after `timeMs`. */
 export function judgeAfter(written: readonly Written[], moment: number, held: GtidSet): string[] {
   const early = written.filter(
     ({ sentAt, gtid = "" }) => sentAt > moment && gtid !== "" && hasGtid(held, gtid),
@@ -78,14 +75,14 @@ export function judgeAfter(written: readonly Written[], moment: number, held: Gt
 
 const REMEDY =
   /\b(make|give|use|name|correct|check|create|allow|set|look|try|take|restore|see|free|add|write|run|delete|leave|wait|next|again|goes on|by itself)\b/i;
-/** Somebody ended the pod, or a server went: the next attempt is the remedy. */
+/** A terminated pod or a lost server needs no remedy other than the next attempt. */
 const PASSING =
   /ended by SIG|it went away|has become the primary|closed the connection|no primary|been silent|cannot be read/;
-/** An error that nobody has put into words. */
+/** Matches stack traces and low-level errors that have no explanation. */
 const RAW = /\bat .*:\d+:\d+\b|\[object|\bundefined\b|^E[A-Z]+\b|^\w*Error\b/;
 const LONGEST = 700;
 
-/** Whether a person who reads it knows what happened and what to do. @returns what it lacks */
+/** Checks that an error message tells the user what happened and what to do. */
 export function judgeReason(text: string): string[] {
   if (text.trim() === "") return ["a failure without a reason"];
   const lacks = [

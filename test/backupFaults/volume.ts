@@ -1,8 +1,8 @@
-/** A file system of its own, in memory: one that is full or read-only says so itself. */
+/** A separate tmpfs file system, which returns real errors when it is full or read-only. */
 import { mkdirSync, statfsSync } from "node:fs";
 import { command, waitUntil } from "../faults/command";
 
-/** A file that is being written keeps it writable. */
+/** Remounting read-only fails while a file is open for writing, so it is retried for this long. */
 const READ_ONLY_MS = 20_000;
 
 export class Volume {
@@ -17,10 +17,10 @@ export class Volume {
     return new Volume(path, megabytes);
   }
 
-  /** Leaves room for so many bytes more. */
+  /** Shrinks the file system so that only `leaveBytes` remain free. */
   async fill(leaveBytes: number): Promise<void> {
     const tries = { left: 5 };
-    // More may be written meanwhile; a file system cannot become smaller than what is in it.
+    // Retry, because writes continue and a file system cannot shrink below its contents.
     await waitUntil(`${this.path} full`, () => this.shrink(leaveBytes * (6 - tries.left), tries), {
       limitMs: 5_000,
     });

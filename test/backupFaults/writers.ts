@@ -1,7 +1,4 @@
-/**
- * Constant writers, and what each of their commits was: when it was sent, when acknowledged, and as which
- * transaction.
- */
+/** Continuous writers that record the send time, acknowledgement time and GTID of each commit. */
 import type { ResultSetHeader } from "mysql2/promise";
 import type { Random } from "../../testkit/random";
 import { sleep } from "../../testkit/waits";
@@ -9,9 +6,7 @@ import type { Cluster } from "../faults/cluster";
 import { ClientConnection, connectVia, hadNoEffect, type Connect } from "../faults/endpoint";
 import type { Written } from "./verdict";
 
-/**
- * Every row counts twice: as itself, and in the total of its writer, which changes in the same transaction.
- */
+/** A trigger counts each row in its writer's total, in the same transaction as the insert. */
 export const TABLES = [
   "CREATE TABLE app.entries (writer INT, seq INT, pad MEDIUMBLOB, PRIMARY KEY (writer, seq))",
   "CREATE TABLE app.totals (writer INT PRIMARY KEY, n INT NOT NULL)",
@@ -21,7 +16,7 @@ export const TABLES = [
 const WRITERS = 3;
 const PAUSE_MS = 200;
 const STATEMENT_MS = 3_000;
-/** One of so many rows is large. */
+/** On average, one row in `each` is large. */
 const LARGE = { each: 100, bytes: 200_000 };
 
 export class Writers {
@@ -67,7 +62,7 @@ export class Writers {
   }
 }
 
-/** As the server tells it with its answer; mysql2's types leave it out. @throws when it does not */
+/** Reads the GTID from the server's OK packet, which mysql2's types omit. Throws if there is none. */
 function gtidOf(answer: ResultSetHeader): string {
   const told = (answer as { readonly stateChanges?: { readonly gtids?: readonly string[] } }).stateChanges;
   const [gtid = ""] = told?.gtids ?? [];

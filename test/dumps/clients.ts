@@ -1,9 +1,9 @@
-/** MySQL's client programs as the image of the tested series has them, without a root directory of their own. */
+/** Runs the MySQL clients from the image of the tested series without a chroot. */
 import { join } from "node:path";
 import { IS_SHIPPED, program as ofSeries } from "../../testkit/process/mysqlPackage";
 import { rootDirectory } from "./servers";
 
-/** What to execute and its first arguments. */
+/** Returns the executable and leading arguments of each client. */
 export async function clientPrograms(): Promise<Readonly<Record<"mysql" | "mysqldump", readonly string[]>>> {
   if (!IS_SHIPPED) return { mysql: ofSeries("usr/bin/mysql"), mysqldump: ofSeries("usr/bin/mysqldump") };
   const root = await rootDirectory("mysql");

@@ -1,13 +1,13 @@
-/** What a database holds, told so that servers of different makes and versions say the same of the same. */
+/** Reads a database's contents in a form that is comparable across MySQL and MariaDB versions. */
 import { isUtf8 } from "node:buffer";
 import type { Connection } from "mysql2/promise";
 
 type Row = readonly (string | null)[];
 
-/** `rows of <table or view>`, and what information_schema says of it: rows in no order of their own. */
+/** Sorted rows, keyed by `rows of <table or view>` or by the name of an information_schema query. */
 export type Contents = Readonly<Record<string, readonly Row[]>>;
 
-/** Engines, and what follows from them, may differ: they are not asked for. */
+/** Storage engines and the properties that depend on them may differ, so they are not queried. */
 const SAID: Readonly<Record<string, string>> = {
   columns: `SELECT table_name, column_name, data_type, is_nullable, REPLACE(character_set_name, 'utf8mb3', 'utf8'), column_comment
     FROM information_schema.columns WHERE table_schema = DATABASE()`,
@@ -25,7 +25,7 @@ const SAID: Readonly<Record<string, string>> = {
     FROM information_schema.events WHERE event_schema = DATABASE()`,
 };
 
-/** Of the connection's own database. */
+/** Reads the connection's default database. */
 export async function contentsOf(connection: Connection): Promise<Contents> {
   await connection.query("SET NAMES utf8mb4");
   await connection.query("SET time_zone='+00:00'");
@@ -36,7 +36,7 @@ export async function contentsOf(connection: Connection): Promise<Contents> {
   return contents;
 }
 
-/** With the sum of all bits of each table, which servers of one version tell alike. */
+/** Also reads each table's checksum, which is comparable only between servers of the same version. */
 export async function bitsOf(connection: Connection): Promise<Contents> {
   const tables = await read(connection, "SHOW FULL TABLES WHERE table_type = 'BASE TABLE'");
   const sums: Record<string, readonly Row[]> = {};
@@ -44,14 +44,14 @@ export async function bitsOf(connection: Connection): Promise<Contents> {
   return { ...(await contentsOf(connection)), ...sums };
 }
 
-/** What only the bits tell. */
+/** Creates values whose corruption only a checksum reveals. */
 export const MEASURES: readonly string[] = [
   "CREATE TABLE shop.measures (id INT PRIMARY KEY, f FLOAT, d DOUBLE, s VARCHAR(9) CHARACTER SET cp932, e ENUM('?','🐬') DEFAULT '🐬', j JSON)",
   `INSERT INTO shop.measures VALUES (1, 16777216, -0e0, 0xFA4A, 1, JSON_OBJECT('price', 1.50, 'at', DATE'2020-01-01')),
     (2, 123456.789, 5e-324, 0x875F, 2, '[0.1]'), (3, 0.1, 0.1, '', 2, NULL)`,
 ];
 
-/** Each value as the server wrote it; bytes that are no text in hex. */
+/** Returns each value as the server sent it, or in hex if it is not valid UTF-8. */
 async function read(connection: Connection, sql: string): Promise<Row[]> {
   const [rows] = await connection.query({
     sql,

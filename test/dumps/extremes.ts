@@ -1,9 +1,9 @@
-/** Tables of all types with the largest, the smallest and the oddest values that they take, by a seed. */
+/** Generates seeded tables of every column type with minimum, maximum and unusual values. */
 import { escape } from "mysql2";
 import { TESTED } from "../../testkit/process/mysqlPackage";
 import type { Random } from "../../testkit/random";
 
-/** Those of one column, each as MySQL takes it without being strict. */
+/** A column type and a generator of values that MySQL accepts for it outside strict mode. */
 interface Kind {
   readonly type: string;
   value(random: Random): unknown;
@@ -21,7 +21,7 @@ function pick<T>(random: Random, among: readonly T[]): T {
 const bytes = (random: Random, most: number): Buffer =>
   Buffer.from(Array.from({ length: whole(random, most + 1) }, () => whole(random, 256)));
 
-/** Any bits that are a number. */
+/** Returns a boundary value, or a finite number with a random bit pattern. */
 function float(random: Random, size: 4 | 8): string {
   const found = pick(random, SPECIAL[size]);
   if (random() < 0.5) return found;
@@ -240,8 +240,8 @@ const documents: Kind = {
 };
 
 /**
- * Statements for a database of its own: a table for each family of types. `charsets`: those that the server
- * has.
+ * Returns statements that create and fill one table per type family in an empty database. `charsets` lists
+ * the server's character sets.
  */
 export function extremes(random: Random, charsets: readonly string[]): string[] {
   const texts = charsets.flatMap((charset) =>
