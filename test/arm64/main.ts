@@ -58,11 +58,13 @@ async function main(): Promise<void> {
     const primary = await cluster.settled({ limitMs: LIMIT_MS });
     // The new primary creates the application database first.
     const create = () => primary.sql("CREATE TABLE IF NOT EXISTS app.orders (id INT PRIMARY KEY)");
-    await waitUntil("a table", async () => (await create()).length === 0, LIMIT_MS);
+    await waitUntil("the table to be created", async () => (await create()).length === 0, LIMIT_MS);
     await primary.sql("INSERT INTO app.orders VALUES (1)");
     const [machine] = await primary.sql("SELECT @@version_compile_machine machine, id FROM app.orders");
     await primary.terminate(600_000);
-    console.log(`${JSON.stringify(machine)}; stopped with ${primary.supervisor?.exitCode}`);
+    console.log(
+      `${JSON.stringify(machine)}; the supervisor exited with code ${primary.supervisor?.exitCode}`,
+    );
   } finally {
     await cluster?.close();
     undo();

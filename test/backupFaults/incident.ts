@@ -70,11 +70,12 @@ async function disturbBackup(lab: Lab, plan: IncidentPlan, pace: Pace): Promise<
   }
   const wrong = judgeFailure(answer);
   if (backupsAmong((await objectsIn(lab.store.eyes, config.path)).map(({ key }) => key)).length > 0)
-    wrong.push(`${config.path} has failed, and the store has it as a backup`);
+    wrong.push(`backup ${config.path} failed, but the store lists it as a backup`);
   // Delete the failed backup before taking the next one, as the controller does.
   const { store, path } = config;
   const tidied = await endOf(lab.job.start("delete", { store, path }));
-  if (tidied === undefined || "error" in tidied) wrong.push(`not deleted: ${JSON.stringify(tidied)}`);
+  if (tidied === undefined || "error" in tidied)
+    wrong.push(`failed to delete the backup: ${JSON.stringify(tidied)}`);
   return { ...failureOf(answer), wrong: [...wrong, ...(await makeBackup(lab, plan.seed, pace))] };
 }
 
@@ -83,7 +84,7 @@ export async function makeBackup(lab: Lab, seed: number, pace: Pace): Promise<st
   const config = lab.backupConfig(await lab.source(seeded(seed)));
   const from = performance.now();
   const result = await endOf(lab.job.start("backup", config));
-  if (!isGood(result)) return [`the next backup does not work either: ${JSON.stringify(result)}`];
+  if (!isGood(result)) return [`a backup without faults failed: ${JSON.stringify(result)}`];
   pace.note("backup", performance.now() - from);
   lab.made.push({ path: config.path, result, isProven: false });
   return [];
@@ -103,7 +104,7 @@ async function disturbRestore(lab: Lab, plan: IncidentPlan, pace: Pace): Promise
   if (isGood(answer)) return { outcome: "succeeded", wrong: await judgeRestored(lab, aim, answer) };
   const wrong = judgeFailure(answer);
   if (existsSync(join(lab.volume, "restored.json")))
-    wrong.push("the restore has failed, and its volume is called restored");
+    wrong.push("the restore failed, but its volume is marked as restored");
   return { ...failureOf(answer), wrong: [...wrong, ...(await restoreAgain(lab, aim, pace))] };
 }
 
@@ -112,7 +113,7 @@ export async function restoreAgain(lab: Lab, aim: Aim, pace: Pace): Promise<stri
   const from = performance.now();
   const config = lab.restoreConfig({ path: aim.made.path, ...(aim.to && { to: aim.to }) });
   const result = await endOf(lab.job.start("restore", config));
-  if (!isGood(result)) return [`the restore does not work without a fault: ${JSON.stringify(result)}`];
+  if (!isGood(result)) return [`a restore without faults failed: ${JSON.stringify(result)}`];
   pace.note("restore", performance.now() - from);
   return judgeRestored(lab, aim, result);
 }
@@ -136,10 +137,10 @@ async function judgeArchive(lab: Lab): Promise<string[]> {
   const [now, promised] = [Date.now(), archive.restorableTo];
   const pieces = new Pieces(lab.store.eyes, lab.cluster.intent.clusterId);
   try {
-    await waitFor("the archive goes on", { deadlineMs: ARCHIVED_MS, everyMs: 250 }, () =>
+    await waitFor("the archive to catch up", { deadlineMs: ARCHIVED_MS, everyMs: 250 }, () =>
       Date.parse(archive.restorableTo) > now
         ? { value: undefined }
-        : `it reaches to ${archive.restorableTo}: ${archive.state?.problem ?? "it names no problem"}`,
+        : `the archive is restorable up to ${archive.restorableTo}: ${archive.state?.problem ?? "no problem reported"}`,
     );
   } catch (error) {
     return [errorText(error)];
@@ -160,9 +161,9 @@ async function archived(
   const reached = await pieces.reached();
   const whole = numbers.every((number, at) => number === (numbers[0] ?? 0) + at);
   const lost = [
-    ...(whole ? [] : [`the archive's pieces have a hole: ${numbers.join(" ")}`]),
+    ...(whole ? [] : [`the archive's segment numbers have a gap: ${numbers.join(" ")}`]),
     ...(last?.gaps ?? []).map(
-      ({ gtids, after, until }) => `the archive lacks ${gtids}, from ${after} to ${until}`,
+      ({ gtids, after, until }) => `the archive is missing ${gtids}, from ${after} to ${until}`,
     ),
   ];
   return { held: unionGtid(last ? knownAfter(last) : EMPTY, parseGtidSet(reached?.gtids ?? "")), lost };

@@ -169,7 +169,7 @@ export class Lab {
       await cluster.transfer(primary, follower.name);
       return false;
     };
-    await waitUntil(`${follower.name} leads`, leads, { everyMs: 1_000 });
+    await waitUntil(`${follower.name} to become the primary`, leads, { everyMs: 1_000 });
     return () => void this.archive.pod.signal("SIGCONT");
   }
 

@@ -51,7 +51,7 @@ async function main(): Promise<void> {
   if (directory !== undefined) return runOne(directory, settingsOf(Number(process.env[LANE])));
   const settings = settingsOf(0);
   const { from, to, lanes, records, failure } = settings;
-  if (from > to) throw new Error(`FROM=${from} is behind the last incident, N=${to}`);
+  if (from > to) throw new Error(`FROM=${from} is after the last incident, N=${to}`);
   // Download these first, because the namespaces have no external network access.
   await buildTool("versitygw");
   await installMysqlPackage();
@@ -67,7 +67,7 @@ async function main(): Promise<void> {
     .split("\n")
     .flatMap((line) => (line === "" ? [] : [JSON.parse(line) as Told]));
   console.log(["", ...summary(told), "", lastLine(told, to - from + 1)].join("\n"));
-  if (existsSync(failure)) console.log(`kept in ${failure}`);
+  if (existsSync(failure)) console.log(`diagnostics saved in ${failure}`);
   process.exitCode = codes.every((code) => code === 0) ? 0 : 1;
 }
 

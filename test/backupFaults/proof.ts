@@ -36,7 +36,7 @@ export async function aimAt(lab: Lab, goal: Goal, random: Random): Promise<Aim> 
     );
     return able.length > 0
       ? { value: pick(able, random) }
-      : `the archive reaches to ${lab.archive.restorableTo}: ${lab.archive.state?.problem ?? "no problem"}`;
+      : `the archive is restorable up to ${lab.archive.restorableTo}: ${lab.archive.state?.problem ?? "no problem"}`;
   });
   const { restorableTo } = lab.archive;
   return { made, mark, restorableTo, to: targetOf(goal, mark) };
@@ -66,12 +66,16 @@ export async function judgeRestored(
   rmSync(lab.volume, { recursive: true, force: true });
   const held = formatGtidSet(restored.gtids);
   const wrong = [
-    ...(result.gtids === held ? [] : [`the Job says ${result.gtids}, and the data hold ${held}`]),
+    ...(result.gtids === held
+      ? []
+      : [`the Job reported GTIDs ${result.gtids}, but the restored data contains ${held}`]),
     ...judgeRows(written, restored),
     ...judgeGoal(written, aim, restored),
   ];
   aim.made.isProven ||= wrong.length === 0;
-  return wrong.map((what) => `${aim.made.path} restored to ${JSON.stringify(aim.to ?? "itself")}: ${what}`);
+  return wrong.map(
+    (what) => `${aim.made.path} restored to ${JSON.stringify(aim.to ?? "the end of the backup")}: ${what}`,
+  );
 }
 
 function judgeGoal(
@@ -81,7 +85,9 @@ function judgeGoal(
 ): string[] {
   if (to === undefined || mark === undefined) {
     const told = formatGtidSet(parseGtidSet(made.result.gtids ?? ""));
-    return told === formatGtidSet(gtids) ? [] : [`the backup said that it holds ${told}`];
+    return told === formatGtidSet(gtids)
+      ? []
+      : [`the restored GTIDs differ from those that the backup reported (${told})`];
   }
   const { gtid = "", sentAt, ackedAt = 0 } = mark;
   if (to.latest === true) return judgeUntil(written, restorableTo, gtids);
@@ -89,7 +95,9 @@ function judgeGoal(
     return [...judgeUntil(written, ackedAt + 1, gtids), ...judgeAfter(written, ackedAt + 1, gtids)];
   const isThere = hasGtid(gtids, gtid);
   return [
-    ...(isThere === (to.gtid !== undefined) ? [] : [`${gtid} is ${isThere ? "" : "not "}there`]),
+    ...(isThere === (to.gtid !== undefined)
+      ? []
+      : [`${gtid} is ${isThere ? "unexpectedly present" : "missing"}`]),
     ...judgeUntil(written, sentAt, gtids),
     ...judgeAfter(written, ackedAt + 1, gtids),
   ];

@@ -10,7 +10,7 @@ export interface Told extends Incident {
 }
 
 export const wordsOf = ({ work, goal, faults }: IncidentPlan): string => {
-  const named = faults.map(({ fault, stays }) => `${fault}${stays ? " to its end" : ""}`).join(" + ");
+  const named = faults.map(({ fault, stays }) => `${fault}${stays ? " (persistent)" : ""}`).join(" + ");
   return `${work}${work === "restore" ? ` to ${goal}` : ""}: ${named}`;
 };
 
@@ -19,7 +19,7 @@ const COLUMNS = [4, 7, 62, 10] as const;
 export function lineOf({ plan, store, outcome, ms, wrong, reason }: Told): string {
   const cells = [String(plan.number), store, wordsOf(plan), outcome, `${(ms / 1_000).toFixed(0)} s`];
   const line = cells.map((cell, at) => cell.padEnd(COLUMNS[at] ?? 6)).join(" ");
-  const verdict = wrong.length === 0 ? "good" : `BAD: ${wrong.join("; ")}`;
+  const verdict = wrong.length === 0 ? "passed" : `FAILED: ${wrong.join("; ")}`;
   return `${line} ${verdict}${reason === undefined ? "" : `\n       ${reason}`}`;
 }
 
@@ -44,7 +44,7 @@ export function summary(told: readonly Told[]): readonly string[] {
 export function lastLine(told: readonly Told[], wanted: number): string {
   const bad = told.filter(({ wrong }) => wrong.length > 0).length;
   const of = (outcome: Incident["outcome"]): number => told.filter((one) => one.outcome === outcome).length;
-  const works = `${of("succeeded")} succeeded all the same, ${of("failed")} said why not, ${of("killed")} were killed, ${of("went on")} times the archive went on`;
-  const verdict = bad === 0 && told.length === wanted ? "every verdict good" : "NOT GOOD";
+  const works = `${of("succeeded")} succeeded despite the fault, ${of("failed")} reported an error, ${of("killed")} killed, ${of("went on")} continued archiving`;
+  const verdict = bad === 0 && told.length === wanted ? "all checks passed" : "FAILED";
   return `${told.length} of ${wanted} incidents: ${works}; ${verdict}`;
 }

@@ -62,7 +62,7 @@ async function runGroup(shared: LabSettings, settings: LaneSettings, of: Group):
   try {
     const wrong = await makeBackup(lab, settings.seed, pace);
     if (wrong.length > 0) {
-      console.log(`BAD, before any fault: ${wrong.join("; ")}`);
+      console.log(`FAILED before any fault: ${wrong.join("; ")}`);
       await keepAll(lab, { wrong }, settings.failure);
       return false;
     }
@@ -97,11 +97,11 @@ async function proveRest(lab: Lab, { failure }: LaneSettings, pace: Pace): Promi
   for (const made of lab.made.filter(({ isProven }) => !isProven)) {
     const wrong = await restoreAgain(lab, { made, restorableTo: "" }, pace);
     if (wrong.length === 0) continue;
-    console.log(`BAD: ${wrong.join("; ")}`);
+    console.log(`FAILED: ${wrong.join("; ")}`);
     await keepAll(lab, { wrong }, failure);
     return false;
   }
-  console.log(`     all ${lab.made.length} backups of this cluster were restored`);
+  console.log(`     restored every backup of this cluster (${lab.made.length})`);
   return true;
 }
 

@@ -18,20 +18,24 @@ const restored = (gtids: string, rows: readonly number[], total = rows.length) =
 
 describe("comparing restored rows with the GTID set", () => {
   test.each([
-    ["exactly", restored("1-2", [1, 2]), /^$/],
-    ["with one of which nobody knows", restored("1-2", [1, 2, 4]), /^$/],
-    ["one is missing", restored("1-3", [1, 3]), /^1 rows are missing though .*: 1\/2$/],
-    ["one has no transaction", restored("1", [1, 3]), /^1 rows are there without .*: 1\/3$/],
-    ["one was applied twice", restored("1-2", [1, 2], 3), /has 2 rows, and its total says 3/],
+    ["accepts an exact match", restored("1-2", [1, 2]), /^$/],
+    ["accepts an unacknowledged row", restored("1-2", [1, 2, 4]), /^$/],
+    ["reports a missing row", restored("1-3", [1, 3]), /^missing rows whose .* \(1\): 1\/2$/],
+    ["reports a row without its GTID", restored("1", [1, 3]), /^restored rows whose .* \(1\): 1\/3$/],
+    ["reports a row applied twice", restored("1-2", [1, 2], 3), /is 2, but its stored total is 3/],
   ])("%s", (_, of, says) => expect(judgeRows(written, of).join()).toMatch(says));
 });
 
 test("requires the commits acknowledged before the target time, and rejects those sent after it", () => {
   const held = parseGtidSet(`${UUID}:1:3`);
   expect(judgeUntil(written, 20, held)).toEqual([]);
-  expect(judgeUntil(written, 30, held)).toEqual([expect.stringMatching(/^1 rows acknowledged .*: 1\/2$/)]);
+  expect(judgeUntil(written, 30, held)).toEqual([
+    expect.stringMatching(/^missing rows acknowledged .* \(1\): 1\/2$/),
+  ]);
   expect(judgeAfter(written, 30, held)).toEqual([]);
-  expect(judgeAfter(written, 29, held)).toEqual([expect.stringMatching(/^1 rows sent after .*: 1\/3$/)]);
+  expect(judgeAfter(written, 29, held)).toEqual([
+    expect.stringMatching(/^unexpected rows sent after .* \(1\): 1\/3$/),
+  ]);
 });
 
 test.each([

@@ -25,7 +25,7 @@ const nameOf = ({ writer, seq }: Pick<Written, "writer" | "seq">): string => `${
 
 const SHOWN = 5;
 const tell = (what: string, rows: readonly string[]): string[] =>
-  rows.length === 0 ? [] : [`${rows.length} rows ${what}: ${rows.slice(0, SHOWN).join(", ")}`];
+  rows.length === 0 ? [] : [`${what} (${rows.length}): ${rows.slice(0, SHOWN).join(", ")}`];
 
 /** Checks that the restored rows are exactly those of the restored GTID set. */
 export function judgeRows(written: readonly Written[], { gtids, rows, totals }: RestoredRows): string[] {
@@ -40,17 +40,17 @@ export function judgeRows(written: readonly Written[], { gtids, rows, totals }: 
   }
   return [
     ...tell(
-      "are missing though their transactions are there",
+      "missing rows whose GTIDs were restored",
       [...heldNames].filter((name) => !rows.has(name)),
     ),
     ...tell(
-      "are there without their transactions",
+      "restored rows whose GTIDs are missing",
       [...rows].filter((name) => !heldNames.has(name) && !unsure.has(name)),
     ),
     ...[...counted].flatMap(([writer, n]) =>
       totals.get(writer) === n
         ? []
-        : [`writer ${writer} has ${n} rows, and its total says ${totals.get(writer)}`],
+        : [`the row count of writer ${writer} is ${n}, but its stored total is ${totals.get(writer)}`],
     ),
   ];
 }
@@ -62,7 +62,7 @@ export function judgeUntil(written: readonly Written[], at: number | string, hel
   const lost = written.filter(
     ({ ackedAt = Infinity, gtid = "" }) => ackedAt < moment && !hasGtid(held, gtid),
   );
-  return tell(`acknowledged before ${new Date(moment).toISOString()} are missing`, lost.map(nameOf));
+  return tell(`missing rows acknowledged before ${new Date(moment).toISOString()}`, lost.map(nameOf));
 }
 
 /** Checks that `held` contains no commit sent after `timeMs`. */
@@ -70,7 +70,7 @@ export function judgeAfter(written: readonly Written[], moment: number, held: Gt
   const early = written.filter(
     ({ sentAt, gtid = "" }) => sentAt > moment && gtid !== "" && hasGtid(held, gtid),
   );
-  return tell(`sent after ${new Date(moment).toISOString()} are there`, early.map(nameOf));
+  return tell(`unexpected rows sent after ${new Date(moment).toISOString()}`, early.map(nameOf));
 }
 
 const REMEDY =
@@ -84,12 +84,12 @@ const LONGEST = 700;
 
 /** Checks that an error message tells the user what happened and what to do. */
 export function judgeReason(text: string): string[] {
-  if (text.trim() === "") return ["a failure without a reason"];
+  if (text.trim() === "") return ["the error message is empty"];
   const lacks = [
-    ...(RAW.test(text) ? ["is raw"] : []),
+    ...(RAW.test(text) ? ["is an unexplained low-level error"] : []),
     ...(text.includes("\n") ? ["has several lines"] : []),
     ...(text.length > LONGEST ? [`has ${text.length} characters`] : []),
     ...(REMEDY.test(text) || PASSING.test(text) ? [] : ["names no remedy"]),
   ];
-  return lacks.length === 0 ? [] : [`a reason that ${lacks.join(", ")}: ${text}`];
+  return lacks.length === 0 ? [] : [`the error message ${lacks.join(", ")}: ${text}`];
 }

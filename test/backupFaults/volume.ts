@@ -21,7 +21,7 @@ export class Volume {
   async fill(leaveBytes: number): Promise<void> {
     const tries = { left: 5 };
     // Retry, because writes continue and a file system cannot shrink below its contents.
-    await waitUntil(`${this.path} full`, () => this.shrink(leaveBytes * (6 - tries.left), tries), {
+    await waitUntil(`${this.path} to become full`, () => this.shrink(leaveBytes * (6 - tries.left), tries), {
       limitMs: 5_000,
     });
   }
@@ -38,7 +38,7 @@ export class Volume {
   }
 
   async readOnly(): Promise<void> {
-    await waitUntil(`${this.path} read-only`, () => this.remount("ro"), { limitMs: READ_ONLY_MS });
+    await waitUntil(`${this.path} to become read-only`, () => this.remount("ro"), { limitMs: READ_ONLY_MS });
   }
 
   async writable(): Promise<void> {

@@ -66,6 +66,6 @@ export class Writers {
 function gtidOf(answer: ResultSetHeader): string {
   const told = (answer as { readonly stateChanges?: { readonly gtids?: readonly string[] } }).stateChanges;
   const [gtid = ""] = told?.gtids ?? [];
-  if (gtid === "") throw new Error("the server does not say which transaction this was");
+  if (gtid === "") throw new Error("the server did not return the transaction's GTID");
   return gtid;
 }
