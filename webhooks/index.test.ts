@@ -69,7 +69,7 @@ test("keeps the requester when a backup is updated, and does not restore a remov
 test("allows a two-instance cluster and returns advice as a warning", async () => {
   expect(await create({ instances: 2 })).toMatchObject({
     allowed: true,
-    warnings: ["advice: 2 instances, no witness: no automatic failover. Add witness: {}."],
+    warnings: ["advice: 2 instances without a witness cannot fail over automatically. Add witness: {}."],
   });
 });
 
@@ -78,7 +78,7 @@ test("denies an invalid cluster with status 422 and the rule's message", async (
     allowed: false,
     statusCode: 422,
     statusMessage:
-      'spec.logs.resources: not needed: no container of its own follows the logs; got {"limits":{"cpu":"1"}}. Remove it.',
+      'spec.logs.resources: has no effect, because there is no logging sidecar; got {"limits":{"cpu":"1"}}. Remove it.',
   });
 });
 
@@ -94,7 +94,7 @@ test("denies the deletion of a protected cluster", async () => {
   const deletion = request("DELETE", undefined, shop({ deletion: { protect: true } }));
   expect(await reviewDeletion(MySQLCluster)(new PeprValidateRequest(deletion))).toMatchObject({
     allowed: false,
-    statusMessage: "shop is protected: not deleted. Set spec.deletion.protect: false first.",
+    statusMessage: "shop has deletion protection enabled. Set spec.deletion.protect: false first.",
   });
 });
 
@@ -103,6 +103,6 @@ test("denies with status 500 and a readable message when a rule throws", async (
   const { allowed, statusCode, statusMessage } = await review(request("CREATE", broken));
   expect([allowed, statusCode]).toEqual([false, 500]);
   expect(statusMessage).toMatch(
-    /^Porpoise could not validate this request: not a quantity: "much".*report it\.$/,
+    /^Porpoise could not validate this request: invalid quantity "much".*report it\.$/,
   );
 });
