@@ -1,8 +1,7 @@
 /**
- * Where applications find the cluster, as their Secrets say: Service `<c>`, which leads to the proxy where
- * there is one, and to the primary where there is none. They are given `<c>-primary`, which always leads to
- * the primary, where `<c>` would not do: somebody else's Service has that name, or the certificate on MySQL's
- * port is good for `<c>-primary` alone.
+ * Chooses the host name for the applications' Secrets. The default is Service `<c>`, which routes to the
+ * proxy if there is one, and otherwise to the primary. `<c>-primary` is used instead if an unrelated Service
+ * has the name `<c>`, or if the MySQL server certificate is valid only for `<c>-primary`.
  */
 import { X509Certificate } from "node:crypto";
 import { LABEL } from "../../api/kinds/labels";
@@ -33,7 +32,7 @@ export function hostsOf(
   };
 }
 
-/** By the certificate alone, PEM; what cannot be read refuses no name. Pure. */
+/** Chooses the host that the PEM certificate is valid for. An unreadable certificate excludes neither. */
 export function certifiedHost(
   { front, primary }: Pick<ApplicationHosts, "front" | "primary">,
   certificate: string,
@@ -57,7 +56,6 @@ interface ClusterObjects {
   readonly secrets: ReadonlyMap<string, Secret>;
 }
 
-/** The host in the Secrets of this cluster's applications. */
 export async function readApplicationHost(context: ClusterObjects): Promise<string> {
   const { kube, cluster, name, namespace, settings, secrets } = context;
   const hosts = hostsOf(name, namespace, settings);

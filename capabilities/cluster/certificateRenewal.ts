@@ -1,13 +1,15 @@
-/** When a certificate has to be made anew. Pure. */
+/** Certificate lifetimes, and when a certificate must be renewed. */
 import type { CertificateFacts } from "./certificates";
 
 const DAY_MS = 86_400_000;
 
-/** The CA outlives its leaves by far; its rotation is an act of its own. */
+/** The CA lives much longer than its leaf certificates, because rotating it is a separate operation. */
 export const AUTHORITY_DAYS = 3650;
-/** Clocks of nodes differ: valid from a little before now. */
+/** Certificates are backdated to allow for clock skew between nodes. */
 const BACKDATE_MS = 5 * 60_000;
-/** Agents take a renewed certificate up at once: where it is not valid yet nobody could connect. */
+/**
+ * Agents load a renewed certificate immediately, so one that is not yet valid would block all connections.
+ */
 export const MEMBERS_BACKDATE_MS = DAY_MS;
 
 export interface Validity {
@@ -15,7 +17,6 @@ export interface Validity {
   readonly notAfter: Date;
 }
 
-/** A certificate that is valid from now for so many days. */
 export const validFor = (days: number, now: Date, backdateMs = BACKDATE_MS): Validity =>
   validForMs(days * DAY_MS, now, backdateMs);
 
@@ -23,10 +24,10 @@ export function validForMs(ms: number, now: Date, backdateMs = BACKDATE_MS): Val
   return { notBefore: new Date(now.getTime() - backdateMs), notAfter: new Date(now.getTime() + ms) };
 }
 
-/** Good for all but strict clients. */
+/** The renewal reason for a certificate that only strict clients reject. */
 export const UNIDENTIFIED = "without key identifiers";
 
-/** Why the certificate must be made anew, or undefined while it is good. */
+/** Returns undefined if the certificate does not need to be renewed. */
 export function renewalReason(
   facts: CertificateFacts | undefined,
   wantedNames: readonly string[],

@@ -1,5 +1,5 @@
-/** Certificates: the only file that knows X.509. ECDSA P-256 throughout. */
-import "reflect-metadata"; // x509's own dependency injection wants it first
+/** Creates and parses X.509 certificates. All generated keys are ECDSA P-256. */
+import "reflect-metadata"; // Must be imported before x509, whose dependency injection needs it.
 import { createHash, webcrypto } from "node:crypto";
 import {
   AuthorityKeyIdentifierExtension,
@@ -36,11 +36,11 @@ export interface LeafRequest {
 }
 
 const { subtle } = webcrypto;
-cryptoProvider.set(webcrypto as never); // its type is the browser's
+cryptoProvider.set(webcrypto as never); // The library expects the browser's type.
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 
-/** A self-signed CA that may only sign leaves. */
+/** Creates a self-signed CA that can sign only leaf certificates. */
 export async function makeAuthority(commonName: string, notBefore: Date, notAfter: Date): Promise<KeyPair> {
   const { publicKey, privateKey } = await newKeys();
   const own = { name: `CN=${commonName}`, publicKey, signingKey: privateKey, notBefore, notAfter };
@@ -72,9 +72,9 @@ async function signItself({ name, publicKey, ...rest }: Authority): Promise<X509
 }
 
 /**
- * The same CA with key identifiers, where 23bafbb made it without: strict clients, Python's since
- * 3.13, refuse that. Name, key and end stay, so that each is good for whoever holds the other. undefined = it
- * has them, or is none that we made.
+ * Reissues a CA that release 0.1.0 created without key identifiers, which strict clients such as Python 3.13
+ * reject. The name, key and expiry are kept, so the two certificates are interchangeable. Returns undefined
+ * if the CA already has identifiers or was not created by Porpoise.
  */
 export async function identifiedAuthority({ certificate, key }: KeyPair): Promise<KeyPair | undefined> {
   try {
@@ -83,7 +83,7 @@ export async function identifiedAuthority({ certificate, key }: KeyPair): Promis
     const isOurs = former.subject.startsWith(`CN=${AUTHORITY}`) && former.issuer === former.subject;
     if (!isOurs || keyIdentifier(former) !== undefined) return undefined;
     const next = await signItself({ name, publicKey, signingKey: await importKey(key), notBefore, notAfter });
-    // Another's key would make a CA that signed nothing.
+    // A private key that does not match the certificate would produce an unusable CA.
     return (await next.verify({ signatureOnly: true }))
       ? { certificate: next.toString("pem"), key }
       : undefined;
@@ -92,14 +92,14 @@ export async function identifiedAuthority({ certificate, key }: KeyPair): Promis
   }
 }
 
-/** A leaf signed by `authority`. */
+/** Issues a leaf certificate signed by `authority`. */
 export async function issue(authority: KeyPair, request: LeafRequest): Promise<KeyPair> {
   const keys = await newKeys();
   const usages = { server: ExtendedKeyUsage.serverAuth, client: ExtendedKeyUsage.clientAuth };
   const signer = new X509Certificate(authority.certificate);
   const certificate = await X509CertificateGenerator.create({
     subject: `CN=${request.commonName}`,
-    issuer: signer.subjectName, // Letter by letter as it is encoded there: some clients compare bytes.
+    issuer: signer.subjectName, // Keeps the exact encoding, because some clients compare bytes.
     notBefore: request.notBefore,
     notAfter: request.notAfter,
     publicKey: keys.publicKey,
@@ -124,8 +124,8 @@ const keyIdentifier = (certificate: X509Certificate): string | undefined =>
   certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId;
 
 /**
- * As the signer names its key itself: a user's CA may have any name for it, and another one here would be no
- * chain.
+ * Uses the signer's own key identifier if it has one. A user's CA can have any identifier, and a different
+ * one would break the chain.
  */
 async function identifierOf(signer: X509Certificate): Promise<Extension> {
   const own = keyIdentifier(signer);
@@ -134,7 +134,7 @@ async function identifierOf(signer: X509Certificate): Promise<Extension> {
     : new AuthorityKeyIdentifierExtension(own);
 }
 
-/** Whether it names its own key, and the one that signed it. @throws Error when it cannot be read */
+/** Checks for both subject and authority key identifiers. Throws if the certificate cannot be parsed. */
 export const hasKeyIdentifiers = (pem: string): boolean => isIdentified(new X509Certificate(pem));
 
 const isIdentified = (certificate: X509Certificate): boolean =>
@@ -142,28 +142,28 @@ const isIdentified = (certificate: X509Certificate): boolean =>
   certificate.getExtension(AuthorityKeyIdentifierExtension)?.keyId !== undefined;
 
 export interface CertificateFacts {
-  /** Whose it is: "CN=shop.retail". */
+  /** For example "CN=shop.retail". */
   readonly subject: string;
-  /** Who signed it, as it says itself: "CN=porpoise retail/shop". */
+  /** The stated issuer, which is not verified. For example "CN=porpoise retail/shop". */
   readonly issuer: string;
   readonly notBefore: Date;
   readonly notAfter: Date;
-  /** DNS names and addresses that it is good for. */
+  /** The DNS names and IP addresses that the certificate is valid for. */
   readonly names: readonly string[];
-  /** Signed by the authority it was read with. */
+  /** The certificate is signed by the CA that it was checked against. */
   readonly trusted: boolean;
-  /** It names its own key, and the one that signed it: without that strict clients refuse it. */
+  /** The certificate has subject and authority key identifiers, which strict clients require. */
   readonly identified: boolean;
 }
 
 /**
- * What was read, by a hash of both texts: a signature is checked once, not at each look at a thousand
- * clusters.
+ * An LRU cache, keyed by a hash of the certificate and the CA, so that a signature is not verified again on
+ * every reconcile.
  */
 const read = new Map<string, CertificateFacts>();
 const READ_MAX = 10_000;
 
-/** What a stored certificate says; undefined when it cannot be read. */
+/** Parses a certificate and verifies it against the CA. Returns undefined if either cannot be parsed. */
 export async function readCertificate(
   pem: string,
   authorityPem: string,

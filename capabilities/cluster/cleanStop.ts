@@ -1,29 +1,31 @@
 /**
- * Before its upgrade a mysqld closes its data: MySQL promises for no series that it reads the redo log that a
- * killed server of another left. 9.7.4 did take that of 8.4.2 (measured). A pod has limited time to stop, so
- * what it holds is written before that, for as long as it takes. Pure.
+ * mysqld must shut down cleanly before an upgrade, because MySQL does not guarantee crash recovery from the
+ * redo log of another series (although 9.7.4 did recover from that of 8.4.2 in a test). A pod's grace period
+ * is limited, so dirty pages are flushed beforehand, however long that takes.
  */
 import type { Options } from "../../api/plan/effectiveOptions";
 import type { Cluster } from "./cluster";
 import { isUpgraded, type ObservedInstance } from "./instance";
 
-/** It keeps writing at its disk's pace, and its end is in order whatever the user set. */
+/** Flushes dirty pages continuously, and ensures a clean shutdown regardless of the user's settings. */
 export const CLOSING: Options = {
   innodb_max_dirty_pages_pct_lwm: "0",
   innodb_max_dirty_pages_pct: "0",
   innodb_fast_shutdown: "1",
 };
 
-/** Written within a stop, also by a slow disk. */
+/** Even a slow disk flushes this much within the grace period. */
 const LITTLE_BYTES = 128 * 1024 ** 2;
 
-/** Not the primary's, as long as it is one: it hands over first, and clients would feel it. */
+/** The primary is exempt until it has switched over, because the flushing would slow down clients. */
 export function closingOptions({ spec, status }: Cluster, instance: ObservedInstance): Options {
   const isLeading = status?.primary === instance.name && spec.instances > 1;
   return isUpgraded(instance) && !isLeading ? CLOSING : {};
 }
 
-/** What its upgrade waits for; undefined = it may be stopped, or its agent is too old to say. */
+/**
+ * Returns a `waitsFor` phrase, or undefined if mysqld can stop or its agent is too old to report dirty pages.
+ */
 export function unwritten(instance: ObservedInstance): string | undefined {
   const { dirtyBytes = 0 } = instance.member ?? {};
   if (!isUpgraded(instance) || dirtyBytes <= LITTLE_BYTES) return undefined;

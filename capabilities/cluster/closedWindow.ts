@@ -1,9 +1,8 @@
-/** What somebody waits for who needs an open maintenance window. Pure. */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { isOpen, nextWindow } from "../../api/plan/windows";
 import { rfc3339 } from "../../kube/time";
 
-/** As the end of a sentence "waits for"; undefined = one is open. */
+/** Returns a `waitsFor` phrase that names the next maintenance window, or undefined if one is open. */
 export function closedWindow({ spec }: Pick<MySQLCluster, "spec">, now: Date): string | undefined {
   const { windows } = spec.maintenance ?? {};
   if (isOpen(windows, now)) return undefined;

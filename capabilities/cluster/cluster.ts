@@ -1,6 +1,4 @@
-/**
- * A MySQLCluster as the controller reads it: every default filled in, so that nothing below asks twice. Pure.
- */
+/** A MySQLCluster as the controller sees it, with all defaults filled in. */
 import { parseDurationMs } from "../../api/kinds/duration";
 import type { Asked } from "../../api/plan/effectiveOptions";
 import { groupSpec } from "../../api/plan/groups";
@@ -15,46 +13,46 @@ import {
 
 export interface Cluster extends MySQLCluster {
   readonly spec: DefaultedMySQLClusterSpec & Pick<Asked, "fileOptions">;
-  /** What there is to say of the files of `spec.configFrom`; absent = it names none. */
+  /** Notes on the option files of `spec.configFrom`. Absent if there are no such files. */
   readonly files?: FilesTold;
   /** The spec as the user wrote it, while `spec` holds back its major upgrade (run/heldUpgrade.ts). */
   readonly heldSpec?: Cluster["spec"];
 }
 
 export interface FilesTold {
-  /** Lines that are not carried out, a sentence for each source. */
+  /** The ignored lines, as one message per file. */
   readonly left: readonly string[];
-  /** What is in them for other programs. */
+  /** Messages about option groups that are meant for other programs. */
   readonly others: readonly string[];
 }
 
-/** The cluster as it is for the members of one group: with their resources, volumes and pods. */
+/** Returns the cluster with the resource, storage and pod settings of one member group. */
 export function groupCluster(cluster: Cluster, group: GroupName, ordinal?: number): Cluster {
   return { ...cluster, spec: groupSpec(cluster.spec, group, ordinal) };
 }
 
-/** The same for one instance: some have volumes, or a pod, of their own. */
+/** Returns the cluster with the settings of one member, including its per-instance overrides. */
 export const memberCluster = (
   cluster: Cluster,
   { name, group }: { readonly name: string; readonly group: GroupName },
 ): Cluster => groupCluster(cluster, group, ordinalOf(cluster.metadata.name, name));
 
-/** The object with the schema's defaults; the API server fills them in, an old object may lack new ones. */
+/** The API server applies the schema's defaults too, but an older object may be missing newer ones. */
 export function defaulted(cluster: MySQLCluster): Cluster {
   return { ...cluster, spec: withDefaults(cluster.spec) };
 }
 
-/** `spec.stopped`: the cluster is to have no pods. */
+/** Checks the spec only. Pods may still be running. */
 export function isStopped({ spec }: Pick<MySQLCluster, "spec">): boolean {
   return spec.stopped === true;
 }
 
-/** Whether anybody ever led it: then there are data that somebody may miss. */
+/** A cluster that has ever had a primary may hold user data. */
 export function hadPrimary({ metadata, status }: MySQLCluster): boolean {
   return metadata.annotations?.[ANNOTATION.initialised] === "true" || (status?.term ?? 0) >= 1;
 }
 
-/** A replica further behind has not caught up. */
+/** A replica with more lag than this does not count as caught up. */
 export function lagMaxMs({ spec }: Pick<Cluster, "spec">): number {
   return parseDurationMs(spec.services.replicas.maxLag);
 }

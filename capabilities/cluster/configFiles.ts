@@ -1,12 +1,12 @@
-/** Files of ConfigMap `<c>-config`. Pure. */
+/** The keys of ConfigMap `<c>-config`. */
 
-/** Key of my.cnf in the ConfigMap, and its name in every pod. */
+/** This is also the file's name in every pod. */
 export const MY_CNF = "my.cnf";
 
-/** Key of what the files of `spec.configFrom` said when they were read last, for when they are gone. */
+/** Stores the options last read from `spec.configFrom`, for use if a source disappears. */
 export const FILE_OPTIONS = "from-files.json";
 
-/** Key of a pool's my.cnf: its instances may have other memory, which sizes the defaults. */
+/** Each pool has its own my.cnf, because the defaults depend on its memory size. */
 export function poolCnf(pool: string): string {
   return `pool-${pool}.cnf`;
 }

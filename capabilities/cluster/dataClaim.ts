@@ -1,4 +1,4 @@
-/** The claim of an instance's data volume. Pure. */
+/** The PersistentVolumeClaim of an instance's data volume. */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { clusterLabels } from "../../api/kinds/labels";
 import { canonicalQuantity, parseQuantity } from "../../api/kinds/quantity";
@@ -7,8 +7,8 @@ import type { StatefulSet } from "../../kube/objects";
 import type { Cluster } from "./cluster";
 
 /**
- * As a StatefulSet's template has it. `existing` stays as it is: Kubernetes refuses a changed one. `isEmpty`:
- * no copy of the data comes to it.
+ * Builds a StatefulSet's claim template. An `existing` template is kept, because Kubernetes rejects changes
+ * to it. `isEmpty` means that the volume will not receive a clone of the data.
  */
 export function dataClaim(
   cluster: Cluster,
@@ -33,7 +33,7 @@ export function dataClaim(
   };
 }
 
-/** Whether the next volume would not be as it is wanted: of another class, too small, or too large. */
+/** Checks whether the template would create a volume of the wrong storage class or size. */
 export function isTemplateBehind({ metadata, spec }: StatefulSet, cluster: Cluster): boolean {
   const { storageClassName, resources } = spec?.volumeClaimTemplates?.[0]?.spec ?? {};
   const size = resources?.requests?.["storage"];
@@ -46,14 +46,11 @@ export function isTemplateBehind({ metadata, spec }: StatefulSet, cluster: Clust
 
 type Shown = ReturnType<typeof dataVolumesIn>[number];
 
-/** It is to be exchanged for a smaller one (storage/shrink.ts); of all others at least what they have is wanted. */
+/** The desired size is below the actual size only for a volume that storage/shrink.ts is going to replace. */
 const isShrinking = (volume: Shown | undefined): boolean =>
   volume !== undefined && parseQuantity(volume.wanted) < parseQuantity(volume.has);
 
-/**
- * Size of the next volume that is made: a copy of the primary's data has to fit, whose volume may have grown
- * beyond what the spec asks for.
- */
+/** A new volume must fit a clone of the primary, whose volume may have grown beyond the size in the spec. */
 export function newVolumeSize({ spec, status }: Cluster): string {
   const { size } = spec.storage;
   const primary = dataVolumesIn(status).find(({ instance }) => instance === status?.primary);

@@ -1,4 +1,4 @@
-/** A cluster whose data are in its pods, under the name of one whose volumes were kept. */
+/** Detects an emptyDir cluster that reuses the name of a deleted cluster whose volumes were retained. */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { names } from "../../api/kinds/names";
 import { isInPods } from "../../api/kinds/podData";
@@ -8,8 +8,8 @@ import { knowsItself } from "./identity";
 import { volumesOf } from "./retainedSecrets";
 
 /**
- * Why it is not made: it would take the keys of these volumes, and the place of their cluster's id, for
- * itself. undefined = nothing hinders it.
+ * Returns the reason for rejecting the cluster, if any. It would take over the Secrets of the retained
+ * volumes and overwrite the cluster ID stored there.
  */
 export async function formerVolumes(
   kube: Pick<Kube, "list">,

@@ -1,9 +1,9 @@
 /**
- * What must be on the object before anything is made for it: the finalizer, the cluster's id, and whether it
- * ever had a primary. Annotations, not status: a status may be wiped (a restored backup of etcd, a tool that
- * copies objects), and a cluster that lost its id or is bootstrapped twice loses data.
+ * Records the finalizer, the cluster ID and whether the cluster has ever had a primary, before anything is
+ * created for it. These are metadata, because a status can be lost (in an etcd restore, or when a tool copies
+ * the object), and a cluster that loses its ID or is bootstrapped twice loses data.
  *
- * An object made anew over retained volumes takes up the cluster that they hold: its id lies on `<c>-system`.
+ * A MySQLCluster that is recreated over retained volumes adopts the ID stored on Secret `<c>-system`.
  */
 import { randomUUID } from "node:crypto";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -20,33 +20,28 @@ import type { Kube } from "../../kube/port";
 export interface Identity {
   readonly clusterId: string;
   readonly initialised: boolean;
-  /** Ids it had before recoveries, oldest first. */
+  /** The IDs that the cluster had before recoveries, oldest first. */
   readonly formerClusterIds: readonly string[];
 }
 
-/** What is found beside an object that does not know its own id. */
+/** The objects from which a missing cluster ID can be recovered. */
 export interface IdentityClues {
   readonly systemSecret?: Secret;
-  /** Instances that have a data volume; undefined = nobody looked, the object knows its id. */
+  /** The instances that have a data volume. Not looked up if the MySQLCluster already has an ID. */
   readonly volumes?: readonly string[];
 }
 
-/**
- * Where the identity comes from: "known" = the object has it, "kept" = from retained volumes, "new" = none
- * yet.
- */
+/** "known": recorded on the MySQLCluster. "kept": adopted from retained volumes. "new": not assigned yet. */
 export type Origin = "known" | "kept" | "new";
 
-/**
- * Whether the object knows its id by itself. One just made cannot: a status is never taken from a manifest.
- */
+/** False for a newly created object without the annotation, because the status in a manifest is ignored. */
 export function knowsItself({ metadata, status }: MySQLCluster): boolean {
   return metadata.annotations?.[ANNOTATION.clusterId] !== undefined || status?.clusterId !== undefined;
 }
 
 /**
- * What the object and what lies beside it say. Without any volume a former id means nothing: a member that
- * waits to be taken in by a cluster of which nothing is left would wait for ever. Pure.
+ * A retained ID is ignored if no volume remains. Otherwise the members would wait forever to join a cluster
+ * that no longer exists.
  */
 export function knownIdentity(
   cluster: MySQLCluster,
@@ -84,7 +79,7 @@ function ownIdentity(
   };
 }
 
-/** The change of metadata that is still to be made; undefined when there is none. Pure. */
+/** Returns undefined if the metadata is up to date. */
 export function identityPatch({ metadata }: MySQLCluster, identity: Identity): object | undefined {
   const { finalizers = [], labels = {}, annotations = {}, resourceVersion, name } = metadata;
   const wanted: Record<string, string> = { [ANNOTATION.clusterId]: identity.clusterId };
@@ -96,7 +91,7 @@ export function identityPatch({ metadata }: MySQLCluster, identity: Identity): o
   if (complete) return undefined;
   return {
     metadata: {
-      resourceVersion, // A list is replaced whole: a lost race must be an error.
+      resourceVersion, // The patch replaces the whole list, so a concurrent write must cause a conflict.
       finalizers: [...new Set([...finalizers, FINALIZER])],
       labels: { [LABEL.cluster]: name },
       annotations: wanted,
@@ -105,9 +100,8 @@ export function identityPatch({ metadata }: MySQLCluster, identity: Identity): o
 }
 
 /**
- * The identity after a recovery: the loss of a majority was accepted by a person, and one member leads a new
- * cluster (`POST /v1/recover`). Only the primary's word counts, and only while it names our id as one of its
- * former ones. Pure.
+ * Returns the new identity after an administrator has recovered from quorum loss (`POST /v1/recover`). Only a
+ * primary is trusted, and only if it lists the current ID among its former IDs.
  */
 export function recoveredIdentity(
   { clusterId: ours, formerClusterIds }: Identity,
@@ -121,9 +115,7 @@ export function recoveredIdentity(
   return { clusterId: leader.clusterId, initialised: true, formerClusterIds: [...new Set(all)] };
 }
 
-/**
- * Writes what is missing. @returns the stored object, where its identity is from, and the volumes found then.
- */
+/** Writes any missing metadata. Returns the identity, its origin and sources, and the stored object. */
 export async function ensureIdentity(
   kube: Kube,
   cluster: MySQLCluster,
@@ -141,7 +133,7 @@ export async function ensureIdentity(
   return { ...identity, cluster: await guardSiteRole(kube, stored, identity), origin, found };
 }
 
-/** By names, not labels: a Secret or a volume that somebody restored from a backup may have none. */
+/** Searches by name, because a Secret or volume that was restored from a backup may have no labels. */
 async function look(
   kube: Kube,
   { metadata }: MySQLCluster,

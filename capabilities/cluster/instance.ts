@@ -1,4 +1,3 @@
-/** One instance as it was observed in a run. Pure. */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { Options } from "../../api/plan/effectiveOptions";
 import type { GroupName, MemberKind } from "../../api/kinds/members";
@@ -6,93 +5,87 @@ import type { Refusal } from "../../kube/errors";
 import type { PodTrouble } from "./podTrouble";
 import type { Sizing } from "./sizing";
 
-/** One instance: what Kubernetes and what its own agent say. */
+/** The state of one member in one reconcile, as reported by Kubernetes and by its agent. */
 export interface ObservedInstance {
   readonly name: string;
-  /** Wanted by the spec; false = left over from a larger one. */
+  /** False if the member is no longer in the spec, after a scale-in. */
   readonly wanted: boolean;
   /**
-   * Wanted again, but its pod and its volume of before are still going: the agents do not hear of it until
-   * they are gone.
+   * The member is back in the spec, but its previous pod and volume are still being deleted. It is left out
+   * of the agents' intent until they are gone.
    */
   readonly leaving?: boolean;
   readonly kind: MemberKind;
   readonly group: GroupName;
-  /**
-   * Pods that its StatefulSet asks for, as Kubernetes had it when the run began; absent = there is no
-   * StatefulSet.
-   */
+  /** The StatefulSet's replica count when the reconcile started. Absent if there is no StatefulSet. */
   readonly replicas?: number;
-  /** Name of the MySQLBackup that its volume is filled from: until that is done it has no pod. */
+  /** The MySQLBackup from which the volume is being populated. The member has no pod until that finishes. */
   readonly fillsFrom?: string;
-  /** What its mysqld and its pod should be; absent on one that is not wanted. */
+  /** The desired state of the pod and mysqld. Absent if the member is no longer in the spec. */
   readonly target?: {
     readonly revision: string;
-    /** Of MySQL. */
+    /** The MySQL image. */
     readonly image?: string;
     /** Absent on the witness. */
     readonly options?: Options;
     /**
-     * An act, or kubectl, asks for a restart of this pod; force: it does not wait until every other member
-     * serves.
+     * A restart requested by a MySQLOperation or kubectl. With `force`, it does not wait for all other
+     * members to be ready.
      */
     readonly restart?: { readonly why: string; readonly force: boolean };
-    /** Why other CPU and memory do not come without one. */
+    /** Why CPU and memory could not be resized in place. */
     readonly resizeFailed?: string;
-    /**
-     * Why it is neither made nor restarted now, as the end of a sentence "waits for"; absent = nothing holds
-     * it.
-     */
+    /** A `waitsFor` phrase, set while the pod must be neither created nor restarted. */
     readonly blockedBy?: string;
-    /** `spec.readOnly`: clients are not to write where it leads. */
+    /** Set by `spec.readOnly`: as the primary, this member must reject client writes. */
     readonly refusesWrites?: true;
-    /** Kubernetes has seen the StatefulSet with this revision: a pod made now is of it. */
+    /** Kubernetes has observed this revision of the StatefulSet, so a new pod will use it. */
     readonly settled: boolean;
   };
   readonly pod?: {
     readonly uid?: string;
     readonly ip?: string;
     readonly node?: string;
-    /** Of its node, where Kubernetes writes it on pods. */
+    /** The node's zone, if Kubernetes labels pods with it. */
     readonly zone?: string;
     readonly phase?: string;
-    /** When it was made, and since when it is Ready without a break (RFC 3339). */
+    /** When the pod was created, and when it last became Ready (RFC 3339). */
     readonly createdAt?: string;
     readonly readySince?: string;
     readonly terminating: boolean;
-    /** Why it does not run: Unschedulable, ImagePullBackOff … with Kubernetes' own sentence. */
+    /** Why the pod is not running, such as Unschedulable, with the message from Kubernetes. */
     readonly trouble?: PodTrouble;
-    /** Options of its first mysqld. */
+    /** The options with which mysqld first started in this pod. */
     readonly startedWith?: Options;
-    /** Of the template that it was made of; absent on a pod of a release that had none. */
+    /** The revision of the pod template. Absent on pods from a release that did not record it. */
     readonly revision?: string;
-    /** Of its MySQL container, as Kubernetes has it: a webhook may have written another. */
+    /** The actual image of the MySQL container, which a mutating webhook may have rewritten. */
     readonly image?: string;
-    /** Memory of its MySQL container, limit else request, in bytes. */
+    /** The memory limit of the MySQL container, or its request if it has no limit. */
     readonly memoryBytes?: number;
   };
-  /** Its pod gets other CPU and memory in place; absent = it has what it is to have, or is restarted for it. */
+  /** A pending in-place resize. Absent if none is needed, or if the pod will be restarted instead. */
   readonly sizing?: Sizing;
-  /** Its volume was deleted while its pod runs on it: it goes with the pod. */
+  /** The PersistentVolumeClaim was deleted while in use, and will disappear with the pod. */
   readonly volumeDeleted?: true;
-  /** Its data are in its pod, and go with it (`spec.storage.emptyDir`). */
+  /** The data is in an emptyDir volume (`spec.storage.emptyDir`), and will disappear with the pod. */
   readonly dataInPod?: true;
-  /** Why Kubernetes makes no pod of it; absent where there is one, or will be. */
+  /** Why Kubernetes refuses to create the pod. */
   readonly refused?: Refusal;
-  /** The agent's own words; undefined = it did not answer. */
+  /** The status reported by the agent. Absent if the agent did not respond. */
   readonly member?: MemberStatus;
 }
 
 export const inTrouble = ({ container, message }: PodTrouble): string =>
   container === undefined ? `pod: ${message}` : `pod, container ${container}: ${message}`;
 
-/** Its pod is made anew for another image of MySQL: then its mysqld must have stopped cleanly. */
+/** Checks whether the pod will be recreated with another MySQL image, which requires a clean shutdown. */
 export function isUpgraded({ pod, target }: Pick<ObservedInstance, "pod" | "target">): boolean {
   if (pod?.image === undefined || target?.image === undefined) return false;
   return pod.image !== target.image && pod.revision !== target.revision;
 }
 
-/** What an instance is doing: its agent's words, else Kubernetes'. */
+/** Returns a phrase to print after "<name>: ". The agent's report takes precedence over the pod's state. */
 export function doing({ pod, member, refused, fillsFrom }: ObservedInstance): string {
   if (member) return member.phase || member.mysqld;
   if (!pod && fillsFrom !== undefined) return `is filled from MySQLBackup ${fillsFrom}`;

@@ -1,4 +1,4 @@
-/** What the agents are told. Pure. */
+/** Builds the intent: the desired state that the controller sends to the agents. */
 import { beginsWithData } from "../../api/kinds/bootstrap";
 import type { Intent, WantedMember } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -18,24 +18,25 @@ import type { ObservedInstance } from "./instance";
 import { memoryFor } from "./sizing";
 import { zonesIn } from "./zones";
 
-/** Which object of this name it is: one made anew counts its generations from 1 again. ms since 1970. */
+/**
+ * Returns the creation time in Unix ms. It distinguishes a recreated object, whose generation restarts at 1.
+ */
 export function epochOf({ metadata }: Pick<MySQLCluster, "metadata">): number {
   return Date.parse(metadata.creationTimestamp ?? "") || 0;
 }
 
-/** Whether a member holds an intent from before `wanted`. */
 export function isBehind(
   { epoch, generation }: Pick<MemberStatus, "epoch" | "generation">,
   wanted: Pick<Intent, "epoch" | "generation">,
 ): boolean {
-  // Without an intent it has generation 0, and no epoch.
+  // An agent without an intent reports generation 0 and no epoch.
   if (epoch === undefined || epoch === wanted.epoch) return generation < wanted.generation;
   return epoch < wanted.epoch;
 }
 
 /**
- * What to do when volumes hold another cluster's data: their agents refuse our intent. undefined = they do
- * not. Neither the id nor the data is guessed away: only a person knows which of the two is wanted.
+ * Returns a message if any volume holds another cluster's data, in which case its agent rejects the intent.
+ * Only an administrator can decide whether to keep the ID or the data.
  */
 export function foreignVolumes(
   c: string,
@@ -51,29 +52,25 @@ export function foreignVolumes(
   return `Volumes belong to another cluster than ${clusterId}: ${whose}. To keep their data, ${keep}; else delete them and their pods.`;
 }
 
-/** What a cluster is known by. */
 export interface ClusterIds {
   readonly clusterId: string;
-  /** Ids it had before recoveries after the loss of a majority, oldest first. */
+  /** The IDs that the cluster had before recoveries from quorum loss, oldest first. */
   readonly formerClusterIds: readonly string[];
 }
 
-/**
- * Whether a member's volume belongs to another cluster. One of before a recovery is ours: it is being
- * rebuilt.
- */
+/** A member with an ID from before a recovery still belongs to this cluster, and is being rebuilt. */
 export function isForeign({ clusterId }: MemberStatus, ids: ClusterIds): boolean {
   return clusterId !== undefined && clusterId !== ids.clusterId && !ids.formerClusterIds.includes(clusterId);
 }
 
-/** The intent of this cluster, the same for every agent but for the options that its memory decides. */
+/** Builds the part of the intent that all agents share. The options depend on each member's memory. */
 export function intentOf(
   context: ClusterIds & {
     readonly cluster: Cluster;
     readonly initialised: boolean;
-    /** Nobody may lead for now, though the pods stay. */
+    /** No member may be the primary for now, although the pods keep running. */
     readonly closed?: boolean;
-    /** `spec.stopped` must wait (stopOrder.ts): until then it serves. */
+    /** `spec.stopped` is blocked (stopOrder.ts), so the cluster keeps serving. */
     readonly isHeld?: boolean;
   },
   instances: readonly Pick<ObservedInstance, "name" | "leaving" | "pod">[],
@@ -121,20 +118,20 @@ const delaysIn = ({ failover }: Cluster["spec"]): Pick<Intent, "catchUpDelayMs" 
 const lossyIn = ({ topology, failover }: Cluster["spec"]): Pick<Intent, "lossy"> =>
   topology === "async" ? { lossy: { waitMs: parseDurationMs(failover.wait) } } : {};
 
-/** A group that begins anew is compared with `published`: less must not be opened as if it were all. */
+/** A group that is bootstrapped again is compared with `published`, so that it never opens with less data. */
 function groupIn(
   { metadata, spec, status }: Cluster,
   clusterId: string,
 ): Pick<Intent, "published" | "consistency" | "writers"> {
   if (spec.topology !== "group") return {};
-  // What it held before a restore or a recovery was given up.
+  // Transactions from before a restore or recovery were deliberately discarded.
   const members = status?.clusterId === clusterId ? status.members : undefined;
   const published = members?.find(({ name }) => name === status?.primary)?.executed;
   const { consistency, multiPrimary, writers = "one" } = spec.group ?? {};
   return {
     ...(published !== undefined && { published }),
     ...(consistency && { consistency }),
-    // Only a single primary can be closed for another site.
+    // Only a single-primary group can be made read-only in favour of another cluster.
     ...(multiPrimary && !depositionOf({ metadata }) && !status?.replicaOf && { writers }),
   };
 }
@@ -159,19 +156,19 @@ function wantedMember({ name, kind, group, delay }: SpecMember): WantedMember {
   return { name, role: kind, ...(kind === "learner" && { pool: group }), ...(delayMs > 0 && { delayMs }) };
 }
 
-/** Whether mysqld deletes binary logs by their age. */
+/** Controls whether mysqld purges expired binary logs. */
 const AUTO_PURGE = "binlog_expire_logs_auto_purge";
 
 /**
- * Options that this member takes online, sized by the memory that its pod has now. While it keeps binary logs
- * for the archive (capabilities/backup/archive), it deletes none.
+ * Returns the member's dynamic options, sized for its pod's current memory. Purging is disabled while the
+ * member retains binary logs for the archive (capabilities/backup/archive).
  */
 export function onlineConfigOf(cluster: Cluster, instance: ObservedInstance): Intent["onlineConfig"] {
   const { name, kind, group, pod, sizing } = instance;
   if (kind === "witness") return {};
   const present = pod?.memoryBytes ?? memoryBytes(groupCluster(cluster, group));
   const online = onlineConfig(cluster.spec, memoryFor(sizing, present));
-  // Said in both cases: an option that is not named stays as it was.
+  // The option is always sent, because an omitted option keeps its previous value.
   const isKeeping = cluster.status?.backup?.keepingLogs?.includes(name) === true;
   const purges = { [AUTO_PURGE]: isKeeping ? "OFF" : (online[AUTO_PURGE] ?? "ON") };
   return { ...online, ...purges, ...closingOptions(cluster, instance) };

@@ -1,13 +1,13 @@
 /**
- * What a JDBC URL says of encryption, so that MySQL's driver and MariaDB's take it as it stands. MariaDB's
- * accepts `jdbc:mysql` only where the URL permits it, and its version 2 knows no `sslMode`: without `useSSL`
- * it sends everything in the clear. With that it checks the name, too, which a certificate of others need not
- * have.
+ * TLS parameters for a JDBC URL that works with both the MySQL and MariaDB drivers. The MariaDB driver
+ * accepts `jdbc:mysql` only with `permitMysqlScheme`. Its version 2 ignores `sslMode` and sends plaintext
+ * without `useSSL`. With `useSSL` it also verifies the host name, which an external certificate may not
+ * contain.
  */
 const BOTH = "useSSL=true&permitMysqlScheme=true";
 
 export const JDBC_TLS = {
-  /** Against the authorities that the JVM trusts. */
+  /** Verifies the certificate against the JVM's trust store. */
   checked: `sslMode=VERIFY_CA&disableSslHostnameVerification=true&${BOTH}`,
   unchecked: `sslMode=REQUIRED&trustServerCertificate=true&${BOTH}`,
 } as const;

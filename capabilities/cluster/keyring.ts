@@ -1,12 +1,15 @@
-/** What of `spec.encryption` a pod has: the user's key, and a folder for those that it closes. Pure. */
+/**
+ * The pod volumes for `spec.encryption`: the user's key, and a directory for the master keys that it
+ * encrypts.
+ */
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { POD_PATHS } from "../../api/wire/paths";
 import { SECRET_MODE } from "./pods/security";
 import { readOnly, writable, type PodVolumes } from "./pods/volumes";
 
 /**
- * The present key, and the former one while it is being replaced. Neither need be there for a pod to start:
- * then the agent says which is missing.
+ * Mounts the current key and, during a rotation, the previous one. Both are optional, so that the pod starts
+ * and the agent can report which one is missing.
  */
 export function keyringSecret({
   secretName,
@@ -20,7 +23,7 @@ export function keyringSecret({
   return readOnly({ name: "keyring-secret", secret }, POD_PATHS.keyringSecret);
 }
 
-/** Where mysqld finds the master keys in clear: a folder in memory, which ends with the pod. */
+/** mysqld reads the plaintext master keys from this in-memory directory, which disappears with the pod. */
 export const keyringMemory: PodVolumes = writable(
   { name: "keyring", emptyDir: { medium: "Memory", sizeLimit: "16Mi" } },
   POD_PATHS.keyring,

@@ -1,5 +1,5 @@
 /**
- * What makes mysql2 (Node.js) encrypt, which it does not do of itself. `uri` has it only where an account
- * asks for TLS: PyMySQL and Django read that address, too, and fail at what they do not know. Pure.
+ * Enables TLS in mysql2 (Node.js), which does not use it by default. `uri` includes this only if the account
+ * requires TLS, because PyMySQL and Django read the same URI and fail on unknown parameters.
  */
 export const NODE_TLS = `ssl=${encodeURIComponent(JSON.stringify({ rejectUnauthorized: false }))}`;

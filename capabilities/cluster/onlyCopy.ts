@@ -1,17 +1,17 @@
 /**
- * Pods that must not end: their volume was deleted and goes with them (instances/deletedVolumes.ts), or the
- * data were in the pod from the start (instances/podData.ts), and the others could not give its instance the
- * data and the vote again. Pure.
+ * Identifies pods that must not be deleted, because their data would disappear with them and the other
+ * members could not restore the data and the vote. This applies to deleted volumes
+ * (instances/deletedVolumes.ts) and emptyDir storage (instances/podData.ts).
  */
 import { toleratedLosses } from "../../api/plan/quorum";
 import type { ObservedInstance } from "./instance";
 import type { Members } from "./members/members";
 
-/** What its end waits for, as the end of a sentence "waits for"; undefined = its pod may be taken. */
+/** Returns a `waitsFor` phrase, or undefined if the pod can be deleted. */
 export function neededFor(
   instance: Pick<ObservedInstance, "name" | "kind" | "member" | "volumeDeleted" | "dataInPod">,
   members: Members,
-  /** A restore that is not concluded, and who has the data from before it. */
+  /** A restore that has not been concluded, and the instance that holds the pre-restore data. */
   exchange?: { readonly name: string; readonly keptOn?: string },
 ): string | undefined {
   const { name, volumeDeleted, dataInPod } = instance;
@@ -26,11 +26,11 @@ export function neededFor(
   return members.mayLose(instance) ? undefined : `a majority of the voters without ${name}, ${why}`;
 }
 
-/** By the spec: while one is away the others are fewer for a moment. */
+/** Counts the voters in the spec, because the live count drops briefly while one is unavailable. */
 const isReplaceable = ({ kind }: Pick<ObservedInstance, "kind">, { all }: Members): boolean =>
   kind === "learner" || toleratedLosses(all.filter((one) => one.kind !== "learner").length) > 0;
 
-/** Instances that vote and whose data, or votes, would go with their pods. */
+/** Returns the voters that would lose their data or vote if their pods were deleted. */
 export function votersOnDeletedVolumes(instances: readonly ObservedInstance[]): readonly ObservedInstance[] {
   return instances.filter(({ kind, volumeDeleted }) => kind !== "learner" && volumeDeleted === true);
 }

@@ -1,20 +1,15 @@
 /**
- * What a running pod's mysqld started with. Pure; what a change of options needs is
- * api/plan/effectiveOptions.ts's.
+ * The options with which a pod's mysqld started. api/plan/effectiveOptions.ts decides how a change is
+ * applied.
  */
 import type { Options } from "../../api/plan/effectiveOptions";
 
 export { onlineOptions, restartNeeded } from "../../api/plan/effectiveOptions";
 
-/**
- * On the pod: the options its first mysqld started with, as JSON; what differs from them may wait for a
- * restart.
- */
+/** A pod annotation with mysqld's initial options as JSON. An option that differs may need a restart. */
 export const STARTED_WITH = "porpoise.dev/config";
 
-/**
- * Options as the pod template's annotation carries them; undefined when there is none or it cannot be read.
- */
+/** Returns undefined if the JSON is missing or invalid. */
 export function parseOptions(json: string | undefined): Options | undefined {
   try {
     const value: unknown = JSON.parse(json ?? "");

@@ -1,7 +1,7 @@
 /**
- * `spec.configFrom`: options from people's own my.cnf. Nobody checks such a file when it is written, and it
- * may change or go at any time. So each line is judged by the rules of `spec.config`; one that they refuse is
- * left out and told, and a file that cannot be read changes nothing.
+ * Reads the user's option files from `spec.configFrom`. They bypass admission and can change or disappear at
+ * any time, so each line is validated by the rules for `spec.config`. An invalid line is ignored and
+ * reported, and a missing file changes nothing.
  */
 import { VOTERS } from "../../api/kinds/members";
 import { LABEL } from "../../api/kinds/labels";
@@ -22,7 +22,7 @@ import { parseOptions, STARTED_WITH } from "./optionChanges";
 type Values = Readonly<Record<string, OptionValue>>;
 type Source = NonNullable<Cluster["spec"]["configFrom"]>[number];
 
-/** undefined: the spec names no file. */
+/** Both properties are absent if the spec names no file. */
 export type FoundOptions = { readonly options?: Values; readonly told?: FilesTold };
 
 export interface OptionRules {
@@ -31,7 +31,7 @@ export interface OptionRules {
 }
 
 interface Text {
-  /** "ConfigMap tuning, my.cnf" */
+  /** For example "ConfigMap tuning, my.cnf". */
   readonly title: string;
   readonly text: string;
 }
@@ -42,8 +42,8 @@ export const withFileOptions = (cluster: Cluster, { options, told }: FoundOption
     : { ...cluster, spec: { ...cluster.spec, fileOptions: options }, ...(told && { files: told }) };
 
 /**
- * What the files say now. A cluster that has run keeps what they said last, where one is missing; a new one
- * waits: data cannot be made again with other options.
+ * If a file is missing, an existing cluster keeps the options that were last read. A new cluster waits,
+ * because some options cannot be changed once the data directory is initialised.
  */
 export async function readOptionFiles(
   ports: OptionRules,
@@ -72,7 +72,7 @@ export async function readOptionFiles(
 
 interface ConfigMap extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;
-  /** Base64: what is no UTF-8. */
+  /** Base64 values that are not valid UTF-8. */
   readonly binaryData?: Readonly<Record<string, string>>;
 }
 
@@ -96,7 +96,7 @@ async function textsOf(
   return { texts: wanted.map(([at, text]) => ({ title: `${kind} ${name}, ${at}`, text })) };
 }
 
-/** The options with which the data were made; undefined = there are none yet. */
+/** Returns the instances' startup options, or undefined if no StatefulSet exists yet. */
 async function startedWith(kube: Pick<Kube, "list">, { metadata }: Cluster): Promise<Values | undefined> {
   const labels = { [LABEL.cluster]: metadata.name, [LABEL.component]: "instance" };
   const kind = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: metadata.namespace };
@@ -115,7 +115,7 @@ interface Placed extends FileOption {
   readonly title: string;
 }
 
-/** What the rules let pass, and what they say of the rest. Pure. */
+/** Returns the valid options, and a report on the ignored lines. */
 export function judged(
   rules: OptionRules["rules"],
   { cluster, before, texts }: Judged,
@@ -125,7 +125,7 @@ export function judged(
     ...parseOptionFile(text, seriesOf(cluster.spec.version)),
   }));
   const own = new Set(Object.keys(cluster.spec.config ?? {}).map(bareOption));
-  // The last one counts, whatever it is called.
+  // The last occurrence of an option wins, however its name is spelled.
   const placed = new Map(
     read.flatMap(({ title, options }) =>
       options.map((option): [string, Placed] => [bareOption(option.name), { title, ...option }]),
@@ -152,7 +152,7 @@ export function judged(
   };
 }
 
-/** One problem may follow from another: what is refused is taken out, and the rest is asked about again. */
+/** One error can hide or cause another, so validation is repeated without the rejected options. */
 const ROUNDS = 3;
 
 function refusals(
@@ -176,7 +176,7 @@ function refusals(
   return refused;
 }
 
-/** Those of which the files say something else than the data were made with, with what they were made with. */
+/** Returns the immutable options that the files would change, with their original values. */
 function fixed(
   before: Values,
   placed: ReadonlyMap<string, Placed>,
@@ -189,7 +189,7 @@ function fixed(
   return new Map(differing.map(([name]) => [name, before[name]]));
 }
 
-/** Of each file one, its lines in order. */
+/** Returns one message per file, with its lines in order. */
 function sentences(
   lines: readonly { readonly title: string; readonly line: number; readonly why: string }[],
 ): string[] {

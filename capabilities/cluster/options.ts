@@ -1,6 +1,5 @@
 /**
- * my.cnf. Pure; what is in it is api/plan/effectiveOptions.ts's, the agent adds its own reserved options
- * last.
+ * Renders my.cnf from the options of api/plan/effectiveOptions.ts. The agent appends its reserved options.
  */
 import type { Options } from "../../api/plan/effectiveOptions";
 
@@ -15,7 +14,8 @@ const BUILD_DEPENDENT_OPTIONS = new Set(["innodb_numa_interleave"]);
 const nameInFile = (name: string): string => (BUILD_DEPENDENT_OPTIONS.has(name) ? `loose_${name}` : name);
 
 /**
- * my.cnf. A line break in a value would be a line of its own: such a value is refused by admission, cut here.
+ * A line break in a value would inject another option. Admission rejects such values, and they are truncated
+ * here too.
  */
 export function myCnf(options: Options): string {
   const lines = Object.entries(options).map(

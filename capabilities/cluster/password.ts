@@ -1,14 +1,16 @@
-/** Passwords: long, and from the kernel's randomness. */
+/** Generates passwords with a cryptographically secure random source. */
 import { randomInt } from "node:crypto";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 
 const LETTERS = "ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 const DIGITS = "23456789";
-/** Free of characters that a URL, a shell or an option file reads. */
+/** These symbols need no escaping in a URL, a shell or an option file. */
 const SYMBOLS = "-_";
 const LENGTH = 24;
 
-/** 24 characters are 141 bits. It begins with a letter: "-x" as an argument would be an option. */
+/**
+ * 24 characters give 141 bits. The first is a letter, because "-x" would be parsed as a command-line flag.
+ */
 export function makePassword({ length = LENGTH, symbols = SYMBOLS } = {}): string {
   const pick = (alphabet: string) => alphabet.charAt(randomInt(alphabet.length));
   const all = LETTERS + DIGITS + symbols;
@@ -16,8 +18,8 @@ export function makePassword({ length = LENGTH, symbols = SYMBOLS } = {}): strin
 }
 
 /**
- * As the cluster wants its passwords. The agents' own are not meant: MySQL takes 32 characters of a replica's
- * at most.
+ * Follows `spec.passwords`. Not for the agents' own password, because MySQL limits a replication password to
+ * 32 characters.
  */
 export function passwordMaker(passwords: MySQLClusterSpec["passwords"]): () => string {
   const { length = LENGTH, symbols, policy } = passwords ?? {};

@@ -1,13 +1,13 @@
-/** Instances as the plan takes them (api/plan/plan.ts), and those that it names. Pure. */
+/** Converts between observed instances and the members of a change plan (api/plan/plan.ts). */
 import type { MemberState } from "../../api/plan/state";
 import type { ObservedInstance } from "./instance";
 
-/** Who it is, and nothing else that the plan would look at. */
+/** Copies only the member's identity, and none of the state that the plan compares. */
 export function memberOf({ name, kind, group }: ObservedInstance): MemberState {
   return { name, kind, group };
 }
 
-/** In the order of the names. */
+/** The result is in the order of `names`. */
 export function named(
   names: readonly string[],
   instances: readonly ObservedInstance[],

@@ -1,18 +1,16 @@
-/** Why a pod does not run, in Kubernetes' own words. Pure. */
+/** Determines from a pod's status why it is not running. */
 import type { V1Pod } from "@kubernetes/client-node";
 
 export interface PodTrouble {
-  /** A reason of condition Stalled: Unschedulable, ImagePull, SecretIncomplete; else Kubernetes' reason. */
+  /** A Stalled reason (Unschedulable, ImagePull or SecretIncomplete), or else the reason from Kubernetes. */
   readonly reason: string;
   readonly message: string;
-  /** The one that does not start; absent where none was tried. */
+  /** The container that fails to start. Absent if the pod has not been scheduled. */
   readonly container?: string;
 }
 
-/** Waiting reasons that pass by themselves. */
 const PASSING = new Set(["ContainerCreating", "PodInitializing"]);
 
-/** undefined while nothing stands in the pod's way. */
 export function podTrouble(pod: Pick<V1Pod, "status">): PodTrouble | undefined {
   const { conditions = [], containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
   const scheduled = conditions.find(({ type }) => type === "PodScheduled");
@@ -24,7 +22,7 @@ export function podTrouble(pod: Pick<V1Pod, "status">): PodTrouble | undefined {
   if (waiting?.reason === undefined) return undefined;
   const { container } = waiting;
   const message = waiting.message ?? waiting.reason;
-  // An environment variable from a Secret, or from a key of it, that is not there.
+  // An environment variable refers to a missing Secret or key.
   if (waiting.reason === "CreateContainerConfigError" && /\bsecret\b/i.test(message))
     return {
       ...{ reason: "SecretIncomplete", container },

@@ -1,7 +1,7 @@
 /**
- * The former object, from what was made by it: so a change that came while no webhook answered is held
- * against the rules about changes. What cannot be told from the StatefulSets (or is safe by other means:
- * votes are let go by the leader) is taken as the object has it now, and no rule speaks of it.
+ * Reconstructs the previous spec from the StatefulSets and volumes, so that a change stored while the webhook
+ * was down can still be validated as an update. Other fields keep their current values and so trigger no
+ * rule. They either cannot be reconstructed or are protected otherwise (only the Raft leader removes voters).
  */
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { VOTERS } from "../../api/kinds/members";
@@ -15,7 +15,7 @@ import type { Settings } from "./settings";
 import type { KubeObject, StatefulSet } from "../../kube/objects";
 import type { Kube } from "../../kube/port";
 
-/** What the object was when its StatefulSets were applied; undefined = there are none. */
+/** Returns the cluster as it was when its StatefulSets were applied, or undefined if there are none. */
 export async function readPrevious(
   { kube, settings }: { readonly kube: Kube; readonly settings: Pick<Settings, "images"> },
   cluster: MySQLCluster,
@@ -31,13 +31,12 @@ export async function readPrevious(
   return previousOf(cluster, { sets, claims }, settings.images.engine);
 }
 
-/** What is there of it. */
 export interface MadeOfIt {
   readonly sets: readonly StatefulSet[];
   readonly claims: readonly KubeObject[];
 }
 
-/** `repository`: of the engine images whose tag is the version; another image says nothing of it. Pure. */
+/** The MySQL version is inferred only from images in `repository`, whose tags are versions. */
 export function previousOf(
   next: MySQLCluster,
   { sets, claims }: MadeOfIt,
@@ -49,7 +48,7 @@ export function previousOf(
       storage === undefined ? [] : ordinals.map((ordinal) => names.instance(next.metadata.name, ordinal)),
     ),
   );
-  // One with volumes of its own tells nothing of the others'.
+  // An instance with a storage override is not representative of its group.
   const of = (group: string) =>
     byName.find(
       ({ metadata }) => (metadata.labels?.[LABEL.pool] ?? VOTERS) === group && !others.has(metadata.name),
@@ -61,7 +60,7 @@ export function previousOf(
     const size = pool.storage?.size ?? withDefaults(next.spec).storage.size;
     return own ? [{ ...pool, storage: { ...pool.storage, ...volumeOf(own, claims, size) } }] : [];
   });
-  // An image that is named need not be of the version that is asked for.
+  // An explicit image need not match `spec.version`.
   const version = next.spec.image === undefined ? versionOf(set, repository) : undefined;
   const spec: MySQLClusterSpec = {
     ...next.spec,
@@ -74,9 +73,9 @@ export function previousOf(
 }
 
 /**
- * The class that its volume was to have, and the size: as noted on the claim (storage/shrink.ts). A template
- * that is larger than what is wanted now tells none: autoGrow may have made it so. Nothing of one that is not
- * ours to read.
+ * Returns the previously requested storage class and size. The size comes from the claim's annotation
+ * (storage/shrink.ts), or else from the template. A template larger than the current request is ignored,
+ * because autoGrow may have enlarged it. Returns nothing if the StatefulSet has no usable template.
  */
 function volumeOf(
   { metadata, spec }: StatefulSet,
@@ -98,7 +97,7 @@ function versionOf({ spec }: StatefulSet, repository: string): string | undefine
   return parseVersion(tag) && tag;
 }
 
-/** The one option that is fixed at creation; the others may change. */
+/** Reconstructs only lower_case_table_names, which cannot be changed after creation. */
 function configOf(
   { config = {} }: MySQLClusterSpec,
   { spec }: StatefulSet,

@@ -1,4 +1,4 @@
-/** A protected cluster that was deleted while no webhook answered. */
+/** Tests a protected cluster that was deleted while the webhook was down. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { member, sample } from "../../testkit/controller/fakes";
@@ -14,7 +14,9 @@ const DAY_MS = 86_400_000;
 let world: PlayedCluster;
 beforeEach(() => (world = new PlayedCluster()));
 
-/** kubectl delete, past every webhook: Kubernetes marks the object and counts its generation up. */
+/**
+ * Simulates a deletion that bypasses admission: Kubernetes marks the object and increments its generation.
+ */
 function deleteIt(finalizers: readonly string[] = [CLEANUP]): void {
   const { metadata, ...rest } = world.cluster();
   const deletionTimestamp = new Date(world.nowMs).toISOString();
@@ -33,7 +35,6 @@ const claim = (instance: string) => ({
   },
 });
 
-/** The events of this reason, as a person sees them. */
 const refusals = () =>
   world.kube
     .all("Event")
@@ -45,7 +46,7 @@ async function runs(times: number): Promise<void> {
   for (let i = 0; i < times; i++) await world.run();
 }
 
-describe("it is run as if it were not deleted", () => {
+describe("a protected cluster that was deleted", () => {
   beforeEach(async () => {
     await world.ready(PROTECTED);
     VOTERS.forEach((instance) => world.kube.put(claim(instance)));
@@ -53,7 +54,7 @@ describe("it is run as if it were not deleted", () => {
     world.kube.calls.length = 0;
   });
 
-  test("nothing is removed; the condition says what to do, one event too, and it stays Ready", async () => {
+  test("loses nothing, stays Ready, and reports the remedy in a condition and one event", async () => {
     await runs(5);
     expect(world.kube.calls.filter((call) => call.startsWith("delete"))).toEqual([]);
     expect(world.cluster().status?.phase).toBe("Ready");
@@ -62,14 +63,14 @@ describe("it is run as if it were not deleted", () => {
     expect(refusals()).toEqual([{ type: "Warning", count: 1, message: HELD }]);
   });
 
-  test("at rest it costs no call", async () => {
+  test("causes no API calls while idle", async () => {
     await runs(2);
     world.kube.calls.length = 0;
     await world.run();
     expect(world.kube.calls).toEqual([]);
   });
 
-  test("what somebody takes from it is made again, a failover is shown", async () => {
+  test("still has deleted objects recreated and failovers reported", async () => {
     world.kube.objects.delete("StatefulSet retail/shop-1");
     await world.run();
     expect(world.sets().sort()).toEqual(VOTERS);
@@ -79,7 +80,7 @@ describe("it is run as if it were not deleted", () => {
     expect(world.cluster().status).toMatchObject({ primary: "shop-1", term: 2 });
   });
 
-  test("what else is in the way is told first, and the deletion is not told again after it", async () => {
+  test("reports another blocker first, without repeating the deletion event", async () => {
     await world.run();
     world.agents.members.clear();
     await world.run();
@@ -92,7 +93,7 @@ describe("it is run as if it were not deleted", () => {
     expect(refusals()).toEqual([{ type: "Warning", count: 1, message: HELD }]);
   });
 
-  test("paused it says so, too", async () => {
+  test("reports the blocked deletion while paused", async () => {
     world.change({ ...PROTECTED, paused: true });
     await runs(2);
     expect(world.cluster().status?.phase).toBe("Paused");
@@ -101,7 +102,7 @@ describe("it is run as if it were not deleted", () => {
     expect(world.sets()).toHaveLength(3);
   });
 
-  test("no longer protected, days later: it goes in order, pods first, then the data and its keys", async () => {
+  test("is torn down, pods before volumes and Secrets, when protection is turned off days later", async () => {
     await world.run();
     world.nowMs += 3 * DAY_MS;
     world.change({ deletion: { protect: false, volumes: "delete" } });
@@ -109,7 +110,7 @@ describe("it is run as if it were not deleted", () => {
     expect(world.cluster().status?.phase).toBe("Deleting");
     expect(world.condition("Stalled").status).toBe("False");
     expect(world.sets()).toEqual([]);
-    await world.run(); // The pods are still there: nothing else goes before them.
+    await world.run(); // The pods still exist, so nothing else may be deleted yet.
     expect(world.kube.all("PersistentVolumeClaim")).toHaveLength(3);
     world.kube.all("Pod").forEach(({ metadata }) => world.kube.objects.delete(`Pod retail/${metadata.name}`));
     expect(await world.run()).toBeUndefined();
@@ -119,7 +120,7 @@ describe("it is run as if it were not deleted", () => {
   });
 });
 
-test("protected again half-way: what is left stays, and is run again", async () => {
+test("stops the teardown and resumes the cluster when protection is turned on again", async () => {
   await world.ready(PROTECTED);
   deleteIt();
   world.change({ deletion: { protect: false, volumes: "delete" } });
@@ -132,8 +133,8 @@ test("protected again half-way: what is left stays, and is run again", async () 
   expect(world.cluster().status?.phase).toBe("Ready");
 });
 
-describe("Kubernetes' garbage collector", () => {
-  test("has no hold on volumes and keys while the cluster is protected, and again afterwards", async () => {
+describe("the garbage collector", () => {
+  test("cannot delete volumes and password Secrets until protection is turned off", async () => {
     await world.ready(PROTECTED);
     const held = () => [
       world.kube.find<MySQLCluster>("Secret retail/shop-system")?.metadata,
@@ -148,7 +149,7 @@ describe("Kubernetes' garbage collector", () => {
     expect(held()).toMatchObject([{ ownerReferences: [{ kind: "MySQLCluster" }] }, policy("Delete")]);
   });
 
-  test("asked to delete in the foreground, it is called off first; then what it took is made again", async () => {
+  test("has its foreground deletion cancelled before the deleted objects are recreated", async () => {
     await world.ready(PROTECTED);
     deleteIt([CLEANUP, "foregroundDeletion"]);
     world.kube.objects.delete("StatefulSet retail/shop-2");
@@ -160,7 +161,7 @@ describe("Kubernetes' garbage collector", () => {
   });
 });
 
-test("without our finalizer nobody can hold it: it is not run, and nothing is put on it", async () => {
+test("ignores a deleted cluster that lacks Porpoise's finalizer", async () => {
   const deletionTimestamp = "2026-11-21T12:00:00Z";
   world.kube.put(sample(PROTECTED, { deletionTimestamp, finalizers: ["example.com/other"] }));
   expect(await world.run()).toBeUndefined();
@@ -168,7 +169,7 @@ test("without our finalizer nobody can hold it: it is not run, and nothing is pu
   expect(world.cluster().metadata.finalizers).toEqual(["example.com/other"]);
 });
 
-test("whoever asks: a protected cluster is not torn down", async () => {
+test("refuses to tear down a protected cluster even when called directly", async () => {
   await world.ready(PROTECTED);
   deleteIt();
   const cluster = sample(PROTECTED, world.cluster().metadata);

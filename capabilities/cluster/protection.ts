@@ -1,9 +1,8 @@
 /**
- * What holds a deletion up: `spec.deletion.protect` and `spec.deletion.finalBackup`. Admission refuses to
- * delete such a cluster. One that was deleted all the same, because no webhook answered, is held here:
- * Kubernetes takes no deletion back, but what goes with a cluster goes by our hand, and nothing does. It is
- * run as if it were not deleted until protect is false. So is one that is to be backed up first, until that
- * is done (backups/final.ts).
+ * Implements `spec.deletion.protect` and `spec.deletion.finalBackup`. Admission rejects the deletion of a
+ * protected cluster, but the webhook may be down. Kubernetes cannot undo a deletion, so the controller keeps
+ * its finalizer and reconciles the cluster as usual until protection is turned off. It does the same until a
+ * final backup has completed.
  */
 import { ANNOTATION, FINALIZER } from "../../api/kinds/labels";
 import { hadPrimary, type Cluster } from "./cluster";
@@ -12,23 +11,21 @@ import type { ClusterEvent } from "../../api/kinds/events";
 import type { Kube } from "../../kube/port";
 
 /**
- * `kubectl delete --cascade=foreground` puts it on the object. While it is there Kubernetes' garbage
- * collector deletes whatever the object owns; it asks before each of them.
+ * Added by `kubectl delete --cascade=foreground`. The garbage collector deletes the cluster's dependents
+ * while this finalizer is present, and checks for it before each one.
  */
 const FOREGROUND = "foregroundDeletion";
 
 /**
- * Deleted, and to stay all the same. Without our finalizer nobody holds it: it goes when Kubernetes says so.
+ * Checks whether a protected cluster was deleted. Without Porpoise's finalizer, nothing can block the
+ * deletion.
  */
 export function isDeletionBlocked({ metadata, spec }: Cluster): boolean {
   const { deletionTimestamp, finalizers = [] } = metadata;
   return deletionTimestamp !== undefined && spec.deletion.protect && finalizers.includes(FINALIZER);
 }
 
-/**
- * Deleted, and not to go before a backup of it is on record. One that never had a primary has nothing to be
- * kept.
- */
+/** A cluster that never had a primary has no data, and needs no final backup. */
 export function awaitsBackup(cluster: Cluster): boolean {
   const { metadata, spec } = cluster;
   const { deletionTimestamp, finalizers = [], annotations = {} } = metadata;
@@ -37,32 +34,31 @@ export function awaitsBackup(cluster: Cluster): boolean {
   return isAsked && !spec.deletion.protect && spec.deletion.finalBackup && hadPrimary(cluster) && !isDone;
 }
 
-/** Deleted, and run as before for now. */
+/** The cluster was deleted, but is still reconciled as usual. */
 export const isHeldBack = (cluster: Cluster): boolean => isDeletionBlocked(cluster) || awaitsBackup(cluster);
 
-/** Deleted, and to go, now or after its last backup. */
+/** The cluster will be torn down, either now or after its final backup. */
 export const isDeleted = (cluster: Cluster): boolean =>
   cluster.metadata.deletionTimestamp !== undefined && !isDeletionBlocked(cluster);
 
-/** Deleted, and to go now. */
 export const isLeaving = (cluster: Cluster): boolean => isDeleted(cluster) && !awaitsBackup(cluster);
 
 /**
- * Whether volumes and the keys to them have no owner, so that the garbage collector never takes them: those
- * of a cluster whose deletion may be held up, too, whatever `deletion.volumes` says. When it may go they are
- * deleted by name (teardown.ts).
+ * Checks whether the volumes and their password Secrets must have no owner, which keeps the garbage collector
+ * from deleting them. This includes any cluster whose deletion can be deferred, regardless of
+ * `deletion.volumes`. teardown.ts then deletes them explicitly.
  */
 export function keepsData({ spec: { deletion } }: Pick<Cluster, "spec">): boolean {
   return deletion.protect || deletion.finalBackup || deletion.volumes === "retain";
 }
 
-/** What condition Stalled says of a cluster that is spared. */
+/** Returns the message for the Stalled condition and the event. */
 export function deletionBlockedText({ metadata: { name } }: Cluster): string {
   const what = `${name} was deleted though it is protected: nothing of it is removed, it runs on as before.`;
   return `${what} Set spec.deletion.protect: false to let it go.`;
 }
 
-/** Told once: from then on the condition has the sentence. */
+/** Returns the event only until the Stalled condition reports the blocked deletion. */
 export function deletionBlockedEvents(cluster: Cluster): ClusterEvent[] {
   if (!isDeletionBlocked(cluster)) return [];
   const message = deletionBlockedText(cluster);
@@ -71,8 +67,8 @@ export function deletionBlockedEvents(cluster: Cluster): ClusterEvent[] {
 }
 
 /**
- * Keeps the garbage collector from what the cluster owns. @returns true when it was at it: another run makes
- * it anew
+ * Stops the garbage collector from deleting the cluster's dependents. Returns true if it had started, in
+ * which case another reconcile must recreate them.
  */
 export async function callOffCollector(kube: Pick<Kube, "patch">, cluster: Cluster): Promise<boolean> {
   const { finalizers = [], resourceVersion } = cluster.metadata;
