@@ -30,5 +30,5 @@ export function unwritten(instance: ObservedInstance): string | undefined {
   const { dirtyBytes = 0 } = instance.member ?? {};
   if (!isUpgraded(instance) || dirtyBytes <= LITTLE_BYTES) return undefined;
   const mebibytes = Math.round(dirtyBytes / 1024 ** 2);
-  return `${instance.name} to write ${mebibytes} MiB to its disk, lest its mysqld is killed before its upgrade`;
+  return `${instance.name} to flush ${mebibytes} MiB of dirty pages, so that mysqld can shut down cleanly for the upgrade`;
 }

@@ -20,6 +20,6 @@ export async function formerVolumes(
   const claims = await kube.list<KubeObject>({ apiVersion: "v1", kind: "PersistentVolumeClaim", namespace });
   const found = volumesOf(name, claims).map((instance) => names.dataVolume(instance));
   if (found.length === 0) return undefined;
-  const what = `spec.storage.emptyDir: volumes of a former cluster ${name} are there`;
-  return `${what}: ${found.join(", ")}. Choose another name, or delete them.`;
+  const what = `spec.storage.emptyDir: volumes of a previous cluster named ${name} still exist`;
+  return `${what}: ${found.join(", ")}. Choose another name, or delete the volumes.`;
 }

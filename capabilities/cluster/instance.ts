@@ -88,9 +88,9 @@ export function isUpgraded({ pod, target }: Pick<ObservedInstance, "pod" | "targ
 /** Returns a phrase to print after "<name>: ". The agent's report takes precedence over the pod's state. */
 export function doing({ pod, member, refused, fillsFrom }: ObservedInstance): string {
   if (member) return member.phase || member.mysqld;
-  if (!pod && fillsFrom !== undefined) return `is filled from MySQLBackup ${fillsFrom}`;
-  if (!pod) return refused ? `gets no pod: ${refused.message}` : "has no pod yet";
+  if (!pod && fillsFrom !== undefined) return `populating the volume from MySQLBackup ${fillsFrom}`;
+  if (!pod) return refused ? `pod cannot be created: ${refused.message}` : "pod does not exist yet";
   if (pod.trouble) return inTrouble(pod.trouble);
-  if (pod.terminating) return "pod is going down";
-  return pod.phase === "Running" ? "agent does not answer" : `pod is ${pod.phase ?? "Pending"}`;
+  if (pod.terminating) return "pod is terminating";
+  return pod.phase === "Running" ? "agent is not responding" : `pod is ${pod.phase ?? "Pending"}`;
 }

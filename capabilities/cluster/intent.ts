@@ -47,9 +47,11 @@ export function foreignVolumes(
   const foreign = members.filter((member) => isForeign(member, ids));
   const [first] = foreign;
   if (!first) return undefined;
-  const whose = foreign.map((member) => `${names.dataVolume(member.name)} of ${member.clusterId}`).join(", ");
+  const whose = foreign
+    .map((member) => `${names.dataVolume(member.name)} (cluster ID ${member.clusterId})`)
+    .join(", ");
   const keep = `restore Secret ${names.systemSecret(c)} and set annotation ${ANNOTATION.clusterId}=${first.clusterId}`;
-  return `Volumes belong to another cluster than ${clusterId}: ${whose}. To keep their data, ${keep}; else delete them and their pods.`;
+  return `These volumes belong to another cluster: ${whose}. This cluster's ID is ${clusterId}. To keep their data, ${keep}. Otherwise, delete the volumes and their pods.`;
 }
 
 export interface ClusterIds {

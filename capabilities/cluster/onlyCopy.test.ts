@@ -20,16 +20,25 @@ const leaderless = membersFrom(
 const named = (name: string): ObservedInstance => instances.find((one) => one.name === name)!;
 
 test.each<[string, string, readonly [Members, Parameters<typeof neededFor>[2]?], string?]>([
-  ["a replica whose data the others have", "shop-1", [led]],
-  ["the primary", "shop-0", [led], "another instance to lead instead of shop-0"],
-  ["nobody leads", "shop-1", [leaderless], "a primary before shop-1 is taken"],
+  ["allows deleting the pod of a replica whose data the others hold", "shop-1", [led]],
+  ["keeps the primary's pod", "shop-0", [led], "a switchover away from shop-0"],
   [
-    "it has the data from before a restore",
+    "keeps the pod while there is no primary",
+    "shop-1",
+    [leaderless],
+    "a primary to be elected before restarting shop-1",
+  ],
+  [
+    "keeps the pod that holds the pre-restore data",
     "shop-1",
     [led, { name: "back", keptOn: "shop-1" }],
     "MySQLRestore back to be concluded",
   ],
-  ["another has them", "shop-1", [led, { name: "back", keptOn: "shop-2" }]],
+  [
+    "allows deleting the pod if another instance holds the pre-restore data",
+    "shop-1",
+    [led, { name: "back", keptOn: "shop-2" }],
+  ],
 ])("%s", (_, name, others, why) => {
   const found = neededFor(named(name), ...others);
   if (why === undefined) expect(found).toBeUndefined();

@@ -17,13 +17,15 @@ export function neededFor(
   const { name, volumeDeleted, dataInPod } = instance;
   if (volumeDeleted !== true && dataInPod !== true) return undefined;
   if (exchange?.keptOn === name)
-    return `MySQLRestore ${exchange.name} to be concluded: the data from before it are on the volume of ${name}, which is deleted`;
+    return `MySQLRestore ${exchange.name} to be concluded, because the pre-restore data is on the volume of ${name}, which is marked for deletion`;
   if (dataInPod && !isReplaceable(instance, members))
-    return `a person: the data of ${name} are in its pod, and no other instance could give them back. Set spec.instances: 3 until it is done`;
-  const why = dataInPod ? "whose data are in its pod" : "whose volume is deleted and goes with its pod";
-  if (members.leader === undefined) return `a primary before ${name} is taken, ${why}`;
-  if (members.leader.name === name) return `another instance to lead instead of ${name}, ${why}`;
-  return members.mayLose(instance) ? undefined : `a majority of the voters without ${name}, ${why}`;
+    return `manual intervention: ${name} stores its data in an emptyDir volume, and no other instance could restore it. Set spec.instances: 3 until the change is complete`;
+  const why = dataInPod ? "whose data is in an emptyDir volume" : "whose volume will be deleted with its pod";
+  if (members.leader === undefined) return `a primary to be elected before restarting ${name}, ${why}`;
+  if (members.leader.name === name) return `a switchover away from ${name}, ${why}`;
+  return members.mayLose(instance)
+    ? undefined
+    : `enough healthy voters to keep quorum without ${name}, ${why}`;
 }
 
 /** Counts the voters in the spec, because the live count drops briefly while one is unavailable. */

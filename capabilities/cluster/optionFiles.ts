@@ -48,7 +48,7 @@ export const withFileOptions = (cluster: Cluster, { options, told }: FoundOption
 export async function readOptionFiles(
   ports: OptionRules,
   cluster: Cluster,
-): Promise<FoundOptions | { readonly waitsFor: string }> {
+): Promise<FoundOptions | { readonly error: string }> {
   const { configFrom = [] } = cluster.spec;
   if (configFrom.length === 0) return {};
   const found = await Promise.all(configFrom.map((source) => textsOf(ports.kube, cluster, source)));
@@ -57,9 +57,13 @@ export async function readOptionFiles(
   if (missing.length > 0) {
     const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: names.configMap(name) };
     const own = await ports.kube.get<ConfigMap>(ref);
-    if (!own) return { waitsFor: `spec.configFrom: ${missing.join("; ")}. Make it, and the cluster begins.` };
+    if (!own)
+      return {
+        error: `spec.configFrom: ${missing.join("; ")}. The cluster will be created once you add it.`,
+      };
     const options = (parseOptions(own.data?.[FILE_OPTIONS]) ?? {}) as Values;
-    const way = "its options stay as they were. Make it, or take it out of spec.configFrom.";
+    const way =
+      "the options that were last read remain in effect. Add it, or remove it from spec.configFrom.";
     return { options, told: { left: [`${missing.join("; ")}: ${way}`], others: [] } };
   }
   const before = await startedWith(ports.kube, cluster);
@@ -141,7 +145,9 @@ export function judged(
     ...[...refused].map(([{ title, line, name }, why]) => ({ title, line, why: `${name} ${why}` })),
     ...[...kept.keys()].flatMap((name) => {
       const one = placed.get(name);
-      return one ? [{ ...one, why: `${name} is fixed at creation. Make a new cluster.` }] : [];
+      return one
+        ? [{ ...one, why: `${name} cannot be changed after creation. Create a new cluster to change it.` }]
+        : [];
     }),
   ];
   const taken = [...placed.values()].filter((one) => !refused.has(one) && !kept.has(bareOption(one.name)));
@@ -196,7 +202,7 @@ function sentences(
   const titles = [...new Set(lines.map(({ title }) => title))];
   return titles.map((title) => {
     const own = lines.filter((one) => one.title === title).sort((a, b) => a.line - b.line);
-    return `Left out of ${title}: ${own.map(({ line, why }) => `line ${line}: ${why}`).join(" ")}`;
+    return `Ignored in ${title}: ${own.map(({ line, why }) => `line ${line}: ${why}`).join(" ")}`;
   });
 }
 
@@ -208,5 +214,7 @@ function otherGroups({
   readonly others: readonly string[];
 }): string[] {
   if (others.length === 0) return [];
-  return [`${title}: ${others.map((group) => `[${group}]`).join(", ")} is for other programs.`];
+  return [
+    `${title}: ignored ${others.map((group) => `[${group}]`).join(", ")}, which this mysqld does not read.`,
+  ];
 }

@@ -15,7 +15,7 @@ export function podTrouble(pod: Pick<V1Pod, "status">): PodTrouble | undefined {
   const { conditions = [], containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
   const scheduled = conditions.find(({ type }) => type === "PodScheduled");
   if (scheduled?.status === "False")
-    return { reason: "Unschedulable", message: scheduled.message ?? "no node fits" };
+    return { reason: "Unschedulable", message: scheduled.message ?? "no suitable node is available" };
   const waiting = [...initContainerStatuses, ...containerStatuses]
     .map(({ name, state }) => ({ container: name, ...state?.waiting }))
     .find(({ reason }) => reason !== undefined && !PASSING.has(reason));
@@ -26,7 +26,7 @@ export function podTrouble(pod: Pick<V1Pod, "status">): PodTrouble | undefined {
   if (waiting.reason === "CreateContainerConfigError" && /\bsecret\b/i.test(message))
     return {
       ...{ reason: "SecretIncomplete", container },
-      message: `${message}. Make it, and the pod starts by itself.`,
+      message: `${message}. The pod will start automatically once you add it.`,
     };
   const reason = /ImagePull|InvalidImageName|ErrImage/.test(waiting.reason) ? "ImagePull" : waiting.reason;
   return { reason, message, container };

@@ -6,7 +6,7 @@ import { tearDown } from "./teardown";
 import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
 
 const HELD =
-  "shop was deleted though it is protected: nothing of it is removed, it runs on as before. Set spec.deletion.protect: false to let it go.";
+  "Deletion of shop is blocked because the cluster is protected. It continues to run, and nothing has been removed. Set spec.deletion.protect: false to complete the deletion.";
 const PROTECTED: MySQLClusterSpec = { deletion: { protect: true, volumes: "delete" } };
 const CLEANUP = "porpoise.dev/cleanup";
 const DAY_MS = 86_400_000;
@@ -86,7 +86,9 @@ describe("a protected cluster that was deleted", () => {
     await world.run();
     const stalled = world.condition("Stalled");
     expect(stalled.reason).toBe("AgentUnreachable");
-    expect(stalled.message).toMatch(/^No agent answers: .*\. shop was deleted though it is protected/);
+    expect(stalled.message).toMatch(
+      /^No agent is responding.*\. Deletion of shop is blocked because the cluster is protected/,
+    );
     world.serve(VOTERS);
     await world.run();
     expect(world.condition("Stalled").reason).toBe("Protected");

@@ -54,8 +54,8 @@ export function keepsData({ spec: { deletion } }: Pick<Cluster, "spec">): boolea
 
 /** Returns the message for the Stalled condition and the event. */
 export function deletionBlockedText({ metadata: { name } }: Cluster): string {
-  const what = `${name} was deleted though it is protected: nothing of it is removed, it runs on as before.`;
-  return `${what} Set spec.deletion.protect: false to let it go.`;
+  const what = `Deletion of ${name} is blocked because the cluster is protected. It continues to run, and nothing has been removed.`;
+  return `${what} Set spec.deletion.protect: false to complete the deletion.`;
 }
 
 /** Returns the event only until the Stalled condition reports the blocked deletion. */
@@ -63,7 +63,9 @@ export function deletionBlockedEvents(cluster: Cluster): ClusterEvent[] {
   if (!isDeletionBlocked(cluster)) return [];
   const message = deletionBlockedText(cluster);
   const stalled = cluster.status?.conditions?.find(({ type }) => type === "Stalled");
-  return stalled?.message.includes(message) ? [] : [{ reason: "Refused", message }];
+  // Another reason takes precedence over Protected, in which case this same message is appended to its own.
+  const isReported = stalled?.reason === "Protected" || stalled?.message.includes(message);
+  return isReported ? [] : [{ reason: "Refused", message }];
 }
 
 /**
