@@ -1,7 +1,6 @@
 /**
- * The API server refuses to write any one kind of object that a cluster has: a right that is missing, a
- * quota, a webhook, a rule of the schema. Everything else of the cluster goes on, what is to go goes, and the
- * reason stands in its status.
+ * Tests an API server that rejects writes of one kind, because of RBAC, a quota, a webhook or validation. All
+ * other changes and deletions must continue, and the status must give the reason.
  */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
@@ -21,7 +20,7 @@ const REASONS: Readonly<Record<string, Why>> = {
   "a webhook that is away": [500, 'Internal error occurred: failed calling webhook "rules.example.com"'],
 };
 
-/** Writes of one kind are refused, from a moment on. */
+/** Rejects writes of one kind once `refuse` has been called. */
 class World extends PlayedCluster {
   private refused: { readonly kind: string; readonly why: Why } | undefined;
 
@@ -48,7 +47,7 @@ class World extends PlayedCluster {
     this.refused = { kind, why };
   }
 
-  /** What a run throws is for the work queue, which tries again. */
+  /** Ignores errors, which the work queue would retry. */
   async runs(times: number): Promise<void> {
     for (let i = 0; i < times; i++) await this.run().catch(() => undefined);
   }
@@ -60,7 +59,7 @@ const KINDS = [
   ...["StatefulSet", "PodDisruptionBudget", "NetworkPolicy", "PersistentVolumeClaim"],
 ];
 
-test("these are all kinds that a cluster has", async () => {
+test("the rejection cases cover every kind that a cluster owns", async () => {
   const w = new World();
   await w.ready(SPEC);
   const made = [...w.kube.objects.values()].map(({ kind }) => kind);
@@ -70,12 +69,12 @@ test("these are all kinds that a cluster has", async () => {
 
 const cases = KINDS.flatMap((kind) => Object.entries(REASONS).map(([name, why]) => ({ kind, name, why })));
 
-describe.each(cases)("$kind refused by $name", ({ kind, why }) => {
-  test("a cluster that runs: the rest is changed, what is to go goes, and the reason is told once", async () => {
+describe.each(cases)("$kind rejected by $name", ({ kind, why }) => {
+  test("a running cluster still applies other changes and deletions, and reports the reason once", async () => {
     const w = new World();
     await w.ready(SPEC);
     w.refuse(kind, why);
-    // All that is made for it changes, or was deleted by somebody, and the pool goes.
+    // Every owned object is changed or has been deleted, and the pool is removed.
     w.kube.objects.delete("Secret retail/shop-app");
     w.change({ networkPolicy: {}, inheritedMetadata: { labels: { team: "retail" } } });
     w.serve(VOTERS);
@@ -86,28 +85,31 @@ describe.each(cases)("$kind refused by $name", ({ kind, why }) => {
     expect(w.kube.find("StatefulSet retail/shop-eu-0")).toBeUndefined();
     expect(w.kube.find("Service retail/shop-eu")).toBeUndefined();
     expect(w.cluster().status).toMatchObject({ primary: "shop-0", observedGeneration: 2 });
-    if (kind === "PersistentVolumeClaim") return; // Nothing of them changes.
+    if (kind === "PersistentVolumeClaim") return; // The change does not affect volumes.
     expect(w.condition("Stalled").message).toContain(why[1]);
     expect(w.events("Refused")).toHaveLength(1);
   });
 });
 
-test.each(KINDS)("a controller without the right to read any %s says so", async (kind) => {
-  const w = new World();
-  await w.ready(SPEC);
-  const list = w.kube.list.bind(w.kube);
-  w.kube.list = async (query) => {
-    if (query.kind === kind) throw new KubeError(403, `list ${kind}`, "no right to it");
-    return list(query);
-  };
-  await w.runs(2);
-  const isRead = ["Secret", "Service", "StatefulSet", "PersistentVolumeClaim"].includes(kind);
-  if (isRead) expect(w.condition("Stalled").message).toContain(`list ${kind}: no right to it`);
-  expect(w.cluster().status?.primary).toBe("shop-0");
-});
+test.each(KINDS)(
+  "keeps the status and reports any failed read when the controller may not list %s",
+  async (kind) => {
+    const w = new World();
+    await w.ready(SPEC);
+    const list = w.kube.list.bind(w.kube);
+    w.kube.list = async (query) => {
+      if (query.kind === kind) throw new KubeError(403, `list ${kind}`, "no right to it");
+      return list(query);
+    };
+    await w.runs(2);
+    const isRead = ["Secret", "Service", "StatefulSet", "PersistentVolumeClaim"].includes(kind);
+    if (isRead) expect(w.condition("Stalled").message).toContain(`list ${kind}: no right to it`);
+    expect(w.cluster().status?.primary).toBe("shop-0");
+  },
+);
 
-describe.each(KINDS)("a new cluster whose %s is refused", (kind) => {
-  test("says so within a run, and makes what does not depend on it", async () => {
+describe.each(KINDS)("a new cluster whose %s is rejected", (kind) => {
+  test("reports the rejection and creates the objects that do not depend on it", async () => {
     const w = new World();
     w.kube.put(sample(SPEC));
     w.refuse(kind, QUOTA);
@@ -126,7 +128,7 @@ const OPTIONAL: MySQLClusterSpec = {
 };
 
 test.each(["Certificate", "Deployment"])(
-  "a %s that is refused holds up nothing else, and is told",
+  "reports a rejected %s without blocking other changes",
   async (kind) => {
     const w = new World();
     await w.ready();

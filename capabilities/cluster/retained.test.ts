@@ -1,4 +1,4 @@
-/** A cluster made anew over the volumes of a former one; what stays and what goes. */
+/** Tests what a deletion retains, and recreating a cluster over retained volumes. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { isBehind } from "./intent";
@@ -41,7 +41,7 @@ const intents = () => [...agents.intents.values()].flat();
 const lastEvent = () => (kube.all("Event").at(-1) as unknown as { message: string }).message;
 const message = (type: string) => cluster()?.status?.conditions?.find((one) => one.type === type)?.message;
 
-/** Kubernetes' part: a pod and a volume for every StatefulSet, agents that answer. */
+/** Simulates Kubernetes: gives every StatefulSet a pod, a volume and a responding agent. */
 function run(primary?: string): void {
   const labels = (name: string) => ({ "porpoise.dev/cluster": "shop", "porpoise.dev/instance": name });
   for (const { metadata } of kube.all("StatefulSet")) {
@@ -67,7 +67,7 @@ async function make(spec: MySQLCluster["spec"] = {}): Promise<void> {
   await reconcile(ports, KEY);
 }
 
-/** kubectl delete, with the garbage collector's part. */
+/** Simulates `kubectl delete`, including garbage collection. */
 async function remove(): Promise<void> {
   const { metadata } = cluster()!;
   kube.put({ ...cluster()!, metadata: { ...metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
@@ -84,8 +84,8 @@ async function remove(): Promise<void> {
 const removeVolume = (instance: string) =>
   kube.objects.delete(`PersistentVolumeClaim retail/data-${instance}-0`);
 
-describe("over retained volumes", () => {
-  test("the same manifest brings the same cluster: id, passwords, never bootstrapped again", async () => {
+describe("a cluster recreated over retained volumes", () => {
+  test("keeps its ID and passwords, and is not bootstrapped again", async () => {
     await make();
     const [id, before] = [idOf(), passwords()];
     await remove();
@@ -107,7 +107,7 @@ describe("over retained volumes", () => {
       expect(intent).toMatchObject({ clusterId: id, initialised: true, generation: 1, epoch: 1795305600000 });
   });
 
-  test("the app's Secret tells the new CA", async () => {
+  test("publishes the new CA in the application's Secret", async () => {
     await make();
     const former = valueOf(secret("shop-ca"), "ca.crt");
     await remove();
@@ -118,7 +118,7 @@ describe("over retained volumes", () => {
     expect(valueOf(secret("shop-app"), "ca.crt")).toBe(authority);
   });
 
-  test("some volumes are gone: it is the old cluster, and the event says which begin empty", async () => {
+  test("keeps its ID if some volumes are missing, and names them in the event", async () => {
     await make();
     const id = idOf();
     await remove();
@@ -130,7 +130,7 @@ describe("over retained volumes", () => {
     expect(lastEvent()).toContain("over the volumes of shop-0, shop-2. No volume of shop-1: begins empty.");
   });
 
-  test("no volume is left: a new cluster with the old passwords, which is bootstrapped", async () => {
+  test("is bootstrapped with a new ID and the old passwords if no volume remains", async () => {
     await make();
     const [id, before] = [idOf(), passwords()];
     await remove();
@@ -147,7 +147,7 @@ describe("over retained volumes", () => {
     expect(intents().map(({ initialised }) => initialised)).toEqual([false, false, false]);
   });
 
-  test("a volume that is about to go is none", async () => {
+  test("ignores volumes that are being deleted", async () => {
     await make();
     const id = idOf();
     await remove();
@@ -158,7 +158,7 @@ describe("over retained volumes", () => {
     expect(idOf()).not.toBe(id);
   });
 
-  test("a cluster that never had a primary may still be bootstrapped", async () => {
+  test("can still be bootstrapped if it never had a primary", async () => {
     kube.put(sample());
     await reconcile(ports, KEY);
     run();
@@ -170,7 +170,7 @@ describe("over retained volumes", () => {
     expect([idOf(), cluster()?.metadata.annotations?.[INITIALISED]]).toEqual([id, undefined]);
   });
 
-  test("a finalizer taken off by force: a Secret that does not say so counts as that of a cluster with data", async () => {
+  test("is assumed to hold data if the previous finalizer was removed by force", async () => {
     kube.put(sample());
     await reconcile(ports, KEY);
     run("shop-0");
@@ -180,7 +180,7 @@ describe("over retained volumes", () => {
     expect(cluster()?.metadata.annotations?.[INITIALISED]).toBe("true");
   });
 
-  test("a system Secret restored by hand needs no label", async () => {
+  test("finds a manually restored system Secret that has no labels", async () => {
     await make();
     const id = idOf();
     await remove();
@@ -192,7 +192,7 @@ describe("over retained volumes", () => {
   });
 });
 
-describe("whose the Secrets are follows the policy", () => {
+describe("Secret ownership under the deletion policy", () => {
   const owners = () =>
     ["shop-system", "shop-root", "shop-app"].map((name) =>
       secret(name)?.metadata.ownerReferences?.map(({ uid }) => uid),
@@ -200,7 +200,7 @@ describe("whose the Secrets are follows the policy", () => {
   const edit = (volumes: "retain" | "delete") =>
     kube.put({ ...cluster()!, spec: { deletion: { volumes } } } as MySQLCluster);
 
-  test("on a live cluster at the next run, in both directions", async () => {
+  test("follows a policy change in either direction at the next reconcile", async () => {
     await make();
     expect(owners()).toEqual([[], [], []]);
     const { uid = "" } = cluster()!.metadata;
@@ -212,7 +212,7 @@ describe("whose the Secrets are follows the policy", () => {
     expect(owners()).toEqual([[], [], []]);
   });
 
-  test("another's owner reference stays", async () => {
+  test("preserves other owner references", async () => {
     await make();
     const other = { apiVersion: "v1", kind: "ConfigMap", name: "other", uid: "other" };
     const root = secret("shop-root")!;
@@ -224,7 +224,7 @@ describe("whose the Secrets are follows the policy", () => {
     expect(secret("shop-root")?.metadata.ownerReferences).toEqual([other]);
   });
 
-  test("retain written a moment before the deletion: volumes are freed first, Secrets stay", async () => {
+  test("keeps volumes and Secrets when retain is set just before the deletion", async () => {
     await make({ deletion: { volumes: "delete" } });
     const set = { ...kube.find("StatefulSet retail/shop-0")! };
     kube.put({ ...set, metadata: { ...set.metadata, uid: "set-0" } });
@@ -238,13 +238,13 @@ describe("whose the Secrets are follows the policy", () => {
     expect(kube.find("StatefulSet retail/shop-0")).toMatchObject({
       spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain" } },
     });
-    kube.put({ ...claim, metadata: { ...claim.metadata, ownerReferences: [] } }); // Kubernetes let go of it.
+    kube.put({ ...claim, metadata: { ...claim.metadata, ownerReferences: [] } }); // Kubernetes released it.
     await remove();
     expect(secretNames()).toEqual(["shop-app", "shop-root", "shop-system"]);
     expect(kube.all("PersistentVolumeClaim")).toHaveLength(3);
   });
 
-  test("delete leaves neither volumes nor Secrets, also those retained before", async () => {
+  test("deletes all volumes and Secrets with the delete policy, including previously retained ones", async () => {
     await make();
     await remove();
     kube.put(sample({ deletion: { volumes: "delete" } }, SECOND));
@@ -254,7 +254,7 @@ describe("whose the Secrets are follows the policy", () => {
   });
 });
 
-test("volumes of another cluster: the condition says whose they are and what to do; nothing of theirs counts", async () => {
+test("reports volumes of another cluster with a remedy, and ignores their members' state", async () => {
   kube.put(sample());
   await reconcile(ports, KEY);
   run("shop-0");
@@ -271,7 +271,7 @@ test("volumes of another cluster: the condition says whose they are and what to 
   await reconcile(ports, KEY);
   expect(cluster()?.status?.phase).toBe("Failed");
   expect(cluster()?.status?.term).toBeUndefined();
-  expect(cluster()?.metadata.annotations?.[INITIALISED]).toBeUndefined(); // With new volumes it can begin.
+  expect(cluster()?.metadata.annotations?.[INITIALISED]).toBeUndefined(); // New volumes can be bootstrapped.
 });
 
 test.each([
@@ -280,6 +280,6 @@ test.each([
   { what: "none yet", held: { generation: 0 }, behind: true },
   { what: "the same", held: { epoch: 2, generation: 3 }, behind: false },
   { what: "the same, of an agent that knows no epochs", held: { generation: 3 }, behind: false },
-])("a member that holds $what: behind = $behind", ({ held, behind }) => {
+])("hasOutdatedIntent is $behind for a member with $what", ({ held, behind }) => {
   expect(isBehind(held, { epoch: 2, generation: 3 })).toBe(behind);
 });

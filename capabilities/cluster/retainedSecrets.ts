@@ -1,7 +1,6 @@
 /**
- * The keys to the data live as long as the data. While volumes are to stay, the Secrets with the passwords
- * that lie in them, and the cluster's id, stay too: without an owner, lest Kubernetes' garbage collector
- * takes them. Pure.
+ * The Secrets that hold the passwords and the cluster ID must live as long as the data. While volumes are to
+ * be retained, these Secrets have no owner, so that the garbage collector leaves them alone.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
 import { names, ordinalOf } from "../../api/kinds/names";
@@ -11,18 +10,17 @@ import { keepsData } from "./protection";
 
 type Annotations = Readonly<Record<string, string | null>>;
 
-/** Names of the Secrets without which a volume of cluster `c` cannot be opened. */
+/** Returns the Secrets that are needed to use the cluster's volumes. */
 export function keySecrets(c: string): readonly string[] {
   return [names.systemSecret(c), names.rootSecret(c), names.appSecret(c)];
 }
 
-/** The owners a new Secret of this cluster is to have. */
 export function ownersOf(cluster: Pick<Cluster, "metadata" | "spec">, secret: string): OwnerReference[] {
   const isKept = keepsData(cluster) && keySecrets(cluster.metadata.name).includes(secret);
   return isKept ? [] : [ownerOf(cluster)];
 }
 
-/** The stored Secret's owners as they are to be, those of others kept; undefined when they are so already. */
+/** Returns the Secret's desired owners, including unrelated ones, or undefined if they are up to date. */
 export function ownersChange(cluster: Cluster, { metadata }: KubeObject): OwnerReference[] | undefined {
   const { ownerReferences = [], name } = metadata;
   const isOurs = (owner: OwnerReference) =>
@@ -34,9 +32,9 @@ export function ownersChange(cluster: Cluster, { metadata }: KubeObject): OwnerR
 }
 
 /**
- * What `<c>-system` is still to say of the cluster: its id, and whether it ever had a primary. "false" is
- * only said at the end (`final`): a Secret that says nothing of it belongs, for all we know, to a cluster
- * that holds data.
+ * Returns the annotations to update on `<c>-system`: the cluster ID, and whether there has ever been a
+ * primary. "false" is written only at teardown (`final`). Without the annotation, the cluster is assumed to
+ * hold data.
  */
 export function identityChange(
   { metadata: { annotations = {} } }: KubeObject,
@@ -65,14 +63,12 @@ export function identityChange(
   };
 }
 
-/** Ids as an annotation joins them. */
+/** Parses a comma-separated annotation. */
 export function parseIds(text: string | undefined): readonly string[] {
   return (text ?? "").split(",").filter((id) => id !== "");
 }
 
-/**
- * Instances of cluster `c` whose data volume is among the claims and not about to go, in the claims' order.
- */
+/** Ignores claims that are being deleted. The result is in the order of `claims`. */
 export function volumesOf(c: string, claims: readonly KubeObject[]): string[] {
   return claims.flatMap(({ metadata: { name, deletionTimestamp } }) => {
     const instance = /^data-(.+)-0$/.exec(name)?.[1];

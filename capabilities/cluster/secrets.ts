@@ -1,4 +1,4 @@
-/** Secrets that are made once; what they hold is never made anew. */
+/** Reads and creates a cluster's Secrets. The values of an existing Secret are never regenerated here. */
 import { LABEL, clusterLabels, lackingUnpruned } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { secretNames } from "../../api/kinds/names";
@@ -9,19 +9,19 @@ import type { Cluster } from "./cluster";
 import type { Kube } from "../../kube/port";
 import { errorText as messageOf } from "../../api/kinds/errorText";
 
-/** Of a run's context what Secrets are made with. */
+/** The part of the reconcile context that is needed to create Secrets. */
 export interface SecretsContext {
   readonly cluster: Cluster;
   readonly name: string;
   readonly namespace: string;
-  /** A primary was seen once. */
+  /** The cluster has had a primary. */
   readonly initialised: boolean;
-  /** The cluster's Secrets by name, as they were when the run began. */
+  /** The cluster's Secrets by name, as read at the start of the reconcile. */
   readonly secrets: ReadonlyMap<string, Secret>;
   readonly kube: Pick<Kube, "create" | "get">;
 }
 
-/** For the features that make some of them. */
+/** Shared by the reconcilers that create Secrets. */
 export const SECRETS: Right = {
   apiVersion: "v1",
   kinds: ["Secret"],
@@ -30,12 +30,12 @@ export const SECRETS: Right = {
 };
 
 /**
- * Anybody who makes Secrets may give them the cluster's label: so many are read at once, the others by their
- * names.
+ * Anyone who can create Secrets can give them the cluster's label, so the list is bounded. Beyond the limit,
+ * Secrets are read by name.
  */
 const LABELLED_MAX = 20;
 
-/** The cluster's own Secrets that bear its label, by name. */
+/** Returns the Secrets that have both one of the cluster's Secret names and its label. */
 export async function readSecrets(
   kube: Pick<Kube, "get" | "list">,
   { metadata: { name, namespace } }: Pick<MySQLCluster, "metadata">,
@@ -60,12 +60,12 @@ export const readSecret = (
   name: string,
 ): Promise<Secret | undefined> => kube.get<Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
 
-/** A value of the Secret as text; "" when it is not there. */
+/** Returns "" if the Secret or the key is missing. */
 export function valueOf(secret: Secret | undefined, key: string): string {
   return Buffer.from(secret?.data?.[key] ?? "", "base64").toString();
 }
 
-/** The object to create or apply; values in clear. */
+/** `values` are plaintext, and are Base64-encoded here. */
 export function secretObject(
   { cluster, name: c, namespace }: Pick<SecretsContext, "cluster" | "name" | "namespace">,
   name: string,
@@ -91,8 +91,8 @@ export function secretObject(
 }
 
 /**
- * The stored Secret, made with `values` when there is none. Two controllers at the same time: the first one
- * wins, the other reads what it made.
+ * Returns the stored Secret, creating it from `values` if necessary. If two controllers race, the loser reads
+ * the winner's Secret.
  */
 export async function ensureSecret(
   context: SecretsContext,
@@ -104,8 +104,8 @@ export async function ensureSecret(
   if (own) return own;
   const { kube, namespace, initialised } = context;
   const read = () => readSecret(kube, namespace, name);
-  // A cluster that ran has all of them: what is not known as its own is the user's, and is not tried to be
-  // made each time.
+  // An initialised cluster has all its Secrets, so an unlisted one is probably supplied by the user. Reading
+  // it first avoids a failed create on every reconcile.
   const known = initialised ? await read() : undefined;
   if (known) return known;
   const made = secretObject(context, name, await values(), annotations);
@@ -116,8 +116,8 @@ export async function ensureSecret(
 }
 
 /**
- * All of them, as Promise.all, but one that is refused does not hide the others: the status names each, and
- * not by who was answered first. @throws AggregateError
+ * Like Promise.all, but throws an AggregateError with every failure in input order, so that the status names
+ * all of them consistently.
  */
 export async function together<T extends readonly unknown[] | []>(
   work: T,
@@ -129,24 +129,21 @@ export async function together<T extends readonly unknown[] | []>(
 }
 
 export interface SecretChange {
-  /** The whole list. */
+  /** Replaces the whole list. */
   readonly ownerReferences?: readonly OwnerReference[];
-  /** null removes one. */
+  /** A null value removes the annotation. */
   readonly annotations?: Readonly<Record<string, string | null>>;
-  /** Base64. */
+  /** Base64-encoded values. */
   readonly data?: Readonly<Record<string, string>>;
 }
 
-/**
- * Changes a stored Secret; nothing is sent when there is nothing to change. @throws KubeError 409 on a lost
- * race.
- */
+/** Sends no request if nothing changes. Throws a KubeError with status 409 on a concurrent write. */
 export async function changeSecret(kube: Kube, secret: Secret, change: SecretChange): Promise<void> {
   const { ownerReferences, data } = change;
   const kept = lackingUnpruned({ ...secret.metadata, ...(ownerReferences && { ownerReferences }) });
   const annotations = kept || change.annotations ? { ...kept, ...change.annotations } : undefined;
   if (!ownerReferences && !annotations && !data) return;
-  const { resourceVersion } = secret.metadata; // A list is replaced whole: a lost race must be an error.
+  const { resourceVersion } = secret.metadata; // Lists are replaced, so a concurrent write must conflict.
   const metadata = {
     resourceVersion,
     ...(ownerReferences && { ownerReferences }),

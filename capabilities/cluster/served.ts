@@ -1,7 +1,6 @@
 /**
- * Whether anybody ever led the cluster, though its object does not say so yet: the controller may have been
- * away while it was founded. Volumes would tell that later; where the data are in the pods, a second founding
- * would put an empty cluster in the place of one with data.
+ * Detects that an emptyDir cluster had a primary while the controller was down. No volume records that, and a
+ * second bootstrap would replace a cluster that has data with an empty one.
  */
 import { ANNOTATION } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -10,7 +9,7 @@ import { isInPods } from "../../api/kinds/podData";
 import type { KubeObject } from "../../kube/objects";
 import type { Kube } from "../../kube/port";
 
-/** By the slice that a leader writes before clients reach it. */
+/** Checks the EndpointSlice that a primary writes before clients can reach it. */
 export async function hasServed(
   kube: Pick<Kube, "get">,
   { metadata: { name, namespace }, spec }: Pick<MySQLCluster, "metadata" | "spec">,

@@ -5,19 +5,21 @@ import { PART_IMAGES, readImages, type Images } from "../../api/mysql/images";
 import { PACKAGES_FOLDER, UNPACKED_FOLDER, type ProgramPackage } from "../../api/wire/packages";
 import type { AgentBundle } from "../../agentClient/agents";
 
-/** What the controller's Deployment decides; read once, at start. */
+/** The controller's settings, which are read from its environment at startup. */
 export interface Settings {
   readonly images: Images;
-  /** Of MySQL's images, where a cluster has taken one from elsewhere (api/mysql/catalog.ts). */
+  /**
+   * The repository of the MySQL images, set if a cluster uses an image from elsewhere (api/mysql/catalog.ts).
+   */
   readonly engineRepository?: string;
   readonly clusterDomain: string;
-  /** Nobody has named images of MySQL: clusters keep theirs (run/keptEngine.ts). */
+  /** No MySQL image repository is configured, so existing clusters keep theirs (run/pinnedRepository.ts). */
   readonly keepsEngine?: boolean;
-  /** Our programs, where no image of ours has them; absent = one has. */
+  /** Porpoise's code packages. Present only if the installation has no Porpoise image. */
   readonly packages?: readonly ProgramPackage[];
 }
 
-/** From the container's environment, with the defaults of the sandbox. */
+/** The defaults suit the sandbox. */
 export function readSettings(environment: Readonly<Record<string, string | undefined>>): Settings {
   const images = readImages(environment);
   return {
@@ -28,7 +30,7 @@ export function readSettings(environment: Readonly<Record<string, string | undef
   };
 }
 
-/** Those that the controller's pod has from its installation. @throws when there are none */
+/** Reads the packages that are mounted in the controller's pod. Throws if one is missing. */
 function readPackages(): readonly ProgramPackage[] {
   const files = readdirSync(PACKAGES_FOLDER).sort();
   return (["agent", "backup"] as const).map((name) => {
@@ -42,10 +44,10 @@ function readPackages(): readonly ProgramPackage[] {
 
 export const readPiece = (file: string): Buffer => readFileSync(join(PACKAGES_FOLDER, file));
 
-/** The agent that pods get: in our image, or unpacked beside the module. */
+/** The agent bundle is either in the Porpoise image or unpacked alongside the module. */
 const BUNDLES = { image: "/porpoise/agent.js", packages: `${UNPACKED_FOLDER}/agent.js` } as const;
 
-/** The agent of this release; undefined where there is none (a controller that runs outside its image). */
+/** Returns undefined if there is no bundle, as when the controller runs outside its image. */
 export function readBundle(
   environment: Readonly<Record<string, string | undefined>>,
 ): AgentBundle | undefined {
@@ -60,10 +62,7 @@ export function readBundle(
   }
 }
 
-/**
- * PORPOISE_WATCH_LIMIT_SECONDS, PORPOISE_SWEEP_LIMIT_SECONDS: when the liveness probe gives up; for tests and
- * tuning.
- */
+/** Reads overrides for the liveness probe's time limits, which are meant for tests and tuning. */
 export function readLimits(environment: Readonly<Record<string, string | undefined>>): {
   readonly watchMs?: number;
   readonly sweepMs?: number;

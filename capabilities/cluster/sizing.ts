@@ -1,74 +1,72 @@
 /**
- * CPU and memory of a pod that runs: what its container has, which is Kubernetes' word in the pod's status
- * and not in its spec, and whether it comes to what is wanted without a restart. Pure.
+ * Decides whether a running pod's CPU and memory can be resized in place. The actual resources come from the
+ * pod's status, not its spec.
  *
- * A pod bears the revision that it was made with. One that was resized is of the wanted revision when all
- * else is as it was made: so its StatefulSet notes what it had at first.
+ * A pod keeps the revision annotation that it was created with. A resized pod counts as up to date if nothing
+ * else has changed, so its StatefulSet records the pod's original resources.
  */
 import type { V1ResourceRequirements } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { isInPlace, isSameSize, memoryIn, type Resources } from "../../api/plan/resize";
 import type { Pod, StatefulSet } from "../../kube/objects";
 
-/** On the StatefulSet, as JSON. */
+/** Stored as JSON in an annotation of the StatefulSet. */
 export interface ResizeNote {
-  /** UID of the pod that it is about. */
+  /** The pod's UID. */
   readonly pod: string;
-  /** What its container was made with. */
+  /** The resources that the container was created with. */
   readonly made: Resources;
-  /** What it is to become. */
+  /** The target revision. */
   readonly revision: string;
-  /** When that, or its present step, began; RFC 3339. */
+  /** When the resize or its current step started (RFC 3339). */
   readonly since: string;
-  /** Why it does not come about in place: the pod is restarted instead. */
+  /** Why the resize failed. The pod is restarted instead. */
   readonly failed?: string;
-  /** It has come about. What somebody else changes from then on (a VerticalPodAutoscaler) is his. */
+  /** The resize is complete. Later changes by others, such as a VerticalPodAutoscaler, are left alone. */
   readonly done?: true;
 }
 
-/** A resize that is due or under way. */
+/** A resize from `has` to `to` that is due or in progress. */
 export interface Sizing {
   readonly has: Resources;
   readonly to: V1ResourceRequirements;
-  /** Kubernetes was told. */
+  /** The pod's spec already requests the new size. */
   readonly isAsked: boolean;
-  /** Kubernetes' own words about it. */
+  /** The pod's resize condition. */
   readonly said: { readonly reason: string; readonly message: string } | undefined;
   readonly note: ResizeNote | undefined;
   readonly made: Resources;
 }
 
-/** What of that concerns an instance's pod. */
 export interface PodSizing {
-  /** In place of the one that the pod bears. */
+  /** Overrides the pod's revision annotation. */
   readonly revision?: string;
   readonly sizing?: Sizing;
-  /** Why it is restarted after all. */
+  /** Why the pod must be restarted instead. */
   readonly resizeFailed?: string;
 }
 
 interface SizingInput {
   readonly pod: Pod | undefined;
   readonly existing: StatefulSet | undefined;
-  /** The wanted one. */
+  /** The desired revision. */
   readonly revision: string;
   readonly wanted: V1ResourceRequirements;
-  /** The wanted revision, had the spec these resources. */
+  /** Computes the revision that the spec would have with these resources. */
   revisionWith(resources: Resources): string;
 }
 
 const CONTAINER = "mysql";
 
-/** What the container really has; undefined = Kubernetes does not say, or the pod does not run. */
+/** Returns undefined if the pod is not running or Kubernetes does not report its resources. */
 export function sizeOf({ status }: Pick<Pod, "status">): Resources | undefined {
   return status?.containerStatuses?.find(({ name }) => name === CONTAINER)?.resources;
 }
 
-/** What Kubernetes was told to give it. */
 export const askedSize = ({ spec }: Pick<Pod, "spec">): Resources | undefined =>
   spec?.containers?.find(({ name }) => name === CONTAINER)?.resources;
 
-/** What is noted of this very pod. */
+/** Ignores a record that belongs to an earlier pod. */
 export function noteOf(existing: StatefulSet | undefined, uid: string | undefined): ResizeNote | undefined {
   try {
     const note = JSON.parse(existing?.metadata.annotations?.[ANNOTATION.resize] ?? "{}") as ResizeNote;
@@ -88,7 +86,7 @@ export function sizingOf(input: SizingInput): PodSizing {
 
 interface Found {
   readonly pod: Pod;
-  /** The revision that it was made with. */
+  /** The revision that the pod was created with. */
   readonly own: string;
   readonly note: ResizeNote | undefined;
 }
@@ -101,7 +99,7 @@ function sizingBy(input: SizingInput, { pod, own, note }: Found): PodSizing {
   if (!asked || !to) return {};
   if (note?.done === true && note.revision === revision) return { revision };
   const has = withDisk(sizeOf(pod), asked);
-  // A resized pod whose kubelet says nothing for a moment is none that must be restarted.
+  // A resized pod must not be restarted just because its kubelet briefly reports no resources.
   if (!has) return note ? { revision } : {};
   const sizing = { has, to, made, isAsked: isSameSize(asked, to), said: saidOf(pod), note };
   if (isDone(sizing)) return { revision, ...(note && { sizing }) };
@@ -110,7 +108,7 @@ function sizingBy(input: SizingInput, { pod, own, note }: Found): PodSizing {
 
 const DISK = "ephemeral-storage";
 
-/** Of the node's own disk a container has what its pod was made with: its status need not say so. */
+/** Ephemeral storage cannot be resized and may be missing from the status, so it is taken from the spec. */
 function withDisk(has: Resources | undefined, { requests, limits }: Resources): Resources | undefined {
   if (!has) return undefined;
   return {
@@ -119,22 +117,25 @@ function withDisk(has: Resources | undefined, { requests, limits }: Resources): 
   };
 }
 
-/** Kubernetes has given it. */
 export const isDone = ({ has, to, isAsked }: Sizing): boolean => isAsked && isSameSize(has, to);
 
 const revisionOn = ({ metadata }: Pod): string | undefined => metadata.annotations?.[ANNOTATION.revision];
 
-/** In place, unless Kubernetes does not do that, or has not done it. */
+/** Resizes in place, unless Kubernetes does not support the change or an attempt has failed. */
 function waysOf(sizing: Sizing, revision: string): Pick<PodSizing, "sizing" | "resizeFailed"> {
   const { has, to, note } = sizing;
   if (note?.revision === revision && note.failed !== undefined) return { resizeFailed: note.failed };
   return isInPlace(has, to) ? { sizing } : {};
 }
 
-/** One that was resized and is to become again what it was made as bears the wanted revision already. */
+/**
+ * A resized pod that must return to its original size already has the desired revision, so a suffix is added.
+ */
 const outdated = (own: string, revision: string): string => (own === revision ? `${own} resized` : own);
 
-/** The resources of a spec from which a container has these: a LimitRange may have added limits. */
+/**
+ * Lists the specs that could have produced these resources, given that a LimitRange may have added limits.
+ */
 const specsOf = ({ requests, limits }: Resources): readonly Resources[] => [
   { requests, ...(limits && { limits }) },
   { requests },
@@ -142,8 +143,8 @@ const specsOf = ({ requests, limits }: Resources): readonly Resources[] => [
 ];
 
 /**
- * What the container is to have, with limits that are not the spec's; undefined = more than that is not as
- * the pod was made.
+ * Returns the desired resources, including limits added by a LimitRange, or undefined if anything other than
+ * resources has changed.
  */
 function wantedSize(
   { wanted, revisionWith }: SizingInput,
@@ -157,7 +158,7 @@ function wantedSize(
   return { ...wanted, ...(Object.keys(limits).length > 0 && { limits }) };
 }
 
-/** Conditions of a pod whose resize is not done, since Kubernetes 1.33. */
+/** Since Kubernetes 1.33, these pod conditions indicate an incomplete resize. */
 const CONDITIONS = ["PodResizePending", "PodResizeInProgress"];
 
 function saidOf({ status }: Pod): Sizing["said"] {
@@ -167,7 +168,7 @@ function saidOf({ status }: Pod): Sizing["said"] {
   return found && { reason: found.reason ?? "", message: found.message ?? "" };
 }
 
-/** Bytes that mysqld may count on: of a container that gets less in place, what it will have. */
+/** Returns the memory that mysqld can rely on. For a container that is shrinking, this is the future size. */
 export function memoryFor(sizing: Sizing | undefined, presentBytes: number): number {
   const then = sizing && memoryIn(sizing.to);
   return then === undefined ? presentBytes : Math.min(then, presentBytes);

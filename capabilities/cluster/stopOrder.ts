@@ -1,6 +1,6 @@
 /**
- * The order in which the pods of a cluster that is to be stopped go: the leader closes, lets waiting commits
- * end and hands over to nobody; then the pods go, the one that led last, each with a clean shutdown. Pure.
+ * The order in which a cluster is stopped. The primary stops accepting writes and finishes pending commits,
+ * without a switchover. The pods then shut down cleanly, with the former primary last.
  */
 import { names } from "../../api/kinds/names";
 import { planOf, stepOf } from "../../api/plan/plan";
@@ -17,12 +17,14 @@ export type StopStep =
   | { readonly do: "takeDown"; readonly instances: readonly string[]; readonly waitsFor: string };
 
 /**
- * A leader that has not closed by then (an older agent, commits that nobody acknowledges) is taken down all
- * the same.
+ * After this time the primary is stopped even if it is still open, as happens with an older agent or
+ * unacknowledged commits.
  */
 const CLOSING_MAX_MS = 30_000;
 
-/** What the agents were told, and whether the leader has had time enough to act on it. */
+/**
+ * The version of the intent that requests the stop, and whether the primary's time to act on it has expired.
+ */
 export interface StopWord {
   readonly epoch: number;
   readonly generation: number;
@@ -36,7 +38,7 @@ export function wordOf(cluster: Cluster, now: Date): StopWord {
   return { epoch: epochOf(cluster), generation, overdue: sinceMs > CLOSING_MAX_MS };
 }
 
-/** The next step, in the order that admission announces. Pure; asked for anew in each run. */
+/** Returns the next step, in the order that admission announces. Called on every reconcile. */
 export function decideStop(instances: readonly ObservedInstance[], word: StopWord): StopStep {
   const up = instances.filter(isUp);
   const kept = heldBy(up);
@@ -47,7 +49,7 @@ export function decideStop(instances: readonly ObservedInstance[], word: StopWor
   const open = voting.find(({ member }) => leads(member));
   const waves = wavesOf(instances, (open ?? lastLeader(voting))?.name);
   const at = waves.findIndex((wave) => wave.some(isUp));
-  // Who does not answer is as good as down: a pod on a lost node never ends.
+  // An unresponsive member counts as stopped, because a pod on a lost node never terminates.
   const closing = waves.slice(0, at).flatMap((wave) => wave.filter(({ member }) => member !== undefined));
   if (closing.length > 0) return wait(`${closing.map(({ name }) => name).join(", ")} to go down`);
   const next = (waves[at] ?? []).filter(isUp);
@@ -61,8 +63,8 @@ export function decideStop(instances: readonly ObservedInstance[], word: StopWor
 }
 
 /**
- * Why the pods stay up though the cluster is to be stopped, as the end of a sentence "waits for": admission
- * refuses such a stop, but a volume can be deleted a moment later.
+ * Returns a `waitsFor` phrase if stopping the cluster would lose data. Admission rejects such a stop, but a
+ * volume can be deleted just afterwards.
  */
 export function heldBy(instances: readonly ObservedInstance[]): string | undefined {
   if (instances.some(({ dataInPod }) => dataInPod === true))
@@ -74,7 +76,7 @@ export function heldBy(instances: readonly ObservedInstance[]): string | undefin
 
 const isUp = ({ replicas = 0 }: ObservedInstance): boolean => replicas > 0;
 
-/** Who goes down together, in order: by the plan that admission prints (api/plan/plan.ts). */
+/** Groups the members that stop together, using the plan that admission prints (api/plan/plan.ts). */
 function wavesOf(
   instances: readonly ObservedInstance[],
   leader: string | undefined,

@@ -1,9 +1,9 @@
 /**
- * Deleting a cluster. Kubernetes' garbage collector removes what the cluster owns; here goes what it does not
- * own: the data EndpointSlices (the agents write them and know no UID) and, by policy, the volumes with their
- * keys, which else are made sure to stay. Level-triggered: each run does the next step that is still to be
- * done, the last one releases the object. Of a protected cluster nothing is removed, whoever asks
- * (protection.ts).
+ * Tears down a deleted cluster. The garbage collector removes the objects that the cluster owns. This file
+ * handles the rest: the EndpointSlices, which agents write without knowing the owner's UID, and the volumes
+ * and password Secrets, which are deleted or retained according to the policy. Each reconcile performs the
+ * next step, and the last removes the finalizer. A protected cluster is never torn down
+ * (deletionProtection.ts).
  */
 import { ANNOTATION, FINALIZER, LABEL } from "../../api/kinds/labels";
 import { names } from "../../api/kinds/names";
@@ -15,10 +15,10 @@ import { type KubeObject, refOf, type Secret } from "../../kube/objects";
 import { changeSecret, readSecrets } from "./secrets";
 import type { Kube } from "../../kube/port";
 
-/** A pod on a lost node never ends by itself; the rest of the cluster must not wait for it for ever. */
+/** A pod on a lost node never terminates, and must not block the teardown forever. */
 const PODS_WAIT_MAX_MS = 180_000;
 
-/** One step. @returns whether nothing is left to be done: the object is released, or is not to be. */
+/** Performs one step. Returns true if the teardown is complete or must not happen. */
 export async function tearDown(kube: Kube, cluster: Cluster, now: Date): Promise<boolean> {
   const { name, namespace, finalizers = [], resourceVersion } = cluster.metadata;
   if (!finalizers.includes(FINALIZER) || isHeldBack(cluster)) return true;
@@ -34,7 +34,7 @@ export async function tearDown(kube: Kube, cluster: Cluster, now: Date): Promise
   await Promise.all(sets.map((set) => kube.delete(refOf(set))));
   const pods = await kube.list<KubeObject>({ apiVersion: "v1", kind: "Pod", namespace, labels });
   const waitedMs = now.getTime() - begunMs(cluster);
-  // A leader that goes down publishes once more: slices removed before that would come back.
+  // A primary publishes once more as it shuts down, which would recreate slices that were deleted earlier.
   if (sets.length + pods.length > 0 && waitedMs < PODS_WAIT_MAX_MS) return false;
   await removeSlices(kube, cluster);
   if (isKept) {
@@ -47,8 +47,8 @@ export async function tearDown(kube: Kube, cluster: Cluster, now: Date): Promise
 }
 
 /**
- * Since when it may go, ms since 1970. One that was protected was deleted long before: condition Stalled said
- * so until the protection was taken away.
+ * Returns when the teardown became possible, in Unix ms. A protected cluster may have been deleted long ago,
+ * so the time at which Stalled became False also counts.
  */
 function begunMs({ metadata: { deletionTimestamp = "" }, status }: Cluster): number {
   const stalled = status?.conditions?.find(({ type }) => type === "Stalled");
@@ -56,7 +56,7 @@ function begunMs({ metadata: { deletionTimestamp = "" }, status }: Cluster): num
   return Math.max(Date.parse(deletionTimestamp), ...freed);
 }
 
-/** The data EndpointSlices, which the agents label: nobody is there to be reached. */
+/** Deletes the EndpointSlices that the agents have published. */
 export async function removeSlices(
   kube: Kube,
   { metadata: { name, namespace } }: Pick<Cluster, "metadata">,
@@ -66,7 +66,7 @@ export async function removeSlices(
   await Promise.all(labelled.map((slice) => kube.delete(refOf(slice))));
 }
 
-/** No owner, and the word of what they open: whoever makes the cluster anew needs both. */
+/** Orphans the Secrets and records the cluster's identity on them, so that the cluster can be recreated. */
 async function keepKeys(kube: Kube, cluster: Cluster): Promise<void> {
   const { annotations: known, name } = cluster.metadata;
   const clusterId = known?.[ANNOTATION.clusterId] ?? cluster.status?.clusterId;
@@ -80,8 +80,8 @@ async function keepKeys(kube: Kube, cluster: Cluster): Promise<void> {
 }
 
 /**
- * The keys last: without them what is left could not be opened. Also volumes of instances that are gone: a
- * StatefulSet's own policy removes only its present ones. @returns how many volumes are still there.
+ * Deletes the Secrets last, because remaining volumes would be unusable without them. Includes the volumes of
+ * removed instances, which no StatefulSet's retention policy covers. Returns the number of remaining volumes.
  */
 async function removeData(kube: Kube, cluster: Cluster): Promise<number> {
   await Promise.all((await listClaims(kube, cluster)).map((claim) => kube.delete(refOf(claim))));

@@ -1,4 +1,6 @@
-/** A GitOps tool that deletes what git does not have finds nothing of a cluster to delete. */
+/**
+ * Tests that a GitOps tool that prunes objects missing from Git deletes nothing that belongs to a cluster.
+ */
 import { beforeEach, expect, test } from "vitest";
 import type { KubeObject } from "../../kube/objects";
 import { PlayedCluster } from "../../testkit/controller/playedCluster";
@@ -11,7 +13,7 @@ beforeEach(() => {
   w = new PlayedCluster();
 });
 
-/** Argo CD's rule where it tracks by label: no owner, and the label that it gives its own objects. */
+/** With label tracking, Argo CD prunes objects that have its label and no owner. */
 function prunable(): readonly string[] {
   const isTaken = ({ metadata }: KubeObject): boolean =>
     (metadata.ownerReferences ?? []).length === 0 &&
@@ -22,12 +24,15 @@ function prunable(): readonly string[] {
     .map(({ kind, metadata }) => `${kind} ${metadata.name}`);
 }
 
-test.each(["retain", "delete"] as const)("with deletion.volumes: %s", async (volumes) => {
-  await w.ready({ deletion: { volumes }, readReplicas: [{ name: "eu" }], networkPolicy: {} });
-  expect(prunable()).toEqual([]);
-});
+test.each(["retain", "delete"] as const)(
+  "leaves nothing for Argo CD to prune with deletion.volumes: %s",
+  async (volumes) => {
+    await w.ready({ deletion: { volumes }, readReplicas: [{ name: "eu" }], networkPolicy: {} });
+    expect(prunable()).toEqual([]);
+  },
+);
 
-test("objects of an earlier release are mended, no pod is restarted, and another word there stays", async () => {
+test("annotates objects from an earlier release without restarting pods or overwriting existing values", async () => {
   await w.ready();
   const kept = [...w.kube.all("Secret"), ...w.kube.all("PersistentVolumeClaim")];
   for (const object of kept) {

@@ -1,4 +1,4 @@
-/** Volumes that are to outlive their StatefulSet. */
+/** Protects volumes that must outlive their StatefulSet. */
 import { lackingUnpruned } from "../../api/kinds/labels";
 import { refOf, type KubeObject } from "../../kube/objects";
 import type { Kube } from "../../kube/port";
@@ -8,9 +8,9 @@ export interface OwningSet extends KubeObject {
 }
 
 /**
- * With spec.deletion.volumes "delete", or until a moment ago, the StatefulSets own their volumes. @returns
- * true while Kubernetes has not yet let go of one of `claims`: to delete the StatefulSets then would take the
- * volumes with them.
+ * StatefulSets own their volumes while `spec.deletion.volumes` is "delete", and briefly afterwards. Returns
+ * true until Kubernetes has released all `claims`. Deleting the StatefulSets before then would delete the
+ * volumes.
  */
 export async function freeVolumes(
   kube: Kube,
@@ -23,13 +23,13 @@ export async function freeVolumes(
   );
   await Promise.all(owning.map((set) => kube.patch(refOf(set), { spec })));
   const uids = new Set(sets.map(({ metadata }) => metadata.uid));
-  if (owning.length > 0) return true; // It may be writing its name on a volume at this moment.
+  if (owning.length > 0) return true; // Kubernetes may be adding an owner reference right now.
   return claims.some(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uids.has(uid)));
 }
 
 /**
- * Says on volumes without an owner that GitOps tools are to leave them. Not in the StatefulSets' templates:
- * those of existing ones cannot change, and volumes that exist need it most.
+ * Annotates ownerless volumes so that GitOps tools do not prune them. The claim templates cannot do this,
+ * because they are immutable and do not affect existing volumes.
  */
 export async function forbidPruning(kube: Pick<Kube, "patch">, claims: readonly KubeObject[]): Promise<void> {
   const patches = claims.flatMap((claim) => {

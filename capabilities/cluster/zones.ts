@@ -1,11 +1,10 @@
-/** `spec.failover.zones` for the agents: who is where. Pure. */
 import type { Intent } from "../../api/wire/intent";
 import type { Cluster } from "./cluster";
 import type { ObservedInstance } from "./instance";
 
 /**
- * An instance whose pod is away is where it was last: writes wait for its return, and must not go on because
- * nobody remembers where it belongs.
+ * Maps members to zones for `spec.failover.zones`. A member without a pod keeps its last known zone, so that
+ * writes wait for its return instead of continuing because its zone was forgotten.
  */
 export function zonesIn(
   { spec, status }: Cluster,

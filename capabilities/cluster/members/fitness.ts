@@ -1,10 +1,10 @@
-/** Whether a member can be counted on, and whether the cluster can do without it. Pure. */
+/** Decides whether a member is healthy, and whether the cluster can do without it. */
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { doing, type ObservedInstance } from "../instance";
 import { inTerm } from "./leadership";
 import { knowsVoteOf } from "./votes";
 
-/** What it lacks to serve, to vote and to be close to the leader; undefined = nothing. */
+/** Returns why the member is not ready, voting and caught up, as a phrase to print after "<name>: ". */
 export function unfitness(
   instance: ObservedInstance,
   leader: MemberStatus | undefined,
@@ -20,15 +20,15 @@ export function unfitness(
 }
 
 /**
- * Whether a majority of the voters is there without this one. By the leader's own count, which is a moment
- * old: so a voter whose pod is going down, or is not there, does not count either.
+ * Uses the leader's count of live voters. That count is slightly stale, so voters whose pods are terminating
+ * or missing are excluded too.
  */
 export function isSpare(
   { name, kind, member }: Pick<ObservedInstance, "name" | "kind" | "member">,
   leader: MemberStatus | undefined,
   instances: readonly ObservedInstance[],
 ): boolean {
-  if (kind === "learner") return true; // No quorum rests on it.
+  if (kind === "learner") return true; // Learners do not count towards quorum.
   if (leader?.quorum === undefined || leader.name === name) return false;
   const { alive, needed } = leader.quorum;
   const counted = alive - (member !== undefined && knowsVoteOf(leader, name) ? 1 : 0);
@@ -41,10 +41,9 @@ export function isSpare(
 }
 
 /**
- * Whether any one voter, the leader too, may neither vote nor answer for the moment in which its agent
- * starts. Less is asked than by isSpare, which is about a pod or a volume that goes: mysqld runs on, so one
- * or two voters, of whom none is spare, are renewed when all serve. The leader's count is a moment old: who
- * is seen not to serve is not counted either.
+ * Checks whether any one voter, including the leader, can be unresponsive while its agent restarts. This is
+ * weaker than `hasQuorumWithout`, because mysqld keeps running: clusters with one or two voters qualify when
+ * all are ready. The leader's count is slightly stale, so members observed as not ready are excluded too.
  */
 export function maySilence({ quorum }: MemberStatus, wanted: readonly ObservedInstance[]): boolean {
   const voting = wanted.filter(({ kind }) => kind !== "learner");

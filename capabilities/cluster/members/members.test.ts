@@ -1,4 +1,3 @@
-/** Who is there, who writes, who is fit and who may go, in the states in which a cluster can be. */
 import { expect, test } from "vitest";
 import type { MemberKind } from "../../../api/kinds/members";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
@@ -26,9 +25,9 @@ interface State {
   readonly is: string;
   readonly instances: readonly ObservedInstance[];
   readonly writers: readonly string[];
-  /** Who is not fit, and why. */
+  /** The health problem of each unhealthy member. */
   readonly unfit?: Readonly<Record<string, string>>;
-  /** Whom one may take away. */
+  /** The members that can be disrupted. */
   readonly spare: readonly string[];
   readonly missing?: readonly string[];
 }
@@ -115,15 +114,18 @@ const states: readonly State[] = [
   },
 ];
 
-test.each(states)("$is", ({ instances, writers, unfit = {}, spare, missing = [] }) => {
-  const members = membersFrom(sample(), instances);
-  const lacking = members.all.flatMap((each) => {
-    const why = members.lacks(each);
-    return why === undefined ? [] : [[each.name, why] as const];
-  });
-  expect(members.writers.map(({ name }) => name)).toEqual(writers);
-  expect(members.writer?.name).toBe(writers[0]);
-  expect(Object.fromEntries(lacking)).toEqual(unfit);
-  expect(members.all.filter(members.mayLose).map(({ name }) => name)).toEqual(spare);
-  expect(members.missing).toEqual(missing);
-});
+test.each(states)(
+  "classifies the members given $is",
+  ({ instances, writers, unfit = {}, spare, missing = [] }) => {
+    const members = membersFrom(sample(), instances);
+    const lacking = members.all.flatMap((each) => {
+      const why = members.lacks(each);
+      return why === undefined ? [] : [[each.name, why] as const];
+    });
+    expect(members.writers.map(({ name }) => name)).toEqual(writers);
+    expect(members.writer?.name).toBe(writers[0]);
+    expect(Object.fromEntries(lacking)).toEqual(unfit);
+    expect(members.all.filter(members.mayLose).map(({ name }) => name)).toEqual(spare);
+    expect(members.missing).toEqual(missing);
+  },
+);

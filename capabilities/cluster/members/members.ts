@@ -1,6 +1,6 @@
 /**
- * Who is there, who writes, who is fit, and whom one may take away: the one answer for all features. How the
- * members agree on it (an election, its terms and votes) is known in this folder alone. Pure.
+ * The view of a cluster's members that all reconcilers share: which is the primary, which are healthy, and
+ * which can be disrupted. Knowledge of elections, terms and votes stays in this folder.
  */
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { lagMaxMs, type Cluster } from "../cluster";
@@ -18,44 +18,48 @@ import {
 } from "./votes";
 
 export interface Members {
-  /** The instances that are wanted, in the order of the spec, each with what its agent says. */
+  /** The members in the spec, in spec order. */
   readonly all: readonly ObservedInstance[];
-  /** Those of them that serve. */
+  /** The members in the spec that are ready. */
   readonly ready: readonly ObservedInstance[];
-  /** What the agents say that answer; also those of instances that are on their way out. */
+  /** The reports of all responding agents, including members that are being removed. */
   readonly answers: readonly MemberStatus[];
-  /** Open for writes. Empty while nobody is, and for a cluster that follows another. */
+  /** The members that accept writes. Empty without a primary, and in a replica cluster. */
   readonly writers: readonly MemberStatus[];
-  /** Takes what needs exactly one address: a Service's endpoint, accounts that are to be made. */
+  /**
+   * The member to use where exactly one is needed, such as for a Service endpoint or for creating accounts.
+   */
   readonly writer?: MemberStatus;
   /**
-   * Whose word counts about votes, and who hands over before its pod goes; undefined = nobody leads: then
-   * nobody is let go on a guess.
+   * The authority on membership, which must switch over before its pod is deleted. While there is no leader,
+   * no voter is removed.
    */
   readonly leader?: MemberStatus;
-  /** The leader's own count beats ours: it hears the voters in milliseconds. */
+  /** The leader's count is preferred, because it hears from the voters within milliseconds. */
   readonly quorum: Quorum;
-  /** Names of voters that do not answer, or whose place a new member with an empty volume has. */
+  /** The voters that are unresponsive, or were replaced by a new member with an empty volume. */
   readonly missing: readonly string[];
-  /** Who could be elected now, or soon. */
+  /** The members that could be elected now or soon. */
   readonly electable: readonly ObservedInstance[];
-  /** Who is on its way in or out. */
+  /** The membership change in progress. */
   readonly change?: MemberChange;
-  /** By the leader's word; true where nobody says. */
+  /** Uses the leader's configuration, and returns true if that is unknown. */
   hasVote(name: string): boolean;
-  /** Whether the leader still counts on this very member, whose volume may be gone. */
+  /** Checks whether the leader's configuration still has this member ID, whose volume may be gone. */
   countsOn(memberId: string): boolean;
-  /** It counts on a vote of its own, though it may have none any more: it might stand for election. */
+  /** A member that still considers itself a voter could start an election, even after its removal. */
   believesInVote(instance: Pick<ObservedInstance, "name" | "member">): boolean;
-  /** What it lacks to be counted on, as the end of a sentence; undefined = it is fit. */
+  /** Returns a phrase to print after "<name>: ", or undefined if the member is healthy. */
   lacks(instance: ObservedInstance): string | undefined;
-  /** Whether its pod, or its volume, may go now: the others can go on without it. Never the leader's. */
+  /**
+   * Checks whether the cluster can continue without the member's pod or volume. Always false for the leader.
+   */
   mayLose(instance: Pick<ObservedInstance, "name" | "kind" | "member">): boolean;
-  /** Whether its agent may be silent for the moment in which it starts anew; mysqld runs on. */
+  /** Checks whether the member's agent can be briefly unresponsive while mysqld keeps running. */
   mayPause(instance: Pick<ObservedInstance, "kind">): boolean;
 }
 
-/** From all instances that there are, wanted or not. */
+/** `instances` includes those that are no longer in the spec. */
 export function membersFrom(cluster: Pick<Cluster, "spec">, instances: readonly ObservedInstance[]): Members {
   const all = instances.filter(({ wanted }) => wanted);
   const answers = instances.flatMap(({ member }) => member ?? []);

@@ -1,4 +1,4 @@
-/** Who has a vote, by the configurations that the members know. Pure. */
+/** Determines the voters from the Raft configurations that the members report. */
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { instanceOfMember } from "../../../api/kinds/names";
 import { electionQuorum } from "../../../api/plan/quorum";
@@ -12,24 +12,23 @@ export interface Quorum {
   readonly alive: number;
 }
 
-/** The change of the configuration that is under way. */
 export interface MemberChange {
   readonly kind: "add" | "remove";
-  /** Of the instance that it is about. */
+  /** The instance that is being added or removed. */
   readonly name: string;
-  /** The end of a sentence. */
+  /** A noun phrase that follows "Waiting for". */
   readonly waitsFor: string;
 }
 
 /**
- * Whether this instance has a vote, by what one member knows; true where that does not say: nobody is removed
- * on a guess. A name stands there until its old volume is voted out, too.
+ * Checks one member's configuration for an instance name. Returns true if there is no configuration, so that
+ * no member is removed on a guess. A name remains until the member ID of its old volume is removed too.
  */
 export function knowsVoteOf({ configuration }: Pick<MemberStatus, "configuration">, name: string): boolean {
   return configuration === undefined || configuration.voters.map(instanceOfMember).includes(name);
 }
 
-/** Whether this very member has a vote by what another knows, though its volume may be gone. */
+/** Checks for this exact member ID, whose volume may be gone. */
 export const countsOn = ({ configuration }: MemberStatus, memberId: string): boolean =>
   configuration?.voters.includes(memberId) === true;
 
@@ -39,14 +38,13 @@ export function changeOf({ membership }: Pick<MemberStatus, "membership">): Memb
   return { kind, name: instanceOfMember(member), waitsFor };
 }
 
-/** Its volume is empty: it has no vote, and never heard of an election. */
+/** A member with an empty volume has no configuration and has never seen an election. */
 export const isBlank = ({ configuration, term }: MemberStatus): boolean =>
   configuration === undefined && term === 0;
 
 /**
- * How many vote and who of them is missing, by the newest configuration that anybody has: an emptied volume
- * answers under its instance's name and has no vote. Before there is a configuration, by the instances that
- * should vote.
+ * Uses the newest configuration that any member reports, because a member with an emptied volume responds
+ * under its instance name but cannot vote. Before a configuration exists, uses the voters in the spec.
  */
 export function countVoters(
   wanted: readonly ObservedInstance[],
@@ -61,7 +59,7 @@ export function countVoters(
   return { quorum: { voters, needed: electionQuorum(voters), alive: voters - missing.length }, missing };
 }
 
-/** Who could be elected: those with a vote and data, and those that are to get one. */
+/** Returns the voters that hold data, and the instances that are about to become voters. */
 export function electable(
   instances: readonly ObservedInstance[],
   answers: readonly MemberStatus[],

@@ -1,4 +1,3 @@
-/** What users add to a pod, as Kubernetes gets it. */
 import { expect, test } from "vitest";
 import { holds } from "../../../kube/apply";
 import { settings } from "../../../testkit/controller/fakes";
@@ -21,7 +20,7 @@ const build = (options: PodOptions, more: Partial<PodRecipe> = {}) =>
 const restricted = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
 const tail = { name: "tail", image: "busybox" };
 
-test("nothing written, or empty: the pod is as it was, to the letter", () => {
+test("leaves the pod identical when the additions are empty", () => {
   const none = {
     ...{ sidecars: [], initContainers: [], volumes: [], volumeMounts: [], envFrom: [], lifecycle: {} },
     ...{ securityContext: {}, containerSecurityContext: {} },
@@ -29,20 +28,20 @@ test("nothing written, or empty: the pod is as it was, to the letter", () => {
   expect(JSON.stringify(build(none))).toBe(JSON.stringify(build({})));
 });
 
-test("containers run after the one that brings our programs, and next to MySQL", () => {
+test("adds init containers after Porpoise's, and sidecars alongside MySQL", () => {
   const spec = build({ initContainers: [{ ...tail, name: "first" }], sidecars: [tail] });
   expect(spec.initContainers?.map(({ name }) => name)).toEqual(["porpoise", "first"]);
   expect(spec.containers.map(({ name }) => name)).toEqual(["mysql", "tail"]);
   expect(spec.containers[1]).toEqual({ ...tail, securityContext: restricted });
 });
 
-test("a pod that ends by itself does not wait for a side-car: Kubernetes ends it after the work", () => {
+test("uses native sidecars in a pod that runs to completion", () => {
   const spec = build({ sidecars: [tail] }, { runsOnce: true });
   expect(spec.containers.map(({ name }) => name)).toEqual(["mysql"]);
   expect(spec.initContainers?.at(-1)).toMatchObject({ name: "tail", restartPolicy: "Always" });
 });
 
-test("settings of the pod and of MySQL's container are over ours, field by field", () => {
+test("overrides the default pod and container settings field by field", () => {
   const spec = build({
     ...{ runtimeClassName: "kata", dnsConfig: { searches: ["corp"] } },
     securityContext: { fsGroup: 1000, supplementalGroups: [4] },
@@ -63,7 +62,7 @@ test("settings of the pod and of MySQL's container are over ours, field by field
   });
 });
 
-test("privileges that are asked for are not denied in the same breath: Kubernetes refuses that", () => {
+test("does not forbid privilege escalation in a privileged container", () => {
   const [, ...sidecars] = build({
     sidecars: [
       { ...tail, securityContext: { privileged: true } },
@@ -75,7 +74,7 @@ test("privileges that are asked for are not denied in the same breath: Kubernete
   expect(denied).toEqual([undefined, undefined, false]);
 });
 
-test("variables from a ConfigMap do not steer the agent's Node.js", () => {
+test("prevents envFrom from setting the agent's Node.js options", () => {
   const [main] = build({ envFrom: [{ configMapRef: { name: "settings" } }] }).containers;
   expect(main?.envFrom).toEqual([{ configMapRef: { name: "settings" } }]);
   expect(main?.env).toEqual(
@@ -86,7 +85,7 @@ test("variables from a ConfigMap do not steer the agent's Node.js", () => {
   );
 });
 
-test("what Kubernetes drops is not sent: it would be applied again for ever", () => {
+test("omits values that Kubernetes drops, so that they are not reapplied forever", () => {
   const sidecar = {
     ...{ ...tail, tty: false, command: null, env: [{ name: "EMPTY", value: "" }] },
     ports: [{ containerPort: 80, hostPort: 0 }],

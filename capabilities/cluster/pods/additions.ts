@@ -1,6 +1,6 @@
 /**
- * What a user adds to a pod of ours: containers, volumes, settings of Kubernetes. It comes last and only
- * where something is written: the pod of a spec without it stays what it was, byte for byte. Pure.
+ * Applies the user's containers, volumes and settings to a pod. They are applied last, and only if specified,
+ * so that a pod without them stays identical byte for byte.
  */
 import type {
   V1Container,
@@ -14,16 +14,16 @@ import type {
 } from "@kubernetes/client-node";
 import { asStored } from "./asStored";
 
-/** In Kubernetes' own words; the schema names their keys and leaves the rest to Kubernetes. */
+/** A Kubernetes structure. The CRD lists its keys and leaves further validation to Kubernetes. */
 type Written = Readonly<Record<string, unknown>>;
 type Named = { readonly name: string };
 
 export interface Additions {
   readonly runtimeClassName?: string | undefined;
   readonly dnsConfig?: Written | undefined;
-  /** Of the pod. */
+  /** Applies to the pod. */
   readonly securityContext?: Written | undefined;
-  /** Of its main container, as are `envFrom`, `volumeMounts` and `lifecycle`. */
+  /** Applies to the main container, as do `envFrom`, `volumeMounts` and `lifecycle`. */
   readonly containerSecurityContext?: Written | undefined;
   readonly envFrom?: readonly Written[] | undefined;
   readonly volumeMounts?: readonly (Named & { readonly mountPath: string })[] | undefined;
@@ -33,7 +33,6 @@ export interface Additions {
   readonly sidecars?: readonly Named[] | undefined;
 }
 
-/** The pod with what its user adds. */
 export function withAdditions(pod: V1PodSpec, added: Additions): V1PodSpec {
   const { runtimeClassName, dnsConfig, securityContext } = added;
   const [main, ...beside] = pod.containers;
@@ -52,7 +51,6 @@ export function withAdditions(pod: V1PodSpec, added: Additions): V1PodSpec {
   };
 }
 
-/** The main container with what its user adds. */
 function withOwn(main: V1Container, added: Additions): V1Container {
   const { containerSecurityContext, lifecycle } = added;
   const envFrom = asStored<V1EnvFromSource[]>(added.envFrom ?? []);
@@ -70,8 +68,8 @@ function withOwn(main: V1Container, added: Additions): V1Container {
 }
 
 /**
- * Nobody sees the names that a ConfigMap will have. What is said by name counts more than what comes from
- * there: with these the agent's Node.js would run foreign code, or believe every certificate.
+ * Admission cannot see the variables that `envFrom` will supply. These could make the agent's Node.js run
+ * arbitrary code or trust any certificate, so they are cleared in `env`, which takes precedence.
  */
 const UNTOUCHED = ["NODE_OPTIONS", "NODE_TLS_REJECT_UNAUTHORIZED", "NODE_EXTRA_CA_CERTS"].map((name) => ({
   name,
@@ -79,8 +77,8 @@ const UNTOUCHED = ["NODE_OPTIONS", "NODE_TLS_REJECT_UNAUTHORIZED", "NODE_EXTRA_C
 }));
 
 /**
- * Side-cars run next to MySQL, which neither waits for their image nor ends with them. A pod that ends by
- * itself would wait for them for ever: there Kubernetes starts them before, and ends them after it.
+ * Sidecars are ordinary containers, so MySQL neither waits for their images nor exits with them. A Job's pod
+ * would never complete that way, so it gets native sidecars, which Kubernetes starts first and stops last.
  */
 function containersOf(
   { restartPolicy }: V1PodSpec,
@@ -92,7 +90,7 @@ function containersOf(
   return { before: [...(own ?? []), ...attached], next: [] };
 }
 
-/** A namespace of level "restricted" refuses the whole pod for one container that does not say these. */
+/** The "restricted" Pod Security level rejects a pod unless every container has these settings. */
 const RESTRICTED: V1SecurityContext = {
   allowPrivilegeEscalation: false,
   capabilities: { drop: ["ALL"] },
@@ -103,7 +101,7 @@ const restricted = (container: V1Container): V1Container => ({
   securityContext: secured(RESTRICTED, container.securityContext ?? {}),
 });
 
-/** `own` over ours. Kubernetes refuses a container that is to have privileges and not to have them. */
+/** Kubernetes rejects a privileged container that also forbids privilege escalation. */
 function secured(ours: V1SecurityContext = {}, own: V1SecurityContext): V1SecurityContext {
   const { allowPrivilegeEscalation, ...rest } = ours;
   const isPrivileged = own.privileged === true || own.capabilities?.add?.includes("SYS_ADMIN") === true;

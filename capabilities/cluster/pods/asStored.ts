@@ -1,19 +1,19 @@
 /**
- * Words of a user's that go into a pod, as Kubernetes stores them: it drops what says nothing. Otherwise they
- * would look changed, and be applied for ever (kube/apply.ts). Pure.
+ * Kubernetes drops some empty values when it stores a pod. They are dropped from the user's settings too, or
+ * they would look like drift and be reapplied forever (kube/apply.ts).
  */
 
-/** Fields that are stored only when they say more than this. */
+/** Kubernetes omits these fields when they have these values. */
 const NOTHING: Readonly<Record<string, unknown>> = {
   ...{ readOnly: false, stdin: false, stdinOnce: false, tty: false },
   ...{ hostPort: 0, initialDelaySeconds: 0 },
 };
 
-/** `null` is what a key without a value is in YAML. */
+/** In YAML, a key without a value is null. */
 const saysNothing = (key: string, value: unknown): boolean =>
   value === null || value === undefined || (key in NOTHING && NOTHING[key] === value);
 
-/** `written` is of Kubernetes' type `T` as far as its user kept to it: Kubernetes says so if not. */
+/** The cast to `T` is unchecked. Kubernetes validates the value. */
 export const asStored = <T>(written: unknown): T => plain(written) as T;
 
 function plain(value: unknown): unknown {
