@@ -13,11 +13,11 @@ type Why = readonly [status: number, reason: string];
 
 const QUOTA: Why = [403, "exceeded quota: all, requested: count/x=1, used: count/x=9, limited: count/x=9"];
 const REASONS: Readonly<Record<string, Why>> = {
-  "no right": [403, 'User "porpoise" cannot patch this resource'],
-  "a rule": [422, "spec.x: Invalid value: must be another"],
+  RBAC: [403, 'User "porpoise" cannot patch this resource'],
+  validation: [422, "spec.x: Invalid value: must be another"],
   "a quota": QUOTA,
   "a webhook": [400, 'admission webhook "rules.example.com" denied the request: no'],
-  "a webhook that is away": [500, 'Internal error occurred: failed calling webhook "rules.example.com"'],
+  "an unavailable webhook": [500, 'Internal error occurred: failed calling webhook "rules.example.com"'],
 };
 
 /** Rejects writes of one kind once `refuse` has been called. */

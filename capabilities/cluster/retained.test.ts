@@ -94,7 +94,9 @@ describe("a cluster recreated over retained volumes", () => {
 
     kube.put(sample({}, SECOND));
     await reconcile(ports, KEY);
-    expect(lastEvent()).toContain(`Cluster ${id} again, over the volumes of shop-0, shop-1, shop-2.`);
+    expect(lastEvent()).toContain(
+      `Reusing cluster ID ${id} and the retained volumes of shop-0, shop-1, shop-2.`,
+    );
     expect(cluster()?.status?.phase).toBe("Creating");
     run();
     await reconcile(ports, KEY);
@@ -127,7 +129,9 @@ describe("a cluster recreated over retained volumes", () => {
     await reconcile(ports, KEY);
     expect(idOf()).toBe(id);
     expect(cluster()?.metadata.annotations?.[INITIALISED]).toBe("true");
-    expect(lastEvent()).toContain("over the volumes of shop-0, shop-2. No volume of shop-1: begins empty.");
+    expect(lastEvent()).toContain(
+      "the retained volumes of shop-0, shop-2. No volume was found for shop-1, which will start empty.",
+    );
   });
 
   test("is bootstrapped with a new ID and the old passwords if no volume remains", async () => {
@@ -141,7 +145,9 @@ describe("a cluster recreated over retained volumes", () => {
     expect(cluster()?.metadata.annotations?.[INITIALISED]).toBeUndefined();
     expect(secret("shop-system")?.metadata.annotations).toMatchObject({ [ID]: idOf() });
     expect(passwords()).toEqual(before);
-    expect(lastEvent()).toContain(`No volume of former cluster ${id}: a new one, same passwords.`);
+    expect(lastEvent()).toContain(
+      `No volumes of the previous cluster ${id} remain, so only its passwords are reused.`,
+    );
     run();
     await reconcile(ports, KEY);
     expect(intents().map(({ initialised }) => initialised)).toEqual([false, false, false]);
@@ -263,9 +269,10 @@ test("reports volumes of another cluster with a remedy, and ignores their member
   const ready = cluster()?.status?.conditions?.find(({ type }) => type === "Ready");
   expect(ready).toMatchObject({ status: "False", reason: "ForeignVolumes" });
   expect(message("Stalled")).toBe(
-    `Volumes belong to another cluster than ${idOf()}: data-shop-0-0 of old-id, data-shop-1-0 of old-id, ` +
-      "data-shop-2-0 of old-id. To keep their data, restore Secret shop-system and set annotation " +
-      `${ID}=old-id; else delete them and their pods.`,
+    `These volumes belong to another cluster: data-shop-0-0 (cluster ID old-id), ` +
+      `data-shop-1-0 (cluster ID old-id), data-shop-2-0 (cluster ID old-id). This cluster's ID is ${idOf()}. ` +
+      `To keep their data, restore Secret shop-system and set annotation ${ID}=old-id. ` +
+      "Otherwise, delete the volumes and their pods.",
   );
   expect(cluster()?.status?.phase).toBe("Failed");
   await reconcile(ports, KEY);
@@ -275,11 +282,11 @@ test("reports volumes of another cluster with a remedy, and ignores their member
 });
 
 test.each([
-  { what: "an older object's", held: { epoch: 1, generation: 9 }, behind: true },
+  { what: "the intent of an earlier object", held: { epoch: 1, generation: 9 }, behind: true },
   { what: "an older generation", held: { epoch: 2, generation: 2 }, behind: true },
-  { what: "none yet", held: { generation: 0 }, behind: true },
-  { what: "the same", held: { epoch: 2, generation: 3 }, behind: false },
-  { what: "the same, of an agent that knows no epochs", held: { generation: 3 }, behind: false },
+  { what: "no intent", held: { generation: 0 }, behind: true },
+  { what: "the current intent", held: { epoch: 2, generation: 3 }, behind: false },
+  { what: "the current intent without an epoch", held: { generation: 3 }, behind: false },
 ])("hasOutdatedIntent is $behind for a member with $what", ({ held, behind }) => {
   expect(isBehind(held, { epoch: 2, generation: 3 })).toBe(behind);
 });

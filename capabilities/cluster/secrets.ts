@@ -26,7 +26,7 @@ export const SECRETS: Right = {
   apiVersion: "v1",
   kinds: ["Secret"],
   verbs: KEEP,
-  why: "keeps the passwords and certificates of each cluster, and deletes them with its data. Where that is too much: [limit the account](security.md#restricting-the-controllers-serviceaccount)",
+  why: "stores each cluster's passwords and certificates, and deletes them with its data. If this is too broad, [restrict the ServiceAccount](security.md#restricting-the-controllers-serviceaccount)",
 };
 
 /**
@@ -111,7 +111,7 @@ export async function ensureSecret(
   const made = secretObject(context, name, await values(), annotations);
   if (await kube.create(made)) return made;
   const stored = await read();
-  if (!stored) throw new Error(`Secret ${namespace}/${name}: there, then gone; trying again`);
+  if (!stored) throw new Error(`Secret ${namespace}/${name} was deleted before it could be read; retrying`);
   return stored;
 }
 

@@ -35,7 +35,7 @@ function readPackages(): readonly ProgramPackage[] {
   const files = readdirSync(PACKAGES_FOLDER).sort();
   return (["agent", "backup"] as const).map((name) => {
     const pieces = files.filter((file) => file.startsWith(`${name}-`));
-    if (pieces.length === 0) throw new Error(`no package ${name} in ${PACKAGES_FOLDER}`);
+    if (pieces.length === 0) throw new Error(`the ${name} package is missing from ${PACKAGES_FOLDER}`);
     const hash = createHash("sha256");
     for (const file of pieces) hash.update(readPiece(file));
     return { name, digest: hash.digest("hex"), pieces: pieces.length };

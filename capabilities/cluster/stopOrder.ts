@@ -44,22 +44,23 @@ export function decideStop(instances: readonly ObservedInstance[], word: StopWor
   const kept = heldBy(up);
   if (kept !== undefined) return wait(kept);
   const going = instances.filter(({ pod }) => pod !== undefined).map(({ name }) => name);
-  if (up.length === 0) return going.length === 0 ? { do: "nothing" } : wait(`${going.join(", ")} to go down`);
+  if (up.length === 0)
+    return going.length === 0 ? { do: "nothing" } : wait(`${going.join(", ")} to shut down`);
   const voting = up.filter(({ kind }) => kind !== "learner");
   const open = voting.find(({ member }) => leads(member));
   const waves = wavesOf(instances, (open ?? lastLeader(voting))?.name);
   const at = waves.findIndex((wave) => wave.some(isUp));
   // An unresponsive member counts as stopped, because a pod on a lost node never terminates.
   const closing = waves.slice(0, at).flatMap((wave) => wave.filter(({ member }) => member !== undefined));
-  if (closing.length > 0) return wait(`${closing.map(({ name }) => name).join(", ")} to go down`);
+  if (closing.length > 0) return wait(`${closing.map(({ name }) => name).join(", ")} to shut down`);
   const next = (waves[at] ?? []).filter(isUp);
   if (next.some(({ kind }) => kind !== "learner") && !word.overdue) {
     const unaware = voting.find(({ member }) => member !== undefined && isBehind(member, word));
-    if (open) return wait(`${open.name} to let waiting commits end and close`);
-    if (unaware) return wait(`${unaware.name} to hear of it`);
+    if (open) return wait(`${open.name} to finish pending commits and stop accepting writes`);
+    if (unaware) return wait(`${unaware.name} to receive the stop request`);
   }
   const names = next.map(({ name }) => name);
-  return { do: "takeDown", instances: names, waitsFor: `${names.join(", ")} to go down` };
+  return { do: "takeDown", instances: names, waitsFor: `${names.join(", ")} to shut down` };
 }
 
 /**
@@ -68,10 +69,10 @@ export function decideStop(instances: readonly ObservedInstance[], word: StopWor
  */
 export function heldBy(instances: readonly ObservedInstance[]): string | undefined {
   if (instances.some(({ dataInPod }) => dataInPod === true))
-    return "a person: the data are in the pods and would be lost. Set spec.stopped: false, or delete the cluster";
+    return "manual intervention: stopping would lose the data, which is in emptyDir volumes. Set spec.stopped: false, or delete the cluster";
   const volumes = votersOnDeletedVolumes(instances).map(({ name }) => names.dataVolume(name));
   if (volumes.length === 0) return undefined;
-  return `a person: deleted volumes go with their pods: ${volumes.join(", ")}. Set spec.stopped: false until StorageHealthy is True`;
+  return `manual intervention: stopping would lose the volumes that are marked for deletion (${volumes.join(", ")}). Set spec.stopped: false until StorageHealthy is True`;
 }
 
 const isUp = ({ replicas = 0 }: ObservedInstance): boolean => replicas > 0;

@@ -13,10 +13,10 @@ export function unfitness(
   const { name, kind, pod, member } = instance;
   if (!pod || pod.terminating || !member?.ready) return doing(instance);
   if (kind === "learner" || !leader) return undefined;
-  if (!knowsVoteOf(leader, name)) return "has no vote yet";
-  if (member.term !== leader.term) return `is ${inTerm(member)}, the primary in ${leader.term}`;
+  if (!knowsVoteOf(leader, name)) return "not a voter yet";
+  if (member.term !== leader.term) return `${inTerm(member)}, but the primary is ${inTerm(leader)}`;
   if ((member.lagMs ?? 0) <= lagMostMs) return undefined;
-  return `is behind the primary${member.lagsFor === undefined ? "" : `: ${member.lagsFor}`}`;
+  return `lagging behind the primary${member.lagsFor === undefined ? "" : ` (${name} ${member.lagsFor})`}`;
 }
 
 /**

@@ -34,52 +34,52 @@ interface State {
 
 const states: readonly State[] = [
   {
-    is: "one writes, the others follow",
+    is: "one primary and two replicas",
     instances: [one("a", leads), one("b", follows), one("c", follows)],
     writers: ["a"],
     spare: ["b", "c"],
   },
   {
-    is: "nobody writes, and nobody is taken away on a guess",
+    is: "no primary, so that no member can be disrupted",
     instances: [one("a", follows), one("b", follows), one("c")],
     writers: [],
-    unfit: { c: "agent does not answer" },
+    unfit: { c: "agent is not responding" },
     spare: [],
     missing: ["c"],
   },
   {
-    is: "the leader is not open yet",
+    is: "a primary that is not writable yet",
     instances: [one("a", { ...leads, ready: false, phase: "opens" }), one("b", follows), one("c", follows)],
     writers: [],
     unfit: { a: "opens" },
     spare: [],
   },
   {
-    is: "two say that they write: one of them was cut off, and does not know yet",
+    is: "a partitioned former primary that still reports its role",
     instances: [one("a", { ...leads, term: 2 }), one("b", leads), one("c", follows)],
     writers: ["b"],
-    unfit: { a: "is in term 2, the primary in 3" },
+    unfit: { a: "in term 2, but the primary is in term 3" },
     spare: ["a", "c"],
   },
   {
-    is: "it follows another cluster: all serve, none of them writes",
+    is: "a replica cluster, in which no member accepts writes",
     instances: [one("a", { ...follows, leader: "a.1" }), one("b", follows), one("c", follows)],
     writers: [],
     spare: [],
   },
   {
-    is: "a voter has no vote yet",
+    is: "an instance that is not a voter yet",
     instances: [
       one("a", { ...leads, configuration: knows("a", "b"), quorum: { voters: 2, needed: 2, alive: 2 } }),
       one("b", follows),
       one("c", { term: 3 }),
     ],
     writers: ["a"],
-    unfit: { c: "has no vote yet" },
+    unfit: { c: "not a voter yet" },
     spare: ["c"],
   },
   {
-    is: "a witness counts as a vote",
+    is: "a witness that counts as a voter",
     instances: [
       one("a", { ...leads, configuration: knows("a", "b", "witness") }),
       one("b", follows),
@@ -89,18 +89,18 @@ const states: readonly State[] = [
     spare: ["b", "witness"],
   },
   {
-    is: "one is too far behind, and another is needed all the more",
+    is: "a lagging replica",
     instances: [
       one("a", leads),
       one("b", { ...follows, lagMs: 600_000, lagsFor: "applies a large transaction" }),
       one("c", follows),
     ],
     writers: ["a"],
-    unfit: { b: "is behind the primary: applies a large transaction" },
+    unfit: { b: "lagging behind the primary (b applies a large transaction)" },
     spare: ["b", "c"],
   },
   {
-    is: "a voter is lost: both others are needed, its pod and a read replica are not",
+    is: "a lost voter, so that only it and a read replica can be disrupted",
     instances: [
       one("a", { ...leads, quorum: { ...quorum, alive: 2 } }),
       one("b", follows),
@@ -108,7 +108,7 @@ const states: readonly State[] = [
       one("reports", { ...follows, role: "learner" }, "learner"),
     ],
     writers: ["a"],
-    unfit: { c: "agent does not answer" },
+    unfit: { c: "agent is not responding" },
     spare: ["c", "reports"],
     missing: ["c"],
   },
