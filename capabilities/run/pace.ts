@@ -1,11 +1,11 @@
-/** How soon a cluster is looked at again where no watch would say that it is time. */
+/** Delays before the next reconcile, for changes that no watch would report. */
 
-/** This run changed what it stands on: the next one continues. */
+/** The reconcile changed its own inputs, and the next one continues the work. */
 export const SOON_MS = 100;
-/** While something is under way; the sweep (30 s) does the rest. */
+/** A change is in progress. Idle clusters rely on the resync every 30 s. */
 export const BUSY_MS = 1_000;
-/** A hand-over is over by then. Runs during it would compete with it for a machine, or for the API server. */
+/** Long enough for a switchover to finish. Reconciles would compete with it for CPU and the API server. */
 export const HAND_OVER_MS = 2_000;
 export const DEGRADED_MS = 2_000;
-/** A cluster that waits for a person, an operation that waits for its cluster. */
+/** A cluster is waiting for an administrator, or an operation is waiting for its cluster. */
 export const HELD_MS = 10_000;

@@ -1,24 +1,26 @@
 /**
- * What this controller did last and does not see yet. Until then nobody is taken away: what is observed is
- * from before. Pure.
+ * Detects actions of this controller whose effects are not visible yet. Until they are, the observed state is
+ * stale and no member may be disrupted.
  */
 import type { Context } from "./context";
 import { afterDisruption } from "./disruption";
 import type { ObservedInstance } from "../cluster/instance";
 
-/** For the supervisor to try the bundle and the member to serve again; then it may be sent once more. */
+/**
+ * The time for a member to become ready with a new agent bundle, after which the bundle can be sent again.
+ */
 const TRIAL_MS = 60_000;
 
 export interface Trials {
-  /** Of our bundle, hex; undefined = this controller brings none. */
+  /** The hex digest of the controller's agent bundle, if it has one. */
   readonly sha256?: string;
-  /** When our bundle was last sent to a pod (by its UID), ms since 1970. */
+  /** When the bundle was last sent to each pod UID, in Unix ms. */
   readonly sent: ReadonlyMap<string, number>;
-  /** ms since 1970. */
+  /** Unix ms. */
   readonly now: number;
 }
 
-/** What is still to be seen, as the end of a sentence "waits for"; undefined = nothing. */
+/** Returns a `waitsFor` phrase, or undefined if nothing is pending. */
 export function pendingEffect({
   disruption,
   observed,
@@ -35,8 +37,8 @@ export function pendingEffect({
 }
 
 /**
- * A member that was sent our bundle and does not serve with it yet. It is silent for a moment, or its former
- * self answers for the last time; both are gone before the leader has noticed.
+ * Returns a `waitsFor` phrase if a member was sent the bundle and is not ready with it yet. Its agent is
+ * briefly unresponsive or about to exit, and the leader may not have noticed.
  */
 export function agentOnTrial(
   instances: readonly ObservedInstance[],
@@ -45,7 +47,7 @@ export function agentOnTrial(
   const tried = instances.find(({ pod, member }) => {
     const at = sent.get(pod?.uid ?? "");
     if (at === undefined || now - at >= TRIAL_MS || pod?.terminating !== false) return false;
-    if (member?.bundle?.refused !== undefined) return false; // The former one runs on.
+    if (member?.bundle?.refused !== undefined) return false; // The previous agent keeps running.
     return member?.ready !== true || member.bundle?.sha256 !== sha256;
   });
   return tried && `${tried.name} to run its new agent`;

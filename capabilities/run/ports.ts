@@ -1,4 +1,4 @@
-/** All that a run is given from outside. */
+/** The dependencies of a reconcile. */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { Problem } from "../../api/kinds/problem";
 import type { ApprovalKey } from "../../api/wire/signedApprovals";
@@ -11,8 +11,7 @@ import type { Meter } from "./runReconcilers";
 import type { Kube } from "../../kube/port";
 
 /**
- * What is wrong with this object: the webhooks' rules again, lest the webhook was down.
- * `previous` is what exists of it, where the rules about changes are to be asked.
+ * Runs the admission rules again, in case the webhook was down. With `previous`, the update rules run too.
  */
 export type Rules = (cluster: MySQLCluster, previous?: MySQLCluster) => readonly Problem[];
 
@@ -24,20 +23,20 @@ export interface Ports {
   readonly rules: Rules;
   /** Verifies what admission has approved. Without it, no new approval is accepted. */
   readonly approvalKey?: ApprovalKey;
-  /** The features, in the order in which they run (reconcilerOrder.ts). */
+  /** The reconcilers in execution order (reconcilerOrder.ts). */
   readonly reconcilers: readonly Reconciler[];
-  /** Last intent of each agent, by pod UID. */
+  /** The intent last sent to each agent, by pod UID. */
   readonly lastIntentByPod: Map<string, string>;
-  /** The agent that this release brings; undefined = none was found in the controller's image. */
+  /** This release's agent bundle. Absent if the controller's image has none. */
   readonly bundle?: AgentBundle;
-  /** When it was sent to a pod (by UID), ms since 1970. */
+  /** When the bundle was sent to each pod UID, in Unix ms. */
   readonly bundleSentAtByPod: Map<string, number>;
   readonly log?: Log;
   readonly meter?: Meter;
   now(): Date;
 }
 
-/** "namespace/name", the work queue's key. */
+/** Returns "namespace/name", which is the key in the work queue. */
 export function keyOf({
   metadata,
 }: {

@@ -1,6 +1,6 @@
 /**
- * Whether a cluster has proxies. Those that are turned off stay for a while, with all that leads to them:
- * clients may still know their address.
+ * Checks whether a cluster has proxies. Disabled proxies and their Services remain for a while, because
+ * clients may still be using their address.
  */
 import type { V1Deployment } from "@kubernetes/client-node";
 import { names } from "../../api/kinds/names";
@@ -20,7 +20,6 @@ export const proxiesRef = (c: string) => ({
 export const readProxies = (context: Context): Promise<ProxyDeployment | undefined> =>
   readOwn<ProxyDeployment>(context, proxiesRef(context.name));
 
-/** They are wanted, or not gone yet. */
 export const areThere = async (context: Context): Promise<boolean> =>
   hasProxy(context.cluster.spec) || (await readProxies(context)) !== undefined;
 
@@ -28,7 +27,7 @@ interface Front extends KubeObject {
   readonly spec?: { readonly externalName?: string };
 }
 
-/** Whether clients of `<c>` come to the proxies now. */
+/** Checks where Service `<c>` currently points. */
 export async function frontLeadsToProxies(context: Context): Promise<boolean> {
   const { name } = context;
   const ref = { apiVersion: "v1", kind: "Service", name: names.service(name) };

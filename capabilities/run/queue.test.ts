@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { WorkQueue, type RunResult, type Timers } from "./queue";
 
-/** Timers that run when the test says so. */
+/** Creates timers that the test fires manually. */
 function fakeTimers(random = 0, time = { ms: 0 }): Timers & { fire(): number[]; pending(): number[] } {
   let next = 0;
   const armed = new Map<number, { run: () => void; ms: number }>();
@@ -20,7 +20,7 @@ function fakeTimers(random = 0, time = { ms: 0 }): Timers & { fire(): number[]; 
   };
 }
 
-/** Lets every promise that can settle, settle. */
+/** Flushes pending promises. */
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 interface Run {
@@ -46,7 +46,7 @@ function queue(parallel: number, timers = fakeTimers()) {
   return { subject, runs, failures, timers };
 }
 
-test("20 adds while a key runs are one more run", async () => {
+test("coalesces 20 adds of a running key into one more run", async () => {
   const { subject, runs } = queue(4);
   for (let i = 0; i < 20; i++) subject.add("a");
   await settle();
@@ -59,7 +59,7 @@ test("20 adds while a key runs are one more run", async () => {
   expect(runs).toHaveLength(2);
 });
 
-test("at most `parallel` keys run, in the order they came", async () => {
+test("runs at most `parallel` keys, in arrival order", async () => {
   const { subject, runs } = queue(2);
   ["a", "b", "c"].forEach((key) => subject.add(key));
   await settle();
@@ -70,7 +70,7 @@ test("at most `parallel` keys run, in the order they came", async () => {
   expect(runs.map(({ key }) => key)).toEqual(["a", "b", "c"]);
 });
 
-test("failures back off, doubled up to the limit, and a success forgets them", async () => {
+test("doubles the retry delay up to the limit, and resets it after a success", async () => {
   const { subject, runs, failures, timers } = queue(1);
   subject.add("a");
   const waits: number[] = [];
@@ -79,7 +79,7 @@ test("failures back off, doubled up to the limit, and a success forgets them", a
     await settle();
     waits.push(...timers.fire());
   }
-  expect(waits).toEqual([500, 1_000, 2_000, 2_500]); // half of 1, 2, 4, 5 s: the jitter draws 0
+  expect(waits).toEqual([500, 1_000, 2_000, 2_500]); // Half of 1, 2, 4 and 5 s, because the jitter is 0.
   expect(failures).toEqual([
     ["a", 1],
     ["a", 2],
@@ -94,7 +94,7 @@ test("failures back off, doubled up to the limit, and a success forgets them", a
   expect(timers.pending()).toEqual([500]);
 });
 
-test("jitter draws up to the full wait", async () => {
+test("adds jitter of up to the full retry delay", async () => {
   const { subject, runs, timers } = queue(1, fakeTimers(0.5));
   subject.add("a");
   runs[0]?.fail(new Error("no"));
@@ -102,7 +102,7 @@ test("jitter draws up to the full wait", async () => {
   expect(timers.pending()).toEqual([750]);
 });
 
-test("a run may ask to come again; an add in between replaces the wait", async () => {
+test("requeues a key on request, and runs it early if it is added", async () => {
   const { subject, runs, timers } = queue(1);
   subject.add("a");
   runs[0]?.end({ requeueAfterMs: 2_000 });
@@ -114,7 +114,7 @@ test("a run may ask to come again; an add in between replaces the wait", async (
   expect(runs).toHaveLength(2);
 });
 
-test("a pause holds whatever is added, takes no place, and ends with one run", async () => {
+test("ignores adds of a paused key, frees its worker, and runs it once after the pause", async () => {
   const { subject, runs, timers } = queue(1);
   subject.add("a");
   subject.add("a");
@@ -132,7 +132,7 @@ test("a pause holds whatever is added, takes no place, and ends with one run", a
   expect(runs.map(({ key }) => key)).toEqual(["a", "b", "a", "a"]);
 });
 
-test("stopped, nothing starts any more", async () => {
+test("starts no runs after the queue is stopped", async () => {
   const { subject, runs } = queue(1);
   subject.add("a");
   void subject.stop();
@@ -142,7 +142,7 @@ test("stopped, nothing starts any more", async () => {
   expect(runs.map(({ key }) => key)).toEqual(["a"]);
 });
 
-test("what somebody changed goes before a sweep's, three to one: neither starves", async () => {
+test("prefers changes to resyncs by three to one, starving neither", async () => {
   const { subject, runs } = queue(1);
   const drain = async () => {
     for (let i = 0; i < runs.length; i++) {
@@ -152,12 +152,12 @@ test("what somebody changed goes before a sweep's, three to one: neither starves
   };
   ["r1", "r2", "r3"].forEach((key) => subject.add(key, "routine"));
   ["n1", "n2", "n3", "n4"].forEach((key) => subject.add(key));
-  subject.add("r3"); // changed while it waits for its turn of the sweep
+  subject.add("r3"); // This key changes while it is waiting for its resync.
   await drain();
   expect(runs.map(({ key }) => key)).toEqual(["r1", "n1", "n2", "n3", "r2", "n4", "r3"]);
 });
 
-test("the age of the key that waits longest, also when it was moved ahead", () => {
+test("reports the longest wait, including that of a promoted key", () => {
   const time = { ms: 100 };
   const { subject } = queue(1, fakeTimers(0, time));
   ["a", "b"].forEach((key) => subject.add(key, "routine"));
@@ -167,7 +167,7 @@ test("the age of the key that waits longest, also when it was moved ahead", () =
   expect([subject.depth, subject.oldestMs]).toEqual([2, 500]);
 });
 
-test("a stop is over when the last run is", async () => {
+test("resolves stop() when the last run has finished", async () => {
   const { subject, runs } = queue(2);
   ["a", "b"].forEach((key) => subject.add(key));
   let stopped = false;
@@ -180,7 +180,7 @@ test("a stop is over when the last run is", async () => {
   expect(stopped).toBe(true);
 });
 
-test("what is added while its own key runs waits, too, since it was first added", async () => {
+test("counts a key that is added while running as waiting since the first add", async () => {
   const time = { ms: 100 };
   const { subject, runs } = queue(1, fakeTimers(0, time));
   subject.add("a");

@@ -1,33 +1,32 @@
 /**
- * The keyed work queue: what Pepr's own queue does not do (pepr.md, Watches: no retry, no back-off, no
- * coalescing).
+ * A keyed work queue with the retries, backoff and coalescing that Pepr's queue lacks (pepr.md, Watches).
  *
- * A key waits at most once, however often it is added; one run per key at a time; keys run in parallel up to
- * a limit; a failed run comes again after a backoff with jitter; a run may ask to come again. A key added
- * while it runs, runs once more afterwards: a change is never missed, delivery is never trusted.
+ * A key is queued at most once and never runs concurrently with itself. Different keys run in parallel up to
+ * a limit. A failed run is retried after a backoff with jitter, and a run can request a requeue. A key that
+ * is added while it is running runs again afterwards, so no change is missed.
  *
- * Two lanes: what somebody changed (news) goes before what is only looked at again (routine), three to one;
- * else one change would wait for a sweep's thousand clusters. In each lane the namespaces take turns, and
- * none has all places (lane.ts).
+ * Changes (the "news" lane) take priority over resyncs ("routine") by three to one, so that a change does not
+ * wait behind a thousand resyncs. Within a lane, namespaces are served round-robin, and none can occupy all
+ * workers (lane.ts).
  *
- * Time and chance are arguments, so the tests need no waiting.
+ * Time and randomness are injected, so that tests need not wait.
  */
 
 import { Lane, namespaceOf } from "./lane";
 
-/** What a run answers: undefined or {} = done until somebody adds the key. */
+/** Without `requeueAfterMs`, the key does not run until it is added again. */
 export interface RunResult {
   readonly requeueAfterMs?: number;
-  /** And no sooner, whoever adds the key. */
+  /** The key does not run before `requeueAfterMs`, even if it is added. */
   readonly isPause?: true;
 }
 
 export interface QueueOptions {
-  /** Keys that run at the same time. */
+  /** The maximum number of concurrent runs. */
   readonly parallel: number;
-  /** Of one namespace; absent = as many. */
+  /** The maximum number of concurrent runs per namespace. Defaults to `parallel`. */
   readonly ofNamespace?: number;
-  /** First wait after a failure; doubles with each further one. */
+  /** The delay after the first failure. It doubles with each further failure. */
   readonly baseMs: number;
   readonly maxMs: number;
 }
@@ -35,9 +34,9 @@ export interface QueueOptions {
 export interface Timers {
   set(run: () => void, ms: number): unknown;
   clear(handle: unknown): void;
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   random(): number;
-  /** For ages only. */
+  /** Used only to measure durations. */
   nowMs(): number;
 }
 
@@ -50,18 +49,18 @@ export const realTimers: Timers = {
 
 export interface QueueHooks {
   run(key: string): Promise<RunResult | undefined>;
-  /** A run failed for the `failures`-th time in a row; the next one comes in `retryMs`. */
+  /** Called after a failed run, with the number of consecutive failures and the delay before the retry. */
   failed(key: string, failures: number, error: unknown, retryMs: number): void;
 }
 
 export type LaneName = "news" | "routine";
 
-/** After so many of the news one of the routine, where there is any: it does not starve. */
+/** One resync runs after this many changes, so that resyncs do not starve. */
 const NEWS_IN_A_ROW = 3;
 
 interface Entry {
   running: boolean;
-  /** Added while it ran, and when first. */
+  /** Set if the key was added while running, with the time of the first such add. */
   again?: { readonly lane: LaneName; readonly sinceMs: number };
   failures: number;
   timer?: unknown;
@@ -70,9 +69,8 @@ interface Entry {
 
 export class WorkQueue {
   private readonly entries = new Map<string, Entry>();
-  /** Keys that wait, first come first, since when. */
+  /** The waiting keys. */
   private readonly lanes = { news: new Lane(), routine: new Lane() } as const;
-  /** How many run of each namespace. */
   private readonly runningOf = new Map<string, number>();
   private newsInARow = 0;
   private running = 0;
@@ -84,14 +82,14 @@ export class WorkQueue {
     private readonly timers: Timers = realTimers,
   ) {}
 
-  /** Keys that wait for a free place; for a gauge. */
+  /** The number of keys that are waiting for a worker. */
   get depth(): number {
     return this.lanes.news.size + this.lanes.routine.size;
   }
 
   /**
-   * How long the key waits that waits longest, ms; 0 = none does. What was added while its own key runs
-   * waits, too: a run that hangs may be the only one.
+   * The longest current wait, or 0. It includes keys that were added while running, so that a single hung run
+   * is noticed.
    */
   get oldestMs(): number {
     const since = [
@@ -101,7 +99,7 @@ export class WorkQueue {
     return since.length === 0 ? 0 : this.timers.nowMs() - since.reduce((a, b) => Math.min(a, b));
   }
 
-  /** Runs the key as soon as there is a place, also when it waits for a retry. */
+  /** Runs the key as soon as a worker is free, cancelling any retry delay. */
   add(key: string, lane: LaneName = "news"): void {
     if (this.stopped) return;
     const entry = this.entries.get(key) ?? { running: false, failures: 0 };
@@ -118,7 +116,7 @@ export class WorkQueue {
     this.fill();
   }
 
-  /** Nothing starts any more; what runs, ends. @returns settled when it has. */
+  /** Starts no more runs, and resolves when the current ones have finished. */
   async stop(): Promise<void> {
     this.stopped = true;
     Object.values(this.lanes).forEach((lane) => lane.clear());
@@ -132,7 +130,7 @@ export class WorkQueue {
     const { news, routine } = this.lanes;
     const waits = routine.since(key);
     if (news.since(key) !== undefined || (lane === "routine" && waits !== undefined)) return;
-    // From the routine to the news it keeps the time it has waited.
+    // A key that is promoted to the "news" lane keeps its waiting time.
     routine.delete(key);
     this.lanes[lane].add(key, waits ?? sinceMs);
   }
@@ -156,7 +154,6 @@ export class WorkQueue {
     return changed ?? routine.take(mayRun);
   }
 
-  /** One more of its namespace runs, or one less. */
   private count(key: string, change: 1 | -1): void {
     this.running += change;
     const namespace = namespaceOf(key);
@@ -205,7 +202,7 @@ export class WorkQueue {
   }
 
   /**
-   * Between half and all of base × 2^(failures - 1): clusters that failed together do not come back together.
+   * Returns between half and all of the backoff, so that clusters that failed together do not retry together.
    */
   private backoffMs(failures: number): number {
     const full = Math.min(this.options.maxMs, this.options.baseMs * 2 ** (failures - 1));

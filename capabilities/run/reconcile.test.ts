@@ -27,7 +27,7 @@ const cluster = () => kube.find<MySQLCluster>(CLUSTER);
 const condition = (type: string) => cluster()?.status?.conditions?.find((one) => one.type === type);
 const events = () => kube.all("Event").map((event) => (event as unknown as { reason: string }).reason);
 
-/** Kubernetes' part: a volume and a pod for every StatefulSet. */
+/** Simulates Kubernetes: gives every StatefulSet a volume and a pod. */
 function runPods(): void {
   for (const { metadata } of kube.all("StatefulSet")) {
     const volume = { name: `data-${metadata.name}-0`, namespace: "retail", labels: metadata.labels };
@@ -64,7 +64,7 @@ async function ready(): Promise<void> {
   await reconcile(ports, KEY);
 }
 
-test("the first run makes everything and comes again soon", async () => {
+test("creates all objects in the first reconcile and requeues soon", async () => {
   kube.put(sample());
   expect(await reconcile(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
   const made = [...kube.objects.keys()].filter((key) => !key.startsWith("Event")).sort();
@@ -99,7 +99,7 @@ test("the first run makes everything and comes again soon", async () => {
   expect(events()).toEqual(["Created"]);
 });
 
-test("every object is owned by the cluster when its volumes go with it", async () => {
+test("makes the cluster the owner of every object with deletion.volumes: delete", async () => {
   kube.put(sample({ deletion: { volumes: "delete" } }));
   await reconcile(ports, KEY);
   const strays = [...kube.objects.values()].filter(({ kind, metadata }) => {
@@ -111,7 +111,7 @@ test("every object is owned by the cluster when its volumes go with it", async (
   expect(strays.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([]);
 });
 
-test("finalizer and cluster id are on the object before an agent hears of it", async () => {
+test("stores the finalizer and cluster ID before sending an intent", async () => {
   await ready();
   const annotations = cluster()?.metadata.annotations ?? {};
   expect(cluster()?.metadata.finalizers).toEqual(["porpoise.dev/cleanup"]);
@@ -122,7 +122,7 @@ test("finalizer and cluster id are on the object before an agent hears of it", a
   expect(told).toHaveLength(3);
 });
 
-test("with a primary and every instance serving the cluster is Ready, and the sweep is enough", async () => {
+test("reports Ready and does not requeue when there is a primary and all instances are ready", async () => {
   await ready();
   expect(await reconcile(ports, KEY)).toBeUndefined();
   expect(cluster()?.status).toMatchObject({
@@ -137,7 +137,7 @@ test("with a primary and every instance serving the cluster is Ready, and the sw
   expect(condition("Ready")?.status).toBe("True");
 });
 
-test("a primary was seen: the agents are told so, once each, and never to bootstrap again", async () => {
+test("tells each agent once that the cluster is initialised after a primary is seen", async () => {
   await ready();
   expect(cluster()?.metadata.annotations?.["porpoise.dev/initialised"]).toBe("true");
   for (let i = 0; i < 3; i++) await reconcile(ports, KEY);
@@ -146,7 +146,7 @@ test("a primary was seen: the agents are told so, once each, and never to bootst
   }
 });
 
-test("a wiped status neither bootstraps again nor changes the id", async () => {
+test("neither bootstraps again nor changes the cluster ID after the status is lost", async () => {
   await ready();
   const id = cluster()?.metadata.annotations?.["porpoise.dev/cluster-id"];
   const wiped = { ...cluster()!, status: undefined };
@@ -158,7 +158,7 @@ test("a wiped status neither bootstraps again nor changes the id", async () => {
   expect(cluster()?.status).toMatchObject({ phase: "Ready", clusterId: id });
 });
 
-test("lost annotations come back from the Secret and the status", async () => {
+test("restores lost annotations from the Secret and the status", async () => {
   await ready();
   const id = cluster()?.metadata.annotations?.["porpoise.dev/cluster-id"];
   const stored = cluster()!;
@@ -170,7 +170,7 @@ test("lost annotations come back from the Secret and the status", async () => {
   });
 });
 
-test("a second run changes no password and no key", async () => {
+test("keeps all passwords and keys in later reconciles", async () => {
   await ready();
   const before = kube.all("Secret").map((secret) => (secret as Secret).data);
   nowMs += 60_000;
@@ -179,7 +179,7 @@ test("a second run changes no password and no key", async () => {
   expect(valueOf(kube.find("Secret retail/shop-system"), "password")).toMatch(/^[A-Za-z][\w-]{23}$/);
 });
 
-test("a quiet cluster is left alone: no apply and no status write between sweeps", async () => {
+test("writes nothing for an idle cluster, and reapplies only an object that has drifted", async () => {
   await ready();
   await reconcile(ports, KEY);
   kube.calls.length = 0;
@@ -192,14 +192,14 @@ test("a quiet cluster is left alone: no apply and no status write between sweeps
   expect(kube.calls.filter((call) => call.startsWith("apply"))).toEqual(["apply Service retail/shop"]);
 });
 
-test("a deleted StatefulSet comes back at the next run", async () => {
+test("recreates a deleted StatefulSet in the next reconcile", async () => {
   await ready();
   kube.objects.delete("StatefulSet retail/shop-1");
   await reconcile(ports, KEY);
   expect(kube.find("StatefulSet retail/shop-1")).toBeDefined();
 });
 
-test("a failover is seen: FailingOver without a primary, then the new one", async () => {
+test("reports FailingOver while there is no primary, and then the new primary", async () => {
   await ready();
   agents.members.delete("shop-0");
   agents.members.set("shop-1", member("shop-1"));
@@ -224,7 +224,7 @@ test("a failover is seen: FailingOver without a primary, then the new one", asyn
   });
 });
 
-test("quorum lost and regained are told once", async () => {
+test("emits one event each when quorum is lost and regained", async () => {
   await ready();
   agents.members.delete("shop-0");
   agents.members.delete("shop-1");
@@ -236,7 +236,7 @@ test("quorum lost and regained are told once", async () => {
   expect(events()).toEqual(["Created", "QuorumLost", "QuorumRegained"]);
 });
 
-test("a refused spec is Stalled, says why in the webhooks' words, and nothing is made", async () => {
+test("reports an invalid spec as Stalled with the webhook's message, and creates nothing", async () => {
   const rule = () => [
     refuse(["spec", "config", "log_bin"], "belongs to Porpoise", { got: "OFF", remedy: "Remove it." }),
   ];
@@ -255,28 +255,28 @@ test("a refused spec is Stalled, says why in the webhooks' words, and nothing is
   expect(condition("Stalled")?.status).toBe("False");
 });
 
-test("what Kubernetes refuses hides nothing else: the rest is applied, the status written, the run fails", async () => {
+test("applies the other objects, writes the status and then throws when one object is rejected", async () => {
   kube.put(sample());
   kube.refused.add("Service retail/shop-replicas");
   await expect(reconcile(ports, KEY)).rejects.toThrow(
     "apply Service retail/shop-replicas: refused by the test",
   );
   expect(kube.find("PodDisruptionBudget retail/shop")).toBeDefined();
-  expect(cluster()?.status?.phase).toBe("Failed"); // Until a person has done something.
-  expect(kube.all("StatefulSet")).toEqual([]); // Whose everything is that a pod runs on was not seen to the end.
+  expect(cluster()?.status?.phase).toBe("Failed"); // An administrator must intervene.
+  expect(kube.all("StatefulSet")).toEqual([]); // Ownership of the pods' prerequisites could not be verified.
   kube.refused.clear();
   await reconcile(ports, KEY);
   expect(kube.find("StatefulSet retail/shop-2")).toBeDefined();
 });
 
-test("paused: hands off", async () => {
+test("creates nothing for a paused cluster", async () => {
   kube.put(sample({ paused: true }));
   await reconcile(ports, KEY);
   expect(cluster()?.status?.phase).toBe("Paused");
   expect(kube.all("StatefulSet")).toEqual([]);
 });
 
-test("paused for months: its certificates are renewed, and nothing else is touched", async () => {
+test("renews certificates but changes nothing else in a cluster that is paused for months", async () => {
   await ready();
   const secret = () => valueOf(kube.find<Secret>("Secret retail/shop-agent"), "tls.crt");
   kube.put({ ...cluster()!, spec: { paused: true, instances: 5 } } as MySQLCluster);
@@ -289,7 +289,7 @@ test("paused for months: its certificates are renewed, and nothing else is touch
   expect(kube.all("StatefulSet")).toHaveLength(3);
 });
 
-test("a voter that answered the primary late, just now, is looked at again soon: nobody would tell", async () => {
+test("requeues soon when a voter briefly misses heartbeats, because no watch reports its recovery", async () => {
   await ready();
   const late = { voters: 3, needed: 2, alive: 2 };
   agents.members.set("shop-0", member("shop-0", { ...{ role: "primary", term: 1 }, quorum: late }));
@@ -300,7 +300,7 @@ test("a voter that answered the primary late, just now, is looked at again soon:
   expect(condition("FaultTolerant")?.status).toBe("True");
 });
 
-test("an option that needs a restart is said, not done; an online one goes to the agents", async () => {
+test("reports a static option as pending, and sends a dynamic option to the agents", async () => {
   await ready();
   const pod = kube.find("Pod retail/shop-0-0")!;
   const annotations = { "porpoise.dev/config": JSON.stringify({ innodb_page_cleaners: "1" }) };
@@ -322,7 +322,7 @@ test.each([
   { volumes: "retain" as const, left: ["data-shop-0-0", "data-shop-1-0", "data-shop-2-0"] },
   { volumes: "delete" as const, left: [] },
 ])(
-  "deletion with volumes: $volumes waits for the pods, then takes slices and releases the object",
+  "deletion with volumes: $volumes waits for the pods, then removes the slices and the finalizer",
   async ({ volumes, left }) => {
     kube.put(sample({ deletion: { volumes } }));
     await reconcile(ports, KEY);
@@ -341,7 +341,7 @@ test.each([
     expect(await reconcile(ports, KEY)).toEqual({ requeueAfterMs: 1_000 });
     expect(cluster()?.status?.phase).toBe("Deleting");
     expect(kube.all("StatefulSet")).toEqual([]);
-    expect(kube.all("EndpointSlice")).toHaveLength(2); // A leader that goes down publishes once more.
+    expect(kube.all("EndpointSlice")).toHaveLength(2); // A primary publishes once more as it shuts down.
 
     for (const pod of kube.all("Pod")) kube.objects.delete(`Pod retail/${pod.metadata.name}`);
     expect(await reconcile(ports, KEY)).toBeUndefined();
@@ -351,7 +351,7 @@ test.each([
   },
 );
 
-test("a pod on a lost node does not hold a deletion for ever", async () => {
+test("completes a deletion despite a pod on a lost node", async () => {
   await ready();
   const stored = cluster()!;
   kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
@@ -362,7 +362,7 @@ test("a pod on a lost node does not hold a deletion for ever", async () => {
   expect(cluster()).toBeUndefined();
 });
 
-test("a cluster that is gone needs nothing", async () => {
+test("does nothing for a cluster that no longer exists", async () => {
   expect(await reconcile(ports, KEY)).toBeUndefined();
   expect(kube.objects.size).toBe(0);
 });

@@ -1,7 +1,6 @@
 /**
- * One run for one cluster: read the present state, let every feature apply and find, write the status once.
- * Run again at any time it does the same (level-triggered); what failed is thrown at the end, for the work
- * queue.
+ * Reconciles one cluster: reads the current state, runs every reconciler, and writes the status once. It is
+ * level-triggered and idempotent.
  */
 import type { ClusterEvent } from "../../api/kinds/events";
 import { ANNOTATION } from "../../api/kinds/labels";
@@ -38,7 +37,7 @@ import { writeStatus } from "./writeStatus";
 import type { Kube } from "../../kube/port";
 import { errorText } from "../../api/kinds/errorText";
 
-/** One run. @throws what a feature or the API server threw, after the status is written. */
+/** Throws the reconcilers' errors only after writing the status, so that the work queue retries. */
 export async function reconcile(common: Ports, key: string): Promise<RunResult | undefined> {
   const [namespace = "", name = ""] = key.split("/");
   const ref = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace, name };
@@ -65,7 +64,7 @@ export async function reconcile(common: Ports, key: string): Promise<RunResult |
   return maintain(ports, await noteEngine(ports, cluster), files);
 }
 
-/** What a webhook would have said, had it answered. */
+/** Returns the denial that the webhook would have given, if any. */
 const refusalNow = async (ports: Ports, stored: MySQLCluster): Promise<string | undefined> =>
   formatDenial(ports.rules(stored, await readPrevious(ports, stored)));
 
@@ -80,14 +79,14 @@ async function maintain(ports: Ports, stored: Cluster, files: FoundOptions): Pro
   const ids = { clusterId, formerClusterIds };
   const ran = await runAll({ ...ports, settings }, cluster, { ...ids, initialised, secrets: byName });
   const { observed, failed } = ran;
-  // Nothing is known of the instances: the rest of the status would only lie.
+  // Without the instances' state, the rest of the status would be misleading.
   if (!observed.instances) return blind(ports, cluster, failed);
   const members = observed.instances.flatMap(({ member }) => (member ? [member] : []));
   const recovered = recoveredIdentity(identity, members);
   if (recovered) return adopt(ports, cluster, { identity, recovered, restore: observed.exchange?.name });
   const known = { ...ids, initialised: initialised || hasPrimary(observed, ids) };
   await rememberPrimary(kube, cluster, known);
-  // While data are exchanged one member is of the next cluster already.
+  // During an in-place restore, one member already has the next cluster ID.
   const message = observed.exchange?.closed ? undefined : foreignVolumes(cluster.metadata.name, ids, members);
   const blocker = message === undefined ? {} : { blocker: { reason: "ForeignVolumes", message } as const };
   const before =
@@ -105,7 +104,7 @@ function nextRun(requeueAfterMs: number | undefined, isHandingOver: boolean): Ru
   return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
 }
 
-/** Every feature, through ports that take one thing away and no more. */
+/** Runs every reconciler with clients that allow at most one disruption. */
 async function runAll(
   ports: Ports,
   cluster: Cluster,
@@ -113,7 +112,7 @@ async function runAll(
 ): Promise<Awaited<ReturnType<typeof runReconcilers>> & { readonly isHandingOver: boolean }> {
   const { namespace, name } = cluster.metadata;
   let instances: readonly string[] | undefined;
-  // Until they are known, every name may be an instance's.
+  // Until the instances have been observed, every name is treated as an instance's.
   const disruption = new DisruptionGuard((one) => instances?.includes(one) ?? true);
   const own = { ...ports, ...guardedPorts(ports, disruption), disruption, now: ports.now() };
   const result = await runReconcilers(
@@ -128,19 +127,19 @@ async function runAll(
   return { ...result, isHandingOver: disruption.isHandingOver };
 }
 
-/** One of this cluster: what a foreign volume holds says nothing of ours. */
+/** Ignores members whose volumes belong to another cluster. */
 function hasPrimary({ instances = [] }: Partial<Observed>, ids: ClusterIds): boolean {
   return instances.some(
     ({ member }) => member !== undefined && leads(member) && !isForeign(member, ids) && !isToBegin(member),
   );
 }
 
-/** It is to follow another cluster, and has not noted that in its data yet (agent/site). */
+/** The member must replicate from another cluster, but has not recorded that in its data yet (agent/site). */
 const isToBegin = ({ site }: MemberStatus): boolean => site?.phase === "follows" && site.writer === undefined;
 
 /**
- * A person gave up what a lost majority may have held, or a restore has exchanged the data: the new id is
- * ours from now on, the next run tells the others.
+ * Adopts the new cluster ID after a recovery from quorum loss or an in-place restore. The next reconcile
+ * sends it to the other members.
  */
 async function adopt(
   { kube, log, now }: Ports,
@@ -152,13 +151,13 @@ async function adopt(
   }: { readonly identity: Identity; readonly recovered: Identity; readonly restore: string | undefined },
 ): Promise<RunResult> {
   await rememberPrimary(kube, cluster, recovered);
-  if (restore !== undefined) return { requeueAfterMs: SOON_MS }; // It tells its own story.
+  if (restore !== undefined) return { requeueAfterMs: SOON_MS }; // A restore emits its own events.
   const message = `Recovered after the loss of the majority: cluster ${identity.clusterId} is ${recovered.clusterId} now; the other members are rebuilt from its primary.`;
   await recordEvents({ kube, log }, cluster, [{ reason: "Recovered", message }], now());
   return { requeueAfterMs: SOON_MS };
 }
 
-/** Before the status: never bootstrap a cluster again that had a primary. */
+/** Must precede the status write, so that a cluster that had a primary is never bootstrapped again. */
 async function rememberPrimary(kube: Kube, cluster: Cluster, identity: Identity): Promise<void> {
   const patch = identityPatch(cluster, identity);
   if (patch) await kube.patch(refOf(cluster), patch);

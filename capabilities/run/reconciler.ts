@@ -15,66 +15,61 @@ import type { Kube } from "../../kube/port";
 import type { ReconcilerName } from "./reconcilerOrder";
 
 export interface Reconciler {
-  /** Its label in metrics and logs. */
+  /** The label in metrics and logs. */
   readonly name: ReconcilerName;
-  /**
-   * The permissions that it needs. The controller's RBAC rules are generated from them.
-   */
+  /** The required permissions, from which the controller's RBAC rules are generated. */
   readonly rights?: readonly Right[];
-  /** The Services that it makes: lines of the table by which certificates and admission go. */
+  /** The Services that the reconciler creates, as rows of the table that certificates and admission use. */
   readonly serves?: readonly ServiceLine[];
   /**
-   * MySQL's pods run on what it makes: while it fails, none is made or restarted. No other failure holds them
-   * up.
+   * The MySQL pods depend on this reconciler's objects, so none is created or restarted while it fails.
+   * Failures of other reconcilers do not block the pods.
    */
   readonly podsDependOnIt?: true;
   /**
-   * It is also run while the cluster is paused or its spec refused: without it, what runs would stop months
-   * later.
+   * The reconciler also runs while the cluster is paused or its spec is rejected, because the cluster would
+   * eventually stop working without it.
    */
   readonly alsoWhileHeld?: true;
-  /** Of clusters that are to run, or of those that are to have no pods; absent = of both. */
+  /** Restricts the reconciler to running or stopped clusters. By default it runs for both. */
   readonly only?: "running" | "stopped";
-  /** Applies what it owns. @returns what it found; called again at any time, it does the same */
+  /** Applies the reconciler's objects and returns its observations. Must be idempotent. */
   reconcile(context: Context): Promise<Partial<Observed>>;
-  /** Its conditions. Of several findings about one condition the first that is bad counts. */
+  /** If several reconcilers report the same condition, the first unhealthy finding wins. */
   conditions?(facts: Facts): readonly Finding[];
-  /** Its part of the status. */
+  /** Returns the reconciler's part of the status. */
   status?(facts: Facts): Partial<Status>;
-  /** What is worth an event, once. */
+  /** Returns the events for a status change. */
   events?(change: Change): readonly ClusterEvent[];
-  /**
-   * How soon the cluster should be looked at again, ms; undefined = it waits for nothing that no watch tells.
-   */
+  /** Returns the delay before the next reconcile, or undefined if the watches are sufficient. */
   comeAgainMs?(after: Status, observed: Partial<Observed>): number | undefined;
   /**
-   * Nothing is done with the cluster now; what was asked of it here is told so. @returns how soon to ask
-   * again, ms; undefined = nothing waits
+   * Called when the cluster is not being reconciled, so that pending requests can report why. Returns the
+   * delay in ms before the next call, or undefined if no request is waiting.
    */
   hold?(held: HeldCluster, ports: HoldPorts): Promise<number | undefined>;
 }
 
-/** What a run changed. */
 export interface Change {
   readonly before: Status | undefined;
   readonly after: Status;
   readonly observed: Partial<Observed>;
 }
 
-/** What a feature writes with outside of a run. */
+/** The dependencies of `Reconciler.hold`. */
 export interface HoldPorts {
   readonly kube: Kube;
   readonly settings: Settings;
   readonly log?: Log;
 }
 
-/** A cluster with which nothing is done. */
+/** A cluster that is not being reconciled, because it is paused, rejected, deleted or missing. */
 export interface HeldCluster {
   /** "namespace/name" */
   readonly key: string;
-  /** Absent = there is none of this name. */
+  /** Absent if the cluster does not exist. */
   readonly cluster?: Cluster;
-  /** What has to happen first, as the end of a sentence "waits for"; absent = it will never come about. */
+  /** A noun phrase that follows "Waiting for". Absent if reconciliation will never resume. */
   readonly waitsFor?: string;
   readonly now: Date;
 }

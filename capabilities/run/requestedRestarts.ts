@@ -1,6 +1,5 @@
 /**
- * Restarts that a MySQLOperation asks for, where they differ from those that a change of the spec needs.
- * Pure.
+ * The rules for restarts requested by a MySQLOperation, where they differ from restarts for a spec change.
  */
 import type { Restarts } from "./restarts";
 import type { ObservedInstance } from "../cluster/instance";
@@ -12,7 +11,7 @@ type Commanded =
 
 const isCommanded = ({ target }: ObservedInstance): boolean => target?.restart !== undefined;
 
-/** With update.strategy onDelete only these are ours to restart. */
+/** With `update.strategy: onDelete`, the controller performs only explicitly requested restarts. */
 export function restartable(
   old: readonly ObservedInstance[],
   strategy: "rolling" | "onDelete",
@@ -21,8 +20,8 @@ export function restartable(
 }
 
 /**
- * One that need not wait until every other member serves: it does not serve itself, so it has nothing to
- * lose, or the act is forced. A majority must be there without it all the same.
+ * Finds a requested restart that need not wait for all other members to be ready, because the member is not
+ * ready itself or the operation is forced. The cluster must still have quorum without it.
  */
 export function commandedNow(
   old: readonly ObservedInstance[],

@@ -1,20 +1,17 @@
-/**
- * Which pods are not what the spec asks for, and how they are restarted: by the plan that admission prints.
- * Pure.
- */
+/** Finds outdated pods and their restart order, using the plan that admission prints. */
 import { planOf, stepOf, type Outdated } from "../../api/plan/plan";
 import type { ClusterState, MemberState } from "../../api/plan/state";
 import { memberOf, named } from "../cluster/planned";
 import type { ObservedInstance } from "../cluster/instance";
 
 export interface Restarts {
-  /** With why, in words; in the order of the spec. */
+  /** The outdated instances in spec order, each with the reason. */
   readonly outdated: ReadonlyMap<ObservedInstance, string>;
-  /** In the order in which they are taken. */
+  /** The steps in execution order. */
   readonly steps: readonly { readonly do: "restart" | "switchover"; readonly instance: ObservedInstance }[];
 }
 
-/** What there is and what is wanted of their pods, for the plan. */
+/** Returns the actual and desired state of the pods, as input for the plan. */
 export const statesOf = (
   wanted: readonly ObservedInstance[],
 ): Readonly<Record<"found" | "wanted", ClusterState>> => ({
@@ -22,7 +19,6 @@ export const statesOf = (
   wanted: { members: wanted.map(wantedPod) },
 });
 
-/** The rolling restart of those of `wanted` that need one. `primary`: who leads. */
 export function restartsOf(wanted: readonly ObservedInstance[], primary?: string): Restarts {
   const step = stepOf(planOf({ ...statesOf(wanted), primary }), "restart");
   const { outdated = [], steps = [] } = step ?? {};
@@ -38,7 +34,9 @@ export function restartsOf(wanted: readonly ObservedInstance[], primary?: string
   };
 }
 
-/** Only CPU and memory differ, where a pod can be resized (cluster/sizing.ts). */
+/**
+ * A placeholder for the rest of a resizable pod, in which only CPU and memory differ (cluster/podResize.ts).
+ */
 const AS_MADE = "as it was made";
 
 function foundPod(instance: ObservedInstance): MemberState {
@@ -56,9 +54,9 @@ function wantedPod(instance: ObservedInstance): MemberState {
 }
 
 /**
- * It leads, and lets clients write or not as the spec had it when it took over: leadership is handed over for
- * that, and where there is nobody else, it begins anew. An agent that does not know the word would never
- * change.
+ * A primary keeps the `spec.readOnly` value that it was elected with, so a change needs a switchover, or a
+ * restart if there is no other instance. Agents that predate the setting are ignored, because they would
+ * never apply it.
  */
 export const isMisled = ({ member, target }: ObservedInstance): boolean =>
   member?.refusesWrites !== undefined &&

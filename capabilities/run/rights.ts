@@ -1,4 +1,4 @@
-/** What every run does with its MySQLCluster, whatever the features do. */
+/** The permissions on MySQLClusters that every reconcile needs. */
 import { MYSQLCLUSTER_KIND } from "../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../api/kinds/names";
 import type { Right } from "../../api/kinds/rights";

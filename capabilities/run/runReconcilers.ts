@@ -1,4 +1,4 @@
-/** Runs the features one after the other: each is measured, and its failure named. */
+/** Runs the reconcilers in sequence, timing each one and attributing its errors. */
 import { isStopped } from "../cluster/cluster";
 import { membersFrom } from "../cluster/members/members";
 import { ApplyError } from "../../kube/apply";
@@ -7,14 +7,15 @@ import type { Context } from "./context";
 import { withForeign, type Observed } from "./observed";
 import { errorText } from "../../api/kinds/errorText";
 
-/** What is counted of the reconciles. */
 export interface Meter {
   reconciler(name: string, seconds: number, failed: boolean): void;
-  /** Agents of the cluster whose pod runs and that did not answer; undefined = the cluster is gone. */
+  /**
+   * Records the number of unresponsive agents in running pods. Pass undefined once the cluster is deleted.
+   */
   agents(cluster: string, unreachable: number | undefined): void;
 }
 
-/** What a feature threw, with its name. */
+/** Wraps an error with the name of the reconciler that threw it. */
 export class ReconcilerError extends Error {
   constructor(
     readonly reconciler: string,
@@ -26,8 +27,8 @@ export class ReconcilerError extends Error {
 }
 
 /**
- * A feature failed, and knows all the same what the others and the status need: a quota must not hide a
- * failover.
+ * Thrown by a reconciler that failed but still has observations for later reconcilers and the status. For
+ * example, a quota error must not hide a failover.
  */
 export class Unfinished extends Error {
   constructor(
@@ -39,10 +40,7 @@ export class Unfinished extends Error {
   }
 }
 
-/**
- * Runs every feature in order, also after one that failed: a Service that is refused must not hide a
- * failover.
- */
+/** Continues after a reconciler fails, so that a rejected Service, for example, does not hide a failover. */
 export async function runReconcilers(
   reconcilers: readonly Reconciler[],
   base: Omit<Context, "observed" | "members">,
@@ -68,7 +66,7 @@ export async function runReconcilers(
   return { observed, failed };
 }
 
-/** Runs one. @throws ReconcilerError */
+/** Wraps any error in a ReconcilerError. */
 export async function runReconciler(
   { name, reconcile }: Reconciler,
   context: Context,
@@ -87,20 +85,19 @@ export async function runReconciler(
   }
 }
 
-/** What a feature found before it failed; foreign objects are reported, whatever else is wrong. */
+/** Returns what a reconciler observed before it failed. Name conflicts are reported despite other errors. */
 function foundBefore(error: unknown, observed: Partial<Observed>): Partial<Observed> {
   const cause = error instanceof ReconcilerError ? error.cause : error;
   if (cause instanceof Unfinished) return cause.found;
   return cause instanceof ApplyError ? withForeign({ observed }, cause.foreign) : {};
 }
 
-/** Names of the features that failed in a run. */
 export function failedReconcilers(error: unknown): string[] {
   const causes: unknown[] = error instanceof AggregateError ? (error.errors as unknown[]) : [error];
   return causes.flatMap((cause) => (cause instanceof ReconcilerError ? [cause.reconciler] : []));
 }
 
-/** Agents that did not answer though their pod runs. */
+/** Counts only agents whose pods are running. */
 export function silentAgents({ instances = [] }: Partial<Observed>): number {
   const silent = instances.filter(({ pod, member }) => {
     return member === undefined && pod?.phase === "Running" && !pod.terminating;

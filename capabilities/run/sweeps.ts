@@ -1,21 +1,20 @@
-/** How the sweeps ended, as the probes need it: whether the loop lives, and whose fault its failures are. */
+/** Tracks the periodic resyncs, so that the probes can tell a stuck controller from an API server outage. */
 import { isAway, isRefusal } from "../../kube/errors";
 
-/** What became of a sweep: done; nobody answered; we had no right (403); anything else. */
+/** "away" means that the API server was unavailable, "refused" is a 403, and "failed" is any other error. */
 export type SweepEnd = "done" | "away" | "refused" | "failed";
 
 export interface SweepFacts {
-  /** Since the last one that was done, or since the start. */
+  /** The time since the last successful resync. Each age initially counts from startup. */
   readonly doneAgeMs: number;
-  /** Since the last one that ended, however, or since the start. */
+  /** The time since the last resync finished, with any outcome. */
   readonly endedAgeMs: number;
-  /** Since the last one that did not fail though the API server answered it, or since the start. */
+  /** The time since the last resync with an outcome other than "failed". */
   readonly blamelessAgeMs: number;
-  /** undefined = none has ended yet. */
+  /** Absent until the first resync has finished. */
   readonly last?: SweepEnd;
 }
 
-/** Of a sweep that threw; without an error it is done. Pure. */
 export function sweepEnd(error?: unknown): SweepEnd {
   if (error === undefined) return "done";
   if (isAway(error)) return "away";
@@ -32,7 +31,6 @@ export class Sweeps {
     this.doneMs = this.endedMs = this.blamelessMs = nowMs();
   }
 
-  /** One ended. */
   ended(end: SweepEnd): void {
     const nowMs = this.nowMs();
     this.last = end;

@@ -1,6 +1,6 @@
 /**
- * Webhooks of the cluster write into what we apply, and into its pods: a mirror of images, a mesh. No pod is
- * restarted for it, and nothing is applied again and again; what a person changes still comes back.
+ * Third-party webhooks, such as an image mirror or a service mesh, mutate the applied objects. That must
+ * cause neither restarts nor repeated applies, while manual changes are still reverted.
  */
 import { beforeEach, expect, test } from "vitest";
 import { Applier } from "../../kube/apply";
@@ -8,7 +8,7 @@ import { describeRef, refOf, type KubeObject, type StatefulSet } from "../../kub
 import { FakeKube } from "../../testkit/controller/fakes";
 import { PlayedCluster, VOTERS } from "../../testkit/controller/playedCluster";
 
-/** At every write of a StatefulSet: other images, one more container, labels, a moment. */
+/** Rewrites the images and adds a container, a label and a changing annotation on every StatefulSet write. */
 class Meddled extends FakeKube {
   private writes = 0;
 
@@ -54,7 +54,7 @@ beforeEach(async () => {
   await rest();
 });
 
-/** Runs at long intervals. @returns what was applied in them */
+/** Reconciles at long intervals, and returns the apply and delete calls. */
 async function rest(): Promise<string[]> {
   kube.calls.length = 0;
   for (let i = 0; i < 3; i += 1) {
@@ -64,7 +64,7 @@ async function rest(): Promise<string[]> {
   return kube.calls.filter((call) => /^(apply|delete) /.test(call));
 }
 
-test("at rest nothing is applied, and no pod restarted", async () => {
+test("neither reapplies nor restarts anything that a webhook has mutated", async () => {
   const [set] = kube.all("StatefulSet") as StatefulSet[];
   expect(set?.spec?.template.spec?.containers.map(({ image }) => image)).toEqual([
     "mirror.corp/localhost/porpoise/mysql:9.7",
@@ -74,7 +74,7 @@ test("at rest nothing is applied, and no pod restarted", async () => {
   expect(w.cluster().status?.phase).toBe("Ready");
 });
 
-test("a change of the spec restarts each pod once", async () => {
+test("restarts each pod once for a spec change despite a mutating webhook", async () => {
   w.change({ pod: { labels: { team: "retail" } } });
   w.serve(VOTERS);
   kube.calls.length = 0;
@@ -89,7 +89,7 @@ test("a change of the spec restarts each pod once", async () => {
   expect(await rest()).toEqual([]);
 });
 
-test("what a person takes out of it comes back", async () => {
+test("reverts a manual change despite a mutating webhook", async () => {
   const set = kube.find<StatefulSet>("StatefulSet retail/shop-1")!;
   kube.put({ ...set, spec: { ...set.spec!, serviceName: "another" } });
   expect(await rest()).toEqual(["apply StatefulSet retail/shop-1"]);

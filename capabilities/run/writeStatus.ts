@@ -1,4 +1,4 @@
-/** The one place that writes a MySQLCluster's status, and records what has changed. */
+/** The only place that writes a MySQLCluster's status. It also emits the events for the change. */
 import type { Cluster } from "../cluster/cluster";
 import { deletionBlockedEvents } from "../cluster/protection";
 import { recordEvents } from "../../kube/events";

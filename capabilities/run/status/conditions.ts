@@ -1,6 +1,4 @@
-/**
- * The conditions: each feature's findings, and what is only known when all of them are put together. Pure.
- */
+/** Combines the reconcilers' findings, and derives the Ready, Reconciling and Stalled conditions. */
 import {
   CONDITIONS_OF,
   GOOD,
@@ -19,7 +17,7 @@ import { isRolling, scaling } from "./scaling";
 import { isStarting, starting, stopping } from "./stopped";
 import { longWaits } from "./waits";
 
-/** Every condition, with the time of its last change kept from the previous status. */
+/** Unchanged conditions keep their lastTransitionTime. */
 export function conditionsOf(reconcilers: readonly Reconciler[], facts: Facts): Condition[] {
   const found = [
     ...reconcilers.flatMap((reconciler) => reconciler.conditions?.(facts) ?? []),
@@ -31,16 +29,15 @@ export function conditionsOf(reconcilers: readonly Reconciler[], facts: Facts): 
   return [readyOf(facts, parts), ...parts].map((finding) => dated(finding, facts));
 }
 
-/** Of several findings about one condition the first that is bad counts. */
+/** The first unhealthy finding wins. */
 function worstOf(type: ConditionType, found: readonly Finding[]): Finding | undefined {
   const own = found.filter((one) => one.type === type);
   return own.find(isBad) ?? own[0];
 }
 
 /**
- * Ready: the first bad one's reason. A cluster that was asked for with one or two instances, or an option
- * that waits for a restart, is as wanted: `kubectl wait` must not wait for it. Nor for a deletion that is
- * held up: it serves.
+ * Ready takes the reason of the first unhealthy condition. Having only one or two instances, a pending
+ * restart or a deferred deletion does not affect it: the cluster is serving, and `kubectl wait` must return.
  */
 function readyOf({ members, cluster }: Facts, parts: readonly Finding[]): Finding {
   const isStuck = parts.find(
@@ -49,7 +46,7 @@ function readyOf({ members, cluster }: Facts, parts: readonly Finding[]): Findin
   );
   const first = ["Available", "Replicating", "TLSValid"]
     .map((type) => parts.find((part) => part.type === type))
-    // A certificate that is not taken leaves the one before in force.
+    // If a new certificate is rejected, the previous one stays in effect.
     .find(
       (part) =>
         part !== undefined &&
@@ -74,7 +71,7 @@ function dated(finding: Finding, { cluster, now }: Facts): Condition {
   return after.find(({ type }) => type === finding.type) ?? { ...found, lastTransitionTime: rfc3339(now) };
 }
 
-/** kstatus: True while something is under way. */
+/** Follows kstatus: True while a change is in progress. */
 function reconciling(facts: Facts): Finding {
   const { initialised, members, observed, cluster } = facts;
   const busy = (reason: Reason, message: string): Finding => ({
@@ -93,7 +90,7 @@ function reconciling(facts: Facts): Finding {
   return step === undefined ? bad("Reconciling", GOOD, "Nothing is under way.") : busy("Updating", step);
 }
 
-/** Pods that restart, or agents that are replaced in them; undefined = neither. */
+/** Describes a rolling restart or an agent update, if one is in progress. */
 function rollingStep(observed: Facts["observed"]): string | undefined {
   const { outdated = [], waitsFor } = observed.rollout ?? {};
   if (isRolling(observed)) return `Restarts ${namesOf(outdated)}; waits for ${waitsFor ?? "Kubernetes"}.`;
@@ -102,8 +99,9 @@ function rollingStep(observed: Facts["observed"]): string | undefined {
 }
 
 /**
- * kstatus: True when it does not continue by itself. A blocked deletion is told next to what is in the way,
- * and so is what takes long: that may end by itself.
+ * Follows kstatus: True when the cluster cannot progress without intervention. A blocked deletion is appended
+ * to any other blocker. Long waits appear in the message but leave the condition False, because they may
+ * resolve themselves.
  */
 function stalled(facts: Facts, obstacle: Finding | undefined, all: readonly Finding[]): Finding {
   const { blocker, cluster } = facts;

@@ -21,7 +21,7 @@ const status = (values: object = {}, members = [member()]): Status => ({
   ...values,
 });
 
-/** Ten parts of 30 s; in which of them this UID's figures are due. */
+/** The 30 s slots, out of ten, in which this UID's volatile values are written. */
 const due = [...Array(10).keys()].filter((part) => {
   const changed = status({}, [member({ executed: "a:1-6" })]);
   const now = new Date(part * 30_000 + 1);
@@ -29,7 +29,7 @@ const due = [...Array(10).keys()].filter((part) => {
 });
 const notDue = { now: new Date(((due[0] ?? 0) + 1) * 30_000), uid: "u1" };
 
-test("figures are due in one part of ten, another one for another cluster", () => {
+test("writes volatile values in one slot out of ten", () => {
   expect(due).toHaveLength(1);
 });
 
@@ -37,7 +37,7 @@ test.each([
   ["a GTID", {}, { executed: "a:1-6" }],
   ["a few milliseconds of lag", { lag: "40ms" }, { lag: "40ms" }],
   ["less than a hundredth of the disk", {}, { disk: { free: "4950Mi", total: "10000Mi" } }],
-])("%s alone is no write", (_what, values, members) => {
+])("skips the status write if the only change is %s", (_what, values, members) => {
   const before = status();
   expect(dampStatus(before, status(values, [member(members)]), notDue)).toBe(before);
 });
@@ -50,12 +50,12 @@ test.each([
   ["a larger disk", {}, { disk: { free: "5000Mi", total: "20000Mi" } }],
   ["the term", { term: 4 }, {}],
   ["the phase", { phase: "Degraded" }, {}],
-])("%s is written, with all figures", (_what, values, members) => {
+])("writes the full status for a significant change: %s", (_what, values, members) => {
   const after = status(values, [member({ executed: "a:1-9", ...members })]);
   expect(dampStatus(status(), after, notDue)).toBe(after);
 });
 
-test("the API server's order of fields is no difference", () => {
+test("ignores the order in which the API server returns fields", () => {
   const sorted = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(sorted);
     if (typeof value !== "object" || value === null) return value;
@@ -68,7 +68,7 @@ test("the API server's order of fields is no difference", () => {
   expect(dampStatus(before, status({}, [member({ executed: "a:1-6" })]), notDue)).toBe(before);
 });
 
-test("what is not Ready is told as it is", () => {
+test("does not throttle the status of a cluster that was not Ready", () => {
   const after = status({}, [member({ executed: "a:1-6" })]);
   expect(dampStatus(status({ phase: "Degraded" }), after, notDue)).toBe(after);
   expect(dampStatus(undefined, after, notDue)).toBe(after);

@@ -1,7 +1,7 @@
 /**
- * Figures that always move (GTIDs of a cluster that is written to, free space, a lag of milliseconds) are not
- * worth a write each: while a cluster is Ready and nothing else changes, its status has those of the last
- * five minutes. Whoever wants them to the second asks the agents or their metrics. Pure.
+ * Throttles status writes for values that change constantly: GTID sets, free space and sub-second lag. While
+ * a cluster is Ready and nothing else changes, they are written every five minutes. The agents and their
+ * metrics have the current values.
  */
 import { mergePatch } from "../../../kube/patch";
 import type { Status } from "./facts";
@@ -10,25 +10,24 @@ type Member = NonNullable<Status["members"]>[number];
 
 interface Moment {
   readonly now: Date;
-  /** Of the cluster. */
+  /** The cluster's UID. */
   readonly uid?: string;
 }
 
 const PERIOD_MS = 300_000;
 const ANEW_MS = 12 * PERIOD_MS;
-/** A sweep comes each 30 s: one of them falls into each cluster's own part of the period. */
+/** Equal to the resync interval, so that one resync falls into each cluster's slot. */
 const PART_MS = 30_000;
-/** A lag below it is none worth telling. */
 const LAG_MS = 1_000;
-/** Of the volume's size. */
+/** A change in free space is insignificant up to this fraction of the volume. */
 const DISK_PART = 0.01;
 
-/** The status to write: `before` when only figures differ and their time has not come. */
+/** Returns `before` if only volatile values differ and they are not due to be written. */
 export function dampStatus(before: Status | undefined, after: Status, { now, uid = "" }: Moment): Status {
   return before && !isDue(now, uid, PERIOD_MS) && differInFigures(before, after) ? before : after;
 }
 
-/** Whether that is all that there is to write. Once an hour it is not: then the cluster is read anew. */
+/** Checks whether only volatile values differ. Returns false once an hour, to force an uncached read. */
 export const isRoutine = (before: Status, after: Status, { now, uid = "" }: Moment): boolean =>
   !isDue(now, uid, ANEW_MS) && differInFigures(before, after);
 
@@ -59,17 +58,17 @@ function isNear(before: NonNullable<Member["disk"]>, after: NonNullable<Member["
   return before.total === after.total && moved <= mebibytes(after.total) * DISK_PART;
 }
 
-/** "512Mi", as the status has it. */
+/** Parses a status value such as "512Mi". */
 function mebibytes(quantity: unknown): number {
   return Number.parseFloat(String(quantity));
 }
 
-/** "3ms", as the status has it. */
+/** `lag` is a status value such as "3ms". */
 function small(lag: string | undefined): boolean {
   return lag === undefined || Number.parseFloat(lag) < LAG_MS;
 }
 
-/** Each cluster has its own part, by its UID: a thousand do not write together. */
+/** Each cluster's slot is derived from its UID, which spreads the writes over the interval. */
 function isDue(now: Date, uid: string, periodMs: number): boolean {
   const own = [...uid].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9_973, 7);
   const parts = periodMs / PART_MS;

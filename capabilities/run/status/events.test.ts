@@ -1,4 +1,3 @@
-/** What a change of the status tells. */
 import { expect, test } from "vitest";
 import type { Condition, Phase, Status } from "./facts";
 import { eventsOf } from "../../../testkit/controller/status";
@@ -16,7 +15,7 @@ const applied: readonly [string, string, string] = ["ConfigApplied", "True", "As
 const reasons = (before: Status | undefined, after: Status) =>
   eventsOf(before, after, {}).map(({ reason }) => reason);
 
-test("options that waited for restarts are told when the last one is done", () => {
+test("emits ConfigApplied when the last pending restart completes", () => {
   expect(reasons(pending, status("Ready", [...applied]))).toEqual(["ConfigApplied"]);
   expect(reasons(pending, status("Degraded", ["ConfigApplied", "Unknown", "AsExpected"]))).toEqual([
     "ConfigApplied",
@@ -29,7 +28,7 @@ test("options that waited for restarts are told when the last one is done", () =
   expect(reasons(undefined, status("Ready", [...applied]))).toEqual([]);
 });
 
-test("options that a running mysqld does not take are told once", () => {
+test("emits one event when a running mysqld rejects an option", () => {
   const rejected = status("Ready", ["ConfigApplied", "False", "Rejected"]);
   expect(reasons(status("Ready", [...applied]), rejected)).toEqual(["Refused"]);
   expect(reasons(rejected, rejected)).toEqual([]);

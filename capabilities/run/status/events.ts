@@ -1,9 +1,8 @@
-/** Events that a change of the status is worth: each feature's, and those of the cluster as a whole. Pure. */
+/** Derives events from a status change, for each reconciler and for the cluster as a whole. */
 import type { ClusterEvent } from "../../../api/kinds/events";
 import type { Change, Reconciler } from "../reconciler";
 import { conditionIn, type Blocker } from "./facts";
 
-/** What happened between two statuses. */
 export function eventsOf(reconcilers: readonly Reconciler[], change: Change): ClusterEvent[] {
   return [
     ...refusal(change),
@@ -20,7 +19,7 @@ const BLOCKERS: readonly string[] = [
   "Forbidden",
 ] satisfies Blocker["reason"][];
 
-/** Once for each sentence, not at each run. */
+/** Emits an event only when the reason or the message changes. */
 function refusal({ before, after }: Change): ClusterEvent[] {
   const [was, is] = [conditionIn(before, "Stalled"), conditionIn(after, "Stalled")];
   if (!is || !BLOCKERS.includes(is.reason)) return [];

@@ -1,4 +1,4 @@
-/** What conditions and the status are made of, and the words for it. Pure. */
+/** The inputs from which the status is built, and helpers for building conditions. */
 import { GOOD, type ConditionType, type Reason } from "../../../api/kinds/conditions";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { isStopped, type Cluster } from "../../cluster/cluster";
@@ -10,7 +10,7 @@ export type Status = NonNullable<MySQLCluster["status"]>;
 export type Phase = NonNullable<Status["phase"]>;
 export type Condition = NonNullable<Status["conditions"]>[number];
 
-/** A condition before it is known since when. */
+/** A condition without its lastTransitionTime. */
 export interface Finding {
   readonly type: ConditionType;
   readonly status: "True" | "False" | "Unknown";
@@ -19,9 +19,9 @@ export interface Finding {
 }
 
 /**
- * What a person has to put out of the way. Refused is said by the rules alone, which are asked about changes
- * again while it stands (previousSpec.ts; a change of what it names is taken back, takenBack.ts); what the
- * API server refuses is QuotaExceeded or Forbidden (errors.ts).
+ * A problem that an administrator must resolve. Refused is reserved for validation errors, because the update
+ * rules run again while it is set (previousSpec.ts), and admission allows the fields that it names to be
+ * reverted. A rejection by the API server is QuotaExceeded or Forbidden (errors.ts).
  */
 export interface Blocker {
   readonly reason: "Refused" | "NameTaken" | "ForeignVolumes" | "QuotaExceeded" | "Forbidden";
@@ -40,7 +40,7 @@ export interface Facts {
   readonly now: Date;
 }
 
-/** The schema's bound. */
+/** The limit in the CRD schema. */
 const MESSAGE_MAX = 4_000;
 
 export const good = (type: ConditionType, message: string): Finding => ({
@@ -57,7 +57,7 @@ export const bad = (type: ConditionType, reason: Reason, message: string): Findi
   message: message.slice(0, MESSAGE_MAX),
 });
 
-/** It does not continue by itself: condition Stalled. */
+/** Reports that the cluster cannot progress without intervention. */
 export const stuck = (reason: Reason, message: string): Finding => ({
   type: "Stalled",
   status: "True",
@@ -65,7 +65,7 @@ export const stuck = (reason: Reason, message: string): Finding => ({
   message: message.slice(0, MESSAGE_MAX),
 });
 
-/** What only members that run can say: of a stopped cluster nobody knows it. */
+/** A condition that depends on running members is Unknown while the cluster is stopped. */
 export function whileRunning(type: ConditionType, { cluster }: Facts, find: () => Finding): Finding {
   if (!isStopped(cluster)) return find();
   return { type, status: "Unknown", reason: GOOD, message: "The cluster is stopped." };
@@ -74,7 +74,6 @@ export function whileRunning(type: ConditionType, { cluster }: Facts, find: () =
 export const namesOf = (instances: readonly { readonly name: string }[]): string =>
   instances.map(({ name }) => name).join(", ");
 
-/** The condition as a status has it. */
 export function conditionIn(status: Status | undefined, type: ConditionType): Condition | undefined {
   return status?.conditions?.find((one) => one.type === type);
 }

@@ -1,4 +1,4 @@
-/** No field of the status is described and never filled: each is written, or says "Not filled yet". */
+/** Every status field in the CRD must be populated, unless its description says "Not filled yet". */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
@@ -13,7 +13,7 @@ import { statusOf } from "../../../testkit/controller/status";
 
 const crd = load(readFileSync(join(__dirname, "../../../crds/mysqlcluster.yaml"), "utf8")) as Crd;
 
-/** Paths of what is described, without what says that it is not there yet. */
+/** Skips the fields that are marked as not filled yet. */
 function described(schema: Schema, here = ""): string[] {
   if (/Not filled yet/.test(schema.description ?? "")) return [];
   const { properties } = schema.items ?? schema;
@@ -21,7 +21,7 @@ function described(schema: Schema, here = ""): string[] {
   return Object.entries(properties).flatMap(([name, below]) => described(below, `${here}.${name}`));
 }
 
-/** Paths of what is written; of a map of the user's own keys the map alone. */
+/** A map with user-defined keys counts as one path. */
 function written(value: unknown, here = ""): string[] {
   if (value === undefined) return [];
   if (Array.isArray(value)) return value.flatMap((item) => written(item, here));
@@ -37,7 +37,7 @@ const instance = (name: string, status?: Partial<MemberStatus>): ObservedInstanc
   ...(status && { member: member(name, status) }),
 });
 
-test("every field that is described is filled, and no other", () => {
+test("populates exactly the status fields that the CRD describes", () => {
   const at = "2026-11-21T11:00:00Z";
   const phasesMs = { election: 600 };
   const lastFailover = { at, term: 2, from: "shop-1", to: "shop-0", reason: "transfer", phasesMs } as const;
@@ -79,7 +79,7 @@ test("every field that is described is filled, and no other", () => {
     },
   };
   const ids = { clusterId: "c", formerClusterIds: ["b"], initialised: true };
-  // shop-2 has answered once.
+  // shop-2 has responded before.
   const former = { members: [{ name: "shop-2", role: "replica" as const, ready: true }] };
   const approvals = [{ action: "replicate" as const, cluster: "dc1/shop", approvedBy: "ada" }];
   const cluster = { ...sample(), status: { ...former, access: { approvals } } };

@@ -1,9 +1,9 @@
-/** What the spec asks for and is not done yet, a line each with what it waits for: status.pending. Pure. */
+/** Builds `status.pending`: one line for each incomplete change, with what it is waiting for. */
 import { formatQuantity } from "../../../api/kinds/quantity";
 import type { Observed } from "../observed";
 import { moves } from "./scaling";
 
-/** The schema's bounds. */
+/** The limits in the CRD schema. */
 const LINES_MAX = 64;
 const LENGTH_MAX = 512;
 
@@ -14,7 +14,7 @@ const ofVolumes = ({ volumes = [] }: Partial<Observed>): string[] =>
     return [`volume of ${instance} ${what}: waits for ${waitsFor}`];
   });
 
-/** undefined = all is done. */
+/** Returns undefined if nothing is pending. */
 export function pendingOf({ observed, members }: Parameters<typeof moves>[0]): string[] | undefined {
   const { outdated = [], waitsFor = "its turn" } = observed.rollout ?? {};
   const { resizes = [] } = observed;
@@ -31,7 +31,7 @@ export function pendingOf({ observed, members }: Parameters<typeof moves>[0]): s
       ? []
       : [`${observed.preference.to} is to lead again: waits for ${observed.preference.waitsFor}`]),
     ...resizes.map(({ name, waitsFor }) => `${name} gets its CPU and memory in place: waits for ${waitsFor}`),
-    // The next step holds up all of them.
+    // Whatever blocks the next restart blocks all of them.
     ...outdated.map(({ name, why }) => `${name} restarts (${why}): waits for ${waitsFor}`),
   ];
   return lines.length === 0 ? undefined : lines.slice(0, LINES_MAX).map((line) => line.slice(0, LENGTH_MAX));
