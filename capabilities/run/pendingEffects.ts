@@ -31,7 +31,7 @@ export function pendingEffect({
   const earlier = afterDisruption(disruption);
   if (earlier !== undefined) return earlier;
   const { operation, instances = [] } = observed;
-  if (operation?.handsOver === true) return `MySQLOperation ${operation.name} to hand over`;
+  if (operation?.handsOver === true) return `MySQLOperation ${operation.name} to complete its switchover`;
   if (operation?.settling !== undefined) return operation.settling;
   return agentOnTrial(instances, { sha256: bundle?.sha256, sent: bundleSentAtByPod, now: now.getTime() });
 }
@@ -50,5 +50,5 @@ export function agentOnTrial(
     if (member?.bundle?.refused !== undefined) return false; // The previous agent keeps running.
     return member?.ready !== true || member.bundle?.sha256 !== sha256;
   });
-  return tried && `${tried.name} to run its new agent`;
+  return tried && `${tried.name} to start its updated agent`;
 }

@@ -205,7 +205,8 @@ export class WorkQueue {
    * Returns between half and all of the backoff, so that clusters that failed together do not retry together.
    */
   private backoffMs(failures: number): number {
-    const full = Math.min(this.options.maxMs, this.options.baseMs * 2 ** (failures - 1));
+    const { baseMs: initialMs, maxMs } = this.options;
+    const full = computeBackoffMs({ initialMs, maxMs }, failures - 1);
     return full / 2 + (full / 2) * this.timers.random();
   }
 

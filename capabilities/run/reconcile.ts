@@ -60,7 +60,7 @@ export async function reconcile(common: Ports, key: string): Promise<RunResult |
   const files = await readOptionFiles(ports, cluster).catch((error: unknown) =>
     blind(ports, cluster, [error]),
   );
-  if ("waitsFor" in files) return refuse(ports, cluster, files.waitsFor);
+  if ("error" in files) return refuse(ports, cluster, files.error);
   return maintain(ports, await noteEngine(ports, cluster), files);
 }
 
@@ -152,7 +152,7 @@ async function adopt(
 ): Promise<RunResult> {
   await rememberPrimary(kube, cluster, recovered);
   if (restore !== undefined) return { requeueAfterMs: SOON_MS }; // A restore emits its own events.
-  const message = `Recovered after the loss of the majority: cluster ${identity.clusterId} is ${recovered.clusterId} now; the other members are rebuilt from its primary.`;
+  const message = `Recovered from quorum loss: the cluster ID changed from ${identity.clusterId} to ${recovered.clusterId}. The other members will be rebuilt from the primary.`;
   await recordEvents({ kube, log }, cluster, [{ reason: "Recovered", message }], now());
   return { requeueAfterMs: SOON_MS };
 }
@@ -167,19 +167,22 @@ type Origins = Awaited<ReturnType<typeof ensureIdentity>>;
 
 function created(cluster: Cluster, { origin, found, clusterId }: Origins): ClusterEvent {
   const { metadata, spec } = cluster;
-  const size = spec.instances === 1 ? "one instance" : `${spec.instances} instances`;
+  const size = formatCount(spec.instances, "instance");
   const what = `${metadata.name}: MySQL ${spec.version}, ${size}, topology ${spec.topology}.`;
   const volumes = found.volumes ?? [];
   if (origin === "kept") {
     const empty = instanceNames(cluster).filter((instance) => !volumes.includes(instance));
-    const begin = empty.length > 0 ? ` No volume of ${empty.join(", ")}: begins empty.` : "";
-    const whose = `Cluster ${clusterId} again, over the volumes of ${volumes.join(", ")}.`;
-    return { reason: "Created", message: `Making ${what} ${whose}${begin}` };
+    const begin =
+      empty.length > 0 ? ` No volume was found for ${empty.join(", ")}, which will start empty.` : "";
+    const whose = `Reusing cluster ID ${clusterId} and the retained volumes of ${volumes.join(", ")}.`;
+    return { reason: "Created", message: `Creating cluster ${what} ${whose}${begin}` };
   }
   const former = found.systemSecret?.metadata.annotations?.[ANNOTATION.clusterId];
   const keys =
-    former === undefined ? "" : ` No volume of former cluster ${former}: a new one, same passwords.`;
-  return { reason: "Created", message: `Making ${what}${keys}` };
+    former === undefined
+      ? ""
+      : ` No volumes of the previous cluster ${former} remain, so only its passwords are reused.`;
+  return { reason: "Created", message: `Creating cluster ${what}${keys}` };
 }
 
 function messages(failed: readonly unknown[]): string {

@@ -9,13 +9,13 @@ export const CLUSTER_RIGHTS: readonly Right[] = [
   {
     ...CLUSTERS,
     verbs: ["get", "list", "watch", "patch"],
-    why: "reconciles them; patches the finalizer, the cluster id, the note that data exists, and `spec.stopped` for the operations stop and start",
+    why: "reconciles clusters, and patches the finalizer, the cluster ID, the initialised annotation, and `spec.stopped` for stop and start operations",
   },
-  { ...CLUSTERS, part: "status", verbs: ["patch"], why: "reports their state" },
+  { ...CLUSTERS, part: "status", verbs: ["patch"], why: "reports the status of clusters" },
   {
     ...CLUSTERS,
     part: "finalizers",
     verbs: ["update"],
-    why: "owns the objects that it creates for them; only OpenShift and others with OwnerReferencesPermissionEnforcement ask for this",
+    why: "sets owner references on the objects that it creates. Required only with OwnerReferencesPermissionEnforcement, as on OpenShift",
   },
 ];

@@ -36,7 +36,7 @@ export class Unfinished extends Error {
     cause: unknown,
   ) {
     super(errorText(cause), { cause });
-    this.name = "Unfinished";
+    this.name = "PartialReconcileError";
   }
 }
 

@@ -55,13 +55,16 @@ function readyOf({ members, cluster }: Facts, parts: readonly Finding[]): Findin
     );
   const fault = isStuck ?? first;
   if (cluster.spec.paused === true && !fault) {
-    const message = "The controller is told to keep its hands off.";
+    const message = "Reconciliation is paused by spec.paused.";
     return { type: "Ready", status: "Unknown", reason: GOOD, message };
   }
   if (fault) return { ...fault, type: "Ready", status: fault.status === "Unknown" ? "Unknown" : "False" };
   if (hasNoAccounts(cluster, members))
-    return bad("Ready", "Creating", "The accounts of its Secrets are being made.");
-  return good("Ready", `${members.ready.length} of ${members.all.length} instances serve.`);
+    return bad("Ready", "Creating", "Creating the MySQL accounts for the cluster's Secrets.");
+  return good(
+    "Ready",
+    `${members.ready.length} of ${formatCount(members.all.length, "instance is", "instances are")} ready.`,
+  );
 }
 
 function dated(finding: Finding, { cluster, now }: Facts): Condition {
@@ -87,15 +90,17 @@ function reconciling(facts: Facts): Finding {
   const change = scaling(facts);
   if (change !== undefined) return busy("Scaling", `${change}.`);
   const step = rollingStep(observed);
-  return step === undefined ? bad("Reconciling", GOOD, "Nothing is under way.") : busy("Updating", step);
+  return step === undefined
+    ? bad("Reconciling", GOOD, "No changes are in progress.")
+    : busy("Updating", step);
 }
 
 /** Describes a rolling restart or an agent update, if one is in progress. */
 function rollingStep(observed: Facts["observed"]): string | undefined {
   const { outdated = [], waitsFor } = observed.rollout ?? {};
-  if (isRolling(observed)) return `Restarts ${namesOf(outdated)}; waits for ${waitsFor ?? "Kubernetes"}.`;
+  if (isRolling(observed)) return `Restarting ${namesOf(outdated)}: waiting for ${waitsFor ?? "Kubernetes"}.`;
   if (outdated.length > 0 || waitsFor === undefined) return undefined;
-  return `Replaces agents, MySQL runs on; waits for ${waitsFor}.`;
+  return `Updating the agents without restarting MySQL: waiting for ${waitsFor}.`;
 }
 
 /**
@@ -107,7 +112,7 @@ function stalled(facts: Facts, obstacle: Finding | undefined, all: readonly Find
   const { blocker, cluster } = facts;
   const found = blocker ? stuck(blocker.reason, blocker.message) : obstacle;
   if (!isDeletionBlocked(cluster))
-    return found ?? bad("Stalled", GOOD, longWaits(all, facts) ?? "Nothing stands in the way.");
+    return found ?? bad("Stalled", GOOD, longWaits(all, facts) ?? "Nothing is blocking progress.");
   const text = deletionBlockedText(cluster);
   if (!found) return stuck("Protected", text);
   return stuck(found.reason, `${found.message.slice(0, 3_999 - text.length)} ${text}`);

@@ -36,7 +36,7 @@ test("writes volatile values in one slot out of ten", () => {
 test.each([
   ["a GTID", {}, { executed: "a:1-6" }],
   ["a few milliseconds of lag", { lag: "40ms" }, { lag: "40ms" }],
-  ["less than a hundredth of the disk", {}, { disk: { free: "4950Mi", total: "10000Mi" } }],
+  ["less than 1% of the disk", {}, { disk: { free: "4950Mi", total: "10000Mi" } }],
 ])("skips the status write if the only change is %s", (_what, values, members) => {
   const before = status();
   expect(dampStatus(before, status(values, [member(members)]), notDue)).toBe(before);
@@ -45,8 +45,8 @@ test.each([
 test.each([
   ["a role", {}, { role: "replica", executed: "a:1-6" }],
   ["a lag of seconds", { lag: "2500ms" }, { lag: "2500ms" }],
-  ["a lag that is gone", {}, { lag: undefined, ready: false }],
-  ["a disk that fills", {}, { disk: { free: "4000Mi", total: "10000Mi" } }],
+  ["a member that stops replicating", {}, { lag: undefined, ready: false }],
+  ["a large drop in free space", {}, { disk: { free: "4000Mi", total: "10000Mi" } }],
   ["a larger disk", {}, { disk: { free: "5000Mi", total: "20000Mi" } }],
   ["the term", { term: 4 }, {}],
   ["the phase", { phase: "Degraded" }, {}],

@@ -29,9 +29,14 @@ function refusal({ before, after }: Change): ClusterEvent[] {
 
 function stopAndStart({ before, after }: Change): ClusterEvent[] {
   if (after.phase === "Stopped" && before?.phase !== "Stopped")
-    return [{ reason: "Stopped", message: "Stopped: no pods, nothing is served; the volumes stay." }];
+    return [
+      {
+        reason: "Stopped",
+        message: "Stopped the cluster. All pods have been removed, and the volumes are kept.",
+      },
+    ];
   const wasStopped = conditionIn(before, "Available")?.reason === "Stopped";
   if (!wasStopped || conditionIn(after, "Available")?.status !== "True") return [];
-  const message = `Started: ${after.primary ?? ""} takes writes in term ${after.term ?? 0}.`;
+  const message = `Started the cluster: ${after.primary ?? ""} is accepting writes in term ${after.term ?? 0}.`;
   return [{ reason: "Started", message }];
 }

@@ -10,8 +10,11 @@ const LENGTH_MAX = 512;
 const ofVolumes = ({ volumes = [] }: Partial<Observed>): string[] =>
   volumes.flatMap(({ instance, wantedBytes, movesTo, waitsFor }) => {
     if (waitsFor === undefined) return [];
-    const what = movesTo === undefined ? `grows to ${formatQuantity(wantedBytes)}` : `moves to ${movesTo}`;
-    return [`volume of ${instance} ${what}: waits for ${waitsFor}`];
+    const change =
+      movesTo === undefined
+        ? `Expanding the volume of ${instance} to ${formatQuantity(wantedBytes)}`
+        : `Moving the volume of ${instance} to ${movesTo}`;
+    return [`${change}: waiting for ${waitsFor}`];
   });
 
 /** Returns undefined if nothing is pending. */
@@ -20,19 +23,21 @@ export function pendingOf({ observed, members }: Parameters<typeof moves>[0]): s
   const { resizes = [] } = observed;
   const [stop, byClock] = [observed.stop?.waitsFor, observed.hours?.waitsFor];
   const lines = [
-    ...(stop === undefined ? [] : [`stop: waits for ${stop}`]),
-    ...(byClock === undefined ? [] : [`stops by its hours: waits for ${byClock}`]),
+    ...(stop === undefined ? [] : [`Stopping the cluster: waiting for ${stop}`]),
+    ...(byClock === undefined ? [] : [`Stopping the cluster on schedule: waiting for ${byClock}`]),
     ...moves({ observed, members }),
     ...ofVolumes(observed),
     ...(observed.monitoring?.waitsFor === undefined
       ? []
-      : [`monitoring: waits for ${observed.monitoring.waitsFor}`]),
+      : [`Setting up monitoring: waiting for ${observed.monitoring.waitsFor}`]),
     ...(observed.preference?.waitsFor === undefined
       ? []
-      : [`${observed.preference.to} is to lead again: waits for ${observed.preference.waitsFor}`]),
-    ...resizes.map(({ name, waitsFor }) => `${name} gets its CPU and memory in place: waits for ${waitsFor}`),
+      : [
+          `Switching over to preferred primary ${observed.preference.to}: waiting for ${observed.preference.waitsFor}`,
+        ]),
+    ...resizes.map(({ name, waitsFor }) => `Resizing ${name} in place: waiting for ${waitsFor}`),
     // Whatever blocks the next restart blocks all of them.
-    ...outdated.map(({ name, why }) => `${name} restarts (${why}): waits for ${waitsFor}`),
+    ...outdated.map(({ name, why }) => `Restarting ${name} (${why}): waiting for ${waitsFor}`),
   ];
   return lines.length === 0 ? undefined : lines.slice(0, LINES_MAX).map((line) => line.slice(0, LENGTH_MAX));
 }
