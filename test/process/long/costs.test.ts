@@ -1,4 +1,4 @@
-/** What statements cost, as a real mysqld counts it, and what asking for it costs. */
+/** Tests the statement statistics that the agent collects from a real mysqld. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { StatementKeeper } from "../../../agent/statements/keeper";
 import { firstTerm } from "../firstTerm";
@@ -33,7 +33,7 @@ async function run(...statements: string[]): Promise<void> {
 
 const told = async (part: string) => (await keeper.now()).statements.find(({ text }) => text.includes(part));
 
-test("counted since the look before, without values, and errors, too", async () => {
+test("counts statements and errors since the previous poll, without literal values", async () => {
   wall += 60_000;
   const reads = Array.from(
     { length: 10 },
@@ -49,14 +49,14 @@ test("counted since the look before, without values, and errors, too", async () 
   expect(JSON.stringify(statements)).not.toMatch(/geheim|performance_schema/);
 });
 
-test("one of them with its values, and how MySQL runs it", async () => {
+test("returns a sample statement with its values and execution plan", async () => {
   const { example, plan } = await keeper.example((await told("`customer` = ?"))?.digest ?? "");
   expect(example).toMatch(/^SELECT note FROM orders WHERE customer = \d AND note = 'geheim'$/);
   expect(plan).toContain("Table scan on orders");
   expect(await keeper.example("0".repeat(64))).toEqual({});
 });
 
-test("a text that is two statements in another SQL mode is run as none", async () => {
+test("does not execute a sample that parses as two statements in another SQL mode", async () => {
   await run(
     "SET sql_mode = 'NO_BACKSLASH_ESCAPES'",
     "SELECT '\\', '; DROP TABLE orders; -- ' FROM orders LIMIT 1",
@@ -68,7 +68,7 @@ test("a text that is two statements in another SQL mode is run as none", async (
   expect(await told("`still_there`")).toMatchObject({ errors: 0 });
 });
 
-test("an hour later it is forgotten", async () => {
+test("drops statement statistics after an hour", async () => {
   wall += 3_700_000;
   await run("SELECT 'news' FROM orders");
   expect(await told("`customer` = ?")).toBeUndefined();

@@ -1,4 +1,6 @@
-/** All connections are in use: the application has had what was asked for, and root can end it. */
+/**
+ * When connections are exhausted, the application has had its full limit and root can still kill sessions.
+ */
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { readConnectionsUsedUp } from "../../../agent/mysqld/connectionsUsedUp";
@@ -30,27 +32,31 @@ const root = (sql: string): Promise<Record<string, unknown>[]> => {
   return query({ socketPath: `${primary.directory}/run/mysqld.sock`, user, password }, sql);
 };
 
-test("the agent of a primary holds a handful of connections", async () => {
+test("the primary's agent uses at most eight connections", async () => {
   const own = "SELECT COUNT(*) n FROM performance_schema.processlist WHERE user = 'porpoise'";
-  // One more asks here.
-  await waitUntil("it rests", async () => Number((await primary.sql(own))[0]?.["n"]) <= 9, 30_000);
+  // This query adds one connection.
+  await waitUntil(
+    "the agent to become idle",
+    async () => Number((await primary.sql(own))[0]?.["n"]) <= 9,
+    30_000,
+  );
 });
 
-test("an application gets as many as were asked for, and no more", async () => {
+test("the application gets exactly max_connections connections", async () => {
   for (let n = 0; n < ASKED; n += 1) crowd.push(await connectApp(primary.host, 5_000));
   await expect(connectApp(primary.host, 5_000)).rejects.toMatchObject({ errno: 1203 });
 });
 
-test("the status says so, and that the primary is open", async () => {
+test("the status reports that the primary is writable but connections are exhausted", async () => {
   const says = "open for writes; connections are used up (all 40 of app): new ones are refused";
   await waitUntil("the phase", async () => (await primary.status()).phase.includes(says));
 });
 
-test("root gets in, sees who it is, and ends them; replicas and agents he cannot end", async () => {
+test("root can log in and kill application sessions, but not operator-managed ones", async () => {
   const rows = await root("SHOW PROCESSLIST");
   const [one] = rows.filter(({ User }) => User === "app");
   await root(`CALL porpoise.kill_connection(${String(one?.["Id"])})`);
-  await waitUntil("there is room", async () => {
+  await waitUntil("a free connection", async () => {
     const connection = await connectApp(primary.host, 5_000);
     connection.destroy();
     return true;
@@ -62,7 +68,7 @@ test("root gets in, sees who it is, and ends them; replicas and agents he cannot
   await expect(root("CALL porpoise.kill_query(4294967295)")).rejects.toThrow(/no such connection/);
 });
 
-test("a replica that is started anew comes back though all are in use", async () => {
+test("a restarted replica reconnects while connections are exhausted", async () => {
   while (crowd.length < ASKED + 1) crowd.push(await connectApp(primary.host, 5_000).catch(() => crowd[0]));
   const replica = cluster.instances.find((each) => each !== primary);
   process.kill(await (replica as Instance).mysqldPid(), "SIGKILL");
@@ -70,7 +76,7 @@ test("a replica that is started anew comes back though all are in use", async ()
   expect((await primary.status()).phase).toMatch(/used up/);
 });
 
-test("where one connection was asked for, mysqld's own scheduler of events does not use it up", async () => {
+test("the event scheduler does not count against max_connections=1", async () => {
   const config = { max_connections: "1" };
   const alone = await Cluster.start({ net: 46, members: 1, template: true, ...PATIENT, config });
   try {

@@ -1,4 +1,4 @@
-/** Other pods have all asynchronous requests that their node allows: mysqld starts all the same. */
+/** mysqld must start even when other pods have exhausted the node's asynchronous I/O limit. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -11,8 +11,7 @@ beforeAll(async () => {
 afterAll(() => lab.close());
 
 /**
- * To take them would take them from everybody on this machine: so mysqld is kept from asking, and says what
- * it says then.
+ * Really exhausting the limit would affect the whole machine, so this wrapper prints mysqld's error instead.
  */
 const CROWDED = `#!/bin/sh
 case "$*" in
@@ -21,7 +20,7 @@ case "$*" in
 esac
 `;
 
-test("a member starts without them", async () => {
+test("a member starts without native AIO when the node's limit is exhausted", async () => {
   const member = await (await lab.member(1)).fromTemplate();
   const script = join(lab.directory, "mysqld.sh");
   await writeFile(script, CROWDED.replace("$MYSQLD", member.options.command[0] ?? ""), { mode: 0o755 });

@@ -1,6 +1,6 @@
 /**
- * Some databases of a running cluster are brought back by the programs of their Jobs, on real mysqlds: with
- * all that belongs to them, to any moment, while the others go on. Those from before come back whole, or go.
+ * Tests the Jobs that restore selected databases, with all their objects, to a point in time while the
+ * cluster keeps serving the others. The replaced databases are then either put back intact or deleted.
  */
 import { join } from "node:path";
 import { createConnection, type Connection } from "mysql2/promise";
@@ -27,9 +27,9 @@ let archive: Archive;
 let clients: DatabasesConfig["clients"];
 let login = "";
 let path = "";
-/** Before the mistake. */
+/** The contents before the mistaken transactions. */
 let good: Readonly<Record<string, Contents>> = {};
-/** GTIDs of the first wrong transaction, and of what came after the last. */
+/** The GTID of the first mistaken transaction, and the GTID after the last one. */
 let [mistake, dropped] = ["", ""];
 
 const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
@@ -94,7 +94,7 @@ beforeAll(async () => {
     "CREATE DATABASE stock DEFAULT CHARACTER SET latin1",
     "CREATE TABLE stock.reserved (customer INT UNSIGNED PRIMARY KEY, CONSTRAINT whose FOREIGN KEY (customer) REFERENCES shop.customers (id))",
     "INSERT INTO stock.reserved VALUES (1), (2)",
-    // What almighty accounts own nobody else may replace.
+    // An object whose definer has SYSTEM_USER cannot be replaced by other accounts.
     "REVOKE SYSTEM_USER ON *.* FROM `legacy`@`10.%`",
     "CREATE DEFINER=`legacy`@`10.%` VIEW stock.people AS SELECT name FROM shop.spenders",
     "CREATE TABLE app.notes (id INT PRIMARY KEY)",
@@ -158,7 +158,7 @@ async function failsWith(databases: readonly string[], reason: RegExp): Promise<
   expect(await databasesNow()).toEqual([]);
 }
 
-test("a moment before the mistake, while the others go on; the data from before come back", async () => {
+test("restores databases to a point in time without affecting others, and reverts the restore", async () => {
   const bad = await bothNow();
   const to = { beforeGtid: mistake };
   const job = databasesJob("aaaaaaaa", NAMES, { path: cluster.intent.clusterId, to });
@@ -181,7 +181,7 @@ test("a moment before the mistake, while the others go on; the data from before 
     async () => containsGtid(parseGtidSet(await executed(replica)), all),
     60_000,
   );
-  // On a replica events are off.
+  // Events are disabled on a replica.
   const { shop = {}, stock = {} } = good;
   expect({
     shop: { ...(await contents("shop", replica)), events: [] },
@@ -199,7 +199,7 @@ test("a moment before the mistake, while the others go on; the data from before 
   expect([await bothNow(), await databasesNow()]).toEqual([bad, []]);
 }, 900_000);
 
-test("databases that were dropped, with all but the mistake; what lies beside goes", async () => {
+test("restores dropped databases while skipping a GTID, and removes the staging databases on acceptance", async () => {
   await run("DROP DATABASE stock", "DROP DATABASE shop");
   const job = databasesJob("bbbbbbbb", NAMES, { to: { beforeGtid: dropped }, skipGtids: mistake });
   expect((await job.ended).result).toMatchObject(succeeded);
@@ -211,7 +211,7 @@ test("databases that were dropped, with all but the mistake; what lies beside go
   expect(await databasesNow()).toEqual([]);
 }, 900_000);
 
-test("what cannot come back by itself is refused, by name, and nothing is left", async () => {
+test("names the database that cannot be restored separately and leaves no staging data", async () => {
   await failsWith(
     ["shop"],
     /^a foreign key leads from shop to other databases, or back: whose of stock.reserved on shop.customers. Name/,

@@ -1,6 +1,6 @@
 /**
- * A single database brought back by the controller's own decisions, on a real member: its account, its Jobs,
- * the conclusion. Only Kubernetes is played: it has the objects, and runs the Jobs' programs.
+ * Tests a single-database restore driven by the controller against a real member, including its account, Jobs
+ * and conclusion. Only Kubernetes is simulated: it stores the objects and runs the Jobs.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,7 +24,7 @@ import { validateUser } from "../../../webhooks/mysqluser/admission";
 import { clientPrograms } from "../../dumps/clients";
 import { prepareTable } from "../writers";
 
-/** Less than a test may take: what it waited for is told. */
+/** Shorter than the test timeout, so that a failure reports what it was waiting for. */
 const PATIENCE_MS = 570_000;
 
 let cluster: Cluster;
@@ -46,7 +46,7 @@ beforeAll(async () => {
   cluster = await Cluster.start({ net: 199, template: true, members: 1, ...PATIENT });
   const primary = await cluster.settled({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster); // Its account is there then.
+  await prepareTable(cluster); // Also waits for the application account.
   await write("CREATE TABLE app.sales (id INT PRIMARY KEY)", "INSERT INTO app.sales VALUES (1), (2), (3)");
   const config = backupConfig(cluster, primary, { store: store(), uid: "11111111" });
   ({ path } = config);
@@ -90,9 +90,9 @@ afterAll(async () => {
 });
 
 async function run(): Promise<void> {
-  w.nowMs = Date.now() - 1_000; // A run is a second later.
+  w.nowMs = Date.now() - 1_000; // Each reconcile advances the clock by a second.
   await w.run().catch((error: unknown) => console.log(`a run failed: ${String(error)}`));
-  // What its watch brings: declared accounts have a queue of their own.
+  // Simulate watch events, because MySQLUser resources have their own queue.
   const users = w.kube.all("MySQLUser");
   for (const user of known.filter(
     (one) => !users.some(({ metadata }) => metadata.name === one.metadata.name),
@@ -103,7 +103,7 @@ async function run(): Promise<void> {
 }
 let known: readonly KubeObject[] = [];
 
-/** As a pod mounts it; the member has no Service here. */
+/** Writes the Secret as a pod would mount it, with the member's address in place of the Service. */
 function mountLogin(secretName: string): string {
   const folder = join(cluster.directory, secretName);
   mkdirSync(folder, { recursive: true });
@@ -116,7 +116,7 @@ function mountLogin(secretName: string): string {
   return folder;
 }
 
-/** Kubernetes' part: the Jobs' programs. */
+/** Runs the Jobs as Kubernetes would. */
 async function runJobs(): Promise<void> {
   w.startJobs();
   for (const job of w.jobs()) {
@@ -144,7 +144,7 @@ async function reaches(phase: string): Promise<void> {
   }
 }
 
-test("from the MySQLRestore to the restored rows, and back", async () => {
+test("a MySQLRestore restores one database and can be reverted", async () => {
   w.restore("back", { path, databases: ["app"] });
   await reaches("AwaitingConclusion");
   expect(await rows()).toBe("1,2,3");

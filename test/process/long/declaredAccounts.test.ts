@@ -1,6 +1,6 @@
 /**
- * Declared accounts and databases on a real mysqld, through the port of the agent: what is written is so in
- * MySQL, what somebody changes there does not last, and what others made is left alone.
+ * Tests declared users and databases through the agent against a real mysqld: the declaration is applied,
+ * drift is corrected and unmanaged objects are left alone.
  */
 import { loadavg } from "node:os";
 import type { Connection } from "mysql2/promise";
@@ -12,7 +12,6 @@ import { sleep, waitUntil } from "../../../testkit/waits";
 import { accountsMade } from "../firstTerm";
 import { BOOT_MS, CLUSTER, Lab, PATIENT_FENCE, type Member } from "../mysqld";
 
-/** Between two looks. */
 const LOOK_MS = 1_000;
 
 let lab: Lab;
@@ -38,7 +37,7 @@ async function lead(term: number): Promise<void> {
 
 const hashes = new Map<string, string>();
 
-/** The same again: only what differs becomes a statement. */
+/** Reuses the hash for a password, because a new salt would cause an ALTER USER. */
 function hashOf(password: string): string {
   const hash = hashes.get(password) ?? passwordHash(password);
   hashes.set(password, hash);
@@ -61,7 +60,7 @@ const database = (name: string, more: Partial<WantedDatabase> = {}): WantedDatab
 
 type Objects = Partial<Pick<WantedAccounts, "users" | "databases">>;
 
-/** The report on a document once mysqld was compared with all of it. */
+/** Declares the objects and returns the report once all of them have been reconciled. */
 async function declare({ users = [], databases = [] }: Objects): Promise<AccountsReport> {
   const wanted = { clusterId: CLUSTER, revision: String((revision += 1)), users, databases };
   expect(leader.mysql.declare(wanted)).toBeUndefined();
@@ -69,7 +68,7 @@ async function declare({ users = [], databases = [] }: Objects): Promise<Account
   return leader.mysql.declared();
 }
 
-/** "applied", or why not. */
+/** Returns the state, followed by the reason if there is one. */
 const said = ({ state, why }: DeclaredState): string => (why === undefined ? state : `${state}: ${why}`);
 const all = ({ users, databases }: AccountsReport): string[] => [...databases, ...users].map(said);
 
@@ -78,7 +77,7 @@ async function grantsOf(name: string, host = "%"): Promise<string[]> {
   return rows.map((row) => String(Object.values(row)[0]).replace(/ TO .*?(?= WITH|$)/, ""));
 }
 
-/** Statements that mysqld was sent. */
+/** Counts the statements of the given kinds that mysqld has received. */
 async function sent(...kinds: readonly string[]): Promise<number> {
   const all = kinds.map((kind) => `'Com_${kind}'`).join();
   const rows = await leader.sql(`SHOW GLOBAL STATUS WHERE variable_name IN (${all})`);
@@ -98,7 +97,7 @@ async function logsIn(username: string, password: string): Promise<boolean> {
   return connection !== undefined;
 }
 
-test("a user with a database works at once; what is there already takes no statement", async () => {
+test("creates a working user and database, and runs no statements when nothing has changed", async () => {
   const wanted = {
     databases: [database("shop", { charset: "latin1", collation: "latin1_bin" })],
     users: [user("api", { grants: [{ scope: "shop.*", preset: "readWrite" }] })],
@@ -117,7 +116,7 @@ test("a user with a database works at once; what is there already takes no state
   expect(await changesOfAccounts()).toBe(before);
 });
 
-test("every kind of grant is as written, also after the next look", async () => {
+test("applies every kind of grant as declared", async () => {
   await leader.sql("CREATE TABLE IF NOT EXISTS shop.orders (id INT PRIMARY KEY, note TEXT)");
   const report = await declare({
     users: [
@@ -158,7 +157,7 @@ test("every kind of grant is as written, also after the next look", async () => 
   ]);
 });
 
-test("an underscore in a database's name is one, % stands for any text", async () => {
+test("treats _ literally and % as a wildcard in a grant's database name", async () => {
   await leader.sql("CREATE DATABASE a_b");
   await leader.sql("CREATE DATABASE aXb");
   await leader.sql("CREATE DATABASE `tenant_1`");
@@ -171,7 +170,7 @@ test("an underscore in a database's name is one, % stands for any text", async (
   client.destroy();
 });
 
-test("what is taken out is revoked, on every host", async () => {
+test("removes grants, hosts and users that are no longer declared", async () => {
   const grants = [{ scope: "shop.*", preset: "readOnly" as const }];
   const both = user("moved", { hosts: ["%", "10.1.0.0/255.255.0.0", "App.Example.com"], grants });
   const report = await declare({ users: [both] });
@@ -197,7 +196,7 @@ test("what is taken out is revoked, on every host", async () => {
   expect(await leader.sql("SELECT host FROM mysql.user WHERE user = 'moved'")).toEqual([]);
 });
 
-test("what somebody changes by hand is put right, and told", async () => {
+test("corrects and reports manual changes to a declared user", async () => {
   await leader.sql("CREATE TABLE IF NOT EXISTS shop.orders (id INT PRIMARY KEY, note TEXT)");
   await leader.sql("CREATE PROCEDURE shop.p() SELECT 1");
   await leader.sql("CREATE ROLE IF NOT EXISTS extra");
@@ -232,7 +231,7 @@ test("what somebody changes by hand is put right, and told", async () => {
   expect(leader.logged.join("\n")).not.toMatch(/\$A\$005/);
 });
 
-test("old and new password work together, at every moment", async () => {
+test("accepts both the old and the new password at each rotation step", async () => {
   const [one, two, three] = ["one", "two", "three"].map(hashOf) as [string, string, string];
   const steps: [string[], string[], string[]][] = [
     [[one], ["one"], ["two"]],
@@ -261,13 +260,13 @@ test.each([
   "päß✓",
   "$A$005$",
   "`",
-])("a password is taken as it is: %j", async (password) => {
+])("accepts a password with special characters: %j", async (password) => {
   const hashes = [hashOf(password)];
   expect(all(await declare({ users: [user("hostile", { hashes })] }))).toEqual(["applied"]);
   expect(await logsIn("hostile", password)).toBe(true);
 });
 
-test("names and scopes with quotes in them stay names", async () => {
+test("escapes quotes in user names, hosts and grant scopes", async () => {
   const grants = [{ scope: "it's`x`.*", preset: "readOnly" as const }];
   const name = "o'hara\\";
   const host = "%' OR '1";
@@ -282,7 +281,7 @@ test("names and scopes with quotes in them stay names", async () => {
   expect(await leader.sql("SELECT user user FROM mysql.user WHERE user LIKE 'o%hara%'")).toEqual([]);
 });
 
-test("locking, TLS and limits are MySQL's own", async () => {
+test("MySQL enforces declared account locks, TLS requirements and limits", async () => {
   const locked = user("locked", { locked: true });
   const limits = { connections: 1, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 };
   const users = [locked, user("x509", { require: "x509" }), user("narrow", { limits })];
@@ -297,7 +296,7 @@ test("locking, TLS and limits are MySQL's own", async () => {
   expect(await logsIn("locked", "pw")).toBe(true);
 });
 
-test("roles come in any order, and are active from the login on", async () => {
+test("roles can be declared in any order and are active at login", async () => {
   const grants = [{ scope: "shop.*", preset: "readOnly" as const }];
   const member = user("member", { roles: ["team"] });
   const [alone] = all(await declare({ users: [member] }));
@@ -311,7 +310,7 @@ test("roles come in any order, and are active from the login on", async () => {
   expect(await grantsOf("member")).toEqual(["GRANT USAGE ON *.*"]);
 });
 
-test("what others made is left alone until it is adopted; a second object has nothing", async () => {
+test("leaves existing users and databases alone until adopted, and rejects a second owner", async () => {
   await leader.sql("CREATE USER theirs IDENTIFIED BY 'secret'");
   await leader.sql("CREATE DATABASE theirs");
   const objects = { users: [user("theirs")], databases: [database("theirs")] };
@@ -339,7 +338,7 @@ test("what others made is left alone until it is adopted; a second object has no
   expect(await logsIn("theirs", "pw")).toBe(true);
 });
 
-test("accounts of the machinery and of the cluster's Secrets cannot be declared", async () => {
+test("rejects declarations of system accounts and of accounts from the cluster's Secrets", async () => {
   const names = ["porpoise", "Porpoise_repl", "root", "app", "mysql.sys"];
   const before = await leader.sql("SELECT user, host, authentication_string FROM mysql.user");
   for (const present of [true, false]) {
@@ -351,7 +350,7 @@ test("accounts of the machinery and of the cluster's Secrets cannot be declared"
   expect(await leader.sql("SELECT user, host, authentication_string FROM mysql.user")).toEqual(before);
 });
 
-test("a database is made, read-only, writable, dropped; its tables keep their character set", async () => {
+test("creates, alters and drops a declared database, including a read-only one", async () => {
   const one = database("stock", { charset: "utf8mb4" });
   expect(all(await declare({ databases: [one] }))).toEqual(["applied"]);
   await leader.sql("CREATE TABLE stock.t (id INT PRIMARY KEY)");
@@ -366,7 +365,7 @@ test("a database is made, read-only, writable, dropped; its tables keep their ch
   expect(await leader.sql("SHOW DATABASES LIKE 'stock'")).toEqual([]);
 });
 
-test("500 users are made in 1,500 statements, and a minute of a machine that has nothing else to do", async () => {
+test("creates 500 users in at most 1,500 statements", async () => {
   const grants = [{ scope: "shop.*", preset: "readWrite" as const }];
   const users = Array.from({ length: 500 }, (_, at) => user(`u${at}`, { grants }));
   const before = await changesOfAccounts();
@@ -379,7 +378,7 @@ test("500 users are made in 1,500 statements, and a minute of a machine that has
   expect(statements).toBeLessThanOrEqual(1_500);
 });
 
-test("who no longer leads forgets the document", async () => {
+test("a former primary discards the declared accounts document", async () => {
   await declare({ users: [user("api")] });
   await leader.run(2, { verb: "fence" });
   expect(leader.mysql.declared()).toEqual({ isComplete: false, users: [], databases: [] });

@@ -1,6 +1,4 @@
-/**
- * Client certificates of declared accounts, from the Secret to MySQL: used, renewed, and useless to others.
- */
+/** Tests the use, renewal and isolation of declared users' client certificates, from the Secret to MySQL. */
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -35,7 +33,7 @@ afterAll(async () => {
 
 const certificateOf = (name: string): Values => controller.secret(`${name}-client`) ?? {};
 
-/** By mysql2: who MySQL takes it for. */
+/** Logs in with mysql2 and returns CURRENT_USER(). */
 async function logIn(name: string, held: Values = certificateOf(name)): Promise<unknown> {
   const { host } = await cluster.settled();
   const { username: user, password } = controller.secret(`${name}-mysql`) ?? {};
@@ -44,7 +42,7 @@ async function logIn(name: string, held: Values = certificateOf(name)): Promise<
   return row?.["who"];
 }
 
-test("each account opens with its own certificate, and with no other", async () => {
+test("each user can log in only with its own client certificate", async () => {
   expect([await logIn("api"), await logIn("web")]).toEqual(["api@%", "web@%"]);
   await expect(logIn("api", certificateOf("web"))).rejects.toThrow(DENIED);
   const { "ca.crt": authority = "" } = certificateOf("api");
@@ -54,7 +52,7 @@ test("each account opens with its own certificate, and with no other", async () 
   await expect(logIn("api", others)).rejects.toThrow(DENIED);
 });
 
-test("the mysql client takes the files as they are mounted", async () => {
+test("the mysql client accepts the certificate files as mounted", async () => {
   const [{ host }, root] = [await cluster.settled(), await rootOf("client", ["mysql-client-core"], "sid")];
   const files = mkdtempSync(join(root, "tmp", "api-"));
   const { "tls.crt": certificate = "", "tls.key": key = "", "ca.crt": authority = "" } = certificateOf("api");
@@ -69,22 +67,22 @@ test("the mysql client takes the files as they are mounted", async () => {
   expect(stdout.trim()).toBe("api@%");
 });
 
-test("a renewed certificate works at once, and the former one until its end", async () => {
+test("a renewed client certificate works immediately, and the previous one stays valid", async () => {
   const former = certificateOf("api");
   controller.changeCluster({ tls: { duration: "200d", renewBefore: "100d" } });
   await waitUntil("another certificate", () => certificateOf("api")["tls.crt"] !== former["tls.crt"]);
   expect([await logIn("api"), await logIn("api", former)]).toEqual(["api@%", "api@%"]);
 });
 
-test("no certificate opens an account that is locked, or whose object is deleted", async () => {
+test("a client certificate gives no access to a locked or deleted user", async () => {
   const [held, login] = [certificateOf("api"), controller.secret("api-mysql")];
   controller.user("api", { ...WITH_CERTIFICATE, locked: true });
   await controller.ready("MySQLUser", "api");
   await expect(logIn("api")).rejects.toThrow(/is locked/);
   controller.delete("MySQLUser", "api");
-  await waitUntil("the end of the object", () => controller.find("MySQLUser", "api") === undefined);
+  await waitUntil("the MySQLUser to be deleted", () => controller.find("MySQLUser", "api") === undefined);
   await expect(logIn("api", held)).rejects.toThrow(DENIED);
-  // One that is made anew under the same name has another certificate, even with the same password.
+  // A user recreated with the same name gets a different certificate, even with the same password.
   controller.kube.objects.delete("Secret retail/api-client");
   controller.user("api", WITH_CERTIFICATE);
   await controller.ready("MySQLUser", "api");

@@ -1,6 +1,7 @@
 /**
- * Declared accounts through real agents: a new primary is told anew, and what stands in an account's Secret
- * connects as it stands, from each language. Java is not here.
+ * Tests declared users through real agents: a new primary needs the accounts document again, and the
+ * connection strings in a user's Secret work unmodified in each language. Java is covered by the driver
+ * failover test.
  */
 import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -22,7 +23,7 @@ import { waitUntil } from "../../../testkit/waits";
 
 const ROOT = join(__dirname, "../../..");
 const PACKAGES = ["php-cli", "php-mysql", "python3-pymysql", "python3-sqlalchemy"];
-/** Of all that an address could trip over. */
+/** Contains every kind of character that could break a connection string. */
 const PASSWORD = "p@ss:w/o?r&d %41#'\"+é=";
 const PLACE = { name: "shop", namespace: "retail", domain: "cluster.local" };
 const HOST = "shop.retail.svc.cluster.local";
@@ -38,7 +39,7 @@ const USER: WantedUser = {
   limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
 };
 
-/** As the controller does it. */
+/** Sends the accounts and passwords as the controller would. */
 async function tell(primary: Instance): Promise<void> {
   const wanted = documentOf(cluster.intent.clusterId, { users: [USER] });
   await waitUntil("the primary takes the document", async () => {
@@ -71,7 +72,7 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-test("a new primary has no document until it is told, and the account is there all the same", async () => {
+test("a new primary keeps the account but needs the accounts document to be sent again", async () => {
   const before = await cluster.settled();
   const { term } = await before.status();
   expect((await before.ask("POST", "/v1/transfer", { reason: "a test" })).status).toBe(200);
@@ -85,10 +86,10 @@ test("a new primary has no document until it is told, and the account is there a
   await tell(after);
 });
 
-/** Prints the account and the database that it is in. */
+/** Selects the current account and database. */
 const WHO = "SELECT CONCAT(CURRENT_USER(), ' ', DATABASE())";
 
-/** Where the Service's name is known to this one program. */
+/** Runs a command with a private hosts file that resolves the Service name. */
 async function atHome(command: readonly string[], root?: string): Promise<string> {
   const { host } = await cluster.settled();
   const hosts = join(root === undefined ? scratch : join(root, "etc"), "hosts");
@@ -107,7 +108,7 @@ async function atHome(command: readonly string[], root?: string): Promise<string
 
 const EXPECTED = `${USER.name}@% app`;
 
-test.each(["uri", "node_url"])("%s: Node.js", async (address) => {
+test.each(["uri", "node_url"])("Node.js connects with the Secret's %s", async (address) => {
   const file = join(ROOT, "out", "declared-login.cjs"); // Below the checkout, where mysql2 is found.
   mkdirSync(join(ROOT, "out"), { recursive: true });
   const code = `require("mysql2/promise").createConnection(process.env.${address}).then(async (c) => {
@@ -120,11 +121,11 @@ test.each(["uri", "node_url"])("%s: Node.js", async (address) => {
   const expected = address === "uri" ? EXPECTED : `${EXPECTED} encrypted`;
   let said = "";
   const isIn = async (): Promise<boolean> => (said = await atHome([process.execPath, file])) === expected;
-  // Without TLS as soon as the agent has let the account in.
+  // A login without TLS works once the agent has warmed the authentication cache.
   await waitUntil("a login", isIn, 240_000).catch(() => expect(said).toBe(expected));
 });
 
-test("go-dsn: Go", async () => {
+test("Go connects with the Secret's go-dsn", async () => {
   const code = `package main
 import ("database/sql"; "fmt"; "os"; _ "github.com/go-sql-driver/mysql")
 func main() {
@@ -142,7 +143,7 @@ func main() {
   expect(await atHome([join(scratch, "login")])).toBe(EXPECTED);
 });
 
-test("python-url and php-dsn: SQLAlchemy, PDO", async () => {
+test("SQLAlchemy and PDO connect with the Secret's python-url and php-dsn", async () => {
   const root = await rootOf("login", PACKAGES);
   setUpPhp(root);
   const python = `import os, sqlalchemy as s

@@ -1,6 +1,6 @@
 /**
- * The cluster's password policy on a real mysqld: accounts that people make have it, those of the cluster's
- * Secrets never. And how the application's password follows another without refusing anybody.
+ * The password policy applies to manually created accounts, never to those from the cluster's Secrets. Also
+ * tests rotation of the application password without rejected logins.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { PasswordPolicy, WantedAccounts } from "../../../api/wire/users";
@@ -28,17 +28,17 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-/** Waits until mysqld was compared with all of it. */
+/** Declares the settings and waits until they have been reconciled. */
 async function declare(more: Partial<Pick<WantedAccounts, "policy" | "logins">>): Promise<void> {
   const wanted = { clusterId: CLUSTER, revision: String((revision += 1)), users: [], databases: [], ...more };
   expect(leader.mysql.declare(wanted)).toBeUndefined();
   await waitUntil("the report", () => leader.mysql.declared().isComplete, 400_000);
 }
 
-/** "ok", or MySQL's number. */
+/** Returns "ok" or the MySQL error number. */
 async function logIn(username: string, password: string): Promise<unknown> {
   try {
-    // Root is let in by the socket alone.
+    // Root can log in only through the socket.
     (await leader.connect({ username, password }, username === "root")).destroy();
     return "ok";
   } catch (error) {
@@ -58,7 +58,7 @@ const POLICY: PasswordPolicy = {
   failedLogins: 2,
 };
 
-test("an account that somebody makes in MySQL has it within a moment", async () => {
+test("applies the password policy to manually created accounts", async () => {
   await leader.sql("CREATE USER anna IDENTIFIED BY 'short'");
   await declare({ policy: POLICY });
   const asked =
@@ -66,14 +66,14 @@ test("an account that somebody makes in MySQL has it within a moment", async () 
   expect(await termsOf("anna")).toMatch(asked);
   await expect(leader.sql("CREATE USER bob IDENTIFIED BY 'elevenchars'")).rejects.toThrow(/policy/);
   await leader.sql("CREATE USER bob IDENTIFIED BY 'twelve chars'");
-  await waitUntil("the terms of a new one", async () => asked.test(await termsOf("bob")));
+  await waitUntil("the policy to apply to the new account", async () => asked.test(await termsOf("bob")));
   await declare({ policy: {} });
   expect(await termsOf("anna")).toMatch(/^PASSWORD EXPIRE DEFAULT .* HISTORY DEFAULT .* INTERVAL DEFAULT /);
   expect(await termsOf("anna")).not.toContain("FAILED_LOGIN_ATTEMPTS");
   await leader.sql("CREATE USER carl IDENTIFIED BY 'short'");
 });
 
-test("wrong passwords lock such an account, and never the application's or root's", async () => {
+test("failed logins lock a manually created account, but never the application or root account", async () => {
   await declare({ policy: POLICY });
   for (const user of ["anna", "app", "root"])
     for (let at = 0; at < 3; at += 1) expect(await logIn(user, "wrong")).not.toBe("ok");
@@ -84,7 +84,7 @@ test("wrong passwords lock such an account, and never the application's or root'
   ).toEqual([]);
 });
 
-test("the application's next password works before its Secret has it, the former one until the end", async () => {
+test("the new application password works before it reaches the Secret, and the old one until rotation ends", async () => {
   const [first, next] = [passwordHash("app-pw"), passwordHash("next-pw")];
   const login = (...hashes: string[]) => ({ logins: [{ owner: "Secret shop-app", name: "app", hashes }] });
   const both = async (): Promise<unknown[]> => [await logIn("app", "app-pw"), await logIn("app", "next-pw")];
@@ -92,7 +92,7 @@ test("the application's next password works before its Secret has it, the former
   expect(leader.mysql.declared().users).toMatchObject([{ owner: "Secret shop-app", hasPasswords: true }]);
   expect(await both()).toEqual(["ok", "ok"]);
   await declare(login(next, first));
-  // The kubelet brings the files later.
+  // The kubelet updates the mounted files later.
   leader.logged.splice(0);
   leader.has({ ...SECRETS, app: { ...SECRETS.app, password: "next-pw" } });
   await waitUntil("the agent has seen it", () =>
@@ -103,7 +103,7 @@ test("the application's next password works before its Secret has it, the former
   expect(await both()).toEqual([1045, "ok"]);
 });
 
-test("what a person changes while the controller is away counts", async () => {
+test("applies a manual Secret change while the controller is unavailable", async () => {
   leader.has({ ...SECRETS, app: { ...SECRETS.app, password: "by hand" } });
   await waitUntil("the new one", async () => (await logIn("app", "by hand")) === "ok");
   await sleep(3 * LOOK_MS);

@@ -1,7 +1,7 @@
 /**
- * Applications with pools log in all the time while their password is replaced, by age, on demand and by
- * hand, and while their primary is killed. They read the password from files that are up to 90 s old, as the
- * kubelet's are. Nobody is refused.
+ * Applications with connection pools log in continuously while their password is rotated by age, on request
+ * and manually, and while the primary is killed. They read it from files that are up to 90 s stale, like the
+ * kubelet's. No login may be rejected.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { copyFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -19,9 +19,9 @@ import { PATIENT } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
 
 const PROGRAMS = join(__dirname, "drivers");
-/** The kubelet brings a changed Secret to a pod after so long at most. */
+/** The longest time that the kubelet takes to update a mounted Secret. */
 const MOUNT_MS = 90_000;
-/** Each looks at another time. */
+/** Each simulated pod refreshes its Secret at a different time. */
 const PODS = 10;
 const HOUR_MS = 3_600_000;
 
@@ -42,7 +42,7 @@ const timers: NodeJS.Timeout[] = [];
 
 const password = (): string => controller.secret("api-mysql")?.["password"] ?? "";
 
-/** All at once, as the kubelet does it. */
+/** Replaces the password file atomically, as the kubelet does. */
 function mount(pod: number): void {
   const folder = join(mounts, String(pod));
   mkdirSync(folder, { recursive: true });
@@ -99,7 +99,7 @@ beforeAll(async () => {
     ...{ PODS: inRoot, ADDRESS: `mysql+pymysql://api@${address}/app?ssl_check_hostname=false` },
   });
   startedAt = Date.now();
-  await waitUntil("logins of each", () =>
+  await waitUntil("logins from every application", () =>
     [...applications.values()].every(({ counts }) => counts.logins > 10),
   );
 }, 1_200_000);
@@ -134,7 +134,7 @@ test.each<{ way: string; replace: () => void | Promise<void> }>([
     way: "by an edit of the Secret",
     replace: () => controller.editSecret("api-mysql", { password: "edited 'by' hand: #1" }),
   },
-])("nobody is refused when the password is replaced $way", async ({ replace }) => {
+])("no login is rejected when the password is rotated $way", async ({ replace }) => {
   const before = changedAt();
   await replace();
   const from = Date.now();
@@ -148,7 +148,7 @@ test.each<{ way: string; replace: () => void | Promise<void> }>([
   }
 });
 
-test("they logged in all the time: 1,200 times a minute, where the machine has nothing else to do", () => {
+test("the applications logged in more than 1,000 times during the rotations", () => {
   const logins = [...applications.values()].reduce((sum, { counts }) => sum + counts.logins, 0);
   const minutes = (Date.now() - startedAt) / 60_000;
   console.log(`${logins} logins in ${minutes.toFixed(1)} min, load ${loadavg()[0]?.toFixed(0)}`);

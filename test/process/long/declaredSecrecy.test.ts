@@ -1,7 +1,7 @@
 /**
- * Twenty known passwords of declared accounts, given, made, edited and replaced, are looked for in all that a
- * cluster writes: what Kubernetes has, every log and every file of the members, and what MySQL tells of its
- * statements. Also as base64 and hex.
+ * Searches everything that a cluster writes for twenty supplied, generated, edited and rotated passwords, in
+ * plain text, base64 and hex. This covers Kubernetes objects, the members' logs and files, and MySQL's
+ * statement history.
  */
 import { execFile } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -35,7 +35,7 @@ const HOUR_MS = 3_600_000;
 let cluster: Cluster;
 let controller: DeclaredController;
 let scratch: string;
-/** Statements, while they ran and afterwards; command lines of all processes. */
+/** Sampled running and completed statements, and the command lines of all processes. */
 const seen = new Set<string>();
 const passwords = new Set<string>();
 let sampling: Promise<void> | undefined;
@@ -62,7 +62,7 @@ async function sample(): Promise<void> {
     try {
       seen.add(readFileSync(`/proc/${pid}/cmdline`, "utf8"));
     } catch {
-      // It has ended.
+      // The process has exited.
     }
 }
 
@@ -95,7 +95,7 @@ async function logIn(user: string): Promise<void> {
   await query({ host, port: PORTS.mysql, user, password: passwordOf(user), ssl }, "SELECT 1");
 }
 
-test("twenty passwords are given, made, edited and replaced, and all of them work", async () => {
+test("twenty supplied, generated, edited and rotated passwords all work", async () => {
   const given = GIVEN.map((password, at) => ({ name: `given-${at}`, password }));
   const made = EDITED.map((password, at) => ({ name: `made-${at}`, password }));
   for (const { name, password } of given) {
@@ -129,32 +129,31 @@ test("twenty passwords are given, made, edited and replaced, and all of them wor
   expect(passwords.size).toBe(20);
 });
 
-/** As it is, as hex, and what base64 makes of it wherever it stands in a longer text. */
+/** Returns the password as plain text, JSON, hex and base64 at each of the three alignments. */
 function forms(password: string): string[] {
   const bytes = Buffer.from(password);
   const shifted = [0, 1, 2].map((shift) => {
     const text = Buffer.concat([Buffer.alloc(shift), bytes])
       .toString("base64")
       .replace(/=+$/, "");
-    return text.slice(shift === 0 ? 0 : shift + 1, -1); // The outer letters depend on what is beside it.
+    return text.slice(shift === 0 ? 0 : shift + 1, -1); // The outer characters depend on adjacent bytes.
   });
   const hex = bytes.toString("hex");
   return [password, JSON.stringify(password).slice(1, -1), hex, hex.toUpperCase(), ...shifted];
 }
 
-/** Files below the folder that have one of these texts. */
 async function filesWith(texts: readonly string[], folder: string): Promise<string[]> {
   const needles = join(scratch, "needles");
   writeFileSync(needles, texts.join("\n"));
   const search = promisify(execFile)("grep", ["-raFl", "-f", needles, folder], {
     env: { LC_ALL: "C", PATH: process.env["PATH"] },
   });
-  // 1 = nothing was found; files come and go while it reads.
+  // grep exits non-zero when nothing matches or a file disappears during the search.
   const { stdout } = await search.catch((error: { stdout: string }) => error);
   return stdout.split("\n").filter((line) => line !== "");
 }
 
-test("none of them is anywhere but in its own Secret", async () => {
+test("no password appears outside its own Secret", async () => {
   await sample();
   const all = [...passwords].flatMap(forms);
   const isOwn = ({ kind, metadata }: { kind: string; metadata: { name: string } }): boolean =>
@@ -164,7 +163,7 @@ test("none of them is anywhere but in its own Secret", async () => {
   expect([...kinds].sort()).toEqual(["Event", "MySQLCluster", "MySQLUser", "Secret"]);
   const told = [...objects.map((object) => JSON.stringify(object)), ...controller.logged, ...seen];
   expect(all.filter((form) => told.some((text) => text.includes(form)))).toEqual([]);
-  expect(told.join("\n")).toContain("ALTER USER"); // It was looked at in time.
+  expect(told.join("\n")).toContain("ALTER USER"); // Proves that sampling caught the statements.
   // Logs, data, redo, binary and relay logs of all members.
   const names = await filesWith(["given-3", "event loop", "mysqld"], cluster.directory);
   for (const kind of [/binlog\.\d+$/, /relay/, /\.log$/, /#innodb_redo/, /mysql\.ibd$/])
@@ -178,7 +177,7 @@ test("none of them is anywhere but in its own Secret", async () => {
   );
 });
 
-test("a Secret has its password, and mysql.user hashes only", async () => {
+test("the Secret contains the password and mysql.user contains only hashes", async () => {
   const own = controller.kube
     .all("Secret")
     .find(({ metadata }) => metadata.name === "made-1-mysql") as Secret;

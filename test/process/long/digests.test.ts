@@ -1,6 +1,6 @@
 /**
- * Real agents ask each other whether all of them read scrypt (mysqld/accountDigests.ts): a
- * cluster of theirs keeps no fast hash of a password.
+ * Once the agents have confirmed that all of them support scrypt (mysqld/accountDigests.ts), the cluster
+ * stores no fast password hashes.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Cluster } from "../../../testkit/process/cluster";
@@ -15,7 +15,7 @@ afterAll(() => cluster.close());
 
 const SLOW = ["app:app", "root:root", "system:porpoise", "system:porpoise_link", "system:porpoise_repl"];
 
-test("the digests of a cluster's accounts are slow, on every member", async () => {
+test("every member stores account digests with scrypt", async () => {
   await cluster.settled();
   const read = (slow: string): string =>
     `SELECT name FROM porpoise.account WHERE name LIKE '%:%' AND digest ${slow} 'scrypt:%' ORDER BY name`;

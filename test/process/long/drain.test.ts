@@ -1,4 +1,4 @@
-/** A successor that has much to apply before it may open, on real mysqlds. */
+/** Tests a new primary that has a large relay log to apply before it can accept writes. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
 import { Lab, SECRETS, type Member } from "../mysqld";
@@ -19,14 +19,18 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-test("one long transaction is no standstill: it is applied to its end", async () => {
+test("draining applies one long transaction to completion without treating it as a stall", async () => {
   const app = await a.connect(SECRETS.app);
   await app.query("CREATE TABLE app.big (id INT PRIMARY KEY, v VARCHAR(100))");
   await app.query("SET SESSION cte_max_recursion_depth = 1000000");
   await app.query(
     "INSERT INTO app.big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 300000) SELECT i, REPEAT('x', 90) FROM n",
   );
-  await waitUntil("b has all", async () => (await b.executed()) === (await a.executed()), 120_000);
+  await waitUntil(
+    "the replica to catch up",
+    async () => (await b.executed()) === (await a.executed()),
+    120_000,
+  );
   await b.sql("STOP REPLICA SQL_THREAD");
   await app.query("UPDATE app.big SET v = REPEAT('y', 90)"); // Acknowledged: b has received it.
   const executed = await a.executed();
@@ -39,7 +43,7 @@ test("one long transaction is no standstill: it is applied to its end", async ()
   await b.run(2, { verb: "drain" });
   const took = performance.now() - started;
   expect(took, "else this test tests nothing").toBeGreaterThan(2 * STALL_MS);
-  // Its agent's probe may have come after.
+  // The agent's write probe may have added later transactions.
   expect(containsGtid(parseGtidSet(await b.executed()), parseGtidSet(executed))).toBe(true);
   expect(await b.sql("SELECT COUNT(*) n FROM app.big WHERE v LIKE 'y%'")).toEqual([{ n: 300_000 }]);
 });

@@ -1,7 +1,6 @@
 /**
- * The programs of docs/drivers.md, as they stand there, and those of two more libraries write while their
- * primary dies, hands over and freezes. None loses a row that it was told OK for, none gives up, and none
- * stands still for long.
+ * The unmodified examples from docs/drivers.md, and clients for two more libraries, write through a crash, a
+ * switchover and a freeze of the primary. None may lose an acknowledged row, exit or stall for long.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connectionValues } from "../../../capabilities/users/connection";
@@ -13,7 +12,7 @@ import { PATIENT } from "../../../testkit/process/options";
 import { sleep } from "../../../testkit/waits";
 import { Drivers, ROWS, TABLES } from "../drivers";
 
-/** Of the cluster whose Secrets are tried. */
+/** The host name in the Secrets under test. */
 const SERVICE = "shop.retail.svc.cluster.local";
 const CALM_MS = 3_000;
 
@@ -32,10 +31,10 @@ afterAll(async () => {
   await target.close();
 });
 
-/** A connection that hangs is given up after 5 s, a new one after 1 s; and a slow machine. */
+/** Allows for the 5 s read timeout, the 1 s connect timeout and a slow machine. */
 const STANDSTILL_MS = 15_000;
 
-test("jdbc-url of each Secret encrypts with every driver, as it stands", async () => {
+test("the unmodified jdbc-url of each Secret uses TLS with every JDBC driver", async () => {
   const { username, password, database, port, ca } = target.login;
   const place = { host: SERVICE, port, replicasHost: SERVICE };
   const application = appValues(place, { username, password, database }, ca)["jdbc-url"] ?? "";
@@ -54,7 +53,7 @@ test("jdbc-url of each Secret encrypts with every driver, as it stands", async (
   }
 });
 
-test.each(FAULTS)("%s", async (fault) => {
+test.each(FAULTS)("every driver resumes writing after the fault: %s", async (fault) => {
   await target.whole();
   await sleep(CALM_MS);
   const from = Date.now();
@@ -79,7 +78,7 @@ test.each(FAULTS)("%s", async (fault) => {
   }
 });
 
-test("every row that one was told OK for is there, and all wrote over TLS", async () => {
+test("every row acknowledged to a driver exists and was written over TLS", async () => {
   drivers.stop();
   expect(await target.query("SELECT @@require_secure_transport only")).toEqual([{ only: 1 }]);
   const there = new Set((await target.query(ROWS)).map(({ id }) => String(id)));
