@@ -204,7 +204,7 @@ test("corrects and reports manual changes to a declared user", async () => {
   const wanted = user("watched", { limits, grants: [{ scope: "shop.*", preset: "readWrite" }] });
   expect(all(await declare({ users: [wanted] }))).toEqual(["applied"]);
   const before = await grantsOf("watched");
-  const byHand: [statement: string, told: string][] = [
+  const byHand: [statement: string, correction: string][] = [
     ["GRANT DROP, SELECT ON shop.* TO watched", "DROP on `shop`.* revoked"],
     ["REVOKE INSERT ON shop.* FROM watched", "INSERT on `shop`.* granted"],
     [

@@ -129,7 +129,7 @@ const changedAt = (): string | undefined =>
 
 test.each<{ way: string; replace: () => void | Promise<void> }>([
   { way: "by age", replace: () => void (controller.aheadMs += HOUR_MS) },
-  { way: "when asked for, while the primary is killed", replace: () => (ask(), failover()) },
+  { way: "on request, while the primary is killed", replace: () => (ask(), failover()) },
   {
     way: "by an edit of the Secret",
     replace: () => controller.editSecret("api-mysql", { password: "edited 'by' hand: #1" }),

@@ -42,7 +42,7 @@ test("draining applies one long transaction to completion without treating it as
   const started = performance.now();
   await b.run(2, { verb: "drain" });
   const took = performance.now() - started;
-  expect(took, "else this test tests nothing").toBeGreaterThan(2 * STALL_MS);
+  expect(took, "the transaction must outlast the stall timeout").toBeGreaterThan(2 * STALL_MS);
   // The agent's write probe may have added later transactions.
   expect(containsGtid(parseGtidSet(await b.executed()), parseGtidSet(executed))).toBe(true);
   expect(await b.sql("SELECT COUNT(*) n FROM app.big WHERE v LIKE 'y%'")).toEqual([{ n: 300_000 }]);
