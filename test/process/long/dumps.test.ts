@@ -1,7 +1,7 @@
 /**
- * Dumps by the programs that Jobs run, on real mysqlds: a database that has everything comes back as it was,
- * in a new cluster and in a plain mysqld by the commands of docs/dumps.md and docs/manual-restore.md. What is
- * dumped while clients write is one moment.
+ * Tests the dump Job against real mysqld processes. A database with every kind of object must be restored
+ * unchanged, both into a new cluster and into a plain mysqld with the commands in docs/dumps.md and
+ * docs/manual-restore.md. A dump taken under write load must be consistent.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -59,13 +59,13 @@ beforeAll(async () => {
     return true;
   });
   const admin = await connectAsSystem(primary);
-  // MyISAM's alone; the cluster makes InnoDB's tables of all.
+  // ROW_FORMAT=FIXED is specific to MyISAM, and the cluster creates all tables as InnoDB.
   const shop = SHOP.map((each) => (typeof each === "string" ? each.replace("ROW_FORMAT=FIXED", "") : each));
   for (const statement of shop)
     await (typeof statement === "string" ? admin.query(statement) : admin.query(...statement));
   for (const statement of [
     ...MEASURES,
-    // A database that is loaded before the one that its view needs.
+    // This database is loaded before the database that its view depends on.
     "CREATE DATABASE `a-b c`",
     "CREATE VIEW `a-b c`.people AS SELECT id, name, shop.twice(id) doubled FROM shop.customers",
     "CREATE EVENT shop.off ON SCHEDULE EVERY 1 DAY DISABLE DO DO 1",
@@ -75,7 +75,7 @@ beforeAll(async () => {
     "GRANT SELECT ON shop.* TO reader",
     "CREATE USER joe IDENTIFIED BY 'Joe''s-1' DEFAULT ROLE reader",
     "GRANT EXECUTE ON FUNCTION shop.twice TO joe",
-    // MySQL keeps rights on what is gone, and takes none such.
+    // MySQL keeps privileges on dropped objects, but rejects the GRANT statements that would restore them.
     "CREATE USER ann",
     "CREATE TABLE shop.gone (a INT, b INT)",
     "CREATE TABLE shop.narrowed (a INT, b INT)",
@@ -107,12 +107,12 @@ async function failsWith(job: Job, reason: RegExp): Promise<void> {
   expect({ code, result }).toEqual({ code: 1, result: { error: expect.stringMatching(reason) } });
 }
 
-/** Pairs of rows that were committed together, and rows without the other. */
+/** Counts complete and incomplete pairs of rows that were committed together. */
 const PAIRS = `SELECT (SELECT COUNT(*) FROM app.left_side l JOIN app.right_side r USING (id)) pairs,
   (SELECT COUNT(*) FROM app.left_side l LEFT JOIN app.right_side r USING (id) WHERE r.id IS NULL) +
   (SELECT COUNT(*) FROM app.right_side r LEFT JOIN app.left_side l USING (id) WHERE l.id IS NULL) alone`;
 
-/** Commits pairs until it is ended. @returns the number of those that were acknowledged */
+/** Commits pairs of rows until `until` returns true. Returns the number of acknowledged pairs. */
 async function writePairs(until: () => boolean): Promise<number> {
   const app = await connectApp(primary.host);
   let id = 0;
@@ -126,11 +126,11 @@ async function writePairs(until: () => boolean): Promise<number> {
   return id;
 }
 
-describe("a dump of all databases, encrypted", () => {
+describe("an encrypted dump of all databases", () => {
   const key = (): string => join(cluster.directory, "key");
   let path = "";
 
-  test("is made from a replica while a client writes", async () => {
+  test("is taken from a replica under write load", async () => {
     writeFileSync(key(), KEY);
     let isOver = false;
     const writing = writePairs(() => isOver);
@@ -150,7 +150,7 @@ describe("a dump of all databases, encrypted", () => {
     expect(() => parseManifest(path, text)).toThrow(/is of a dump: it holds statements/);
   });
 
-  test("becomes a new cluster, with everything as it was", async () => {
+  test("bootstraps a new cluster with identical contents", async () => {
     const data = join(cluster.directory, "volume");
     const config = restoreConfig(cluster, { store: storeOf(), path, data, key: key() });
     await succeeds(startJob(cluster.directory, "restore", { ...config, clients }));
@@ -169,7 +169,7 @@ describe("a dump of all databases, encrypted", () => {
       const first = await restored.settled({ limitMs: 120_000 });
       const second = restored.instances.find((each) => each !== first) ?? first;
       for (const member of [first, second]) {
-        // On a replica events are off.
+        // Events are disabled on a replica.
         const events = member === first ? {} : { events: [] };
         const there = { ...(await contents(member, "shop")), ...events };
         expect(there).toEqual({ ...(await contents(primary, "shop")), ...events });
@@ -186,7 +186,7 @@ describe("a dump of all databases, encrypted", () => {
     }
   });
 
-  test("loads into a plain mysqld, by the commands of the page", async () => {
+  test("loads into a plain mysqld with the documented commands", async () => {
     const lines = commandsOf("load encrypted", "manual-restore.md");
     await inPlainServer(path, lines, async (connection) => {
       expect(await bitsOf(connection)).toEqual(await contents(primary, "shop"));
@@ -196,10 +196,10 @@ describe("a dump of all databases, encrypted", () => {
   });
 });
 
-describe("some databases", () => {
+describe("a dump of selected databases", () => {
   let onePath = "";
 
-  test("a dump of one has that one alone, and loads without the others", async () => {
+  test("contains only the selected database and loads without the others", async () => {
     const { config, job } = dumpJob("22222222", { databases: ["shop"] });
     ({ path: onePath } = await succeeds(job));
     expect(leftIn(join(storeOf().path, config.path, "databases"))).toEqual(["shop.0000.sql.zst"]);
@@ -211,10 +211,10 @@ describe("some databases", () => {
     });
   });
 
-  test("from a volume it is fetched by the commands of the page", () => {
+  test("can be fetched from a volume with the documented commands", () => {
     const [programs, fetched] = ["kubectl", "fetched"].map((each) => join(cluster.directory, each));
     for (const folder of [programs, fetched]) mkdirSync(String(folder));
-    // What a pod has at /backups is the store here.
+    // The store stands in for the pod's /backups mount.
     const kubectl = `#!/bin/bash\n[ "$1" = delete ] || exec cat "\${@: -1}"\n`;
     writeFileSync(join(String(programs), "kubectl"), kubectl, { mode: 0o755 });
     const env = {
@@ -227,14 +227,14 @@ describe("some databases", () => {
     expect(leftIn(String(fetched)).sort()).toEqual(leftIn(join(storeOf().path, onePath)).sort());
   });
 
-  test("one that does not exist is told, with those that do", async () => {
+  test("reports an unknown database and lists the existing ones", async () => {
     const { config, job } = dumpJob("33333333", { databases: ["shop", "sales"] });
     await failsWith(job, /^there is no database sales; there are: a-b c, app, shop$/);
     expect([leftIn(join(storeOf().path, config.path)), leftIn(config.scratch)]).toEqual([[], []]);
   });
 });
 
-test("a source that dies fails its dump at once, by name, and nothing is left", async () => {
+test("a dump fails promptly, names the source and leaves no files when the source crashes", async () => {
   const { config, job } = dumpJob("44444444", { bytesPerSecond: MIB });
   await job.reaches("copying");
   const killed = performance.now();
@@ -244,7 +244,7 @@ test("a source that dies fails its dump at once, by name, and nothing is left", 
   expect([leftIn(join(storeOf().path, config.path)), leftIn(config.scratch)]).toEqual([[], []]);
 });
 
-/** Accounts that people made log in as before, and may what they might. */
+/** Asserts that user-created accounts keep their passwords and privileges. */
 async function assertAccounts(restored: Instance): Promise<void> {
   for (const account of ["joe@'%'", "legacy@'10.%'", "reader@'%'", "app@'%'"]) {
     const grants = `SHOW GRANTS FOR ${account}`;
@@ -266,7 +266,7 @@ async function assertAccounts(restored: Instance): Promise<void> {
   ]);
 }
 
-/** Follows the commands of a page in the folder of a backup, with a server that has nothing yet. */
+/** Runs documented commands in a backup's directory against an empty server. */
 async function inPlainServer(
   path: string,
   lines: readonly string[],
@@ -276,7 +276,7 @@ async function inPlainServer(
   try {
     const programs = join(cluster.directory, `programs-${path.slice(-8)}`);
     mkdirSync(programs);
-    // The password that it would ask for is empty here.
+    // The password is empty, so skip the prompt.
     const client = `exec ${clients?.mysql?.join(" ") ?? ""} --no-defaults --socket="${server.socket}" "\${@/--password/--skip-password}"`;
     writeFileSync(join(programs, "mysql"), `#!/bin/bash\n${client}\n`, { mode: 0o755 });
     const env = { ...process.env, PATH: `${programs}:${process.env["PATH"]}`, KEY };

@@ -1,4 +1,4 @@
-/** A data directory that is emptied under a member that has a past: whole agents on real mysqlds. */
+/** Tests how complete agents react when an existing member's data directory is emptied. */
 import { mkdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -19,13 +19,13 @@ async function begin(members: number): Promise<Instance> {
   return primary;
 }
 const datadir = ({ directory }: Instance): string => join(directory, "data/mysql");
-/** The directory itself stays: the harness would make another. */
+/** Leaves an empty directory, because the harness would repopulate a missing one. */
 async function empty(instance: Instance): Promise<void> {
   await rename(datadir(instance), `${datadir(instance)}.lost`);
   await mkdir(datadir(instance));
 }
 
-test("a replica takes a copy, and has no free vote until then", async () => {
+test("a replica with an emptied data directory is cloned and rejoins without data loss", async () => {
   const primary = await begin(3);
   const replica = cluster.instances.find((each) => each !== primary);
   if (!replica) throw new Error("no replica");
@@ -35,14 +35,14 @@ test("a replica takes a copy, and has no free vote until then", async () => {
     await empty(replica);
     await replica.start();
     const isTold = (event: string): boolean => event.startsWith(`Cloned: ${replica.name}`);
-    await waitUntil("the copy", async () => (await cluster.events()).some(isTold));
+    await waitUntil("the clone", async () => (await cluster.events()).some(isTold));
   });
   const same = await cluster.settled();
   expect([same.name, (await replica.status()).memberId]).toEqual([primary.name, memberId]);
   expect(await verdict(cluster, same, writers)).toEqual(CLEAN);
 });
 
-test("a single instance serves nothing, says why, and goes on when the data are back", async () => {
+test("a single instance with an emptied data directory stays unready, reports why and resumes once the data is back", async () => {
   const primary = await begin(1);
   await primary.sql("CREATE TABLE app.kept (id INT PRIMARY KEY)");
   const { term } = await primary.status();

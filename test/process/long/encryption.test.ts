@@ -1,6 +1,6 @@
 /**
- * Three members whose data are encrypted: nothing of it can be read from a volume, and whatever reads files
- * works on.
+ * Tests an encrypted three-member cluster: volumes contain no plain text, and features that read files still
+ * work.
  */
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ import { textIn } from "../textIn";
 
 const FIRST = "first key, long enough\n";
 const LONG_MS = 300_000;
-/** In every row: no file may have it. */
+/** A marker in every row that must not appear in any file. */
 const TEXT = "known-text-0123456789";
 
 let cluster: Cluster;
@@ -28,7 +28,7 @@ const readable = ({ directory }: Instance): Promise<string[]> => textIn(join(dir
 
 async function write(primary: Instance, from: number, to: number): Promise<void> {
   let session: Connection | undefined;
-  // The application's account comes with the first primary.
+  // The first primary creates the application account.
   await waitUntil("a login", async () => {
     session = await primary.connect().catch(() => undefined);
     return session !== undefined;
@@ -50,7 +50,7 @@ const everywhere = (rows: number): Promise<void> =>
     return counts.every((count) => count === rows);
   });
 
-test("no file of a data volume has what was written", async () => {
+test("no file on an encrypted data volume contains plain text", async () => {
   const primary = await cluster.settled({ limitMs: LONG_MS });
   await cluster.putIntent({ initialised: true });
   await write(primary, 0, 200);
@@ -64,13 +64,13 @@ test("no file of a data volume has what was written", async () => {
   }
 });
 
-/** As a new pod on the same volume: nothing in memory is left. */
+/** Kills the pod and deletes its in-memory files, keeping the volume. */
 async function lose(instance: Instance): Promise<void> {
   await instance.end();
   await rm(instance.memory, { recursive: true });
 }
 
-test("all are killed and lose what was in memory: every row is there, and written on", async () => {
+test("an encrypted cluster keeps every row and accepts writes after all pods are killed", async () => {
   await Promise.all(cluster.instances.map(lose));
   await Promise.all(cluster.instances.map((instance) => instance.start()));
   const primary = await cluster.settled({ limitMs: LONG_MS });
@@ -78,14 +78,14 @@ test("all are killed and lose what was in memory: every row is there, and writte
   await everywhere(300);
 });
 
-test("a member on an empty volume takes a clone, and closes it by a keyring of its own", async () => {
+test("a member with an empty volume is cloned and encrypts the data with its own keyring", async () => {
   const primary = await cluster.settled();
   const [replica] = cluster.instances.filter((each) => each !== primary);
   if (replica === undefined) throw new Error("no replica");
   await primary.sql("FLUSH BINARY LOGS");
   await primary.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
   await replica.wipe();
-  await cluster.putIntent({}, [replica]); // As the controller tells every agent it sees.
+  await cluster.putIntent({}, [replica]); // The controller sends the intent to every agent that it sees.
   await cluster.settled({ limitMs: LONG_MS });
   await everywhere(300);
   expect(await readable(replica)).toEqual([]);
@@ -95,7 +95,7 @@ test("a member on an empty volume takes a clone, and closes it by a keyring of i
   await everywhere(300);
 });
 
-test("new master keys are used from each member's next start on", async () => {
+test("each member uses rotated master keys after its next restart", async () => {
   await cluster.putIntent({ keyRotation: "2026-01-01T00:00:00Z" });
   for (const instance of cluster.instances) {
     await lose(instance);
@@ -103,9 +103,9 @@ test("new master keys are used from each member's next start on", async () => {
     await cluster.settled({ limitMs: LONG_MS });
     expect((await instance.status()).keyring?.rotation).toBe("2026-01-01T00:00:00Z");
     const table = join(instance.directory, "data/mysql/app/notes.ibd");
-    // Which master key the table's own key is encrypted by (os0enc.h): "lCC", its number, the server.
+    // The header names the master key (os0enc.h): "lCC", the key number, then the server UUID.
     let [number, server] = [0, ""];
-    await waitUntil("the table's head on disk", async () => {
+    await waitUntil("the tablespace header to be flushed", async () => {
       const file = await readFile(table);
       const at = file.indexOf("lCC");
       [number, server] = [file.readUInt32BE(at + 3), file.toString("latin1", at + 7, at + 43)];
@@ -115,12 +115,12 @@ test("new master keys are used from each member's next start on", async () => {
     expect(keys.map(({ id }) => id)).toContain(`INNODBKey-${server}-${number}`);
   }
   await everywhere(300);
-  // A primary that was killed reads its binary log and comes back with its own data.
+  // A killed primary reads its binary log and rejoins without a clone.
   const copies = (await cluster.events()).filter((event) => event.startsWith("Cloned"));
   expect(copies).toHaveLength(1);
 });
 
-test("another key in the Secret: members that run close their keyrings by it; one that was away asks for the former", async () => {
+test("after a key change, running members reseal their keyrings and a stopped member needs the previous key", async () => {
   const primary = await cluster.settled();
   const [away, other] = cluster.instances.filter((each) => each !== primary);
   if (away === undefined || other === undefined) throw new Error("no replicas");
@@ -143,7 +143,7 @@ test("another key in the Secret: members that run close their keyrings by it; on
   expect(new Set(await Promise.all(cluster.instances.map(closedBy))).size).toBe(1);
 });
 
-test("a backup is closed by the user's key, and a restore opens it", async () => {
+test("restoring a backup of encrypted data requires the user's key", async () => {
   const primary = await cluster.settled({ limitMs: LONG_MS });
   const source = cluster.instances.find((each) => each !== primary) ?? primary;
   const store = { kind: "directory", path: join(cluster.directory, "store") } as const;

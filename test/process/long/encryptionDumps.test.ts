@@ -1,7 +1,7 @@
 /**
- * Statements and copies between clusters with a keyring and without: dumps and SQL take the rule of the
- * cluster that they are loaded into, a copy needs its key, and some databases come back into a cluster that
- * runs.
+ * Tests restores between encrypted and unencrypted clusters. Dumps and SQL files adopt the target's
+ * encryption setting, a physical backup needs its key, and single databases can be restored into a running
+ * cluster.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -25,7 +25,7 @@ import { textIn } from "../textIn";
 
 const KEY = "a key that nobody guesses";
 const LONG_MS = 300_000;
-/** In rows: no file of an encrypted cluster may have it. */
+/** A marker in the rows that must not appear in any file of an encrypted cluster. */
 const TEXT = "known-text-0123456789";
 const done = { code: 0, result: { path: expect.any(String) as string } };
 
@@ -42,7 +42,7 @@ async function open(net: number, more: object): Promise<Cluster> {
   return cluster;
 }
 
-/** As the agent's own account. */
+/** Runs statements as the system account. */
 async function run(cluster: Cluster, ...statements: readonly string[]): Promise<void> {
   const { username: user, password } = ACCOUNTS.system;
   const socketPath = join((await cluster.settled()).directory, "run/mysqld.sock");
@@ -83,7 +83,7 @@ const storeOf = ({ directory }: Cluster) => ({ kind: "directory", path: join(dir
 const jobKeys = (cluster: Cluster, job: string): object =>
   cluster === encrypted ? { encryption: encryptionOf(encrypted, job) } : {};
 
-/** @returns where it is in the cluster's store */
+/** Takes a backup and returns its path in the cluster's store. */
 async function backUp(cluster: Cluster, method: "backup" | "dump"): Promise<string> {
   const uid = method === "dump" ? "11111111" : "22222222";
   const source = await cluster.settled();
@@ -98,14 +98,14 @@ async function backUp(cluster: Cluster, method: "backup" | "dump"): Promise<stri
   return config.path;
 }
 
-/** Fills a volume as `to` would have it. */
+/** Restores a backup onto a volume with the encryption settings of `to`. */
 async function fill(to: Cluster, from: Cluster, path: string) {
   const data = join(to.directory, `volume-${path.slice(-8)}-${from.options.net}`);
   const config = restoreConfig(to, { store: storeOf(from), path, data, ...jobKeys(to, "restore") });
   return { data, ...(await startJob(to.directory, "restore", { ...config, clients }).ended) };
 }
 
-/** A cluster like `to` that begins with these data. */
+/** Starts a cluster on the restored data with the encryption settings of `to`. */
 async function begun<T>(to: Cluster, restored: string, look: (first: Instance) => Promise<T>): Promise<T> {
   const clusterId = "7d3c1a52-0000-4000-8000-000000000216";
   const key = to === encrypted ? { encryptionKey: KEY } : {};
@@ -122,14 +122,14 @@ const notesOn = (instance: Instance) => instance.sql("SELECT note FROM shop.note
 const CLEAR =
   "SELECT name FROM information_schema.innodb_tablespaces WHERE encryption = 'N' AND name NOT IN ('innodb_system', 'innodb_temporary')";
 
-/** Rows are there, and no file has them. */
+/** Asserts that the rows exist and that no file contains them in plain text. */
 async function assertEncrypted(instance: Instance): Promise<void> {
   expect(await notesOn(instance)).toEqual(notes);
   expect(await instance.sql(CLEAR)).toEqual([]);
   expect(await textIn(join(instance.directory, "data"), TEXT)).toEqual([]);
 }
 
-test("a dump of an encrypted cluster loads into one with a keyring, encrypted, and into one without", async () => {
+test("a dump of an encrypted cluster loads into both encrypted and unencrypted clusters", async () => {
   const path = await backUp(encrypted, "dump");
   const kept = await fill(encrypted, encrypted, path);
   expect(kept).toMatchObject(done);
@@ -140,14 +140,14 @@ test("a dump of an encrypted cluster loads into one with a keyring, encrypted, a
   await begun(plain, opened.data, async (first) => expect(await notesOn(first)).toEqual(notes));
 });
 
-test("a dump of a cluster without a keyring is encrypted where it is loaded", async () => {
+test("a dump of an unencrypted cluster is encrypted when loaded into an encrypted one", async () => {
   const { data, ...ended } = await fill(encrypted, plain, await backUp(plain, "dump"));
   expect(ended).toMatchObject(done);
   expect(await textIn(data, TEXT)).toEqual([]);
   await begun(encrypted, data, assertEncrypted);
 });
 
-test("a copy of an encrypted cluster is refused without its key, with the remedy", async () => {
+test("restoring an encrypted physical backup without its key fails and gives the remedy", async () => {
   const { code, result } = await fill(plain, encrypted, await backUp(encrypted, "backup"));
   expect({ code, result }).toEqual({
     code: 1,
@@ -155,7 +155,7 @@ test("a copy of an encrypted cluster is refused without its key, with the remedy
   });
 });
 
-test("a copy of a cluster without a keyring is encrypted before anybody is let in, whatever is in it", async () => {
+test("an unencrypted physical backup is fully encrypted before clients can connect", async () => {
   await run(
     plain,
     "CREATE TABLESPACE together ADD DATAFILE 'together.ibd'",
@@ -179,7 +179,7 @@ test("a copy of a cluster without a keyring is encrypted before anybody is let i
   });
 });
 
-test("a new cluster from SQL, also of a dump that says that nothing is encrypted", async () => {
+test("bootstrap SQL is encrypted even when it specifies ENCRYPTION='N'", async () => {
   const folder = join(encrypted.directory, "sql");
   mkdirSync(folder);
   const dump = [
@@ -204,7 +204,7 @@ test("a new cluster from SQL, also of a dump that says that nothing is encrypted
   await begun(encrypted, data, assertEncrypted);
 });
 
-test("a database comes back into the cluster that runs, encrypted", async () => {
+test("a database restored into a running encrypted cluster is encrypted", async () => {
   const path = await backUp(encrypted, "backup");
   await run(encrypted, "DELETE FROM shop.notes");
   const data = join(encrypted.directory, "scratch-databases");
@@ -218,7 +218,7 @@ test("a database comes back into the cluster that runs, encrypted", async () => 
   await assertEncrypted(await encrypted.settled());
 });
 
-test("a declared database is encrypted again when somebody has switched that off", async () => {
+test("re-enables default encryption on a declared database after it is disabled manually", async () => {
   await run(encrypted, "ALTER DATABASE shop ENCRYPTION='N'");
   await waitUntil(
     "the default",

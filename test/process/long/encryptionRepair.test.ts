@@ -19,7 +19,7 @@ test.each([
   { name: "a single instance", members: 1, isGroup: false },
   { name: "a replica", members: 2, isGroup: false },
   { name: "a group member", members: 1, isGroup: true },
-])("repairs $name in place", async ({ members, isGroup }) => {
+])("completes partial encryption of $name in place", async ({ members, isGroup }) => {
   const cluster = await Cluster.start({
     ...PATIENT,
     // Group Replication accepts only an address that an interface has: here, 127.0.0.1.

@@ -1,6 +1,6 @@
 /**
- * The ways back of an encrypted cluster: a new one at any moment, by its archive, and a restore in place that
- * is taken back. What clients wrote can be read neither in the store nor on a volume.
+ * Tests point-in-time recovery and a reverted in-place restore of an encrypted cluster. Neither the store nor
+ * a volume may contain plain text.
  */
 import { writeFileSync } from "node:fs";
 import { copyFile, rm } from "node:fs/promises";
@@ -23,14 +23,14 @@ import { prepareTable, Writer } from "../writers";
 
 const [FIRST, SECOND] = ["first key, long enough", "second key, long enough"];
 const LONG_MS = 300_000;
-/** In every row: no file may have it. */
+/** A marker in every row that must not appear in any file. */
 const TEXT = "known-text-0123456789";
 
 let cluster: Cluster;
 let service: Service;
 let archive: Archive;
 let chosen: Instance;
-/** Of the one backup. */
+/** The backup's path in the store. */
 let path = "";
 let key = "";
 const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
@@ -63,7 +63,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** @returns how many rows there are of this label */
+/** Writes rows with the label and returns their number. */
 async function write(label: string): Promise<number> {
   const writer = new Writer(cluster, `${TEXT}-${label}`);
   await waitUntil("some rows", () => writer.acks.length > 50, 120_000);
@@ -73,7 +73,6 @@ async function write(label: string): Promise<number> {
 
 const labels = ["early", "later", "last"] as const;
 
-/** How many rows an instance has of each label. */
 const rowsOf = async (instance: Instance): Promise<number[]> => {
   const count = (label: string): string => `SUM(id LIKE '${TEXT}-${label}-%') ${label}`;
   const [row = {}] = await instance.sql(`SELECT ${labels.map(count).join(", ")} FROM app.ids`);
@@ -83,7 +82,7 @@ const rowsOf = async (instance: Instance): Promise<number[]> => {
 let written: number[] = [];
 let exchange: DataExchange;
 
-test("a new cluster has every row until a moment after the backup, and no later one", async () => {
+test("point-in-time recovery of an encrypted cluster restores exactly the rows before the target", async () => {
   const early = (await rowsOf(chosen))[0] ?? 0;
   const later = await write("later");
   const [row] = await chosen.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
@@ -113,7 +112,7 @@ test("a new cluster has every row until a moment after the backup, and no later 
   }
 });
 
-/** Whether the keyring of the data in use opens this log. */
+/** Checks whether the active data directory's keyring can decrypt the binary log. */
 async function opens(log: string): Promise<boolean> {
   const encryption = encryptionOf(cluster, "nobody");
   const datadir = join(chosen.directory, "data/mysql");
@@ -124,7 +123,7 @@ async function opens(log: string): Promise<boolean> {
   );
 }
 
-/** The backup beside the data in use, by the program of its Job. */
+/** Runs the Job that stages the backup alongside the active data. */
 const prepare = () => {
   const data = join(chosen.directory, "data");
   const encryption = encryptionOf(cluster, "beside");
@@ -132,7 +131,7 @@ const prepare = () => {
   return startJob(cluster.directory, "restore", config).ended;
 };
 
-test("in place, and back, though the user has replaced the key meanwhile and thrown the former one away", async () => {
+test("an in-place restore can be reverted after the key was replaced and the old key deleted", async () => {
   exchange = new DataExchange(cluster, chosen);
   const data = join(chosen.directory, "data");
   expect(await prepare()).toMatchObject({ code: 0 });
@@ -142,7 +141,7 @@ test("in place, and back, though the user has replaced the key meanwhile and thr
   await cluster.settled({ limitMs: LONG_MS });
   for (const instance of cluster.instances) expect(await rowsOf(instance)).toEqual([written[0], 0, 0]);
   expect(await textIn(data, TEXT)).toEqual([]);
-  // As one in discarded/.
+  // Earlier logs, such as those in discarded/, must stay readable.
   expect(await opens(log)).toBe(true);
 
   const before = await closedBy(chosen);
@@ -156,7 +155,7 @@ test("in place, and back, though the user has replaced the key meanwhile and thr
   for (const instance of cluster.instances) expect(await rowsOf(instance)).toEqual(written);
 });
 
-test("with the former key again, and accepted: a new pod starts on the restored data alone", async () => {
+test("restores an older backup in place with the previous key, and restarts after the restore is accepted", async () => {
   const closed =
     /^key of Secret shop-keyring does not open .*: another key has closed its data\. Put that one/;
   expect((await prepare()).result).toEqual({ error: expect.stringMatching(closed) });

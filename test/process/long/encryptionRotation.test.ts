@@ -1,6 +1,6 @@
 /**
- * New master keys under writers, while members die at any moment of it and lose what was in memory: each
- * starts again on its own data, and every acknowledged row is on all of them.
+ * Rotates the master keys under write load while members are killed at random times. Each must restart on its
+ * own data and have every acknowledged row.
  */
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -35,7 +35,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** As a node that is lost: agent and mysqld at once, and the folder in memory. */
+/** Simulates node loss: kills the agent and mysqld and deletes the in-memory files. */
 async function lose(instance: Instance): Promise<void> {
   await instance.end();
   await rm(instance.memory, { recursive: true, force: true });
@@ -44,9 +44,7 @@ async function lose(instance: Instance): Promise<void> {
 const sealedOf = ({ directory }: Instance): Promise<string> =>
   readFile(join(directory, "data/mysql/keyring.sealed"), "utf8");
 
-/**
- * Dies some times more, between the moment at which the new keys are on the volume and some seconds later.
- */
+/** Restarts the member, killing it once or twice within seconds of the new keys reaching the volume. */
 async function restartWithDeaths(instance: Instance, keyRotation: string): Promise<void> {
   await lose(instance);
   for (let left = 1 + Math.floor(next() * 2); left > 0; left -= 1) {
@@ -54,7 +52,7 @@ async function restartWithDeaths(instance: Instance, keyRotation: string): Promi
     await instance.start();
     const hasNew = async (): Promise<boolean> => {
       const now = await sealedOf(instance);
-      return now !== before || now.includes(keyRotation); // It may be over already.
+      return now !== before || now.includes(keyRotation); // The rotation may have finished already.
     };
     await waitUntil("new keys on the volume", hasNew, LONG_MS);
     await sleep(next() ** 2 * 6_000);
@@ -63,7 +61,7 @@ async function restartWithDeaths(instance: Instance, keyRotation: string): Promi
   await instance.start();
 }
 
-test("two rotations, with members that are killed in the midst of each", async () => {
+test("two master key rotations complete although members are killed during each", async () => {
   for (const year of [2026, 2027]) {
     const keyRotation = `${year}-01-01T00:00:00Z`;
     await cluster.putIntent({ keyRotation });
@@ -77,7 +75,7 @@ test("two rotations, with members that are killed in the midst of each", async (
   expect(writers.every(({ acks }) => acks.length > 100)).toBe(true);
 });
 
-test("all die at once: every row is on every member, each on its own data", async () => {
+test("after key rotation, all members recover every row from a simultaneous crash", async () => {
   await Promise.all(cluster.instances.map(lose));
   await Promise.all(cluster.instances.map((instance) => instance.start()));
   const primary = await cluster.settled({ limitMs: LONG_MS });

@@ -1,6 +1,6 @@
 /**
- * A former primary with encrypted logs, verb by verb: what nobody has acknowledged is cut off its binary log,
- * stays readable with the key alone, and the member follows again.
+ * Rewinds a former primary with encrypted binary logs. Unacknowledged transactions are removed from the log
+ * and stay readable only with the key, and the member replicates again.
  */
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-test("the tail is cut in a new pod, its copy is encrypted, and both members are equal again", async () => {
+test("a new pod rewinds an encrypted binary log, keeps the discarded part encrypted and catches up", async () => {
   const { leader, replica, toFollow } = pair;
   await leader.sql("INSERT INTO app.t VALUES (100)");
   const clients = [await leader.connect(SECRETS.app), await leader.connect(SECRETS.app)];
@@ -53,7 +53,7 @@ test("the tail is cut in a new pod, its copy is encrypted, and both members are 
   await expect(scanFile(file, () => true)).rejects.toThrow("is encrypted");
   const kept: string[] = [];
   const keys = await keysOf(leader.directory);
-  // A part of a log has the transactions alone.
+  // The saved part of the log contains only the transactions.
   await scanFile(file, ({ gtid = "" }) => kept.push(gtid) > 0, keys).catch((error: unknown) =>
     expect(error).toBeInstanceOf(EmptyLog),
   );

@@ -1,6 +1,6 @@
 /**
- * However a pod ends, its member comes back on another node or after a reboot without a copy: after a slow
- * end, a kill, a power cut, and where every process is told to end at once.
+ * A member must rejoin without a clone on another node or after a reboot, whether its pod shut down slowly,
+ * was killed, lost power or had all its processes signalled together.
  */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { sleep, waitUntil } from "../../../testkit/waits";
 import { Volume } from "../volume";
 import { CLEAN, prepareTable, underWriters, verdict, Writer } from "../writers";
 
-/** What a pod of the default grace period has. */
+/** The shutdown timeout of a pod with the default grace period. */
 const AS_A_POD = "115000";
 let cluster: Cluster;
 let volume: Volume | undefined;
@@ -30,16 +30,16 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Each member is started anew several times here, and comes back only as fast as the machine is. */
+/** Uses a long timeout because members restart several times, possibly on a slow machine. */
 const settled = (more: Parameters<Cluster["settled"]>[0] = {}): Promise<Instance> =>
   cluster.settled({ limitMs: 200_000, ...more });
 
 async function replica(): Promise<Instance> {
   const primary = await settled();
-  // It has followed since, and flushes lazily.
+  // A member relaxes durability once it is replicating.
   const found = cluster.instances.find((each) => each !== primary);
   if (!found) throw new Error("no replica");
-  await waitUntil("it flushes lazily", async () => (await hostOf(found)).relaxed === true);
+  await waitUntil("relaxed durability", async () => (await hostOf(found)).relaxed === true);
   return found;
 }
 
@@ -47,7 +47,7 @@ const stateFile = ({ directory }: Instance): string => join(directory, "data/age
 const recordOf = async (instance: Instance) => JSON.parse(await readFile(stateFile(instance), "utf8"));
 const hostOf = async (instance: Instance) => (await recordOf(instance)).host;
 
-/** On a kernel that knows nothing of the one before. */
+/** Starts the member as if on another node, by changing the recorded boot ID. */
 async function startElsewhere(instance: Instance): Promise<void> {
   const record = await recordOf(instance);
   const host = { ...record.host, bootId: "of another machine" };
@@ -55,13 +55,12 @@ async function startElsewhere(instance: Instance): Promise<void> {
   await instance.start();
 }
 
-/** How often the members have begun to take a copy. */
+/** Counts the clones that the members have started. */
 async function copies(): Promise<number> {
   const logs = await Promise.all(cluster.instances.map(({ logFile }) => readFile(logFile, "utf8")));
   return logs.reduce((sum, log) => sum + log.split('"verb":"clone"').length - 1, 0);
 }
 
-/** It is whole again, and nobody had to copy anything. */
 async function comesBackWithoutCopy(instance: Instance, writers: readonly Writer[]): Promise<void> {
   await startElsewhere(instance);
   const primary = await settled();
@@ -69,7 +68,10 @@ async function comesBackWithoutCopy(instance: Instance, writers: readonly Writer
   expect(await verdict(cluster, primary, writers)).toEqual(CLEAN);
 }
 
-/** Ends the pod; its mysqld stands still as soon as it shuts down. Its pid, and the end of the pod. */
+/**
+ * Terminates the pod and freezes mysqld as it starts to shut down. Returns its PID and a promise for the
+ * pod's exit.
+ */
 async function stopSlowly(instance: Instance): Promise<{ pid: number; ended: Promise<void> }> {
   const pid = await instance.mysqldPid();
   const told = async (): Promise<number> =>
@@ -81,7 +83,7 @@ async function stopSlowly(instance: Instance): Promise<{ pid: number; ended: Pro
   return { pid, ended };
 }
 
-test("mysqld has the pod's grace period to stop in", async () => {
+test("mysqld can use the pod's grace period to shut down", async () => {
   const instance = await replica();
   const { pid, ended } = await stopSlowly(instance);
   await sleep(43_000);
@@ -92,27 +94,27 @@ test("mysqld has the pod's grace period to stop in", async () => {
   await comesBackWithoutCopy(instance, []);
 });
 
-test("one that takes longer is killed, and needs no copy all the same", async () => {
+test("a mysqld that exceeds the grace period is killed and rejoins without a clone", async () => {
   env["PORPOISE_SHUTDOWN_LIMIT_MS"] = "8000";
   const instance = await replica();
   await instance.terminate();
-  await instance.start(); // With the shorter time.
+  await instance.start(); // Picks up the shorter timeout.
   await settled();
   env["PORPOISE_SHUTDOWN_LIMIT_MS"] = AS_A_POD;
-  await waitUntil("it flushes lazily", async () => (await hostOf(instance)).relaxed === true);
+  await waitUntil("relaxed durability", async () => (await hostOf(instance)).relaxed === true);
   const { pid, ended } = await stopSlowly(instance);
   await ended;
   expect(await readFile(instance.logFile, "utf8")).toMatch(new RegExp(`mysqld ${pid} ended: SIGKILL`));
   await comesBackWithoutCopy(instance, []);
 });
 
-test("from the moment on in which mysqld is asked to stop a power cut costs a replica nothing", async () => {
+test("a replica loses no data in a power cut once its shutdown has started", async () => {
   const instance = await replica();
   await instance.terminate();
   volume = new Volume(instance);
   await instance.start();
   await settled();
-  await waitUntil("it flushes lazily", async () => (await hostOf(instance)).relaxed === true);
+  await waitUntil("relaxed durability", async () => (await hostOf(instance)).relaxed === true);
   const { writers } = await underWriters(cluster, "power", async () => {
     await sleep(1_000);
     await stopSlowly(instance);
@@ -125,8 +127,8 @@ test("from the moment on in which mysqld is asked to stop a power cut costs a re
 });
 
 /**
- * A node that is shut down without a drain: its service manager tells every process, those that read the logs
- * among them.
+ * Simulates a node shutdown without a drain, in which the service manager signals every process, including
+ * the log readers.
  */
 async function signalAll({ supervisor }: Instance): Promise<void> {
   const pid = supervisor?.pid ?? 0;
@@ -136,13 +138,10 @@ async function signalAll({ supervisor }: Instance): Promise<void> {
   supervisor?.stdout?.destroy();
   supervisor?.stderr?.destroy();
   for (const each of all) process.kill(each, "SIGTERM");
-  await waitUntil(
-    "the end of the pod",
-    () => supervisor?.exitCode !== null || supervisor.signalCode !== null,
-  );
+  await waitUntil("the pod to exit", () => supervisor?.exitCode !== null || supervisor.signalCode !== null);
 }
 
-test("every process of a replica is told to end at once: mysqld ends by itself, no copy", async () => {
+test("SIGTERM to all of a replica's processes shuts mysqld down cleanly and needs no clone", async () => {
   const instance = await replica();
   const { writers } = await underWriters(cluster, "all", () => signalAll(instance));
   expect(instance.supervisor?.exitCode).toBe(0);
@@ -150,7 +149,7 @@ test("every process of a replica is told to end at once: mysqld ends by itself, 
   await comesBackWithoutCopy(instance, writers);
 });
 
-test("every process of the primary is told to end at once: another takes over, no acknowledged row is lost, no copy", async () => {
+test("SIGTERM to all of the primary's processes fails over without data loss or a clone", async () => {
   const primary = await settled();
   const { term } = await primary.status();
   const { outage, writers } = await underWriters(cluster, "primary", () => signalAll(primary));
@@ -160,7 +159,7 @@ test("every process of the primary is told to end at once: another takes over, n
   await comesBackWithoutCopy(primary, writers);
 });
 
-test("SIGTERM to the agent alone renews it: mysqld serves on", async () => {
+test("SIGTERM to the agent alone restarts it while mysqld keeps running", async () => {
   const instance = await replica();
   const [agent, mysqld] = [await instance.agentPid(), await instance.mysqldPid()];
   process.kill(agent, "SIGTERM");
@@ -169,7 +168,7 @@ test("SIGTERM to the agent alone renews it: mysqld serves on", async () => {
   expect(await instance.mysqldPid()).toBe(mysqld);
 });
 
-test("a primary whose pod ends writes its dirty pages down from its hand-over on", async () => {
+test("a terminating primary starts flushing dirty pages only after the switchover", async () => {
   const primary = await settled();
   const { username: user, password } = ACCOUNTS.system;
   const socketPath = join(primary.directory, "run/mysqld.sock");
@@ -194,7 +193,7 @@ test("a primary whose pod ends writes its dirty pages down from its hand-over on
   await settled();
 });
 
-test("a cluster that is to be stopped writes its dirty pages down before its pods end; one that stays does as before", async () => {
+test("a stopping cluster flushes dirty pages early and restores the settings if the stop is cancelled", async () => {
   const look =
     "SELECT CONCAT(@@global.innodb_max_dirty_pages_pct, ' ', @@global.innodb_max_dirty_pages_pct_lwm) pages";
   const everywhere = async (wanted: string): Promise<boolean> => {
@@ -204,8 +203,8 @@ test("a cluster that is to be stopped writes its dirty pages down before its pod
   await settled();
   expect(await everywhere("90.000000 10.000000")).toBe(true);
   await cluster.putIntent({ stopped: true });
-  await waitUntil("all write them down", () => everywhere("0.000000 0.000000"));
+  await waitUntil("all members to flush dirty pages", () => everywhere("0.000000 0.000000"));
   await cluster.putIntent({ stopped: false });
   await settled();
-  await waitUntil("all have their options back", () => everywhere("90.000000 10.000000"));
+  await waitUntil("all members to restore their settings", () => everywhere("90.000000 10.000000"));
 });

@@ -1,7 +1,6 @@
 /**
- * What a server has, another one gets to the bit, by the statements of dumps and of restores of single
- * databases: all types of MySQL, with values by a seed (SEED=… repeats one), and definitions that MySQL
- * itself does not spell whole.
+ * The statements used by dumps and single-database restores must reproduce data bit for bit. Covers every
+ * MySQL type with seeded values (repeat a run with SEED=…) and definitions that MySQL itself prints lossily.
  */
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -41,7 +40,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** How MySQL takes what it would refuse today; for one session. */
+/** Lets one session store values that the default SQL mode rejects. */
 const LENIENT = "SET SESSION sql_mode='ALLOW_INVALID_DATES,NO_AUTO_VALUE_ON_ZERO', time_zone='+00:00'";
 
 async function make(server: Mysqld, database: string, statements: readonly string[]): Promise<void> {
@@ -51,12 +50,12 @@ async function make(server: Mysqld, database: string, statements: readonly strin
   });
 }
 
-/** Numbers and texts within documents have types of their own. An unsigned 5 is a 5. */
+/** Values inside JSON documents have their own types. Signed and unsigned integers count as equal. */
 const typesOf = (column: string, path: string): string =>
   `(SELECT GROUP_CONCAT(REPLACE(JSON_TYPE(v),'UNSIGNED ','')) FROM JSON_TABLE(${column},'${path}' COLUMNS (v JSON PATH '$')) x)`;
 const DOCUMENTS = `SELECT CAST(c0 AS CHAR) text, JSON_TYPE(c0) type, ${typesOf("c0", "$**.*")} members, ${typesOf("c0", "$**[*]")} cells FROM documents ORDER BY 1, 2, 3, 4`;
 
-/** Of all its tables: how they are made, and the sum of their bits. */
+/** Returns the definition and checksum of every table in the database. */
 const told = (server: Mysqld, database: string): Promise<object> =>
   server.inOneSession(async (ask) => {
     await ask(`USE ${database}`);
@@ -79,7 +78,7 @@ async function comesBack(database: string): Promise<void> {
 }
 
 test.each(process.env["SEED"] === undefined ? [1, 2, 3, 4] : [Number(process.env["SEED"])])(
-  "all types, seed %d",
+  "a dump preserves all column types (seed %d)",
   async (seed) => {
     if (source === undefined) throw new Error("no server");
     const charsets = (await source.query("SHOW CHARACTER SET")).map((row) => String(row["Charset"]));
@@ -88,7 +87,7 @@ test.each(process.env["SEED"] === undefined ? [1, 2, 3, 4] : [Number(process.env
   },
 );
 
-test("members, defaults and expressions with characters of four bytes, and what takes no value", async () => {
+test("a dump preserves four-byte characters in ENUMs, defaults and expressions, and generated columns", async () => {
   if (source === undefined) throw new Error("no server");
   await make(source, "definitions", [
     `CREATE TABLE lists (e ENUM('a','🐬') DEFAULT '🐬', s SET('b','🐳','é') DEFAULT 'b,🐳', q ENUM('?','🐬','🐳') NOT NULL)`,
@@ -107,7 +106,7 @@ test("members, defaults and expressions with characters of four bytes, and what 
     "INSERT INTO typed VALUES (0x00FF, REPEAT('x', 99), 'c')",
     "CREATE TABLE documents (c0 JSON)",
     "INSERT INTO documents SELECT JSON_ARRAY(a, b, c) FROM typed",
-    // These are told as the same text.
+    // MySQL prints these values as the same text.
     "CREATE TABLE others (a TINYBLOB, b LONGBLOB, c BIT(5), j JSON)",
     "INSERT INTO others (a, b, c) VALUES ('a', REPEAT('x', 99), 5)",
     "UPDATE others SET j = JSON_ARRAY(a, b, c, 1.50)",
@@ -117,7 +116,7 @@ test("members, defaults and expressions with characters of four bytes, and what 
   await comesBack("definitions");
 });
 
-test("what MySQL says of a table and does not take back is told by the table's name, and nothing is left", async () => {
+test("schema verification names a table whose dumped definition MySQL rejects, and cleans up", async () => {
   const text =
     "CREATE DATABASE s;\nUSE `s`;\n-- Table structure for table `odd`\nCREATE TABLE `odd` (e ENUM('a','?') DEFAULT 0xF09F90AC);\n";
   const told = async function* (): AsyncGenerator<Buffer> {

@@ -1,6 +1,6 @@
 /**
- * Databases change places with all that belongs to them, on a real mysqld: whole, wherever the connection
- * that does it is killed, and not while somebody uses them.
+ * Tests swapping databases with all their objects. The swap must complete wherever its connection is killed,
+ * and must wait for sessions that use the tables.
  */
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
@@ -19,7 +19,7 @@ const NAMES = ["shop", "stock"];
 
 let server: Server;
 let record: BroughtDatabases;
-/** What the restored databases hold, and those in use before. */
+/** The contents of the restored databases and of the databases that they replace. */
 let restored: readonly Contents[] = [];
 let former: readonly Contents[] = [];
 
@@ -30,7 +30,7 @@ const askOn =
     return Array.isArray(rows) ? (rows as Row[]) : [];
   };
 
-/** In a session of its own, as each Job has one. */
+/** Uses a separate session, as each Job does. */
 async function inSession<T>(work: (ask: Ask, connection: Connection) => Promise<T>): Promise<T> {
   const connection = await server.connect();
   return work(askOn(connection), connection).finally(() => connection.destroy());
@@ -51,7 +51,7 @@ const look = (): Promise<Contents[]> =>
     ),
   );
 
-/** Views on views, triggers, events, and a foreign key from one to the other. */
+/** Creates databases with nested views, triggers, events and a cross-database foreign key. */
 async function makeDatabases(): Promise<void> {
   await inSession(async (_, connection) => {
     for (const each of SHOP)
@@ -75,7 +75,7 @@ async function makeDatabases(): Promise<void> {
 const MISTAKES = [
   "DELETE FROM shop.sales",
   "DROP TRIGGER shop.numbered",
-  // Where one has a table, the other has a view.
+  // The same name is a table in one version and a view in the other.
   "DROP VIEW shop.`a view of it`",
   "CREATE TABLE shop.`a view of it` (id INT PRIMARY KEY)",
   "DROP TABLE shop.codes",
@@ -107,7 +107,7 @@ beforeEach(async () => {
 const take = (aside: Aside): Promise<readonly string[]> =>
   inSession((ask) => exchange(ask, { id: ID, take: aside }));
 
-test("the restored ones are whole, rights on routines stay, and those from before come back", async () => {
+test("swaps in complete databases, keeps routine privileges and can swap back", async () => {
   expect(await take("restored")).toEqual([]);
   expect(await look()).toEqual(restored);
   expect(await take("restored")).toEqual([]);
@@ -120,7 +120,7 @@ test("the restored ones are whole, rights on routines stay, and those from befor
   expect(await take("former")).toEqual([]);
 });
 
-test("who uses the tables is waited for, and nobody behind him for long", async () => {
+test("the swap waits for open transactions without blocking other sessions for long", async () => {
   await inSession(async (ask) => {
     await ask("START TRANSACTION");
     await ask("SELECT * FROM shop.later");
@@ -137,7 +137,7 @@ test("who uses the tables is waited for, and nobody behind him for long", async 
   await take("former");
 }, 120_000);
 
-test("a foreign key that another database has made since is told, and nothing is exchanged", async () => {
+test("the swap is rejected when another database has gained a foreign key into it", async () => {
   await run(
     "CREATE DATABASE other",
     "CREATE TABLE other.likes (customer INT UNSIGNED, CONSTRAINT who FOREIGN KEY (customer) REFERENCES shop.customers (id))",
@@ -148,7 +148,7 @@ test("a foreign key that another database has made since is told, and nothing is
   await run("DROP DATABASE other");
 });
 
-test("a rename that does not get its turn costs no trigger", async () => {
+test("a RENAME lock timeout loses no triggers", async () => {
   let isFirst = true;
   await inSession(async (ask) => {
     const impatient: Ask = async (statement) => {
@@ -163,7 +163,7 @@ test("a rename that does not get its turn costs no trigger", async () => {
   expect(await look()).toEqual(former);
 });
 
-/** Asks until its n-th change: killed before it, or when it is done. */
+/** Destroys the connection just before or after the modifying statement number `at`. */
 const mortal =
   (ask: Ask, connection: Connection, { at, when }: { readonly at: number; readonly when: string }): Ask =>
   async (statement) => {
@@ -177,7 +177,7 @@ const mortal =
   };
 let changes = 0;
 
-test("killed at any statement, the next one ends what was begun", async () => {
+test("a retry completes a swap that was killed at any statement", async () => {
   for (let at = 1, most = at; at <= most; at += 1)
     for (const when of ["before", "after"])
       for (const aside of ["restored", "former"] as const) {
@@ -191,7 +191,7 @@ test("killed at any statement, the next one ends what was begun", async () => {
       }
 }, 1_200_000);
 
-test("what lies beside goes, and nothing of it without its record", async () => {
+test("discards the staging databases only if the swap record exists", async () => {
   await take("restored");
   await run(`RENAME TABLE porpoise.restore_${ID}_served TO porpoise.hidden`);
   await expect(inSession((ask) => discard(ask, ID))).rejects.toThrow(

@@ -1,4 +1,4 @@
-/** Binary logs that the archive has yet to read: a member that keeps them does so over a restart, too. */
+/** A member that retains binary logs for the archive must keep them across a restart. */
 import { afterEach, expect, test } from "vitest";
 import { Cluster, type Instance } from "../../../testkit/process/cluster";
 import { PATIENT } from "../../../testkit/process/options";
@@ -18,7 +18,7 @@ async function restart(only: Instance): Promise<void> {
   await cluster.settled({ above: term });
 }
 
-test("they outlive their time and a restart, and are deleted when the intent says so", async () => {
+test("retained binary logs survive expiry and a restart, and are purged once the intent allows it", async () => {
   const config = { binlog_expire_logs_seconds: "1" };
   cluster = await Cluster.start({ net: 50, members: 1, template: true, config, ...PATIENT });
   const only = await cluster.settled();
