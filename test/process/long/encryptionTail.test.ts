@@ -63,7 +63,7 @@ test("a new pod rewinds an encrypted binary log, keeps the discarded part encryp
   await leader.run(2, { ...toFollow, leader: replica.id, leaderUuid, electedSet });
   const wanted = parseGtidSet(await replica.executed());
   const hasAll = async () => containsGtid(parseGtidSet(await leader.executed()), wanted);
-  await waitUntil("the former primary has all", hasAll);
+  await waitUntil("the former primary to catch up", hasAll);
   expect(await leader.sql("SELECT id FROM app.t ORDER BY id")).toEqual([{ id: 100 }, { id: 200 }]);
   const [one, other] = await sumsAtRest([leader, replica]);
   expect(one).toEqual(other);

@@ -153,7 +153,7 @@ test("SIGTERM to all of the primary's processes fails over without data loss or 
   const primary = await settled();
   const { term } = await primary.status();
   const { outage, writers } = await underWriters(cluster, "primary", () => signalAll(primary));
-  console.log(`every process of the primary told to end: longest pause ${outage} ms`);
+  console.log(`SIGTERM to all of the primary's processes: longest pause ${outage} ms`);
   const next = await settled({ above: term, ready: 2 });
   expect(next.name).not.toBe(primary.name);
   await comesBackWithoutCopy(primary, writers);
