@@ -1,17 +1,17 @@
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 
-/** What a test may take at most: it tells broken from slow, on a machine that is four times slower, too. */
+/** Time limits per test. They detect a hang and leave room for a machine that is four times slower. */
 const MOST = { unit: 60_000, process: 600_000, endToEnd: 900_000, coldStart: 3_600_000 } as const;
 
 const PROCESS = { testTimeout: MOST.process, isolate: false, globalSetup: ["test/process/setup.ts"] };
 const END_TO_END = { testTimeout: MOST.endToEnd, globalSetup: ["test/e2e/setup.ts"] };
 
-/** `unit` needs nothing but Node.js; which command runs which of the others: scripts/test/parts.ts. */
+/** The `unit` project needs only Node.js. scripts/test/parts.ts maps the make targets to projects. */
 export default defineConfig({
   test: {
-    // It would sort the files by how long they took the last time: the order of a clean checkout is
-    // everybody's.
+    // With a cache, Vitest orders files by their last duration. Every run should use the order of a clean
+    // checkout.
     cache: false,
     projects: [
       {
@@ -25,7 +25,7 @@ export default defineConfig({
           ],
           testTimeout: MOST.unit,
           hookTimeout: MOST.unit,
-          // Each module is loaded once, not once a file: a third of the time.
+          // Loading each module once instead of once per file cuts the run time to a third.
           isolate: false,
           // Vitest would leave one core to itself, which is half of two.
           maxWorkers: availableParallelism(),
@@ -48,7 +48,7 @@ export default defineConfig({
   },
 });
 
-/** One file after the other: mysqlds, API servers and clusters are started. */
+/** Defines a project whose files run sequentially, because they start mysqld, API servers or clusters. */
 function oneByOne(name: string, include: string[], options: { testTimeout: number }) {
   return { test: { name, include, hookTimeout: options.testTimeout, fileParallelism: false, ...options } };
 }

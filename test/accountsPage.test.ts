@@ -1,4 +1,4 @@
-/** docs/accounts.md: whoever applies its examples one after the other loses nothing on the way. */
+/** Checks the examples of docs/accounts.md when they are applied in order. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
@@ -12,10 +12,7 @@ const blocks = [...page.matchAll(/```yaml\n([^]*?)```/g)].map(([, text = ""]) =>
 const written = blocks.flatMap((text) =>
   parseAllDocuments(text).map((one) => one.toJS() as Partial<ApiObject>),
 );
-/**
- * A block that shows a spec alone is about the account of the first example, unless it has the cluster's
- * `passwords`.
- */
+/** A block with only a spec refers to the first example's user, unless it sets the cluster's `passwords`. */
 const users = written
   .filter(
     ({ kind, spec }) =>
@@ -23,7 +20,7 @@ const users = written
   )
   .map(({ spec = {} }) => sample({ kind: "MySQLUser", metadata: { name: "orders-api" }, spec }));
 
-test("the examples take no rights away", async () => {
+test("applying the account examples in order revokes no privileges", async () => {
   expect(users.length).toBeGreaterThanOrEqual(3);
   for (const [at, next] of users.entries()) {
     const previous = users[at - 1];

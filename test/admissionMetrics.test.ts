@@ -1,4 +1,4 @@
-/** Requests over a real socket, answered as Pepr does: what is counted of them. */
+/** Sends requests to a server that responds like Pepr and checks the admission metrics. */
 import express from "express";
 import { createServer, request, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -38,7 +38,7 @@ async function send(path: string, body: object): Promise<void> {
     sent.on("error", reject);
     sent.end(JSON.stringify(body));
   });
-  await sleep(20); // The response's own "close".
+  await sleep(20); // Wait for the response's "close" event.
 }
 
 const review = (kind: string, operation = "CREATE") => ({ request: { kind: { kind }, operation } });
@@ -47,7 +47,7 @@ const lines = async (name: string) => {
   return text.split("\n").filter((line) => line.startsWith(`${name}{`) || line.startsWith(`${name} `));
 };
 
-test("what was asked and what was answered", async () => {
+test("admission metrics count requests, denials and warnings", async () => {
   answer = {
     status: 200,
     body: { response: { allowed: true, warnings: ["plan: x", "plan: y", "advice: z"] } },
@@ -86,7 +86,7 @@ test("what was asked and what was answered", async () => {
   expect(seconds).toContain('porpoise_admission_seconds_count{webhook="validate",kind="MySQLCluster"} 2');
 });
 
-test("a rule that breaks is a failure and no denial; failures are 0 before the first, so that it is seen", async () => {
+test("an exception in a rule counts as a failure, not a denial, and the counter starts at 0", async () => {
   const failed =
     'porpoise_admission_requests_total{webhook="validate",kind="MySQLCluster",operation="CREATE",result="failed"}';
   answer = { status: 200, body: { response: { allowed: true } } };
@@ -99,7 +99,7 @@ test("a rule that breaks is a failure and no denial; failures are 0 before the f
   expect(await lines("porpoise_admission_denials_total")).toEqual([]);
 });
 
-test("probes are not counted; kinds that somebody makes up do not fill the memory", async () => {
+test("admission metrics ignore probes and limit the number of kind labels", async () => {
   answer = { status: 200, body: { response: { allowed: true } } };
   await send("/healthz", {});
   for (let i = 0; i < 64; i++) await send("/validate/token", review(`Kind${i}`));
@@ -108,7 +108,7 @@ test("probes are not counted; kinds that somebody makes up do not fill the memor
   expect(counted.at(-1)).toContain('kind="other"');
 });
 
-describe("the field that a denial is about", () => {
+describe("the rule label is derived from the denied field", () => {
   test.each([
     ["spec.instances: must be odd; got 2.", "spec.instances"],
     ["spec.pod.env[0].name: reserved", "spec.pod"],

@@ -1,4 +1,4 @@
-/** When a round of checksums may be judged. */
+/** Tests when a round of table checksums is conclusive. */
 import { expect, test } from "vitest";
 import { isVerdict } from "./process/checksums";
 

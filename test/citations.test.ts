@@ -1,8 +1,7 @@
 /**
- * What a comment, an error text or a page names is there: pages, the headings cited with them, links between
- * pages, and the source files that the pages for contributors name.
+ * Checks that the pages, headings, links and source files cited in comments, messages and docs exist.
  *
- * A heading is cited as `page.md, Heading`: a capital letter behind the comma begins one.
+ * A heading is cited as `page.md, Heading`. A capital letter after the comma marks the start of the heading.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, normalize, relative } from "node:path";
@@ -35,7 +34,7 @@ const self = relative(ROOT, __filename);
 const pages = all.filter((path) => path.endsWith(".md"));
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
-/** Without the code in them: there a # begins a comment. */
+/** Code blocks are skipped, because # starts a comment there. */
 const headingsOf = (page: string): string[] =>
   [
     ...read(page)
@@ -44,7 +43,7 @@ const headingsOf = (page: string): string[] =>
   ].map(([, heading = ""]) => heading.replace(/[`*]/g, "").trim());
 const headings = new Map(pages.map((page) => [page, headingsOf(page)]));
 
-/** As GitHub makes them. */
+/** Converts a heading to its anchor in the same way as GitHub. */
 const anchorOf = (heading: string): string =>
   heading
     .replace(/\[([^\]]*)\]\([^)]*\)/g, "$1")
@@ -52,14 +51,14 @@ const anchorOf = (heading: string): string =>
     .replace(/[^\p{L}\p{N}\s_-]/gu, "")
     .replace(/\s/g, "-");
 
-/** One line, without the marks at which its comments begin, and without addresses of other sites. */
+/** Returns a file as one line, without comment markers and external URLs. */
 const flat = (path: string): string =>
   read(path)
     .replace(/\n\s*(?:\*(?!\/)|\/\/|#(?!#* )) ?/g, " ")
     .replace(/\bhttps?:\/\/[^\s)"'`]+/g, "")
     .replace(/\s+/g, " ");
 
-/** Pages that a name may mean: by its whole path, or by the end of one. */
+/** Returns the pages whose path equals or ends with the name. */
 const named = (name: string): string[] => {
   const path = name.replace(/^(\.\.?\/)+/, "");
   return pages.filter((page) => page === path || page.endsWith(`/${path}`));
@@ -68,7 +67,6 @@ const named = (name: string): string[] => {
 const startsWith = (text: string, heading: string): boolean =>
   text.startsWith(heading) && !/^[\w-]/.test(text.slice(heading.length));
 
-/** Names of pages that are not there, and headings that theirs do not have. */
 function wrongCitations(path: string): string[] {
   return [...flat(path).matchAll(/([\w./-]*\w\.md)\b(?:, "?([A-Z].{0,80}))?/g)].flatMap(
     ([, name = "", text]) => {
@@ -82,7 +80,6 @@ function wrongCitations(path: string): string[] {
   );
 }
 
-/** Links that lead nowhere. */
 function deadLinks(page: string): string[] {
   const text = read(page).replace(/^```[\s\S]*?^```/gm, "");
   return [...text.matchAll(/\]\((?!\w+:)([^)\s#]*)(?:#([^)\s]*))?\)/g)].flatMap(
@@ -97,8 +94,8 @@ function deadLinks(page: string): string[] {
   );
 }
 
-describe("pages and headings that are cited are there", () => {
-  test("the check sees what is wrong", () => {
+describe("cited pages and headings exist", () => {
+  test("the check resolves page names and anchors", () => {
     expect(named("docs/design/protocol.md")).toEqual(["docs/design/protocol.md"]);
     expect(named("protocol.md")).toEqual(["docs/design/protocol.md"]);
     expect(named("nowhere.md")).toEqual([]);
@@ -106,7 +103,7 @@ describe("pages and headings that are cited are there", () => {
     expect(anchorOf("What `spec.config` takes: *all*")).toBe("what-specconfig-takes-all");
   });
 
-  test("in comments, texts and pages", () => {
+  test("in comments, messages and docs", () => {
     const others = all.filter((path) => path !== self);
     expect(others.flatMap((path) => wrongCitations(path).map((wrong) => `${path}: ${wrong}`))).toEqual([]);
   });
@@ -116,12 +113,12 @@ describe("pages and headings that are cited are there", () => {
   });
 });
 
-test("the README leads to every page of the manual", () => {
+test("the README links to every page of the manual", () => {
   const manual = pages.filter((page) => dirname(page) === "docs");
   expect(manual.filter((page) => !read("README.md").includes(`](${page})`))).toEqual([]);
 });
 
-test("source files that pages for contributors name are there", () => {
+test("source files named in the contributor docs exist", () => {
   const own = pages.filter((page) => /^(CONTRIBUTING\.md|docs\/(design|adr)\/|docs\/testing\.md)/.test(page));
   const gone = own.flatMap((page) =>
     [...read(page).matchAll(/`([\w.-]+(?:\/[\w.-]+)*\.(?:ts|c|go|cjs))`/g)].flatMap(([, name = ""]) =>

@@ -1,4 +1,4 @@
-/** A plan announces the time that the agents' own limit on clones gives. */
+/** The clone time in a change plan follows from the agents' clone bandwidth limit. */
 import { expect, test } from "vitest";
 import { cloneLimits } from "../agent/replication/cloneLimits";
 import type { MySQLClusterStatus } from "../api/kinds/mysqlcluster";
@@ -11,13 +11,16 @@ const status: MySQLClusterStatus = {
 const announced = (donor: "replica" | "primary", config = {}) =>
   copyText({ copies: 1, size: "200Gi", status, donor, config });
 
-test.each(["replica", "primary"] as const)("from a %s", (donor) => {
-  const mib = cloneLimits("", donor)["clone_max_data_bandwidth"] ?? 0;
-  const minutes = Math.round((100 * 1024) / mib / 60);
-  expect(announced(donor)).toBe(`up to 100Gi, about ${minutes} min at ${mib} MiB/s`);
-});
+test.each(["replica", "primary"] as const)(
+  "the plan estimates a clone from a %s with the agents' bandwidth limit",
+  (donor) => {
+    const mib = cloneLimits("", donor)["clone_max_data_bandwidth"] ?? 0;
+    const minutes = Math.round((100 * 1024) / mib / 60);
+    expect(announced(donor)).toBe(`up to 100Gi, about ${minutes} min at ${mib} MiB/s`);
+  },
+);
 
-test("at the user's own limit, which the agents leave as it is", () => {
+test("the plan estimates a clone with the user's bandwidth limit, which the agents keep", () => {
   const config = { "loose-clone-max-data-bandwidth": 400 };
   expect(cloneLimits("loose-clone-max-data-bandwidth = 400", "replica")).not.toHaveProperty(
     "clone_max_data_bandwidth",

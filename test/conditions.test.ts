@@ -1,4 +1,4 @@
-/** docs/troubleshooting.md has each reason that the code can tell in a condition, and no other. */
+/** docs/troubleshooting.md must list exactly the condition reasons that the code can report. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -6,12 +6,12 @@ import { CONDITIONS, NOT_TOLD_YET } from "../api/kinds/conditions";
 
 const ROOT = join(__dirname, "..");
 const page = readFileSync(join(ROOT, "docs/troubleshooting.md"), "utf8");
-/** `Type`: `Reason`, `Reason` … at the beginning of a row. */
+/** Parses table rows that start with `Type`: `Reason`, `Reason`. */
 const told = [...page.matchAll(/^\| `(\w+)`: (.*?) +\|/gm)].flatMap(([, type = "", reasons = ""]) =>
   [...reasons.matchAll(/`(\w+)`/g)].map(([, reason = ""]) => `${type} ${reason}`),
 );
 
-test("each reason that a condition can have is explained, and none that it cannot", () => {
+test("the troubleshooting page explains exactly the condition reasons in use", () => {
   const untold: readonly string[] = NOT_TOLD_YET;
   const possible = Object.entries(CONDITIONS).flatMap(([type, reasons]) =>
     reasons.filter((reason) => !untold.includes(reason)).map((reason) => `${type} ${reason}`),

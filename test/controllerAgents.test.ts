@@ -1,7 +1,4 @@
-/**
- * The controller's side of the agents' protocol against the agents' own: mutual TLS, the same types, real
- * HTTP.
- */
+/** Tests the controller's agent client against the agent's real HTTP server, with mutual TLS. */
 import { createHash } from "node:crypto";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { MemberStatus } from "../api/wire/memberStatus";
@@ -48,11 +45,11 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-test("the status comes through", async () => {
+test("the agent client reads a member's status", async () => {
   expect(await agents.status(address, credentials)).toEqual(status);
 });
 
-test("a transfer is accepted, or refused with the agent's reason", async () => {
+test("a switchover request is accepted, or rejected with the agent's reason", async () => {
   behind = { transfer: () => ({ accepted: true, term: 7 }) };
   const wanted = { reason: "rolling restart" };
   expect(await agents.transfer(address, credentials, wanted)).toEqual({ accepted: true, term: 7 });
@@ -61,7 +58,7 @@ test("a transfer is accepted, or refused with the agent's reason", async () => {
   expect(await agents.transfer(address, credentials, wanted)).toEqual(refusal);
 });
 
-test("a bundle of some megabytes arrives whole, with its name", async () => {
+test("a bundle of several megabytes arrives intact with its checksum", async () => {
   const code = Buffer.alloc(3_500_000, "agent ");
   const sha256 = createHash("sha256").update(code).digest("hex");
   let got: string | undefined;
@@ -75,8 +72,11 @@ test("a bundle of some megabytes arrives whole, with its name", async () => {
   expect(got).toBe(`${sha256} ${sha256}`);
 });
 
-test.each([409, 422, 503] as const)("a bundle that is refused with %i says why", async (code) => {
-  behind = { renew: async () => ({ status: code, reason: "the bundle does not start" }) };
-  const bundle = { code: Buffer.from("x"), sha256: "0" };
-  await expect(agents.renew(address, credentials, bundle)).rejects.toThrow("the bundle does not start");
-});
+test.each([409, 422, 503] as const)(
+  "a bundle rejected with status %i produces the agent's reason",
+  async (code) => {
+    behind = { renew: async () => ({ status: code, reason: "the bundle does not start" }) };
+    const bundle = { code: Buffer.from("x"), sha256: "0" };
+    await expect(agents.renew(address, credentials, bundle)).rejects.toThrow("the bundle does not start");
+  },
+);

@@ -1,7 +1,6 @@
 /**
- * What the controller's code declares of itself (capabilities/rights.ts), against what it does: a feature
- * that makes an object of a kind that it does not declare would have neither the right to it nor a watch of
- * it.
+ * Compares the permissions that reconcilers declare (capabilities/rights.ts) with what they do. A reconciler
+ * that creates an undeclared kind would have neither the permission nor a watch for it.
  */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,7 +23,7 @@ import { PlayedRestores } from "../testkit/controller/playedRestores";
 
 type Kind = Pick<KubeObject, "apiVersion" | "kind">;
 
-/** "create apps/deployments" of each. */
+/** Expands rules into entries such as "create apps/deployments". */
 const allowed = (rules: readonly Rule[]): readonly string[] =>
   rules.flatMap(({ apiGroups, resources, verbs }) =>
     apiGroups.flatMap((group) =>
@@ -42,7 +41,6 @@ const declares = (rights: readonly Right[], verb: Verb, { apiVersion, kind }: Ki
       right.verbs.includes(verb),
   );
 
-/** Kinds that the controller's cache asks for. */
 function watched(): ReadonlySet<string> {
   const kinds = new Set<string>();
   const source: Watchable = {
@@ -64,29 +62,32 @@ function watched(): ReadonlySet<string> {
 
 const declared = CONTROLLER_RIGHTS.flatMap((right) => right.kinds.map((kind) => ({ ...right, kind })));
 
-test.each(declared)("$kind $part: $verbs, and is watched where it says so", (right) => {
+test.each(declared)("$kind $part: $verbs are granted, and the kind is watched if declared", (right) => {
   const { apiVersion, kind, verbs } = right;
   const what = `${groupOf(right)}/${resourceOf(right, kind)}`;
   expect(verbs.filter((verb) => !granted.has(`${verb} ${what}`))).toEqual([]);
-  // Our own kinds are watched by who carries them out.
+  // Porpoise's own kinds are watched by the capabilities that reconcile them.
   if (apiVersion !== API_VERSION)
     expect(watched().has(kind)).toBe(declares(CONTROLLER_RIGHTS, "watch", right));
 });
 
 const golden = globSync("capabilities/**/testdata/*.yaml", { cwd: join(__dirname, "..") });
 
-test.each(golden)("the kinds of %s are declared, and its Roles give what the controller has", (file) => {
-  const all = loadAll(readFileSync(join(__dirname, "..", file), "utf8")).flat() as KubeObject[];
-  // One has the spec of a MySQLUser beside its Job.
-  const objects = all.filter(({ kind }) => kind !== undefined);
-  expect(objects.length).toBeGreaterThan(0);
-  expect(objects.filter((object) => !declares(CONTROLLER_RIGHTS, "create", object))).toEqual([]);
-  const roles = objects.filter(({ kind }) => kind === "Role") as (KubeObject & V1Role)[];
-  const given = allowed(roles.flatMap(({ rules = [] }) => rules as readonly Rule[]));
-  expect(given.filter((right) => !granted.has(right))).toEqual([]);
-});
+test.each(golden)(
+  "the kinds in %s are declared, and its Roles grant only what the controller has",
+  (file) => {
+    const all = loadAll(readFileSync(join(__dirname, "..", file), "utf8")).flat() as KubeObject[];
+    // One golden file also contains a MySQLUser spec, which has no kind.
+    const objects = all.filter(({ kind }) => kind !== undefined);
+    expect(objects.length).toBeGreaterThan(0);
+    expect(objects.filter((object) => !declares(CONTROLLER_RIGHTS, "create", object))).toEqual([]);
+    const roles = objects.filter(({ kind }) => kind === "Role") as (KubeObject & V1Role)[];
+    const given = allowed(roles.flatMap(({ rules = [] }) => rules as readonly Rule[]));
+    expect(given.filter((right) => !granted.has(right))).toEqual([]);
+  },
+);
 
-/** What each feature makes, as "tls: Secret". */
+/** Records which reconciler creates each object. */
 function noteMade(world: PlayedRestores): { readonly reconciler: Reconciler; readonly object: KubeObject }[] {
   const made: ReturnType<typeof noteMade> = [];
   let running: Reconciler | undefined;
@@ -108,7 +109,7 @@ function noteMade(world: PlayedRestores): { readonly reconciler: Reconciler; rea
   return made;
 }
 
-test("each feature makes what it declares itself, whatever others may", async () => {
+test("each reconciler creates only the kinds that it declares itself", async () => {
   const world = new PlayedRestores();
   const made = noteMade(world);
   await world.ready({ networkPolicy: {}, backup: STORES, readReplicas: [{ name: "eu" }] });
@@ -130,7 +131,7 @@ test("each feature makes what it declares itself, whatever others may", async ()
   expect(services).toHaveLength(servicesOf(name, spec).length);
 });
 
-test("each line of the table of Services has one feature that makes it", () => {
+test("each Service is created by exactly one reconciler", () => {
   const served = describeReconcilers().flatMap(({ serves = [] }) => serves);
   expect(new Set(served)).toEqual(new Set(Object.values(SERVICES)));
   expect(served).toHaveLength(Object.keys(SERVICES).length);

@@ -1,11 +1,11 @@
-/** examples/import.sed, line by line: what it changes of a dump, and that it leaves rows alone. */
+/** Tests what examples/import.sed changes in a dump, and that it leaves row data unchanged. */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 const SCRIPT = join(__dirname, "..", "examples", "import.sed");
 
-/** As docs/dumps.md calls it. */
+/** Runs the filter as docs/dumps.md describes. */
 const filtered = (dump: string, options: readonly string[] = []): string =>
   execFileSync("sed", ["-E", ...options, "-f", SCRIPT], {
     input: dump,
@@ -13,7 +13,7 @@ const filtered = (dump: string, options: readonly string[] = []): string =>
     env: { ...process.env, LC_ALL: "C" },
   });
 
-/** The header of mysqldump 8.4 and 9.7, as a server with GTIDs makes it; written after that format. */
+/** A header in the format that mysqldump 8.4 and 9.7 write for a server with GTIDs. */
 const HEADER = `-- MySQL dump 10.13  Distrib 8.4.5, for Linux (x86_64)
 /*!50503 SET NAMES utf8mb4 */;
 /*!40101 SET @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE='NO_AUTO_VALUE_ON_ZERO' */;
@@ -26,7 +26,7 @@ DROP TABLE IF EXISTS \`t\`;
 SET @@SESSION.SQL_LOG_BIN = @MYSQLDUMP_TEMP_LOG_BIN;
 `;
 
-test("a header keeps all but what concerns the binary log", () => {
+test("the import filter removes only the binary log settings from a header", () => {
   expect(filtered(HEADER).split("\n")).toEqual([
     "-- MySQL dump 10.13  Distrib 8.4.5, for Linux (x86_64)",
     "/*!50503 SET NAMES utf8mb4 */;",
@@ -37,7 +37,7 @@ test("a header keeps all but what concerns the binary log", () => {
   ]);
 });
 
-describe("a line becomes another", () => {
+describe("the import filter rewrites", () => {
   const cases: readonly (readonly [line: string, becomes: string])[] = [
     [
       "/*!50013 DEFINER=`a`@`10.%` SQL SECURITY DEFINER */",
@@ -92,18 +92,18 @@ test.each([
   "mysqldump: [Warning] Using a password on the command line interface can be insecure.",
   "/*!50606 SET GLOBAL INNODB_STATS_AUTO_RECALC=OFF */;",
   "CHANGE MASTER TO MASTER_LOG_FILE='binlog.000003', MASTER_LOG_POS=157;",
-])("goes: %s", (line) => {
+])("the import filter removes %s", (line) => {
   expect(filtered(`${line}\nSELECT 1;\n`)).toBe("SELECT 1;\n");
 });
 
-test("of all databases those of the server go", () => {
+test("the import filter removes the system databases", () => {
   const database = (name: string): string =>
     `CREATE DATABASE /*!32312 IF NOT EXISTS*/ \`${name}\`;\n\nUSE \`${name}\`;\nDROP TABLE IF EXISTS \`user\`;\n`;
   const all = ["a", "mysql", "porpoise", "shop", "sys"].map(database).join("");
   expect(filtered(all)).toBe(`${database("a")}${database("shop")}`);
 });
 
-test("MariaDB's generated columns are ordinary ones until their rows are in", () => {
+test("the import filter converts MariaDB's generated columns after their rows are loaded", () => {
   const table = [
     "CREATE TABLE `t` (",
     "  `a` int(11) DEFAULT NULL,",
@@ -134,7 +134,7 @@ test("MariaDB's generated columns are ordinary ones until their rows are in", ()
   ]);
 });
 
-test("mydumper's rows come in without the server's mode, its programs in it", () => {
+test("mydumper's rows load without the server's SQL mode, and its stored programs with it", () => {
   const files = "/*!40101 SET NAMES binary*/;\nSET @PREV_CHARACTER_SET_CLIENT=@@CHARACTER_SET_CLIENT;\n";
   expect(filtered(files).split("\n")).toEqual([
     "/*!40101 SET NAMES binary*/;",
@@ -145,7 +145,7 @@ test("mydumper's rows come in without the server's mode, its programs in it", ()
   ]);
 });
 
-test("rows stay as they are", () => {
+test("the import filter leaves row data unchanged", () => {
   const looksLikeADump =
     "CREATE DEFINER=`a`@`b` VIEW; ) ENGINE=MyISAM; utf8mb4_uca1400_ai_ci; sql_mode='ORACLE'";
   const rows = [

@@ -1,4 +1,4 @@
-/** docs/labels.md names every label and annotation that the shipped code does, and no other. */
+/** docs/labels.md must list exactly the labels and annotations that the code uses. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -6,7 +6,7 @@ import { ANNOTATION, LABEL } from "../api/kinds/labels";
 
 const ROOT = join(__dirname, "..");
 const FOLDERS = ["api", "agent", "agentClient", "backup", "capabilities", "kube", "scripts", "webhooks"];
-/** With the group alone begins an API version: v1. */
+/** The pattern excludes the API version, porpoise.dev/v1. */
 const KEY = /\bporpoise\.dev\/[a-z][a-z-]+\b/g;
 
 const keysIn = (text: string): readonly string[] => [...text.matchAll(KEY)].map(([key]) => key);
@@ -17,7 +17,7 @@ const sources = FOLDERS.flatMap((folder) =>
 );
 const page = readFileSync(join(ROOT, "docs/labels.md"), "utf8");
 
-test("every one of ours is explained, and none that nobody writes or reads", () => {
+test("the labels page documents exactly the labels and annotations in use", () => {
   const ours = new Set(sources.flatMap(keysIn));
   const declared = Object.values({ ...LABEL, ...ANNOTATION }).filter((key) =>
     key.startsWith("porpoise.dev/"),

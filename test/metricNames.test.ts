@@ -1,7 +1,6 @@
 /**
- * What Prometheus reads of the controller, of admission and of an agent, by the rules of
- * `promtool check metrics` and https://prometheus.io/docs/practices/naming: names say unit and kind, so that
- * nobody has to look them up. Earlier names stay next to them.
+ * Checks metric names against the rules of `promtool check metrics` and
+ * https://prometheus.io/docs/practices/naming. Names from earlier releases remain as aliases.
  */
 import { expect, test } from "vitest";
 import { createMetrics } from "../agent/http/metrics";
@@ -17,14 +16,11 @@ const LABELS = /(\w+)="((?:[^"\\]|\\.)*)"(?:,|$)/g;
 interface Family {
   readonly help: string;
   readonly type: string;
-  /** By the text of the labels. */
+  /** Values by metric name and label text. */
   readonly samples: Map<string, number>;
 }
 
-/**
- * The text format, as https://prometheus.io/docs/instrumenting/exposition_formats has it. @throws Error at a
- * line that is none of it
- */
+/** Parses the Prometheus text format. @throws Error on an invalid line. */
 function parse(text: string): ReadonlyMap<string, Family> {
   const families = new Map<string, Family>();
   let help = "";
@@ -47,7 +43,6 @@ function addSample(families: ReadonlyMap<string, Family>, line: string): void {
 
 const UNITS = /_(ms|milliseconds|us|ns|minutes|hours|days|s|sec|kb|mb|gb|kilobytes|megabytes|percent)(_|$)/;
 
-/** What is wrong with a name. */
 function faults(name: string, { help, type, samples }: Family): string[] {
   const isTime = type === "gauge" && [...samples.values()].some((value) => value > 1e9);
   const rules: readonly (readonly [boolean, string])[] = [
@@ -65,7 +60,7 @@ function faults(name: string, { help, type, samples }: Family): string[] {
   return rules.flatMap(([isBroken, rule]) => (isBroken ? [`${name} ${rule}`] : []));
 }
 
-/** Name of a former release → the one it has now. */
+/** Maps each name from an earlier release to its replacement. */
 const FORMER: Readonly<Record<string, string>> = {
   porpoise_last_sweep_seconds: "porpoise_last_sweep_timestamp_seconds",
   porpoise_watch_missed: "porpoise_watch_missed_total",
@@ -106,7 +101,7 @@ test.each([
   ["the controller's", controllerText, 15],
   ["admission's", () => new AdmissionMetrics(() => NOW).registry.metrics(), 5],
   ["an agent's", agentText, 12],
-])("%s metrics say by their names what they are", async (_, text, least) => {
+])("%s metrics follow the Prometheus naming conventions", async (_, text, least) => {
   const families = await text().then(parse);
   const ours = [...families].filter(([name]) => name.startsWith("porpoise_"));
   expect(ours.length).toBeGreaterThanOrEqual(least);
@@ -114,7 +109,7 @@ test.each([
   expect(current.flatMap(([name, family]) => faults(name, family))).toEqual([]);
 });
 
-test("a former name is served beside the one in its place, with the same values", async () => {
+test("each renamed metric is still exposed under its former name, with the same values", async () => {
   const texts = [await controllerText(), await new AdmissionMetrics(() => NOW).registry.metrics()];
   const families = new Map(texts.flatMap((text) => [...parse(text)]));
   for (const [former, name] of Object.entries(FORMER)) {

@@ -1,9 +1,9 @@
-/** What `make proxy-faults` draws, and that its verdict on connections can be bad. */
+/** Tests the fault plans and the connection check of the proxy fault suite. */
 import { expect, test } from "vitest";
 import { CUT, HANG, wrongIn } from "./process/crowd";
 import { FAULTS, planOf, PROXIES } from "./proxyFaults/plan";
 
-test("a writer on another member than the primary is wrong, and so is anybody who waits in vain", () => {
+test("the proxy check reports writers on a replica and connections that hang", () => {
   expect(wrongIn({ write: { a: 3, [CUT]: 2 }, read: { a: 1, b: 4 }, split: { a: 5 } }, "a")).toEqual([]);
   expect(wrongIn({ announced: { a: 3, b: 2 }, read: { [HANG]: 4 } }, "a")).toEqual([
     "2 connections of port 3309 are on b, and the primary is a",
@@ -12,7 +12,7 @@ test("a writer on another member than the primary is wrong, and so is anybody wh
 });
 
 test.each(["haproxy", "router", "proxysql"] as const)(
-  "the usual run of %s has every fault and program",
+  "the default fault run for %s covers every fault and process",
   (type) => {
     const plans = Array.from({ length: 50 }, (_, at) => planOf(at + 1, { seed: 1, types: [type] }));
     expect(new Set(plans.map(({ fault }) => fault))).toEqual(new Set(Object.keys(FAULTS)));

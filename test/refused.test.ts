@@ -1,6 +1,6 @@
 /**
- * An object that came while the webhooks were down: the controller asks the same rules, says in the object
- * what they would have said, and leaves alone what is there.
+ * If an invalid spec is stored while the webhooks are down, the controller runs the same validation, reports
+ * the error in the status and leaves the existing resources unchanged.
  */
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import type { MySQLClusterSpec } from "../api/kinds/mysqlcluster";
@@ -17,7 +17,7 @@ beforeEach(() => {
 
 const unsupported = { logs: { resources: { limits: { cpu: "1" } } } } as unknown as MySQLClusterSpec;
 
-test("created with a field that does nothing yet: Stalled in the webhooks' words, nothing is made", async () => {
+test("a new cluster with an invalid spec is Stalled with the admission error and gets no resources", async () => {
   world.kube.put(sample(unsupported));
   await world.run();
   const stalled = world.condition("Stalled");
@@ -31,7 +31,7 @@ test("created with a field that does nothing yet: Stalled in the webhooks' words
   expect(world.events("Refused")).toHaveLength(1);
 });
 
-test("changed so while it runs: what runs is left alone, and goes on when the field is taken back", async () => {
+test("a running cluster with an invalid spec is left unchanged and resumes after a revert", async () => {
   await world.ready();
   const untouched = () =>
     JSON.stringify([...world.kube.objects].filter(([key]) => !/^(MySQLCluster|Event) /.test(key)));
@@ -51,7 +51,7 @@ test("changed so while it runs: what runs is left alone, and goes on when the fi
   expect(world.condition("Stalled").status).toBe("False");
 });
 
-test("changed so while it runs: its certificates are renewed all the same", async () => {
+test("a running cluster with an invalid spec still has its certificates renewed", async () => {
   await world.ready();
   const certificate = () => JSON.stringify(world.kube.find("Secret retail/shop-agent"));
   const before = certificate();
@@ -64,7 +64,7 @@ test("changed so while it runs: its certificates are renewed all the same", asyn
   expect(certificate()).not.toBe(before);
 });
 
-describe("a change that no webhook saw is held against what exists", () => {
+describe("a change that bypassed admission is validated against the existing resources", () => {
   const large = { storage: { size: "10Gi", storageClass: "fast" } };
   const pool = { readReplicas: [{ name: "eu", storage: { size: "20Gi" } }] };
   const changes: readonly [string, MySQLClusterSpec, MySQLClusterSpec, string][] = [
@@ -108,7 +108,7 @@ describe("a change that no webhook saw is held against what exists", () => {
   const untouched = () =>
     JSON.stringify([...world.kube.objects].filter(([key]) => !/^(MySQLCluster|Event) /.test(key)));
 
-  test.each(changes)("%s: refused, and taken back through the webhook", async (_, before, after, says) => {
+  test.each(changes)("%s is rejected, and admission allows reverting it", async (_, before, after, says) => {
     await world.ready(before);
     const kept = untouched();
     world.change(after);
@@ -116,7 +116,7 @@ describe("a change that no webhook saw is held against what exists", () => {
     const stalled = world.condition("Stalled");
     expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
     expect(stalled.message).toContain(says);
-    await world.run(); // Its generation is known by now.
+    await world.run(); // The generation has been observed by now.
     expect(world.condition("Stalled")).toEqual(stalled);
     expect(untouched()).toBe(kept);
     expect(world.cluster().status?.phase).toBe("Ready");
@@ -128,7 +128,7 @@ describe("a change that no webhook saw is held against what exists", () => {
     expect(world.condition("Stalled").status).toBe("False");
   });
 
-  test("another wrong on the way back is told, and a change of another field too", async () => {
+  test("a revert that introduces another error is rejected", async () => {
     await world.ready(large);
     world.change({ storage: { size: "5Gi", storageClass: "fast" } });
     await world.run();
@@ -140,7 +140,7 @@ describe("a change that no webhook saw is held against what exists", () => {
     expect(next({ ...large, version: "9.7.99" }).join()).toContain("spec.version");
   });
 
-  test("volumes that have grown by themselves hold up no change of another field", async () => {
+  test("automatically expanded volumes do not block changes to other fields", async () => {
     const storage = { ...large.storage, autoGrow: { max: "100Gi" } };
     await world.ready({ storage });
     for (const [name, member] of world.agents.members)
@@ -155,7 +155,7 @@ describe("a change that no webhook saw is held against what exists", () => {
     expect(world.condition("Stalled").status).toBe("False");
   });
 
-  test("what may change is not held up, the same in other words neither", async () => {
+  test("valid changes and equivalent values are accepted", async () => {
     await world.ready({ ...large, version: "9.7", ...pool });
     const fewer = { storage: { ...large.storage, size: "10240Mi" }, version: "9.7.4", instances: 2 };
     world.change({ ...fewer, readReplicas: [{ name: "us", storage: { size: "1Gi" } }] });
@@ -163,7 +163,7 @@ describe("a change that no webhook saw is held against what exists", () => {
     expect(world.condition("Stalled").status).toBe("False");
   });
 
-  test("a patch back that is allowed needs an image all the same", async () => {
+  test("an allowed patch downgrade still requires an image", async () => {
     await world.ready({ version: "9.7.4" });
     world.change({ version: "9.7.3" });
     await world.run();
@@ -176,7 +176,7 @@ describe("a change that no webhook saw is held against what exists", () => {
     expect(world.condition("Stalled").status).toBe("False");
   });
 
-  test("another image says nothing of the version; what was taken once is not asked again", async () => {
+  test("a custom image's tag is not compared with the version, and an accepted spec is not validated again", async () => {
     await world.ready({ image: "corp/mysql:9.8.0", version: "9.7.4" });
     world.change({ image: "corp/mysql:9.7.1", version: "9.7.3" });
     await world.run();
@@ -186,7 +186,7 @@ describe("a change that no webhook saw is held against what exists", () => {
     world.change({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4", instances: 5 });
     await world.run();
     expect(world.condition("Stalled").status).toBe("False");
-    // A rule that comes with a release ends no cluster; it is for the next change.
+    // A rule added by a new release applies only to the next change.
     const rules = vi.fn(() => [refuse(["spec"], "is refused from now on", { remedy: "Wait." })]);
     world.ports = { ...world.ports, rules };
     await world.run();

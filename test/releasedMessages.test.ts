@@ -1,7 +1,7 @@
 /**
- * Agents and controllers of released commits run beside these during an upgrade. What they send is accepted,
- * and what these send they understand. Their messages and their checks are in released/messages/testdata/,
- * made by `node --import tsx test/released/messages/record.ts COMMIT`.
+ * During an upgrade, released agents and controllers run alongside the current ones, so both must understand
+ * each other's messages. The released messages and validators in released/messages/testdata/ were recorded
+ * with `node --import tsx test/released/messages/record.ts COMMIT`.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -34,7 +34,7 @@ const checksOf = (commit: string) =>
 
 const CLUSTER = "11111111-1111-1111-1111-111111111111";
 
-/** What it reads of a message is as it was sent. */
+/** Asserts that every field that the receiver knows has the value that was sent. */
 function expectTaken(sent: unknown, read: unknown): void {
   expect(read, JSON.stringify(sent)).toBeTypeOf("object");
   const known = Object.entries(sent as object).filter(([field]) => field in (read as object));
@@ -46,7 +46,7 @@ function expectTaken(sent: unknown, read: unknown): void {
 const HASH = "5e1f".repeat(16);
 const ENDPOINT = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1", node: "a" };
 const SIGNED = { leader: "shop-0.1", clusterId: CLUSTER, formerClusterIds: [CLUSTER] };
-/** What has no builder of its own there, as their sources write it. */
+/** Samples of the messages for which the releases have no builder function. */
 const WRITTEN: Readonly<Record<string, readonly object[]>> = {
   transfers: [{ reason: "rolling restart" }, { to: "shop-1", reason: "switchover", spare: true }],
   publishes: [
@@ -78,7 +78,7 @@ const WRITTEN: Readonly<Record<string, readonly object[]>> = {
   ],
 };
 
-describe.each(["23bafbb", "c43395c4", "182b52a9"])("what %s sends is accepted", (commit) => {
+describe.each(["23bafbb", "c43395c4", "182b52a9"])("messages from %s are accepted", (commit) => {
   const sent = { ...WRITTEN, ...recorded(commit) };
 
   test("by members", () => {
@@ -109,7 +109,7 @@ describe.each(["23bafbb", "c43395c4", "182b52a9"])("what %s sends is accepted", 
   });
 });
 
-/** The same every time. */
+/** Runs a check on random messages, with a fixed seed. */
 const each = <Of extends Schema>(schema: Of, take: (message: MessageOf<Of>) => void): void =>
   fc.assert(fc.property(messages(schema), take), { seed: 1, numRuns: 100 });
 
@@ -128,40 +128,37 @@ describe.each(["23bafbb", "c43395c4"])("%s understands", (commit) => {
     ["parseTransfer", TRANSFER],
     ["parsePublish", PUBLISH_REQUEST],
     ["parseRecover", RECOVER_REQUEST],
-  ])("the controller and people, by its %s", (name, schema) => {
+  ])("current requests, with %s", (name, schema) => {
     each(schema, (message) => expectTaken(message, check(name)(message)));
   });
 });
 
-/** The controller of 23bafbb checks no answer; it reads fields that that of c43395c4 wants to be there. */
+/** The 0.1.0 controller validates no responses, and reads only fields that 0.2.0 requires. */
 test.each<[string, Schema]>([
   ["readStatus", MEMBER_STATUS],
   ["readIntentAnswer", INTENT_ANSWER],
   ["readTransferAnswer", TRANSFER_ANSWER],
   ["readAccountsReport", ACCOUNTS_REPORT],
-])("the controller of c43395c4 understands an agent, by its %s", (name, schema) => {
+])("the 0.2.0 controller parses current agent reports with %s", (name, schema) => {
   each(schema, (message) => expectTaken(message, checksOf("c43395c4")[name]?.(JSON.stringify(message))));
 });
 
 test.each<[string, Schema]>([
   ["readRenewAnswer", RENEW_ANSWER],
   ["readRestoreAnswer", RESTORE_ANSWER],
-])("the controller of c43395c4 understands an agent's answer to a request, by its %s", (name, schema) => {
+])("the 0.2.0 controller parses current agent responses with %s", (name, schema) => {
   each(schema, (message) => expectTaken(message, checksOf("c43395c4")[name]?.(200, JSON.stringify(message))));
 });
 
 test.each<[string, Schema]>([
   ["parseRestore", RESTORE_REQUEST],
   ["parseAccounts", WANTED_ACCOUNTS],
-])(
-  "agents of c43395c4, the first that know of it, understand the controller, by their %s",
-  (name, schema) => {
-    each(schema, (message) => {
-      const { clusterId = CLUSTER } = message as { readonly clusterId?: string };
-      expectTaken(message, checksOf("c43395c4")[name]?.(message, clusterId));
-    });
-  },
-);
+])("0.2.0 agents parse current controller requests with %s", (name, schema) => {
+  each(schema, (message) => {
+    const { clusterId = CLUSTER } = message as { readonly clusterId?: string };
+    expectTaken(message, checksOf("c43395c4")[name]?.(message, clusterId));
+  });
+});
 
 describe.each(["182b52a9"])("the message schemas of %s", (commit) => {
   const { messageIn: parseReleased, RAFT_MESSAGES: raft, ...others } = checksOf(commit);

@@ -1,7 +1,6 @@
 /**
- * A promise: what was written against a released commit works in every later one, so none of its words goes.
- * test/released/words/record.ts noted them. One that is gone on purpose stands here, with what takes its
- * place.
+ * Every public name of a release must exist in all later releases. test/released/words/record.ts records the
+ * names.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -14,12 +13,12 @@ import { wordsOf, type Words } from "./released/words/words";
 
 const ROOT = join(__dirname, "..");
 
-/** Word → why nobody misses it. */
+/** Names that were removed on purpose, with the reason why that breaks nothing. */
 const GONE: Readonly<Record<string, string>> = {
   NotSupported: "the condition of kinds without behaviour; all have theirs now",
 };
 
-/** The images' values are made of their table (scripts/chart.ts). */
+/** scripts/chart.ts generates the chart values for the images. */
 const imageValues = Object.values(PART_IMAGES).map(({ value }) => `values.${value}`);
 
 let today: Words;
@@ -31,7 +30,7 @@ beforeAll(async () => {
   today = await wordsOf(ROOT, files.split("\n"));
 }, 300_000);
 
-test.each(["23bafbb", "c43395c4", "182b52a9"])("every word of %s is there", (commit) => {
+test.each(["23bafbb", "c43395c4", "182b52a9"])("every public name of %s still exists", (commit) => {
   const file = join(__dirname, "released/words", `${commit}.json`);
   const released = JSON.parse(readFileSync(file, "utf8")) as Words;
   const gone = Object.entries(released).flatMap(([sort, words]) => {
@@ -41,7 +40,7 @@ test.each(["23bafbb", "c43395c4", "182b52a9"])("every word of %s is there", (com
   expect(gone).toEqual([]);
 });
 
-test("the Secrets have the keys that c43395c4 gave them", () => {
+test("the Secrets still have the keys of release 0.2.0", () => {
   const login = { username: "app", password: "x", database: "app" };
   const app = appValues({ host: "shop", port: 3306, replicasHost: "shop-replicas" }, login, "CA");
   const cluster = { name: "shop", namespace: "retail", domain: "cluster.local" };

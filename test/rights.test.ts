@@ -1,6 +1,5 @@
 /**
- * Every call that a run makes of the API server has its line in the controller's rights: a fake one refuses
- * nothing.
+ * The fake API server enforces no RBAC, so this test compares every call with the controller's permissions.
  */
 import { expect, test } from "vitest";
 import { pathOf } from "../kube/client";
@@ -18,14 +17,14 @@ const VERBS: Readonly<Record<string, readonly string[]>> = {
   delete: ["delete"],
 };
 
-/** "services", "rbac.authorization.k8s.io/roles": a kind as rights name it. */
+/** Returns the RBAC resource of a kind, such as "services" or "rbac.authorization.k8s.io/roles". */
 function resourceOf(call: string, { apiVersion, kind }: Pick<Ref, "apiVersion" | "kind">): string {
   const plural = pathOf({ apiVersion, kind }).split("/").at(-1) ?? "";
   const group = apiVersion.includes("/") ? `${apiVersion.split("/")[0]}/` : "";
   return `${group}${plural}${call === "patchStatus" ? "/status" : ""}`;
 }
 
-/** A world whose calls are written down as "get services". */
+/** Creates a simulated cluster that records its API calls in the form "get services". */
 function recorded(): { readonly world: PlayedCluster; readonly asked: Set<string> } {
   const world = new PlayedCluster();
   const asked = new Set<string>();
@@ -54,7 +53,7 @@ const granted = new Set(
   ),
 );
 
-test("a cluster made, made larger and smaller, stopped and deleted: nothing is asked without the right to it", async () => {
+test("creating, scaling, stopping and deleting a cluster uses only granted permissions", async () => {
   const { world, asked } = recorded();
   await world.ready({ readReplicas: [{ name: "eu" }] });
   world.change({ instances: 2, storage: { scaleIn: "delete" } });

@@ -1,6 +1,4 @@
-/**
- * What the schemas refuse is asked of a real API server (test/process/admission.test.ts), every rule of it.
- */
+/** Every CEL rule must have a case that test/process/admission.test.ts sends to a real API server. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -25,7 +23,7 @@ const CRDS = join(__dirname, "../crds");
 const WORDS =
   /^(type|format|description|default|enum|pattern|properties|additionalProperties|items|required|anyOf|x-kubernetes-[a-z-]+|(min|max)(imum|Length|Items|Properties))$/;
 
-/** What the API server would refuse: a comma in a description without quotes makes such a word, too. */
+/** Finds keywords that the API server would reject. A comma in an unquoted description also creates one. */
 function unknownWords(schema: unknown, at: string): string[] {
   if (typeof schema !== "object" || schema === null) return [];
   const { properties = {}, items, additionalProperties } = schema as Record<string, unknown>;
@@ -39,7 +37,7 @@ function unknownWords(schema: unknown, at: string): string[] {
   ];
 }
 
-test.each(readdirSync(CRDS))("%s has no word that Kubernetes does not know", (file) => {
+test.each(readdirSync(CRDS))("%s uses only valid schema keywords", (file) => {
   const crd = parse(readFileSync(join(CRDS, file), "utf8"), { merge: true });
   const [{ schema }] = crd.spec.versions;
   expect(unknownWords(schema.openAPIV3Schema, "")).toEqual([]);
@@ -60,7 +58,7 @@ function defaultsBelowLists(schema: unknown, at: string, isBelow = false): strin
 }
 
 test.each(readdirSync(CRDS))(
-  "%s has no default below a list: kubectl apply would never say unchanged",
+  "%s has no default inside a list, which would cause a permanent diff",
   (file) => {
     const crd = parse(readFileSync(join(CRDS, file), "utf8"), { merge: true });
     const [{ schema }] = crd.spec.versions;
