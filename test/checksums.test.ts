@@ -6,28 +6,38 @@ const sums = (...each: number[]) => each.map((sum) => [{ Table: "app.t", Checksu
 const nothing = { executed: undefined, sums: [] };
 
 const cases = [
-  { name: "equal at rest", before: nothing, now: { executed: "A:1-9", sums: sums(1, 1) }, judged: true },
   {
-    name: "equal, but something moved",
+    name: "equal checksums on an idle cluster are conclusive",
+    before: nothing,
+    now: { executed: "A:1-9", sums: sums(1, 1) },
+    judged: true,
+  },
+  {
+    name: "equal checksums are inconclusive while the GTID sets change",
     before: nothing,
     now: { ...nothing, sums: sums(1, 1) },
     judged: false,
   },
-  { name: "differ, seen once", before: nothing, now: { executed: "A:1-9", sums: sums(1, 2) }, judged: false },
   {
-    name: "differ twice in the same way",
+    name: "a difference that was seen once is inconclusive",
+    before: nothing,
+    now: { executed: "A:1-9", sums: sums(1, 2) },
+    judged: false,
+  },
+  {
+    name: "the same difference in two rounds is conclusive",
     before: { executed: "A:1-9", sums: sums(1, 2) },
     now: { executed: "A:1-9", sums: sums(1, 2) },
     judged: true,
   },
   {
-    name: "differ twice, something moved between",
+    name: "a repeated difference is inconclusive if the GTID set changed",
     before: { executed: "A:1-8", sums: sums(1, 2) },
     now: { executed: "A:1-9", sums: sums(1, 2) },
     judged: false,
   },
   {
-    name: "differ twice, in another way",
+    name: "two different differences are inconclusive",
     before: { executed: "A:1-9", sums: sums(1, 2) },
     now: { executed: "A:1-9", sums: sums(1, 3) },
     judged: false,

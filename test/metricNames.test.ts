@@ -37,7 +37,7 @@ function addSample(families: ReadonlyMap<string, Family>, line: string): void {
   const found = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? ([+-]?(?:inf|nan|[\d.]+(?:e[+-]?\d+)?))$/i.exec(line);
   const [, name = "", labels = "", value = ""] = found ?? [];
   const family = families.get(name) ?? families.get(name.replace(/_(bucket|sum|count)$/, ""));
-  if (family === undefined || labels.replace(LABELS, "") !== "") throw new Error(`no sample: ${line}`);
+  if (family === undefined || labels.replace(LABELS, "") !== "") throw new Error(`invalid sample: ${line}`);
   family.samples.set(name + labels, Number(value));
 }
 

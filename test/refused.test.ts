@@ -75,13 +75,13 @@ describe("a change that bypassed admission is validated against the existing res
       "spec.storage.size: volumes cannot",
     ],
     [
-      "a patch back",
+      "a patch downgrade",
       { version: "9.7.4" },
       { version: "9.7.3" },
       "spec.version: cannot go back; got 9.7.4 -> 9.7.3",
     ],
     [
-      "a patch that no image is of",
+      "a patch version without an image",
       {},
       { version: "9.7.99" },
       "spec.version: not known; got 9.7.99. Known: 9.7, 9.7.4.",
@@ -93,13 +93,13 @@ describe("a change that bypassed admission is validated against the existing res
       "got 20Gi -> 10Gi",
     ],
     [
-      "the case of names",
+      "setting lower_case_table_names",
       {},
       { config: { lower_case_table_names: 1 } },
       "spec.config.lower_case_table_names: fixed",
     ],
     [
-      "and back",
+      "removing lower_case_table_names",
       { config: { lower_case_table_names: "1" } },
       {},
       "spec.config.lower_case_table_names: fixed",

@@ -15,7 +15,7 @@ const ROOT = join(__dirname, "..");
 
 /** Names that were removed on purpose, with the reason why that breaks nothing. */
 const GONE: Readonly<Record<string, string>> = {
-  NotSupported: "the condition of kinds without behaviour; all have theirs now",
+  NotSupported: "the condition of kinds that were not implemented; all kinds are implemented now",
 };
 
 /** scripts/chart.ts generates the chart values for the images. */
