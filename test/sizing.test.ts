@@ -1,4 +1,4 @@
-/** docs/sizing.md has the figures that a cluster really gets by default. */
+/** docs/sizing.md must match the actual defaults. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -10,13 +10,13 @@ const MIB = 1024 ** 2;
 const page = readFileSync(join(__dirname, "../docs/sizing.md"), "utf8");
 const rows = page.split("\n").map((line) => line.split("|").map((cell) => cell.trim()));
 
-/** As my.cnf would have it: 512M, 8G. */
+/** Formats a size as in my.cnf, such as 512M or 8G. */
 const sized = (bytes: string | undefined): string => {
   const mib = Number(bytes) / MIB;
   return mib % 1024 === 0 ? `${mib / 1024}G` : `${mib}M`;
 };
 
-test("what follows from an instance's memory", () => {
+test("the sizing page lists the options derived from an instance's memory", () => {
   const told = rows.filter(([, memory = ""]) => /^\d+Gi$/.test(memory));
   expect(told).toHaveLength(4);
   for (const [, memory = "", ...figures] of told) {
@@ -26,7 +26,7 @@ test("what follows from an instance's memory", () => {
   }
 });
 
-test("what an empty spec asks for", () => {
+test("the sizing page lists the default resource requests", () => {
   const { instances, resources, storage } = withDefaults({});
   const { cpu, memory } = resources.requests;
   const row = rows.find(([, pod]) => pod === "instance") ?? [];

@@ -1,6 +1,6 @@
 /**
- * Where the user gives a cluster a CA of his own, others have certificates of it, too. None of them may tell
- * an agent what to do, or learn what it knows; the controller's is the agents' own (capabilities/tls).
+ * A user-supplied CA also signs certificates for other workloads. Those must not be able to control an agent
+ * or read its state. The controller uses the agents' own certificate (capabilities/tls).
  */
 import * as https from "node:https";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -19,7 +19,7 @@ import { testAuthority } from "../testkit/certificates";
 const host = instanceHost("shop", "shop-0", "retail");
 const address: AgentAddress = { ip: "127.0.0.1", host };
 const status: MemberStatus = member("shop-0", { role: "primary" });
-/** What was asked of the agent, behind its gate. */
+/** The requests that passed the agent's authentication. */
 const asked: string[] = [];
 
 let server: Listening;
@@ -64,14 +64,14 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-test("the controller is heard", async () => {
+test("an agent accepts the controller's certificate", async () => {
   const agents = new HttpAgents(server.port);
   expect(await agents.status(address, controller)).toEqual(status);
   expect(await agents.putIntent(address, controller, {} as Intent)).toEqual({ generation: 1 });
   expect(await agents.transfer(address, controller, { reason: "test" })).toEqual({ accepted: true, term: 7 });
 });
 
-test("it tells an agent again that holds what no object ever said", () => {
+test("the controller resends the intent to an agent that reports an unknown epoch", () => {
   const intent = { epoch: 2, generation: 3 } as Intent;
   const last = JSON.stringify(intent);
   expect(mustTell({ epoch: 9e15, generation: 3 }, intent, last)).toBe(true);
@@ -101,13 +101,13 @@ describe.each(["another workload", "a cluster of the same name elsewhere"])(
       ["PUT", "/v1/agent"],
       ["POST", "/v1/raft"],
       ["POST", "/v1/publish"],
-    ] as const)("%s %s is refused", async (method, path) => {
+    ] as const)("%s %s is rejected", async (method, path) => {
       asked.length = 0;
       expect(await ask(method, path)).toBe(403);
       expect(asked).toEqual([]);
     });
 
-    test("may see that an agent is there", async () => {
+    test("may ping the agent", async () => {
       expect(await ask("GET", "/v1/ping")).toBe(204);
     });
   },

@@ -1,6 +1,6 @@
 /**
- * No interval is promised for a watch's bookmarks: where etcd tells its progress every ten minutes, a kind
- * that nobody changes is silent for as long. That is no failure, and what is known meanwhile is not old.
+ * Kubernetes guarantees no bookmark interval. If etcd reports progress every ten minutes, a watch of an
+ * unchanged kind is idle for that long. That is not a failure, and the cache remains valid.
  */
 import https from "node:https";
 import type { AddressInfo } from "node:net";
@@ -11,7 +11,7 @@ import { testAuthority } from "../testkit/certificates";
 import { sleep } from "../testkit/waits";
 import type { Page, Query, Watchable, WatchListener } from "../kube/port";
 
-/** In place of a minute and a half. */
+/** Replaces the production value of 90 s. */
 const SILENCE_MS = 1_200;
 
 let server: https.Server;
@@ -66,7 +66,7 @@ async function watched(forMs: number) {
   return { from: quiet.from, failed, synced };
 }
 
-test("a watch that has nothing to tell is opened anew where it was", async () => {
+test("an idle watch is reopened from the same resource version", async () => {
   const { from, failed, synced } = await watched(3 * SILENCE_MS);
   expect(from.length).toBeGreaterThanOrEqual(2);
   expect(new Set(from)).toEqual(new Set(["10"]));
@@ -74,7 +74,7 @@ test("a watch that has nothing to tell is opened anew where it was", async () =>
   expect(synced).not.toContain(false);
 });
 
-test("a server that takes the connection and does not answer is told", async () => {
+test("a watch reports a server that accepts the connection but never responds", async () => {
   answers = false;
   const { failed } = await watched(2 * SILENCE_MS);
   expect(failed[0]).toMatch(/^watch Pod: no answer for /);

@@ -1,6 +1,6 @@
 /**
- * A promise to users: what release c43395c4 has stored opens with today's programs, and holds what it held.
- * Its copies, dumps and archives, plain and encrypted; its data volumes, with the Secrets of their clusters.
+ * The backups, dumps, archives and volumes that release 0.2.0 wrote, plain and encrypted, open with the
+ * current code and contain the same data.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -39,7 +39,7 @@ const ABROAD = entry(2, "été 東京 😀", { d: -1e300 });
 const [CALLED, AFTER] = [entry(3, "by a procedure"), entry(4, "after the backup")];
 const LATEST = [ABROAD, CALLED, AFTER, entry(5, "after the mistake")];
 
-/** The rows, the view on them, and the procedure, which writes one more. */
+/** Checks the rows, the view over them, and the procedure that inserts another row. */
 async function expectEntries(ask: Ask, entries: readonly { readonly id: number }[]): Promise<void> {
   const last = entries.at(-1)?.id ?? 0;
   const read = "SELECT id, note, d, UNIX_TIMESTAMP(t) t, CAST(j AS CHAR) j FROM app.entry ORDER BY id";
@@ -85,7 +85,7 @@ describe.each([
   });
 });
 
-describe("the data volume", () => {
+describe("opens the data volume", () => {
   const start = (
     name: string,
     more: Pick<MemberOptions, "host" | "encryptionKey">,
@@ -99,7 +99,7 @@ describe("the data volume", () => {
     await member.ask((ask) => expectEntries(ask, LATEST)).finally(() => member.end());
   });
 
-  test("of one that is encrypted at rest, with its key", async () => {
+  test("of an encrypted cluster", async () => {
     const encryptionKey = released.secret("vault-key").key ?? "";
     const member = await start("vault", { host: "127.0.99.2", encryptionKey });
     const rows = member.ask((ask) => ask("SELECT * FROM entry ORDER BY id")).finally(() => member.end());

@@ -1,4 +1,4 @@
-/** The one member of a released cluster: today's agent and mysqld on its data volume, with its Secrets. */
+/** Runs the current agent and mysqld on the volume and Secrets of a released single-instance cluster. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
@@ -17,21 +17,21 @@ import { PATIENT, SMALL } from "../../testkit/process/options";
 import { waitUntil } from "../../testkit/waits";
 import type { Released } from "./stored";
 
-/** On a machine that many tests share. */
+/** The start timeout allows for a busy machine. */
 const START_MS = 280_000;
 
 export type Ask = (statement: string) => Promise<readonly object[]>;
 
 export interface MemberOptions {
   readonly released: Released;
-  /** Of the cluster. */
+  /** The cluster's name. */
   readonly name: string;
   /** Name of the archive with its volume. */
   readonly volume: string;
   readonly directory: string;
-  /** Its address. */
+  /** The member's IP address. */
   readonly host: string;
-  /** Of `spec.encryption`. */
+  /** The key for `spec.encryption`. */
   readonly encryptionKey?: string;
   readonly topology?: "group";
 }
@@ -58,7 +58,7 @@ export class ReleasedMember implements InstanceHost {
     return { [`${this.name}-0`]: this.options.host };
   }
 
-  /** Starts the stopped cluster, as the controller does when `spec.stopped` is taken back. */
+  /** Starts the stopped cluster, as the controller does when `spec.stopped` is cleared. */
   static async start(options: MemberOptions): Promise<ReleasedMember> {
     await bundle();
     const env = { ...PATIENT.env, ...(options.topology && { [POD_ENV.topology]: options.topology }) };
@@ -86,7 +86,7 @@ export class ReleasedMember implements InstanceHost {
     await waitUntil("it serves", async () => (await instance.status()).ready, START_MS);
   }
 
-  /** In one session of the application, with the password of its Secret. */
+  /** Runs `work` in a session of the application account. */
   async ask<T>(work: (ask: Ask) => Promise<T>): Promise<T> {
     const { username: user, password, database } = this.options.released.secret(`${this.name}-app`);
     const where = { host: this.options.host, port: PORTS.mysql, ssl: { rejectUnauthorized: false } };
@@ -109,7 +109,9 @@ export class ReleasedMember implements InstanceHost {
     this.certificates?.close();
   }
 
-  /** What the pod's volumes have. Certificates are new ones: those of the release end, and are renewed. */
+  /**
+   * Writes the files that a pod would mount. The certificates are new, because the release's would expire.
+   */
   private async mount(): Promise<void> {
     const { released, host, encryptionKey, topology } = this.options;
     const authority = await testAuthority();

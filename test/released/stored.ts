@@ -1,4 +1,4 @@
-/** What a released commit has stored: its files are in the folder that is named after it. */
+/** Reads the fixtures of a release from the folder that is named after its commit. */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

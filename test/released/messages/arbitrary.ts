@@ -1,4 +1,4 @@
-/** Messages at random, as a schema of api/wire/ has them. */
+/** Generates random messages from the schemas in api/wire/. */
 import fc, { type Arbitrary } from "fast-check";
 import { messageIn, type MessageOf } from "../../../api/wire/schema";
 
@@ -7,7 +7,7 @@ const HASH = `$A$005$${"x".repeat(63)}`;
 const text = fc.string({ maxLength: 20 });
 const name = fc.stringMatching(/^[a-z][a-z0-9-]{0,20}$/);
 
-/** What a value must be, in the words of its own error. */
+/** Generators by the expectation in a schema's error message. */
 const VALUES: Readonly<Record<string, Arbitrary<unknown>>> = {
   "a text": text,
   "true or false": fc.boolean(),
@@ -52,7 +52,7 @@ function valueOf({ message }: Schema): Arbitrary<unknown> {
 }
 
 function any(schema: Schema): Arbitrary<unknown> {
-  // Of a map the last part says what its values are.
+  // The record stage of a map's pipeline defines its values.
   const map = schema.pipe?.find(({ type }) => type === "record");
   if (map) return fc.dictionary(name, any(map.value), { maxKeys: 3 });
   if (schema.type === "optional") return any(schema.wrapped);
@@ -70,7 +70,7 @@ function any(schema: Schema): Arbitrary<unknown> {
     : object;
 }
 
-/** As they are sent. */
+/** Generates valid messages as they arrive after JSON serialisation. */
 export const messages = <Of extends Parameters<typeof messageIn>[0]>(schema: Of): Arbitrary<MessageOf<Of>> =>
   any(schema as unknown as Schema)
     .map((value) => messageIn(schema, value))

@@ -1,8 +1,7 @@
 /**
- * `node --import tsx test/released/messages/record.ts 23bafbb`: what agents and controller of a released
- * commit say, and how they check what they are told, for test/releasedMessages.test.ts. Its own code does
- * both: the simulation drives its core, its builders say the rest. testdata/ gets `<commit>.json`, with one
- * message for each form that occurred, and `<commit>.cjs`, its checks.
+ * `node --import tsx test/released/messages/record.ts 23bafbb` records a release's messages and validators
+ * for test/releasedMessages.test.ts, by running that release's simulation and builders. It writes one message
+ * of each shape to testdata/<commit>.json, and the validators to testdata/<commit>.cjs.
  */
 import { execFileSync } from "node:child_process";
 import { readdirSync, writeFileSync } from "node:fs";
@@ -14,7 +13,7 @@ const SEEDS = 150;
 const AT = "2026-12-21T14:02:07Z";
 const CLUSTER = "11111111-1111-1111-1111-111111111111";
 
-/** A module of the old code; its types are what is used of it here. */
+/** Loads a module of the release. The caller declares the part of its type that it uses. */
 type Load = <Module>(module: string) => Module;
 type Build = (...told: readonly unknown[]) => object;
 
@@ -82,7 +81,7 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
   },
 };
 
-/** Keeps a message only if it has a field, or a type of one, that none before it had. */
+/** Keeps a message only if it has a field or field type that no earlier message had. */
 class Forms {
   readonly kept: object[] = [];
   private readonly seen = new Set<string>();
@@ -104,7 +103,7 @@ class Forms {
   }
 }
 
-/** What mysqld says of itself. */
+/** A sample of the state that mysqld reports. */
 const snapshot = {
   ...{
     pid: 40,
@@ -120,7 +119,7 @@ const snapshot = {
   ...{ accountsDue: true, isRootTaken: true, keyring: { closedBy: "3f2a", rotation: AT } },
 };
 
-/** Messages between members, and what each tells the controller of itself meanwhile. */
+/** Collects Raft messages and member statuses from the release's simulation. */
 function simulated(load: Load, { history, status, topology, simulation: [module, name] }: Layout) {
   const [raft, statuses] = [new Map<string, Forms>(), new Forms()];
   const { emptyHistory } = load<{ emptyHistory: object }>(history);
@@ -164,7 +163,7 @@ function simulated(load: Load, { history, status, topology, simulation: [module,
   return { raft: [...raft.values()].flatMap(({ kept }) => kept), statuses: statuses.kept };
 }
 
-/** What the controller tells agents. */
+/** Builds the messages that the controller sends to agents. */
 function told(load: Load, { defaults, intent, accounts, topology }: Layout) {
   const { defaulted } = load<{ defaulted: Build }>(defaults);
   const { intentOf } = load<{ intentOf: Build }>(intent);
@@ -210,7 +209,7 @@ function told(load: Load, { defaults, intent, accounts, topology }: Layout) {
   };
 }
 
-/** One file without packages: what the checks do not need is left out. */
+/** Bundles the validators into one file without their packages. */
 async function bundleChecks(folder: string, { checks = {} }: Layout, outfile: string): Promise<void> {
   const entry = Object.entries(checks).map(
     ([module, names]) => `export { ${names.join(", ")} } from "./${module}";`,

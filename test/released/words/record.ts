@@ -1,4 +1,7 @@
-/** `node --import tsx test/released/words/record.ts 23bafbb`: notes what that released commit promised. */
+/**
+ * `node --import tsx test/released/words/record.ts COMMIT` records the public names of a release. Run it with
+ * that release's version of this script if the layout has changed since.
+ */
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,7 +1,6 @@
 /**
- * What people write against a release, and read of it: fields of our kinds and their values, the chart's
- * values, variables, commands, labels, metrics, events and conditions. Of a tree of sources, by the same
- * rules for a released commit and for today's.
+ * Extracts the public names from a source tree: CRD fields and enum values, chart values, environment
+ * variables, commands, labels, metrics, events and conditions.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +8,7 @@ import { load } from "js-yaml";
 import { listCommandLines, listJsonKeys } from "./cli";
 import { listStepNames } from "./steps";
 
-/** Path → text, of a checkout or a commit. */
+/** The files of a checkout. */
 interface Sources {
   readonly paths: readonly string[];
   read(path: string): string;
@@ -71,7 +70,7 @@ const all = (texts: readonly string[], pattern: RegExp): readonly string[] =>
 
 const sorted = (words: readonly string[]): readonly string[] => [...new Set(words)].sort();
 
-/** Metrics, labels and annotations, variables. Not those that only tests and measurements read. */
+/** Matches metrics, labels, annotations and environment variables. */
 const NAMES = /\bporpoise_[a-z][a-z_]+[a-z]\b|\bporpoise\.dev\/[a-z][\w-]+\b|\bPORPOISE_[A-Z_]+[A-Z]\b/g;
 
 /** The agent adds the prefix, and the suffix of counters, at run time. */
@@ -99,7 +98,7 @@ export async function wordsOf(root: string, paths: readonly string[]): Promise<W
     fields: sorted(kindsFields({ paths, read })),
     chartValues: sorted(fieldsOf(chart, "values")),
     names: sorted([...all(texts, NAMES), ...listAgentMetrics(readFolder("agent/"))]),
-    // Keys of a table, words of a union or of a list.
+    // Matches object keys and the members of unions and arrays.
     reasons: sorted(all(told.map(read), /\b([A-Z][a-z]+[A-Za-z]*)"?(?=: ["[]|"?,?$| \||, "|\])/gm)),
     commands: sorted([
       ...all([read("Makefile")], /^([a-z0-9-]+):.*##/gm).map((name) => `make ${name}`),
