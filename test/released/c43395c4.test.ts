@@ -63,10 +63,14 @@ describe.each([
 
   const [base, dump] = [`${cluster}/base`, `${cluster}/dump`];
   test.each<[string, Pick<RestoreConfig, "path" | "to">, readonly { readonly id: number }[]]>([
-    ["the copy", { path: base }, [BEFORE, ABROAD]],
-    ["the dump", { path: dump }, [BEFORE, ABROAD]],
-    ["a moment", { path: cluster, to: { time: "2026-12-22T13:22:47Z" } }, [BEFORE, ABROAD, CALLED, AFTER]],
-    ["the latest moment", { path: cluster, to: { latest: true } }, LATEST],
+    ["restores the physical backup", { path: base }, [BEFORE, ABROAD]],
+    ["restores the dump", { path: dump }, [BEFORE, ABROAD]],
+    [
+      "restores to a point in time",
+      { path: cluster, to: { time: "2026-12-22T13:22:47Z" } },
+      [BEFORE, ABROAD, CALLED, AFTER],
+    ],
+    ["restores to the latest transaction", { path: cluster, to: { latest: true } }, LATEST],
   ])("%s", async (_, { path = "", to }, entries) => {
     const [only = ""] = path === cluster ? [""] : leftIn(join(directory, name, path));
     const data = join(directory, "volume");
