@@ -188,7 +188,7 @@ test("a terminating primary starts flushing dirty pages only after the switchove
   await watched;
   expect([...seen][0]).toBe("0 90.000000");
   expect([...seen].at(-1)).toBe("1 0.000000");
-  expect([...seen], "not while clients write").not.toContain("0 0.000000");
+  expect([...seen], "flushing must not start while clients can write").not.toContain("0 0.000000");
   await primary.start();
   await settled();
 });
