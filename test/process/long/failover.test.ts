@@ -1,4 +1,7 @@
-/** A failover verb by verb, on three real mysqlds (protocol.md, Promotion and the previous primary). */
+/**
+ * Drives a failover one action at a time on three real mysqld processes (protocol.md, Promotion and the
+ * previous primary).
+ */
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -30,7 +33,7 @@ interface Led {
   electedSet: GtidText;
 }
 
-/** The winner's part of a promotion up to the opening, and the followers' re-point beside it. */
+/** Promotes the election winner until it accepts writes, and repoints the followers to it. */
 async function promote({ leader, followers, term, electedSet }: Led): Promise<void> {
   const started = performance.now();
   const lap = (name: string): void =>
@@ -53,7 +56,7 @@ async function promote({ leader, followers, term, electedSet }: Led): Promise<vo
   lap("open");
 }
 
-/** What a member is told of its leader. */
+/** Builds the election result that a member receives from its leader. */
 const elected = async (leader: Member, electedSet: GtidText): Promise<Elected> => ({
   leader: leader.id,
   electedSet,
@@ -70,12 +73,12 @@ const toFollow = async (leader: Member, electedSet: GtidText): Promise<Verb> => 
 async function caughtUp(leader: Member, followers: Member[]): Promise<void> {
   const wanted = parseGtidSet(await leader.executed());
   for (const follower of followers)
-    await waitUntil(`${follower.id} has all`, async () =>
+    await waitUntil(`${follower.id} to catch up`, async () =>
       containsGtid(parseGtidSet(await follower.executed()), wanted),
     );
 }
 
-test("three empty members boot closed, equal and without a GTID", async () => {
+test("three empty members start fenced and without GTIDs", async () => {
   const boots = await Promise.all([a, b, c].map((member) => member.run(0, { verb: "startMysqld" }, BOOT_MS)));
   for (const ready of boots) expect(ready).toMatchObject({ type: "mysqldReady", received: "" });
   const row = (
@@ -86,7 +89,7 @@ test("three empty members boot closed, equal and without a GTID", async () => {
   expect(users.map((user) => user["user"])).toEqual(["porpoise", "porpoise_repl"]);
 });
 
-test("the first term: armed, barrier acknowledged, open; accounts are made and replicated", async () => {
+test("the first primary commits its barrier, accepts writes and replicates the built-in accounts", async () => {
   await promote({ leader: a, followers: [b, c], term: 1, electedSet: "" });
   expect(parseGtidSet(await a.executed()).get(CLUSTER)).toEqual([[1, 1]]);
   await waitUntil("the application's account", async () => {
@@ -105,7 +108,7 @@ test("the first term: armed, barrier acknowledged, open; accounts are made and r
   root.destroy();
 });
 
-test("a barrier is never tried twice", async () => {
+test("a barrier transaction is never attempted twice in one term", async () => {
   const end = await a.tryRun(1, { verb: "barrier", clusterId: CLUSTER });
   expect(end).toMatchObject({ type: "failed", reason: expect.stringMatching(/tried before/) });
   // The session must not be left with a foreign GTID.
@@ -114,7 +117,7 @@ test("a barrier is never tried twice", async () => {
   ).toMatchObject({ type: "marked" });
 });
 
-test("a marker is held by whoever holds all before it", async () => {
+test("a replica that has caught up contains the marker transaction", async () => {
   const marked = await a.run(1, { verb: "mark", to: b.id, marker: `${CLUSTER.slice(0, -1)}e:1000002` });
   if (marked.type !== "marked") throw new Error("no marker");
   expect(marked.marker).toMatch(/^[0-9a-f-]{36}:\d+$/);
@@ -122,8 +125,8 @@ test("a marker is held by whoever holds all before it", async () => {
   expect(containsGtid(parseGtidSet(await b.executed()), parseGtidSet(marked.marker))).toBe(true);
 });
 
-test("I1, I2: SIGKILL with waiting commits; the winner opens with all that was acknowledged and no more", async () => {
-  // Votes: both receivers stop, so that what comes now is acknowledged by nobody.
+test("I1, I2: after a crash with waiting commits, the new primary has exactly the acknowledged transactions", async () => {
+  // Both receivers stop, as they do before voting, so later commits are not acknowledged.
   await Promise.all([b, c].map((member) => member.run(2, { verb: "stopReceiver" })));
   const app = await a.connect(SECRETS.app);
   let answer = "none";
@@ -150,7 +153,7 @@ test("I1, I2: SIGKILL with waiting commits; the winner opens with all that was a
   writer.destroy();
 });
 
-test("the ex-primary comes back: tail cut and named, new server UUID, then it follows", async () => {
+test("the former primary discards and reports unacknowledged transactions, then replicates with a new server UUID", async () => {
   const electedSet = (await c.executed()).includes(":") ? await electedSetOf(b) : "";
   const auto = await readFile(join(a.directory, "mysql/auto.cnf"), "utf8");
   const rewound = await a.run(2, { verb: "rewind", electedSet });
@@ -174,11 +177,11 @@ async function expectEqual(members: Member[]): Promise<void> {
   for (const sums of got) expect(sums).toEqual(want);
 }
 
-test("I10: at rest all checksums are equal", async () => {
+test("I10: all members have equal checksums once writes stop", async () => {
   await expectEqual([b, a, c]);
 });
 
-test("a wiped member does not replay a long history, unless no donor could give a copy", async () => {
+test("a wiped member replays a long history only if no donor can provide a clone", async () => {
   await empty(c);
   await c.run(2, { verb: "startMysqld" }, BOOT_MS);
   const verb = { verb: "follow", ...(await elected(b, await electedSetOf(b))), acknowledge: false } as const;
@@ -188,7 +191,7 @@ test("a wiped member does not replay a long history, unless no donor could give 
   await expectEqual([b, c]);
 });
 
-test("a wiped member is cloned, under a new server UUID, and follows", async () => {
+test("a wiped member is cloned and replicates with a new server UUID", async () => {
   const before = await c.uuid();
   const known = await elected(b, await electedSetOf(b));
   expect(await c.run(2, { verb: "clone", donor: a.id, ...known }, 60_000)).toEqual({
@@ -202,7 +205,7 @@ test("a wiped member is cloned, under a new server UUID, and follows", async () 
   await expectEqual([b, c]);
 });
 
-test("I9: a member with a transaction of its own is diverged and serves no reads", async () => {
+test("I9: a member with an errant transaction is diverged and serves no reads", async () => {
   await c.run(2, { verb: "stopReceiver" });
   await c.sql("SET GLOBAL super_read_only=OFF");
   await c.sql("INSERT INTO app.t VALUES (777, 'by hand')");
@@ -217,11 +220,11 @@ test("I9: a member with a transaction of its own is diverged and serves no reads
   await expect(c.connect(SECRETS.app)).rejects.toThrow(/offline mode/);
 });
 
-test("what a clone takes away and the leader lacks is kept and named before it is gone", async () => {
+test("errant transactions are saved and reported before a clone overwrites them", async () => {
   const gtids = `${await c.uuid()}:1`;
   const known = await elected(b, await electedSetOf(b));
   const told = { type: "discarded", gtids, kept: expect.stringMatching(/^kept in discarded\/.*\.binlog$/) };
-  // By policy it goes only with a copy, and here is room for none.
+  // An automatic rebuild requires the transactions to be saved, which this file prevents.
   const inTheWay = join(c.directory, "discarded");
   await writeFile(inTheWay, "");
   const byPolicy = { verb: "clone", donor: a.id, onlyIfKept: true, ...known } as const;
@@ -234,7 +237,7 @@ test("what a clone takes away and the leader lacks is kept and named before it i
   ]);
   expect(c.events.filter(({ type }) => type === "discarded")).toEqual([]);
   await rm(inTheWay);
-  // Nobody gives: the data are still there, and it has been told.
+  // The donor is unreachable: the data stays, and the transactions have been reported.
   const gone = "m-9.00000000";
   expect(await c.tryRun(2, { verb: "clone", donor: gone, ...known, leader: gone })).toMatchObject({
     type: "cloneAborted",
@@ -244,7 +247,7 @@ test("what a clone takes away and the leader lacks is kept and named before it i
     { closed: 1, offline: 1 },
   ]);
   expect(await c.sql("SELECT id FROM app.t WHERE id = 777")).toHaveLength(1);
-  // The donor answers and may not give: the limits are set by then.
+  // The donor responds but cannot serve a clone. The clone limits have been set by then.
   await a.sql("SET GLOBAL super_read_only=OFF");
   await a.sql("UNINSTALL PLUGIN clone");
   expect(await c.tryRun(2, { verb: "clone", donor: a.id, ...known })).toMatchObject({
@@ -265,7 +268,7 @@ test("what a clone takes away and the leader lacks is kept and named before it i
   expect(await rowsIn(c, first)).toContain("'by hand'");
 });
 
-test("so is the tail of an ex-primary that was started uncut: no cut can take it back", async () => {
+test("unacknowledged transactions committed by crash recovery cannot be rewound and are saved before a clone", async () => {
   const stopped = await a.run(3, { verb: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
   const app = await b.connect(SECRETS.app);
@@ -289,7 +292,7 @@ test("so is the tail of an ex-primary that was started uncut: no cut can take it
   expect(await b.sql("SELECT id FROM app.t WHERE id = 888")).toEqual([]);
 });
 
-test("a member that dies soon after its clone starts again", async () => {
+test("a member that crashes soon after a clone restarts cleanly", async () => {
   await b.sql("SET GLOBAL super_read_only=OFF");
   await b.sql("INSERT INTO app.t VALUES (997, 'lost 997')");
   await killMysqld(b);
@@ -299,7 +302,7 @@ test("a member that dies soon after its clone starts again", async () => {
   expect(await b.sql("SELECT id FROM app.t WHERE id = 997")).toHaveLength(1);
 });
 
-test("of a damaged binary log it is named and kept what lies before the damage", async () => {
+test("saves and reports the transactions that precede the damage in a corrupt binary log", async () => {
   await b.sql("SET GLOBAL super_read_only=OFF");
   for (const id of [998, 999]) await b.sql(`INSERT INTO app.t VALUES (${id}, 'lost ${id}')`);
   const gtids = `${await b.uuid()}:1-3`;
@@ -311,13 +314,13 @@ test("of a damaged binary log it is named and kept what lies before the damage",
   await b.run(3, { verb: "clone", donor: a.id, ...(await elected(a, electedSet)) }, BOOT_MS);
   const told = b.events.filter(({ type }) => type === "discarded").slice(-2);
   const kept = expect.stringMatching(/^kept in part in \S+: 1 of 3 not whole, binlog\.\d+ is damaged at \d+/);
-  // By the logs before the start, by the server after it, which knows less.
+  // Reported twice: from the logs before mysqld starts, then from the server, which has less information.
   expect(told).toEqual([told[0], told[0]]);
   expect(told[0]).toMatchObject({ gtids, kept });
   expect(await rowsIn(b, told[0])).toMatch(/'lost 997'[^]*'lost 998'/);
 });
 
-test("a member whose data mysqld does not start on is cloned all the same", async () => {
+test("a member is cloned even if mysqld cannot start on its data", async () => {
   await killMysqld(b);
   await overwrite(join(b.directory, "mysql", await lastLog(b)), 200);
   await overwrite(join(b.directory, "mysql/ibdata1"), 1_000_000);
@@ -333,7 +336,7 @@ test("a member whose data mysqld does not start on is cloned all the same", asyn
   await expectEqual([a, b]);
 });
 
-test("a donor whose volume was emptied since the leader named it replaces nothing; the leader gives", async () => {
+test("never clones from a donor whose volume was emptied, and falls back to the primary", async () => {
   await empty(c);
   await c.run(3, { verb: "startMysqld" }, BOOT_MS);
   const known = await elected(a, await a.executed());
@@ -349,19 +352,19 @@ test("a donor whose volume was emptied since the leader named it replaces nothin
   await expectEqual([a, b]);
 });
 
-test("a clone begins with the user's limit, a change acts on it while it runs, and a second one waits", async () => {
+test("a clone uses the configured bandwidth limit, follows changes to it and makes a second clone wait", async () => {
   await empty(c);
   const limits = "clone_max_data_bandwidth = 1\nclone_max_concurrency = 1\n";
   await writeFile(join(c.directory, "user.cnf"), limits);
   await c.run(3, { verb: "startMysqld" }, BOOT_MS);
   const known = await elected(a, await a.executed());
-  // Before the copy begins, which is over in seconds: a slow machine needs as many for an empty mysqld.
+  // Start this member first: on a slow machine, initialisation takes as long as the clone.
   await empty(b);
   await b.run(3, { verb: "startMysqld" }, BOOT_MS);
   const cloned = c.run(3, { verb: "clone", donor: a.id, ...known }, BOOT_MS);
   const limit = async (): Promise<unknown> =>
     (await c.sql("SELECT @@clone_max_data_bandwidth mib"))[0]?.["mib"];
-  await waitUntil("it copies", async () => {
+  await waitUntil("the clone to start copying", async () => {
     const sql = "SELECT state FROM performance_schema.clone_progress WHERE stage = 'FILE COPY'";
     return (await c.sql(sql))[0]?.["state"] === "In Progress";
   });
@@ -371,7 +374,7 @@ test("a clone begins with the user's limit, a change acts on it while it runs, a
     busy: true,
   });
   c.mysql.applyOnlineConfig({ clone_max_data_bandwidth: "0" });
-  await waitUntil("the clone that runs is told", async () => (await limit()) === 0);
+  await waitUntil("the running clone to use the new limit", async () => (await limit()) === 0);
   await cloned;
 });
 
@@ -380,19 +383,19 @@ async function empty(member: Member): Promise<void> {
   await rm(join(member.directory, "mysql"), { recursive: true });
 }
 
-/** mysqld dies as by the kernel's hand. */
+/** Kills mysqld as the OOM killer would. */
 async function killMysqld(member: Member): Promise<void> {
   const from = member.events.length;
   process.kill(await member.pid(), "SIGKILL");
   await member.exited(from);
 }
 
-test("prints the phases of the promotions", () => {
+test("promotion completes within 10 seconds", () => {
   console.log("promotion, ms since its start:", JSON.stringify(phases));
   expect(phases["2 open"]).toBeLessThan(10_000);
 });
 
-/** What the leader of term 2 was elected with: all it has but its own term's. */
+/** Returns the GTID set that the leader had when it was elected. */
 async function electedSetOf(leader: Member): Promise<GtidText> {
   const stopped = leader.events.filter((event) => event.type === "receiverStopped").at(-1);
   if (stopped?.type !== "receiverStopped") throw new Error("never stopped");

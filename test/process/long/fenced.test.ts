@@ -1,4 +1,4 @@
-/** A member whose mysqld is switched off: it stays so whatever restarts, and the others do without it. */
+/** A fenced member keeps mysqld stopped across restarts, while the other members keep serving. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Cluster, type Instance } from "../../../testkit/process/cluster";
 import { PATIENT } from "../../../testkit/process/options";
@@ -34,7 +34,7 @@ async function isFenced(instance: Instance): Promise<void> {
   await expect(instance.sql("SELECT 1")).rejects.toThrow();
 }
 
-test("a replica stops its mysqld, says who asked, and stays so when agent and pod restart", async () => {
+test("a fenced replica stops mysqld, reports who fenced it and stays fenced across agent and pod restarts", async () => {
   const primary = await cluster.settled();
   const [replica] = cluster.instances.filter((one) => one !== primary);
   if (!replica) throw new Error("no replica");
@@ -62,7 +62,7 @@ test("a replica stops its mysqld, says who asked, and stays so when agent and po
   await cluster.settled({ limitMs: LIMIT_MS });
 }, 300_000);
 
-test("the primary goes on, and stops only once another leads", async () => {
+test("a fenced primary keeps running until a switchover completes", async () => {
   const primary = await cluster.settled();
   const pid = await primary.mysqldPid();
   await fencing(primary.name);

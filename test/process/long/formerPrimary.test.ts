@@ -1,6 +1,6 @@
 /**
- * Clients that a Service still leads to the former primary are told to connect again: none is let in to read
- * only.
+ * Clients that a Service still routes to the former primary must be rejected so that they reconnect, instead
+ * of getting a read-only session.
  */
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -15,7 +15,7 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => cluster.close());
 
-/** What a new client gets: "writes", "reads only", or the error's code. */
+/** Connects a new client and returns "writes", "reads only" or the error code. */
 async function comeIn({ host }: Instance): Promise<string> {
   const { username: user, password, database } = ACCOUNTS.app;
   const account = { user, password, database, ssl: { rejectUnauthorized: false } };
@@ -32,7 +32,7 @@ async function comeIn({ host }: Instance): Promise<string> {
   }
 }
 
-test("after a switchover it lets nobody in for five seconds while clients come, then readers", async () => {
+test("a former primary rejects logins for five seconds while clients keep arriving, then serves reads", async () => {
   const former = await cluster.settled();
   await waitUntil("the application writes", async () => (await comeIn(former)) === "writes");
   const { status, body } = await former.ask("POST", "/v1/transfer", { reason: "a test" });
@@ -52,14 +52,14 @@ test("after a switchover it lets nobody in for five seconds while clients come, 
   await cluster.settled(); // Ready again: it serves reads.
 });
 
-test("where nobody comes, it opens for readers by itself", async () => {
+test("a former primary resumes serving reads automatically when no clients arrive", async () => {
   const former = await cluster.settled();
   const isOffline = async () =>
     Number((await former.sql("SELECT @@offline_mode offline"))[0]?.["offline"]) === 1;
   expect((await former.ask("POST", "/v1/transfer", { reason: "a test" })).status).toBe(200);
   await waitUntil("it closes", isOffline);
   const from = performance.now();
-  await waitUntil("it opens", async () => !(await isOffline()));
+  await waitUntil("offline_mode to be disabled", async () => !(await isOffline()));
   console.log(`closed to readers for ${Math.round(performance.now() - from)} ms`);
   expect(await comeIn(former)).toBe("reads only");
 });

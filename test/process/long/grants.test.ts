@@ -1,4 +1,4 @@
-/** Grants mean in MySQL what is written: generated ones are declared, and what they give is tried out. */
+/** Declares generated grants and checks that MySQL permits exactly what they specify. */
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { WantedGrant, WantedUser } from "../../../api/wire/users";
@@ -25,10 +25,10 @@ afterAll(() => lab.close());
 
 const text = (letters: readonly string[], maxLength: number) =>
   fc.array(fc.constantFrom(...letters), { minLength: 1, maxLength }).map((all) => all.join(""));
-/** The same each time: a run that fails can be repeated. */
+/** A fixed seed makes failures reproducible. */
 const SEED = 7;
 
-test("names are compared as LIKE does", async () => {
+test("database patterns match exactly as MySQL's LIKE does", async () => {
   const letters = ["a", "b", "%", "_", "\\"];
   const pairs = fc.sample(fc.tuple(text(letters, 8), text(letters, 8)), { seed: SEED, numRuns: 3_000 });
   const hex = (one: string): string => `_utf8mb4 0x${Buffer.from(one).toString("hex")}`;
@@ -53,7 +53,7 @@ const GRANT = fc.record({
 });
 type Grant = typeof GRANT extends fc.Arbitrary<infer T> ? T : never;
 
-/** An underscore is one, % any text; the name before a table is no pattern. */
+/** `_` is literal and `%` is a wildcard. The database name in a table grant is not a pattern. */
 const gives = ({ name, table }: Grant, database: string): boolean =>
   name === "*" ||
   (table === "*" ? new RegExp(`^${name.replaceAll("%", ".*")}$`).test(database) : name === database);
@@ -71,7 +71,7 @@ function userOf(grants: readonly Grant[], at: number): WantedUser {
 }
 const HASH = passwordHash("pw");
 
-test("what several grants give adds up, whichever of them MySQL takes for a database", async () => {
+test("overlapping grants add up, whichever one MySQL picks for a database", async () => {
   for (const name of DATABASES) {
     await leader.sql(`CREATE DATABASE ${name}`);
     await leader.sql(`CREATE TABLE ${name}.t (id INT AUTO_INCREMENT PRIMARY KEY)`);
@@ -81,7 +81,7 @@ test("what several grants give adds up, whichever of them MySQL takes for a data
   expect(leader.mysql.declare({ clusterId: CLUSTER, revision: "1", users, databases: [] })).toBeUndefined();
   await waitUntil("the report", () => leader.mysql.declared().isComplete, 300_000);
   const said = leader.mysql.declared().users.map(({ state, why }) => why ?? state);
-  // A grant on a table that is not there is MySQL's to refuse.
+  // MySQL rejects a grant on a table that does not exist.
   expect(said.filter((one) => one !== "applied" && !/doesn't exist/.test(one))).toEqual([]);
   for (const [at, grants] of all.entries()) {
     const client = await leader.connect({ username: `u${at}`, password: "pw" });
@@ -102,7 +102,7 @@ test("what several grants give adds up, whichever of them MySQL takes for a data
   }
 });
 
-test("an exporter may write, too, and patterns may fit MySQL's own databases", async () => {
+test("the monitor preset combines with write grants, including patterns that match system databases", async () => {
   const scopes = ["%e%.*", "%s%.*", "*.*"].map((scope) => ({ scope, preset: "readWrite" as const }));
   const all = [
     [{ scope: "*.*", preset: "monitor" as const }, ...scopes.slice(2)],
@@ -117,7 +117,7 @@ test("an exporter may write, too, and patterns may fit MySQL's own databases", a
   );
 });
 
-/** Statements by which an account would become more than it is; what an application does beside them. */
+/** Statements with which an account could escalate its privileges. */
 const CLIMBING = [
   "INSERT INTO mysql.global_grants VALUES ('everywhere', '%', 'SYSTEM_VARIABLES_ADMIN', 'N')",
   "UPDATE mysql.user SET super_priv = 'Y' WHERE user = 'everywhere'",
@@ -141,10 +141,10 @@ const ORDINARY = [
   "DROP DATABASE wiki",
 ];
 
-test("an application that may write everywhere does what it did, but gives itself no rights", async () => {
+test("an account with the owner preset on *.* works normally but cannot escalate its privileges", async () => {
   const wanted = { ...userOf([], 0), owner: "retail/everywhere", name: "everywhere" };
   const users = [{ ...wanted, grants: [{ scope: "*.*", preset: "owner" as const }] }];
-  // As an earlier release has left it.
+  // Create the account as an earlier release left it.
   await leader.sql('CREATE USER everywhere ATTRIBUTE \'{"porpoise": "retail/everywhere"}\'');
   await leader.sql("GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP ON *.* TO everywhere");
   expect(leader.mysql.declare({ clusterId: CLUSTER, revision: "2", users, databases: [] })).toBeUndefined();

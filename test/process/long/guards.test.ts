@@ -1,6 +1,6 @@
 /**
- * MySQL's own guards hold for those who have some rights: who may make accounts, write one Secret, or read
- * all tables.
+ * Operator-managed accounts must be safe from users who can create accounts, write one Secret or read all
+ * tables.
  */
 import { createHash } from "node:crypto";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
@@ -15,7 +15,7 @@ let follower: Member;
 let toFollow: Follow;
 let term = 1;
 
-/** As clusters may have them from the first release. */
+/** Options that a cluster may still have from release 0.1.0. */
 const FORMER_OPTIONS = "init_slave=SET sql_mode=''\nreplica_exec_mode=IDEMPOTENT\nslave_net_timeout=60\n";
 const APPLIES =
   "SELECT @@global.init_replica init, @@global.replica_exec_mode mode, @@global.replica_net_timeout s";
@@ -23,7 +23,7 @@ const OURS = [{ init: "", mode: "STRICT", s: 4 }];
 
 beforeAll(async () => {
   lab = await Lab.open();
-  // A fence that is late on a busy machine kills mysqld, which is another test's matter.
+  // Use a long timeout, because fencing kills mysqld if it takes too long on a busy machine.
   const limits = { filesMs: 200, mountsMs: 0, fenceMs: 10_000 };
   leader = await (await lab.member(1, { limits })).fromTemplate();
   follower = await (await lab.member(2, { limits, userConfig: FORMER_OPTIONS })).fromTemplate();
@@ -31,7 +31,7 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-/** As root, or whoever else, from the pod itself. */
+/** Runs a statement through the local socket. Returns "done" or the MySQL error number. */
 async function as(account: { username: string; password: string }, statement: string): Promise<unknown> {
   const connection = await leader.connect(account, true);
   const done = connection.query(statement).then(
@@ -51,7 +51,7 @@ async function logsIn(account: { username: string; password: string }): Promise<
 const REPLICATION = { username: "porpoise_repl", password: SECRETS.system.password };
 const logs = (what: RegExp): string[] => leader.logged.filter((line) => what.test(line));
 
-/** The same member leads again, as after a failover. */
+/** Promotes the same member in a new term, as after a failover. */
 async function nextReign(): Promise<void> {
   term += 1;
   await waitUntil("no commit waits", () => leader.mysql.snapshot().waiting === 0);
@@ -64,9 +64,9 @@ async function nextReign(): Promise<void> {
   await leader.run(term, { verb: "open" });
 }
 
-describe("the replicas' account", () => {
+describe("the replication account", () => {
   const takeOver = "ALTER USER porpoise_repl@'%' IDENTIFIED BY 'mine'";
-  test("whoever may make accounts cannot change its password, drop it or end its connections", async () => {
+  test("cannot be altered or dropped by a user with CREATE USER", async () => {
     const boss = { username: "boss", password: "b" };
     expect(await as(SECRETS.root, "CREATE USER boss@localhost IDENTIFIED BY 'b'")).toBe("done");
     expect(await as(SECRETS.root, "GRANT CREATE USER ON *.* TO boss@localhost")).toBe("done");
@@ -77,7 +77,7 @@ describe("the replicas' account", () => {
     expect(await logsIn(REPLICATION)).toBe(true);
   });
 
-  test("one that a former release has made becomes so on every member, by the next primary", async () => {
+  test("gains SYSTEM_USER on every member at the next promotion if an earlier release created it", async () => {
     const revoke = "REVOKE SYSTEM_USER ON *.* FROM porpoise_repl@'%'";
     await leader.sql(revoke);
     expect(await as(SECRETS.root, "ALTER USER porpoise_repl@'%' COMMENT 'x'")).toBe("done");
@@ -89,7 +89,7 @@ describe("the replicas' account", () => {
   });
 });
 
-describe("names in the Secret of the application", () => {
+describe("reserved names in the application Secret", () => {
   const { app } = SECRETS;
   const withApp = (change: object) => leader.has({ ...SECRETS, app: { ...app, ...change } });
   let from = 0;
@@ -99,7 +99,7 @@ describe("names in the Secret of the application", () => {
     from = leader.logged.length;
   });
 
-  test("MySQL's database gives it no rights there", async () => {
+  test("grant no privileges on the mysql database", async () => {
     withApp({ database: "mysql", password: "s3cret" });
     await waitUntil("it is told", toldSince("app: the database mysql is reserved"));
     expect(names()).toEqual(["app/database"]);
@@ -107,7 +107,7 @@ describe("names in the Secret of the application", () => {
     expect(logs(/s3cret/)).toEqual([]);
   });
 
-  test("the replicas' account keeps its password", async () => {
+  test("cannot change the replication account's password", async () => {
     withApp({ username: "porpoise_repl", password: "mine" });
     await waitUntil("it is told", toldSince("app: the username porpoise_repl is reserved"));
     expect(names()).toEqual(["app/username"]);
@@ -115,27 +115,29 @@ describe("names in the Secret of the application", () => {
     expect(await logsIn({ ...REPLICATION, password: "mine" })).toBe(false);
   });
 
-  test("a name that is only set aside: not for a new account, and a cluster that has it goes on", async () => {
+  test("are rejected for a new porpoise_ account but allowed for an existing one", async () => {
     const web = { username: "porpoise_web", password: "w" };
     withApp(web);
     await waitUntil("it is told", toldSince("app: the username porpoise_web is reserved"));
     expect(await logsIn(web)).toBe(false);
-    // As a former release noted it.
+    // Record the account as an earlier release would have.
     await leader.sql("INSERT INTO porpoise.account VALUES ('app:porpoise_web', '', '')");
     withApp({ ...web, password: "another" });
-    await waitUntil("it is made", () => logsIn({ ...web, password: "another" }));
+    await waitUntil("the account to be created", () => logsIn({ ...web, password: "another" }));
     expect(names()).toBeUndefined();
   });
 
-  test("put right, all is made", async () => {
+  test("no longer block the account once they are corrected", async () => {
     withApp({ password: "put right" });
-    await waitUntil("it gets in", () => logsIn({ ...app, password: "put right" }));
+    await waitUntil("the application to log in", () => logsIn({ ...app, password: "put right" }));
     expect(names()).toBeUndefined();
   });
 });
 
-describe("digests beside the accounts", () => {
-  /** The one that a primary looks at last. Without its row it is made anew, and the log says so. */
+describe("stored account digests", () => {
+  /**
+   * The account that a primary checks last. If its row is missing, the primary recreates it and logs that.
+   */
   const LAST = "system:porpoise";
   const digests = async () =>
     leader.sql(
@@ -148,7 +150,7 @@ describe("digests beside the accounts", () => {
       "SELECT user, host, authentication_string, user_attributes FROM mysql.user WHERE user <> 'porpoise' ORDER BY user, host",
     );
 
-  /** Rows as the first release writes them. */
+  /** Writes the rows in the format of release 0.1.0. */
   async function asBefore(): Promise<void> {
     const { root, system } = SECRETS;
     const { app = SECRETS.app } = leader.secrets;
@@ -165,24 +167,24 @@ describe("digests beside the accounts", () => {
     }
   }
 
-  /** Accounts that the next primary makes anew, after it has looked at all. */
+  /** Starts a new term and returns the accounts that the primary recreated. */
   async function madeByNext(): Promise<string[]> {
     await leader.sql(`DELETE FROM porpoise.account WHERE name = '${LAST}'`);
     const from = leader.logged.length;
     const made = (): string[] =>
       leader.logged.slice(from).flatMap((line) => /^account made .*"account":"(.*)"/.exec(line)?.[1] ?? []);
     await nextReign();
-    await waitUntil("it has looked", () => made().includes(LAST));
+    await waitUntil("all accounts to be checked", () => made().includes(LAST));
     return made();
   }
 
-  test("show no fast hash of a password", async () => {
+  test("contain no fast password hash", async () => {
     await waitUntil("all are slow", areSlow);
     expect((await digests()).length).toBeGreaterThan(3);
   });
 
-  test("beside agents of a former release they stay as those know them; then they are renewed, and no password is", async () => {
-    await madeByNext(); // Nothing of the tests before is under way any more.
+  test("keep the old format while older agents run, then upgrade without changing passwords", async () => {
+    await madeByNext(); // Waits for changes from earlier tests to finish.
     leader.othersReadScrypt = false;
     await asBefore();
     const [before, accounts] = [await digests(), await hashes()];
@@ -195,7 +197,7 @@ describe("digests beside the accounts", () => {
   });
 });
 
-test("a replica applies as Porpoise says, whatever stands in the options of a former release", async () => {
+test("a replica uses operator-managed applier settings despite options left by an earlier release", async () => {
   expect(await follower.sql(APPLIES)).toEqual(OURS);
   await follower.sql("SET GLOBAL init_replica='SET sql_mode=1', GLOBAL replica_exec_mode=IDEMPOTENT");
   await follower.run(term, toFollow);

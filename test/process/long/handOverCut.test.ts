@@ -1,6 +1,6 @@
 /**
- * In the midst of a hand-over members differ: the former primary lacks the barrier, and replicas have applied
- * commits that still wait at their source. Whatever step it is cut off at, they are equal afterwards.
+ * Members differ during a switchover: the former primary is missing the barrier, and replicas have applied
+ * commits that are still waiting on their source. They must converge whichever step is interrupted.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Cluster, type Instance } from "../../../testkit/process/cluster";
@@ -19,7 +19,7 @@ afterAll(() => cluster.close());
 
 const SOURCE = "(SELECT host FROM performance_schema.replication_connection_configuration)";
 
-/** Who is asked, and what is true there from that step on. */
+/** For each step, the instance to query and a condition that holds from that step on. */
 const STEPS: Record<string, (primary: Instance, successor: Instance, third: Instance) => [Instance, string]> =
   {
     "a replica has turned": (_, successor, third) => [third, `${SOURCE} = '${successor.host}'`],
@@ -30,30 +30,33 @@ const STEPS: Record<string, (primary: Instance, successor: Instance, third: Inst
     ],
   };
 
-test.each(Object.entries(STEPS))("all agents are killed when %s", async (label, step) => {
-  const primary = await cluster.settled();
-  const [successor, third] = cluster.instances.filter((one) => one !== primary) as [Instance, Instance];
-  const [asked, condition] = step(primary, successor, third);
-  const { term } = await primary.status();
-  const agents = await Promise.all(cluster.instances.map((one) => one.agentPid()));
-  const { writers } = await underWriters(
-    cluster,
-    label,
-    async () => {
-      const { status, body } = await primary.ask("POST", "/v1/transfer", {
-        to: successor.name,
-        reason: "cut",
-      });
-      expect(status, body).toBe(200);
-      // Without a pause: some steps last a few milliseconds.
-      const isReached = async () => Number((await asked.sql(`SELECT ${condition} yes`))[0]?.["yes"]) === 1;
-      for (let looks = 0; !(await isReached().catch(() => false)); looks += 1)
-        expect(looks, label).toBeLessThan(10_000);
-      for (const pid of agents) process.kill(pid, "SIGKILL");
-      await waitUntil("new agents", async () => !agents.includes(await primary.agentPid()));
-      await cluster.settled({ above: term });
-    },
-    { pauseMs: 10 },
-  );
-  expect(await verdict(cluster, await cluster.settled(), writers)).toEqual(CLEAN);
-});
+test.each(Object.entries(STEPS))(
+  "a switchover loses no data if all agents are killed once %s",
+  async (label, step) => {
+    const primary = await cluster.settled();
+    const [successor, third] = cluster.instances.filter((one) => one !== primary) as [Instance, Instance];
+    const [asked, condition] = step(primary, successor, third);
+    const { term } = await primary.status();
+    const agents = await Promise.all(cluster.instances.map((one) => one.agentPid()));
+    const { writers } = await underWriters(
+      cluster,
+      label,
+      async () => {
+        const { status, body } = await primary.ask("POST", "/v1/transfer", {
+          to: successor.name,
+          reason: "cut",
+        });
+        expect(status, body).toBe(200);
+        // Poll without a pause, because some steps last only milliseconds.
+        const isReached = async () => Number((await asked.sql(`SELECT ${condition} yes`))[0]?.["yes"]) === 1;
+        for (let looks = 0; !(await isReached().catch(() => false)); looks += 1)
+          expect(looks, label).toBeLessThan(10_000);
+        for (const pid of agents) process.kill(pid, "SIGKILL");
+        await waitUntil("new agents", async () => !agents.includes(await primary.agentPid()));
+        await cluster.settled({ above: term });
+      },
+      { pauseMs: 10 },
+    );
+    expect(await verdict(cluster, await cluster.settled(), writers)).toEqual(CLEAN);
+  },
+);

@@ -1,6 +1,6 @@
 /**
- * spec.proxy.type haproxy on real members: HAProxy as Debian has it, and our program beside it. Writers that
- * come through the proxy are compared with writers that know the primary's address, in the same incidents.
+ * Tests `spec.proxy.type: haproxy` with real members, Debian's HAProxy and the proxy sidecar. Compares
+ * proxied and direct writers during the same faults.
  */
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -43,7 +43,7 @@ afterAll(async () => {
 });
 
 test(
-  "it starts before MySQL, and leads to the first primary by itself",
+  "HAProxy starts before MySQL and routes to the first primary automatically",
   async () => {
     const hosts = Array.from({ length: 3 }, (_, at) => `127.0.61.${at + 1}`);
     const intent = { clusterId: CLUSTER } as Cluster["intent"];
@@ -56,14 +56,14 @@ test(
   2 * SLOW_MS,
 );
 
-test("reads go to replicas, each connection to another", async () => {
-  await waitUntil("both are read", async () => {
+test("HAProxy balances read connections across the replicas", async () => {
+  await waitUntil("both replicas to receive reads", async () => {
     const names = new Set([await whoAnswers(PROXY_PORTS.read), await whoAnswers(PROXY_PORTS.read)]);
     return names.size === 2 && !names.has(primary.name);
   });
 });
 
-test("a connection that begins with the PROXY protocol is taken at its port", async () => {
+test("HAProxy accepts the PROXY protocol on its dedicated port", async () => {
   const connection = await createConnection({
     ...{ user, password, database },
     stream: await Knocking.announced(through(PROXY_PORTS.announced)),
@@ -72,7 +72,7 @@ test("a connection that begins with the PROXY protocol is taken at its port", as
   connection.destroy();
 });
 
-test("either program begins anew, and nobody is sent elsewhere meanwhile", async () => {
+test("HAProxy routes to the primary after either it or its sidecar restarts", async () => {
   const connection = await connected(through(PROXY_PORTS.write));
   pod.guide.kill("SIGKILL");
   expect(await whoAnswers(PROXY_PORTS.write)).toBe(primary.name);
@@ -83,13 +83,13 @@ test("either program begins anew, and nobody is sent elsewhere meanwhile", async
   pod.haproxy.kill("SIGKILL");
   await waitUntil("HAProxy is gone", async () => !(await pod.isReady()));
   pod.startHaproxy();
-  await waitUntil("it leads to the primary again", async () => {
+  await waitUntil("HAProxy to route to the primary again", async () => {
     const name = await whoAnswers(PROXY_PORTS.write).catch(() => undefined);
     return name === primary.name;
   });
 });
 
-/** The gap of both, side by side, in the same incident. */
+/** Measures the write downtime of direct and proxied clients during the same fault. */
 async function incidents(what: string, cause: () => Promise<void>): Promise<void> {
   const gaps: { direct: number; proxy: number }[] = [];
   for (let round = 0; round < ROUNDS; round += 1) {
@@ -118,13 +118,13 @@ async function incidents(what: string, cause: () => Promise<void>): Promise<void
 }
 
 test(
-  "SIGKILL of the primary's mysqld",
+  "HAProxy misroutes no write when the primary's mysqld is killed",
   () => incidents("SIGKILL", async () => void process.kill(await primary.mysqldPid(), "SIGKILL")),
   2 * SLOW_MS,
 );
 
 test(
-  "a switchover",
+  "HAProxy misroutes no write during a switchover",
   () =>
     incidents("switchover", async () => {
       const answer = await primary.ask("POST", "/v1/transfer", { reason: "a test" });
@@ -134,12 +134,12 @@ test(
 );
 
 test(
-  "337 connections at every port: none is on a wrong member after a failover",
+  "HAProxy leaves none of 337 connections per port on the wrong member after a failover",
   () => crowdFailsOver(cluster, pod.host, doorsOf("haproxy")),
   2 * SLOW_MS,
 );
 
-test("its end: clients are let go one after the other, not all at once", async () => {
+test("HAProxy disconnects clients gradually during shutdown", async () => {
   const all = await Promise.all(Array.from({ length: 20 }, () => connected(through(PROXY_PORTS.write))));
   const gone: number[] = [];
   for (const connection of all) connection.on("error", () => gone.push(performance.now()));
@@ -151,6 +151,6 @@ test("its end: clients are let go one after the other, not all at once", async (
   await waitUntil("all are gone", async () => gone.length === all.length);
   expect(Math.max(...gone) - Math.min(...gone)).toBeGreaterThan(3_000);
   const log = await readFile(join(started.directory, `haproxy-${pod.host}.log`), "utf8");
-  // On a busy machine both replicas can be late for a moment.
+  // On a busy machine both replicas can lag briefly.
   expect(log.replaceAll(/.*backend 'read' has no server available.*/g, "")).not.toMatch(/\[ALERT\]/);
 }, 60_000);

@@ -1,6 +1,6 @@
 /**
- * Each of these options alone has stopped a cluster, or kept a member away for good. They do no more, and
- * still say to people what they say.
+ * Each of these options once stopped a cluster or kept a member down permanently. They must now be harmless,
+ * while still applying to users where that is safe.
  */
 import { afterEach, expect, test } from "vitest";
 import { effective, onlineOptions } from "../../../api/plan/effectiveOptions";
@@ -11,7 +11,7 @@ import { waitUntil } from "../../../testkit/waits";
 let cluster: Cluster;
 afterEach(() => cluster.close());
 
-test("a login that takes mysqld seconds: the agents' own accounts are made without it", async () => {
+test("system accounts ignore a very high caching_sha2_password_digest_rounds", async () => {
   const config = { caching_sha2_password_digest_rounds: "4095000" };
   cluster = await Cluster.start({ net: 42, members: 1, config, ...PATIENT });
   const primary = await cluster.settled();
@@ -22,7 +22,7 @@ test("a login that takes mysqld seconds: the agents' own accounts are made witho
   ]);
 });
 
-test("a redo log without checksums: mysqld keeps them, and a crash loses no commit", async () => {
+test("innodb_log_checksums stays enabled, so a crash loses no commit", async () => {
   cluster = await Cluster.start({ net: 48, members: 1, template: true, ...PATIENT });
   const primary = await cluster.settled();
   const { innodb_log_checksums = "" } = effective({ innodb_log_checksums: false }, 2 ** 30);

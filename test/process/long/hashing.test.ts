@@ -1,6 +1,6 @@
 /**
- * MD5() and SHA1(), which MySQL keeps in a component since 9.6: applications find them on every member,
- * before and after a failover.
+ * MD5() and SHA1() moved into a component in MySQL 9.6. They must be available on every member, before and
+ * after a failover.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Cluster, type Instance } from "../../../testkit/process/cluster";
@@ -29,7 +29,7 @@ async function asApplication(instance: Instance, statement: string): Promise<unk
   }
 }
 
-test("an application calls them, and its view is on every member", async () => {
+test("MD5() and SHA1() work in queries and in views on every member", async () => {
   const primary = await cluster.settled();
   await waitUntil("the application's account", () => asApplication(primary, "SELECT 1").then(() => true));
   expect(await asApplication(primary, "SELECT MD5('a') md5, SHA1('a') sha1")).toEqual(DIGESTS);
@@ -41,7 +41,7 @@ test("an application calls them, and its view is on every member", async () => {
     });
 });
 
-test("and on the next primary", async () => {
+test("MD5() and SHA1() work on the new primary after a failover", async () => {
   const former = await cluster.settled();
   const { term } = await former.status();
   process.kill(await former.mysqldPid(), "SIGKILL");

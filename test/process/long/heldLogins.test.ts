@@ -1,4 +1,4 @@
-/** Clients that come to the successor of a hand-over early wait there, and are served only once it is open. */
+/** Clients that reach the switchover target early are held until it accepts writes. */
 import { join } from "node:path";
 import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
@@ -19,7 +19,7 @@ beforeAll(async () => {
 afterEach(goOn);
 afterAll(() => cluster.close());
 
-/** What its first statement gets. */
+/** Returns the outcome of a connection's first statement. */
 const firstOf = (connection: Connection): Promise<string> =>
   connection
     .query<RowDataPacket[]>("SELECT @@read_only ro")
@@ -29,7 +29,7 @@ const firstOf = (connection: Connection): Promise<string> =>
 
 const atLogin = async (member: Instance) => (await member.sql("SELECT @@init_connect text"))[0]?.["text"];
 
-/** No gate cuts the agents' account, and `read_only` waits for its lock. */
+/** Holds a table lock that blocks `read_only`. Fencing does not disconnect the system account. */
 async function keepOpen({ directory }: Instance): Promise<void> {
   const { username: user, password } = ACCOUNTS.system;
   const holder = await createConnection({ socketPath: join(directory, "run/mysqld.sock"), user, password });
@@ -37,7 +37,7 @@ async function keepOpen({ directory }: Instance): Promise<void> {
   await holder.query("LOCK TABLES porpoise.term WRITE");
 }
 
-/** A hand-over in which the leader's mysqld does not close, with a client that waits at the successor. */
+/** Starts a switchover in which the primary cannot become read-only, and connects a client to the target. */
 async function halfWay(ask = firstOf): Promise<{ successor: Instance; first: Promise<string> }> {
   for (let tries = 0; tries < 5; tries += 1) {
     const leader = await cluster.settled();
@@ -52,14 +52,14 @@ async function halfWay(ask = firstOf): Promise<{ successor: Instance; first: Pro
       );
       if (isHeld) return { successor, first: ask(await connectApp(successor.host)) };
     }
-    // On a busy machine the replicas may be too slow to turn.
+    // On a busy machine the replicas may be repointed too slowly.
     goOn();
     await cluster.settled({ above: term });
   }
   throw new Error("the successor never held logins");
 }
 
-test("the first statement of one that came early is that of a writer", async () => {
+test("a client held during a switchover runs its first statement on a writable primary", async () => {
   const { successor, first } = await halfWay();
   goOn();
   expect(await first).toBe("writes");
@@ -69,7 +69,7 @@ test("the first statement of one that came early is that of a writer", async () 
   await waitUntil("its idle applier is stopped", async () => (await applier()) === "No");
 });
 
-test("one that came early has the limit for large commits, which a session keeps from its first write on", async () => {
+test("a client held during a switchover is subject to max_binlog_cache_size", async () => {
   await cluster.putIntent({ onlineConfig: { max_binlog_cache_size: String(2 ** 20) } });
   const maker = await connectApp((await cluster.settled()).host);
   await maker.query("CREATE TABLE app.large (v LONGTEXT)").finally(() => maker.destroy());
@@ -88,22 +88,25 @@ test("one that came early has the limit for large commits, which a session keeps
   expect(await first).toBe("error 1197");
 });
 
-test.each(["SIGKILL", "SIGSTOP"])("an agent that gets %s meanwhile lets nobody in", async (signal) => {
-  const { successor, first } = await halfWay();
-  const agent = await successor.agentPid();
-  process.kill(agent, signal);
-  if (signal === "SIGSTOP") releases.push(() => process.kill(agent, "SIGCONT"));
-  expect(await first).toBe("cut off");
-  goOn();
-  await cluster.settled();
-  await waitUntil(
-    "it serves again",
-    async () => (await firstOf(await connectApp(successor.host))) !== "cut off",
-  );
-  expect(await atLogin(successor)).toBe("");
-});
+test.each(["SIGKILL", "SIGSTOP"])(
+  "held clients are disconnected when the target's agent receives %s",
+  async (signal) => {
+    const { successor, first } = await halfWay();
+    const agent = await successor.agentPid();
+    process.kill(agent, signal);
+    if (signal === "SIGSTOP") releases.push(() => process.kill(agent, "SIGCONT"));
+    expect(await first).toBe("cut off");
+    goOn();
+    await cluster.settled();
+    await waitUntil(
+      "it serves again",
+      async () => (await firstOf(await connectApp(successor.host))) !== "cut off",
+    );
+    expect(await atLogin(successor)).toBe("");
+  },
+);
 
-test("the user's own init_connect stays", async () => {
+test("a switchover preserves the user's init_connect", async () => {
   const text = "SET @here = 1";
   await cluster.putIntent({ onlineConfig: { init_connect: text } });
   const all = () => Promise.all(cluster.instances.map(atLogin));

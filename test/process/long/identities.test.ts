@@ -1,7 +1,7 @@
 /**
- * A store without a Secret is reached by the identity that the cloud gives the pod: of Amazon's, Google's and
- * Azure's libraries, by the variables that these clouds set, with their services played. All of it runs in a
- * network that has loopback alone.
+ * A store without a Secret uses the pod's cloud identity. Tests the AWS, Google and Azure libraries with the
+ * environment variables that those clouds set and simulated services, in a network namespace that has only
+ * loopback.
  */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -55,7 +55,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** What `backup.js list` answers, case by case. */
+/** Returns the output of `backup.js list` for each case. */
 function answers(cases: Played["cases"]): unknown[] {
   const played: Played = {
     ...{ folder, cases, program: join(ROOT, "dist/agent/backup.js") },
@@ -70,7 +70,7 @@ function answers(cases: Played["cases"]): unknown[] {
     .map((line) => JSON.parse(line) as unknown);
 }
 
-test("IRSA, EKS Pod Identity, GKE and Azure Workload Identity open a store", () => {
+test("IRSA, EKS Pod Identity, GKE and Azure Workload Identity authenticate to a store", () => {
   const all = answers([
     { store: S3, env: IRSA },
     { store: S3, env: POD_IDENTITY },
@@ -80,7 +80,7 @@ test("IRSA, EKS Pod Identity, GKE and Azure Workload Identity open a store", () 
   expect(all).toEqual(all.map(() => ({ backups: 0, bytes: 0 })));
 }, 600_000);
 
-test("what gives no credentials is named: which identity, and where", () => {
+test("a credentials error names the identity and the endpoint that were tried", () => {
   const other = { AWS_WEB_IDENTITY_TOKEN_FILE: at("other"), AZURE_FEDERATED_TOKEN_FILE: at("other") };
   const errors = answers([
     { store: S3, env: { ...IRSA, ...other } },

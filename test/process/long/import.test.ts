@@ -1,7 +1,6 @@
 /**
- * Dumps that the real tools made with their defaults (test/dumps/record.ts) load by the commands of
- * docs/dumps.md, and the cluster then says the same of its data as the server they came from: every row, and
- * all else that a dump has. So do the cluster's own, by the commands of the same page.
+ * Dumps recorded from the real tools with default options (test/dumps/record.ts) must load with the commands
+ * in docs/dumps.md and reproduce the original rows and objects. The same applies to the cluster's own dumps.
  */
 import { readdirSync } from "node:fs";
 import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -39,7 +38,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true });
 });
 
-/** As the agents' own account: root and the application see no more than they may. */
+/** Reads as the system account, because root and the application cannot see everything. */
 async function contents(database: string, tellOf = contentsOf): Promise<Contents> {
   const { username: user, password } = ACCOUNTS.system;
   const socketPath = join(primary.directory, "run/mysqld.sock");
@@ -56,21 +55,21 @@ const follow = async (mark: string, dump: Buffer, file: string): Promise<void> =
   await typed(cluster, directory, commandsOf(mark, "dumps.md"));
 };
 
-/** What the server said of its own data. */
+/** Returns the contents recorded from the original server. */
 const said = async (server: string): Promise<Contents> =>
   JSON.parse(await readFile(join(RECORDED, server, "contents.json"), "utf8")) as Contents;
 
-describe.each(readdirSync(RECORDED).filter((name) => name !== MYDUMPER))("%s", (name) => {
+describe.each(readdirSync(RECORDED).filter((name) => name !== MYDUMPER))("importing a dump of %s", (name) => {
   const recorded = (file: string): Promise<Buffer> => readFile(join(RECORDED, name, file));
 
-  test("a database, as the application: without routines and events, which mysqldump leaves out", async () => {
+  test("loads one database as the application, without the routines and events that mysqldump omits", async () => {
     await primary.sql("DROP DATABASE app");
     await primary.sql("CREATE DATABASE app");
     await follow("app", await recorded("shop.sql"), "shop.sql.gz");
     expect(await contents("app")).toEqual({ ...(await said(name)), routines: [], events: [] });
   });
 
-  test("all databases, as root: the cluster's own accounts stay", async () => {
+  test("loads all databases as root without changing the cluster's accounts", async () => {
     await primary.sql("DROP DATABASE IF EXISTS shop");
     const accounts = await primary.sql("SELECT * FROM mysql.user ORDER BY host, user");
     await follow("root", await recorded("all.sql"), "all.sql.gz");
@@ -79,19 +78,19 @@ describe.each(readdirSync(RECORDED).filter((name) => name !== MYDUMPER))("%s", (
   });
 });
 
-test("files of mydumper, by myloader", async () => {
+test("myloader imports a mydumper directory", async () => {
   await primary.sql("DROP DATABASE app");
   await primary.sql("CREATE DATABASE app");
   await cp(join(RECORDED, MYDUMPER, "dump"), join(directory, "dump"), { recursive: true });
   await typed(cluster, directory, commandsOf("mydumper", "dumps.md"));
-  // It takes a semicolon at the end of a line for the end of a statement, and so puts a space behind those of
-  // a program.
+  // myloader ends a statement at a semicolon at the end of a line, so mydumper adds a space after those in
+  // stored programs.
   const loaded = JSON.stringify(await contents("app")).replaceAll("; \\n", ";\\n");
   expect(JSON.parse(loaded)).toEqual(await said(MYDUMPER));
 });
 
-describe("dumps by the commands of the page load again, whole", () => {
-  test("the application's database, with every bit of its FLOAT columns", async () => {
+describe("the documented dump and load commands", () => {
+  test("preserve the application database, including exact FLOAT values", async () => {
     await primary.sql("CREATE TABLE app.`its measures` (id INT PRIMARY KEY, f FLOAT, g FLOAT AS (f * 2))");
     await primary.sql("INSERT INTO app.`its measures` (id, f) VALUES (1, 16777216), (2, 123456.789)");
     const before = await contents("app", bitsOf);
@@ -103,7 +102,7 @@ describe("dumps by the commands of the page load again, whole", () => {
     expect(await contents("app", bitsOf)).toEqual(before);
   });
 
-  test("all databases", async () => {
+  test("preserve all databases", async () => {
     const before = await contents("shop");
     await typed(cluster, directory, commandsOf("dump all", "dumps.md"));
     await primary.sql("DROP DATABASE shop");
@@ -112,7 +111,7 @@ describe("dumps by the commands of the page load again, whole", () => {
   });
 });
 
-test("the replicas hold the same", async () => {
+test("the replicas have the same imported data as the primary", async () => {
   const sums = await sumsAtRest(cluster.instances);
   expect(new Set(sums.map((each) => JSON.stringify(each))).size).toBe(1);
 });

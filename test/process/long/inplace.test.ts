@@ -1,6 +1,6 @@
 /**
- * A restore in place, as far as the members carry it out: what a wrong statement took is back on every
- * member, and it can be taken back with every row of before. The test takes the place of the controller.
+ * Tests the members' part of an in-place restore: mistakenly deleted rows return on every member, and the
+ * restore can be reverted without loss. The test acts as the controller.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { DataExchange } from "../dataExchange";
 import { outageMs, prepareTable, underWriters, verdict, Writer } from "../writers";
 
 let cluster: Cluster;
-/** Whose volume the data are exchanged on. */
+/** The instance on whose volume the data is swapped. */
 let chosen: Instance;
 let before: Writer;
 let sinceBackup: Writer;
@@ -39,7 +39,6 @@ async function write(label: string): Promise<Writer> {
   return writer;
 }
 
-/** Ids of the writers, on every member. */
 async function rowsOf(label: string): Promise<number[]> {
   const count = `SELECT COUNT(*) n FROM app.ids WHERE id LIKE '${label}-%'`;
   return Promise.all(cluster.instances.map(async (each) => Number((await each.sql(count))[0]?.["n"])));
@@ -47,7 +46,7 @@ async function rowsOf(label: string): Promise<number[]> {
 
 const allHave = ({ acks }: Writer): number[] => cluster.instances.map(() => acks.length);
 
-/** Of the three that the backup has. */
+/** Creates the three accounts that the backup contains. */
 const ACCOUNTS = [
   "CREATE USER dropped IDENTIFIED BY 'first'",
   "CREATE USER changed IDENTIFIED BY 'first'",
@@ -56,7 +55,7 @@ const ACCOUNTS = [
   "CREATE ROLE readers",
   "CREATE DEFINER=definer SQL SECURITY DEFINER VIEW app.some AS SELECT id FROM app.ids LIMIT 1",
 ];
-/** What becomes of them before the restore. */
+/** Account changes between the backup and the restore. */
 const SINCE = [
   "DROP USER dropped",
   "ALTER USER changed IDENTIFIED BY 'second'",
@@ -72,7 +71,7 @@ async function onPrimary(statements: readonly string[]): Promise<void> {
   for (const statement of statements) await primary.sql(statement);
 }
 
-/** Who gets in with which password. */
+/** Lists the combinations of user and password that can log in. */
 async function doors(): Promise<string[]> {
   const tries = ["dropped", "changed", "definer", "later"].flatMap((user) =>
     ["first", "second"].map(async (password) => {
@@ -91,7 +90,7 @@ async function doors(): Promise<string[]> {
   return (await Promise.all(tries)).flat();
 }
 
-test("a backup, more rows, then a DELETE without WHERE; the backup is prepared beside while clients write", async () => {
+test("stages a backup alongside the active data without interrupting writers", async () => {
   before = await write("before");
   await onPrimary(ACCOUNTS);
   const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
@@ -116,7 +115,7 @@ test("a backup, more rows, then a DELETE without WHERE; the backup is prepared b
   expect(await rowsOf("before")).toEqual([0, 0, 0]);
 });
 
-test("while the cluster is open nothing is exchanged, and no member but the last leader takes part", async () => {
+test("rejects a data swap while the cluster accepts writes", async () => {
   const clusterId = "7d3c1a52-0000-4000-8000-000000000199";
   expect(await exchange.ask({ step: "swap", take: "prepared", clusterId })).toMatchObject({
     status: 409,
@@ -125,7 +124,7 @@ test("while the cluster is open nothing is exchanged, and no member but the last
   expect((await cluster.settled()).name).toBe(chosen.name);
 });
 
-test("the exchange: the deleted rows are back on all three, and it takes seconds", async () => {
+test("the data swap restores the deleted rows on all three members", async () => {
   const writers = [new Writer(cluster, "restored"), new Writer(cluster, "restored2")];
   await waitUntil("writes", () => writers.every(({ acks }) => acks.length > 10));
   const since = performance.now();
@@ -144,7 +143,7 @@ test("the exchange: the deleted rows are back on all three, and it takes seconds
   expect(beside()).toEqual(["former"]);
 });
 
-test("accounts and passwords are those of now, not of the backup", async () => {
+test("an in-place restore keeps the current accounts and passwords", async () => {
   expect(await doors()).toEqual(["changed: second", "later: first"]);
   const primary = await cluster.settled();
   const grants = await primary.sql("SHOW GRANTS FOR later");
@@ -159,11 +158,11 @@ test("accounts and passwords are those of now, not of the backup", async () => {
   await onPrimary(["DROP USER later", "ALTER USER changed IDENTIFIED BY 'first'"]);
 });
 
-test("taken back, with the member killed in the midst of it: every row of before is there again", async () => {
+test("reverting an in-place restore recovers every row, even if the member is killed partway", async () => {
   await chosen.sql("SELECT 1");
   const clusterId = await exchange.order("former");
   await waitUntil("the order is on the volume", () => existsSync(join(data(), "restore/order.json")));
-  await chosen.end(); // The whole pod, at once.
+  await chosen.end(); // Kills the entire pod.
   await chosen.start();
   await exchange.adopted(clusterId);
   await cluster.settled({ limitMs: 120_000 });

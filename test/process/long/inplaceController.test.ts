@@ -1,6 +1,6 @@
 /**
- * A restore in place by the controller's own decisions, on real members: from the MySQLRestore to its
- * conclusion. Only Kubernetes is played: it has the objects, and runs the Job's program.
+ * Tests an in-place restore driven by the controller against real members, from the MySQLRestore to its
+ * conclusion. Only Kubernetes is simulated: it stores the objects and runs the Job.
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -14,7 +14,7 @@ import { PATIENT } from "../../../testkit/process/options";
 import { sleep, waitUntil } from "../../../testkit/waits";
 import { prepareTable } from "../writers";
 
-/** Less than a test may take: what it waited for is told. */
+/** Shorter than the test timeout, so that a failure reports what it was waiting for. */
 const PATIENCE_MS = 570_000;
 
 let cluster: Cluster;
@@ -22,7 +22,7 @@ let w: PlayedRestores;
 let path = "";
 const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
 
-/** By whoever leads now: a busy machine may have changed that. */
+/** Looks up the primary each time, because it may change on a busy machine. */
 async function write(sql: string): Promise<void> {
   const app = await (await cluster.settled({ limitMs: 300_000 })).connect();
   await app.query(sql);
@@ -33,7 +33,7 @@ beforeAll(async () => {
   cluster = await Cluster.start({ net: 193, template: true, ...PATIENT });
   const primary = await cluster.settled({ limitMs: 300_000 });
   await cluster.putIntent({ initialised: true });
-  await prepareTable(cluster); // Its account is there then.
+  await prepareTable(cluster); // Also waits for the application account.
   await write("CREATE TABLE app.sales (id INT PRIMARY KEY)");
   await write("INSERT INTO app.sales VALUES (1), (2), (3)");
   const config = backupConfig(cluster, primary, { store: store(), uid: "11111111" });
@@ -58,11 +58,11 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 async function run(): Promise<void> {
-  w.nowMs = Date.now() - 1_000; // A run is a second later.
+  w.nowMs = Date.now() - 1_000; // Each reconcile advances the clock by a second.
   await w.run().catch((error: unknown) => console.log(`a run failed: ${String(error)}`));
 }
 
-/** Kubernetes' part: the Job's program on the volume that its pod would mount. */
+/** Runs each Job on the volume that its pod would mount. */
 async function runJobs(): Promise<void> {
   w.startJobs();
   for (const job of w.jobs()) {
@@ -90,10 +90,10 @@ async function reaches(phase: string): Promise<void> {
 const rowsOf = async (instance: Instance): Promise<string> =>
   (await instance.sql("SELECT id FROM app.sales ORDER BY id")).map(({ id }) => String(id)).join();
 
-/** On every member, once all follow. */
+/** Returns each member's rows once all members are ready. */
 async function rows(): Promise<string[]> {
   const isWhole = async (): Promise<boolean> => {
-    await run(); // The others are told whose data to copy.
+    await run(); // Instructs the other members to clone the restored data.
     const all = await Promise.all(cluster.instances.map((each) => each.status().catch(() => undefined)));
     return all.every((status) => status?.ready);
   };
@@ -101,22 +101,22 @@ async function rows(): Promise<string[]> {
   return Promise.all(cluster.instances.map(rowsOf));
 }
 
-test("from the MySQLRestore to a primary that serves the restored rows", async () => {
+test("a MySQLRestore results in a primary that serves the restored rows", async () => {
   w.restore("back", { path });
   await reaches("AwaitingConclusion");
   const { instance = "" } = w.stored("back").status ?? {};
   expect(await rowsOf(cluster.instance(instance))).toBe("1,2,3");
 });
 
-test("the other members copy them", async () => {
+test("the other members clone the restored data", async () => {
   expect(await rows()).toEqual(["1,2,3", "1,2,3", "1,2,3"]);
 });
 
-test("and back: the rows of before, and nothing of the restore is left", async () => {
+test("conclude: revert moves the MySQLRestore to Reverted", async () => {
   w.changeRestore("back", { conclude: "revert" });
   await reaches("Reverted");
 });
 
-test("again on every member", async () => {
+test("every member has the previous rows after the revert", async () => {
   expect(await rows()).toEqual(["4,5", "4,5", "4,5"]);
 });

@@ -1,6 +1,6 @@
 /**
- * Without TLS a new driver is let in only where mysqld has the password in memory. Every member has it there
- * of each account whose password is known: before it leads, and again after all that makes mysqld forget it.
+ * Without TLS, current drivers can log in only if mysqld has cached the password. Every member must cache
+ * each known password before it becomes primary, and again whenever mysqld clears the cache.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -30,7 +30,7 @@ const USER: WantedUser = {
   limits: { connections: 0, queriesPerHour: 0, updatesPerHour: 0, connectionsPerHour: 0 },
 };
 
-/** "in", or why not. */
+/** Returns "in" or the error code. */
 async function plain({ host }: Instance, user: string, password: string): Promise<string> {
   const login = { host, port: PORTS.mysql, user, password };
   const connection = await createConnection(login).catch((error: { code?: string }) => String(error.code));
@@ -57,7 +57,7 @@ const everywhere = (what: string, user: string, password: string): Promise<void>
     LIMIT_MS,
   );
 
-/** As the controller does it. */
+/** Sends the account and its passwords as the controller would. */
 async function declare(...passwords: readonly string[]): Promise<void> {
   const { clusterId } = cluster.intent;
   const hashes = passwords.map((password) => HASHES[password] ?? "");
@@ -69,12 +69,12 @@ async function declare(...passwords: readonly string[]): Promise<void> {
     expect((await member.ask("POST", "/v1/passwords", told)).status).toBe(200);
 }
 
-test("the application's account", async () => {
+test("the application logs in to every member without TLS", async () => {
   const { username, password } = ACCOUNTS.app;
   await everywhere("every member lets the application in", username, password);
 });
 
-test("a declared account, with both its passwords, and after FLUSH PRIVILEGES", async () => {
+test("a declared user logs in without TLS with both passwords, also after FLUSH PRIVILEGES", async () => {
   await declare(FIRST);
   await everywhere("every member lets it in", USER.name, FIRST);
   await declare(SECOND, FIRST);
@@ -84,7 +84,7 @@ test("a declared account, with both its passwords, and after FLUSH PRIVILEGES", 
   await everywhere("and again", USER.name, SECOND);
 });
 
-test("a new primary lets it in at once", async () => {
+test("a new primary accepts logins without TLS immediately", async () => {
   const before = await cluster.settled({ limitMs: LIMIT_MS });
   const { term } = await before.status();
   expect((await before.ask("POST", "/v1/transfer", { reason: "a test" })).status).toBe(200);
@@ -92,7 +92,7 @@ test("a new primary lets it in at once", async () => {
   expect(await plain(after, USER.name, SECOND)).toBe("in");
 });
 
-test("a mysqld that has started again lets it in", async () => {
+test("a restarted mysqld accepts logins without TLS", async () => {
   const leader = await cluster.settled({ limitMs: LIMIT_MS });
   const replica = cluster.instances.find((one) => one !== leader)!;
   const pid = (await replica.status()).pid?.mysqld;
@@ -105,7 +105,7 @@ test("a mysqld that has started again lets it in", async () => {
   await everywhere("every member", USER.name, SECOND);
 });
 
-test("one that is wrong is never tried, and none is in a log", async () => {
+test("rejects invalid password requests and logs no password", async () => {
   const { clusterId } = cluster.intent;
   const leader = await cluster.settled({ limitMs: LIMIT_MS });
   const other = { clusterId: "another", passwords: { [HASHES[FIRST] ?? ""]: FIRST } };
