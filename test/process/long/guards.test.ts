@@ -101,7 +101,7 @@ describe("reserved names in the application Secret", () => {
 
   test("grant no privileges on the mysql database", async () => {
     withApp({ database: "mysql", password: "s3cret" });
-    await waitUntil("it is told", toldSince("app: the database mysql is reserved"));
+    await waitUntil("the rejection to be logged", toldSince("app: the database mysql is reserved"));
     expect(names()).toEqual(["app/database"]);
     expect(JSON.stringify(await leader.sql("SHOW GRANTS FOR app"))).not.toMatch(/`mysql`/);
     expect(logs(/s3cret/)).toEqual([]);
@@ -109,7 +109,7 @@ describe("reserved names in the application Secret", () => {
 
   test("cannot change the replication account's password", async () => {
     withApp({ username: "porpoise_repl", password: "mine" });
-    await waitUntil("it is told", toldSince("app: the username porpoise_repl is reserved"));
+    await waitUntil("the rejection to be logged", toldSince("app: the username porpoise_repl is reserved"));
     expect(names()).toEqual(["app/username"]);
     expect(await logsIn(REPLICATION)).toBe(true);
     expect(await logsIn({ ...REPLICATION, password: "mine" })).toBe(false);
@@ -118,7 +118,7 @@ describe("reserved names in the application Secret", () => {
   test("are rejected for a new porpoise_ account but allowed for an existing one", async () => {
     const web = { username: "porpoise_web", password: "w" };
     withApp(web);
-    await waitUntil("it is told", toldSince("app: the username porpoise_web is reserved"));
+    await waitUntil("the rejection to be logged", toldSince("app: the username porpoise_web is reserved"));
     expect(await logsIn(web)).toBe(false);
     // Record the account as an earlier release would have.
     await leader.sql("INSERT INTO porpoise.account VALUES ('app:porpoise_web', '', '')");
@@ -179,7 +179,7 @@ describe("stored account digests", () => {
   }
 
   test("contain no fast password hash", async () => {
-    await waitUntil("all are slow", areSlow);
+    await waitUntil("all digests to use scrypt", areSlow);
     expect((await digests()).length).toBeGreaterThan(3);
   });
 
@@ -191,7 +191,7 @@ describe("stored account digests", () => {
     expect(await madeByNext()).toEqual([LAST]);
     expect(await digests()).toEqual(before);
     leader.othersReadScrypt = true;
-    await waitUntil("all are slow", areSlow);
+    await waitUntil("all digests to use scrypt", areSlow);
     expect(await madeByNext()).toEqual([LAST]);
     expect(await hashes()).toEqual(accounts);
   });

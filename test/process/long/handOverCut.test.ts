@@ -22,12 +22,9 @@ const SOURCE = "(SELECT host FROM performance_schema.replication_connection_conf
 /** For each step, the instance to query and a condition that holds from that step on. */
 const STEPS: Record<string, (primary: Instance, successor: Instance, third: Instance) => [Instance, string]> =
   {
-    "a replica has turned": (_, successor, third) => [third, `${SOURCE} = '${successor.host}'`],
-    "the primary has closed": (primary) => [primary, "@@super_read_only"],
-    "the successor asks for acknowledgements": (_, successor) => [
-      successor,
-      "@@rpl_semi_sync_source_enabled",
-    ],
+    "a replica is repointed": (_, successor, third) => [third, `${SOURCE} = '${successor.host}'`],
+    "the primary is read-only": (primary) => [primary, "@@super_read_only"],
+    "the target has enabled semi-sync": (_, successor) => [successor, "@@rpl_semi_sync_source_enabled"],
   };
 
 test.each(Object.entries(STEPS))(

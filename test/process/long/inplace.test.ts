@@ -134,7 +134,7 @@ test("the data swap restores the deleted rows on all three members", async () =>
     writers.every(({ acks }, at) => acks.length > (from[at] ?? 0) + 10),
   );
   await Promise.all(writers.map((writer) => writer.stop()));
-  console.log(`outage of the exchange: ${outageMs(writers, since)} ms`);
+  console.log(`downtime of the data swap: ${outageMs(writers, since)} ms`);
   await cluster.settled({ limitMs: 120_000 });
   await waitUntil("all have the rows", async () => {
     return JSON.stringify(await rowsOf("before")) === JSON.stringify(allHave(before));

@@ -59,7 +59,7 @@ afterAll(() => cluster.close());
 
 async function run(): Promise<void> {
   w.nowMs = Date.now() - 1_000; // Each reconcile advances the clock by a second.
-  await w.run().catch((error: unknown) => console.log(`a run failed: ${String(error)}`));
+  await w.run().catch((error: unknown) => console.log(`reconcile failed: ${String(error)}`));
 }
 
 /** Runs each Job on the volume that its pod would mount. */
@@ -79,7 +79,9 @@ async function reaches(phase: string): Promise<void> {
   let told = "";
   while (w.stored("back").status?.phase !== phase) {
     if (Date.now() > until || /^Failed/.test(told))
-      throw new Error([`not ${phase}: ${told}`, ...(await cluster.logTails(30))].join("\n"));
+      throw new Error(
+        [`the restore did not reach phase ${phase}: ${told}`, ...(await cluster.logTails(30))].join("\n"),
+      );
     await run();
     if (w.told("back") !== told) console.log((told = w.told("back")));
     await runJobs();

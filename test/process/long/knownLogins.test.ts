@@ -71,17 +71,17 @@ async function declare(...passwords: readonly string[]): Promise<void> {
 
 test("the application logs in to every member without TLS", async () => {
   const { username, password } = ACCOUNTS.app;
-  await everywhere("every member lets the application in", username, password);
+  await everywhere("the application to log in to every member", username, password);
 });
 
 test("a declared user logs in without TLS with both passwords, also after FLUSH PRIVILEGES", async () => {
   await declare(FIRST);
-  await everywhere("every member lets it in", USER.name, FIRST);
+  await everywhere("logins with the first password", USER.name, FIRST);
   await declare(SECOND, FIRST);
-  await everywhere("with the new one", USER.name, SECOND);
-  await everywhere("with the former one", USER.name, FIRST);
+  await everywhere("logins with the new password", USER.name, SECOND);
+  await everywhere("logins with the previous password", USER.name, FIRST);
   await admin(await cluster.settled({ limitMs: LIMIT_MS }), "FLUSH PRIVILEGES");
-  await everywhere("and again", USER.name, SECOND);
+  await everywhere("logins after FLUSH PRIVILEGES", USER.name, SECOND);
 });
 
 test("a new primary accepts logins without TLS immediately", async () => {
