@@ -1,6 +1,6 @@
 /**
- * Servers and dump tools of others, for `record.ts`: Debian's packages, and what npm and Maven have of older
- * MySQLs. They run in directories of the cache as root directories; nothing is installed on this machine.
+ * Third-party servers and dump tools for `record.ts`: Debian packages, and older MySQL versions from npm and
+ * Maven. They run in chroots in the cache, so nothing is installed on the host.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -14,7 +14,6 @@ import { CACHE } from "../../testkit/process/mysqlPackage";
 
 const TOOLS = ["bash", "coreutils", "dash", "grep", "hostname", "sed"];
 
-/** Root directories by name. */
 const ROOTS = {
   bookworm: {
     suite: "bookworm",
@@ -26,7 +25,7 @@ const ROOTS = {
 
 export type Root = keyof typeof ROOTS;
 
-/** The directory, made where it is missing: half a minute and Debian's archive. */
+/** Returns the chroot's path. Creating it takes about 30 s and needs the Debian archive. */
 export async function rootDirectory(name: Root): Promise<string> {
   const root = join(CACHE, "dumps", name);
   if (existsSync(root)) return root;
@@ -41,14 +40,14 @@ export async function rootDirectory(name: Root): Promise<string> {
   return root;
 }
 
-/** A server's programs; `DATA` stands for its data directory. */
+/** The commands that initialise and run a server. `DATA` is a placeholder for the data directory. */
 export interface Program {
   readonly root: Root;
   readonly initialise: readonly string[];
   readonly serve: readonly string[];
 }
 
-/** With GTIDs, for which dumps have statements of their own. `environment`: words before the program. */
+/** Enables GTIDs, which add statements to dumps. `environment` is a command prefix. */
 export function mysql(mysqld: string, environment: readonly string[] = []): Program {
   const home = mysqld.replace(/\/s?bin\/mysqld$/, "");
   const options = [
@@ -85,11 +84,11 @@ export function mariadb(root: Root): Program {
   };
 }
 
-/** A server on a data directory of its own, reachable by its socket alone; root has no password. */
+/** A server with a temporary data directory, reachable only by its socket. root has no password. */
 export class Server {
   private constructor(
     private readonly root: string,
-    /** As the programs in there see it. */
+    /** The path inside the chroot. */
     readonly directory: string,
     private readonly process: ChildProcess,
   ) {}
@@ -110,7 +109,7 @@ export class Server {
     return server;
   }
 
-  /** As this machine's programs see it. */
+  /** The socket's path on the host. */
   get socket(): string {
     return join(this.root, this.directory, "s");
   }
@@ -119,12 +118,14 @@ export class Server {
     return createConnection({ socketPath: this.socket, user: "root", database });
   }
 
-  /** What a client has written into its `OUTPUT`. */
+  /** The host path of the `OUTPUT` placeholder. */
   get output(): string {
     return join(this.root, this.directory, "output");
   }
 
-  /** Runs a client of this root directory; `SOCKET` stands for the server's. @returns what it prints */
+  /**
+   * Runs a client in the chroot and returns its output. `SOCKET` is a placeholder for the server's socket.
+   */
   async client(command: readonly string[]): Promise<Buffer> {
     const { directory } = this;
     const words = command.map((word) =>

@@ -1,19 +1,19 @@
 /**
- * A shop of many years: the statements that fill its database, on MySQL 5.7 and later and on MariaDB alike.
- * It has what dumps have stumbled over: rows that look like a dump, old engines, zero dates, an id of 0,
- * accounts that exist nowhere else.
+ * Statements that create a legacy shop database on MySQL 5.7 or later and on MariaDB. It contains data that
+ * has broken dump imports: rows that look like a dump, old storage engines, zero dates, an ID of 0 and
+ * definers that do not exist on the target.
  */
 import { join } from "node:path";
 
-/** What `record.ts` made: a directory for each server. */
+/** The output of `record.ts`, with one subdirectory per server. */
 export const RECORDED = join(__dirname, "recorded");
-/** The one that has mydumper's files in place of a dump. */
+/** The subdirectory that contains mydumper's files instead of an SQL dump. */
 export const MYDUMPER = "mydumper-0.10";
 
-/** A statement, with the values for its question marks. */
+/** A statement, optionally with values for its placeholders. */
 export type Statement = string | readonly [sql: string, values: readonly unknown[]];
 
-/** Owns what is dumped with an owner; the cluster does not know it. */
+/** The definer of all stored objects. This account does not exist in the target cluster. */
 const LEGACY = "`legacy`@`10.%`";
 
 export const TEXTS: readonly string[] = [
@@ -35,7 +35,6 @@ export const TEXTS: readonly string[] = [
   ].join("\n"),
 ];
 
-/** Every byte there is. */
 const BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 
 const TABLES: readonly Statement[] = [
@@ -111,9 +110,7 @@ END`,
   `CREATE DEFINER=${LEGACY} EVENT forget ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01 00:00:00' DO DELETE FROM sessions WHERE id < 0`,
 ];
 
-/** For the session: what an old application had. */
 const OLD = "SET SESSION sql_mode='NO_AUTO_VALUE_ON_ZERO'";
-/** And how the server comes. */
 const AS_IT_COMES = "SET SESSION sql_mode=DEFAULT";
 
 export const SHOP: readonly Statement[] = [
@@ -129,7 +126,7 @@ export const SHOP: readonly Statement[] = [
   ...PROGRAMS,
 ];
 
-/** What only some servers know; in the same database. */
+/** Additional tables in the same database, which use features that only some servers support. */
 export const EXTRAS = {
   "mysql-5.7": [
     "CREATE TABLE parts (a INT) ENGINE=MyISAM PARTITION BY HASH (a) PARTITIONS 2",

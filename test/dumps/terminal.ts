@@ -1,7 +1,6 @@
 /**
- * Somebody at a terminal with a checkout of Porpoise, who types what docs/dumps.md says. His `kubectl` is a
- * small one: what it executes in a pod runs on this machine, with the clients of the engine image and what
- * the pod has mounted.
+ * Runs the commands from docs/dumps.md as a user with a Porpoise checkout would. A fake `kubectl` runs pod
+ * commands on this machine, with the MySQL image's clients and the pod's mounts.
  */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -13,8 +12,8 @@ const CHECKOUT = join(__dirname, "..", "..");
 const LOADED_MS = 300_000;
 
 /**
- * `exec [-i] <pod> -c mysql -- <command>`; what `get` is asked for here; a way to the primary's port, which
- * needs none.
+ * Supports `exec [-i] <pod> -c mysql -- <command>` and the two documented `get` commands. `port-forward` does
+ * nothing, because the primary is directly reachable.
  */
 const KUBECTL = `#!/bin/bash
 set -eu
@@ -35,15 +34,15 @@ exec bash -euc '
   exec chroot "$ROOT" "$@"' "$CLUSTER" "$member" "$@"
 `;
 
-/** With the primary's address in place of this machine's. */
+/** Wraps myloader and replaces 127.0.0.1 with the primary's address. */
 const MYLOADER = `#!/bin/bash
 mount --bind "$PWD" "$ROOT/tmp"
 exec chroot "$ROOT" bash -c 'cd /tmp; exec myloader "$@"' sh "\${@/127.0.0.1/$HOST}" --port "$MYSQL_TCP_PORT"
 `;
 
 /**
- * Runs the lines in one shell, in `directory`, where the dump is. @returns what they print; @throws Error
- * when one fails
+ * Runs the lines in one shell in `directory`, which contains the dump, and returns their output. Throws if a
+ * line fails.
  */
 export async function typed(cluster: Cluster, directory: string, lines: readonly string[]): Promise<string> {
   const primary = await cluster.settled();
@@ -65,7 +64,7 @@ export async function typed(cluster: Cluster, directory: string, lines: readonly
     MYSQL_TCP_PORT: String(PORTS.mysql),
   };
   const script = lines.join("\n").replaceAll("examples/", `${CHECKOUT}/examples/`);
-  // Its mounts end with it.
+  // A separate mount namespace removes the bind mounts when the shell exits.
   return run("unshare", ["--mount", "bash", "--norc", "-euo", "pipefail", "-c", script], {
     cwd: directory,
     env,

@@ -1,4 +1,7 @@
-/** The clients of an incident: writers of unique ids, and those whose history is checked. */
+/**
+ * The clients of an incident: writers of unique IDs, and clients whose history is checked for
+ * linearizability.
+ */
 import type { ResultSetHeader, RowDataPacket } from "mysql2/promise";
 import type { Random } from "../../testkit/random";
 import { sleep } from "../../testkit/waits";
@@ -14,23 +17,22 @@ export const TABLES = [
   "CREATE TABLE IF NOT EXISTS app.lists (k INT PRIMARY KEY, v TEXT NOT NULL)",
 ];
 
-/** The keys of an incident begin at its number times this: no two incidents share a key. */
+/** An incident's keys start at its number times this value, so no two incidents share a key. */
 export const KEYS = 1_000;
 const REGISTERS = 2;
 /** A longer list would make every later check slower. */
 const APPENDS_MAX = 80;
-/** Between two statements of a client that eases off. */
 const EASY_MS = 100;
-/** A commit costs a group three times as much, and its outages are long. */
+/** With Group Replication, commits cost three times as much and outages are long. */
 const GROUP_MS = 40;
-/** The time limit of an impatient application. */
+/** Models an application with a short statement timeout. */
 const STATEMENT_MS = 2_000;
 
 const nowNs = (): number => Math.round(performance.now() * 1_000_000);
 
-/** Runs one statement after the other until it is stopped. */
+/** Runs statements sequentially until it is stopped. */
 abstract class Client {
-  /** Message → how often. */
+  /** The number of occurrences of each error message. */
   readonly errors = new Map<string, number>();
   protected readonly toPrimary: ClientConnection;
   private running = true;
@@ -42,11 +44,11 @@ abstract class Client {
     private pauseMs: number,
   ) {
     this.toPrimary = new ClientConnection(connect);
-    // The fields of the class below exist only after this constructor.
+    // Defer the loop, because subclass fields are initialised after this constructor returns.
     this.done = Promise.resolve().then(() => this.loop());
   }
 
-  /** From now on it waits so long between two statements, and after an error. */
+  /** Sets the pause between statements and after errors. */
   pace(ms: number): void {
     this.pauseMs = this.retryMs = ms;
   }
@@ -74,11 +76,11 @@ abstract class Client {
   }
 }
 
-/** Writes ids, each once. */
+/** Inserts each ID once. */
 export class Writer extends Client {
-  /** Of the ids acknowledged. */
+  /** The sequence numbers of the acknowledged inserts. */
   readonly acknowledged: number[] = [];
-  /** Monotonic ms of each, in order. */
+  /** The monotonic time of each acknowledgement, in milliseconds. */
   readonly times: number[] = [];
   unknown = 0;
   private seq = 0;
@@ -115,16 +117,13 @@ export interface Recorder {
 type Asked = Pick<Operation, "object" | "key" | "kind" | "value" | "expected">;
 type Told = Pick<Operation, "value" | "found">;
 
-/** A client that records each statement with its times and its answer. */
+/** A client that records each statement with its start time, end time and result. */
 abstract class Recording extends Client {
   constructor(protected readonly by: Recorder) {
     super(by.connect, 15);
   }
 
-  /**
-   * `tell` makes the answer a part of the operation. A statement that certainly had no effect is not
-   * recorded.
-   */
+  /** Runs a statement and appends it to the history, unless it is known to have had no effect. */
   protected async record(
     asked: Asked,
     sql: string,
@@ -150,7 +149,7 @@ abstract class Recording extends Client {
 
 const firstValue = (answer: unknown): string => String((answer as RowDataPacket[])[0]?.["v"] ?? "");
 
-/** Reads, writes and compare-and-swaps a few registers. A register never written holds "". */
+/** Reads, writes and compare-and-swaps a few registers. An unwritten register contains "". */
 export class RegisterClient extends Recording {
   private last = "";
 
@@ -188,7 +187,7 @@ export class RegisterClient extends Recording {
   }
 }
 
-/** Appends to a list and reads it whole. */
+/** Appends to a list and reads the entire list. */
 export class ListClient extends Recording {
   private appended = 0;
 
@@ -211,7 +210,7 @@ export class ListClient extends Recording {
   }
 }
 
-/** Three on registers and two on lists. */
+/** Starts three register clients and two list clients. */
 export function recorders(
   by: Omit<Recorder, "client" | "connect">,
   connect: (client: number) => Connect,
@@ -261,7 +260,7 @@ export class IncidentClients {
     return this.writers.reduce((sum, { acknowledged }) => sum + acknowledged.length, 0);
   }
 
-  /** Monotonic ms of every acknowledged write, in order. */
+  /** Returns the sorted monotonic times of all acknowledged writes, in milliseconds. */
   times(): number[] {
     return this.writers.flatMap(({ times }) => times).sort((a, b) => a - b);
   }
@@ -273,7 +272,6 @@ export class IncidentClients {
     return all;
   }
 
-  /** All continue, more slowly. */
   easeOff(): void {
     this.pace(EASY_MS);
   }

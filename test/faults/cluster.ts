@@ -1,6 +1,4 @@
-/**
- * A cluster of pods without Kubernetes. The harness takes the place of the controller: it sends the intent.
- */
+/** A cluster of emulated pods without Kubernetes. The harness sends the intent in place of the controller. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ADMIN_PORT } from "../../api/wire/agent";
@@ -23,38 +21,41 @@ import { Member, PORTS, type Disk } from "./member";
 import { cableOf, connect, disconnect } from "./network";
 import { isOfGroup, TOPOLOGIES, type TopologyName } from "./topologies";
 
-/** What every cluster of a run shares. */
+/** Settings shared by every cluster of a run. */
 export interface SharedSettings {
-  /** The run's. */
+  /** The run's working directory. */
   readonly directory: string;
   readonly shimLibrary: string;
-  /** Node.js of the image. */
+  /** Path of the image's Node.js binary. */
   readonly node: string;
-  /** agent.js and supervisor.js, built once a run, so that the checkout may change meanwhile. */
+  /**
+   * The directory of agent.js and supervisor.js. They are built once, so the checkout may change during a
+   * run.
+   */
   readonly bundles: string;
   readonly dataMegabytes: number;
   readonly disk: Disk;
-  /** 1,000 is the product's default; a machine with much else to do needs more. */
+  /** The product's default is 1,000. A busy machine needs more. */
   readonly electionTimeoutMs: number;
-  /** Default raft. */
+  /** Defaults to raft. */
   readonly topology?: TopologyName;
-  /** Default 150. */
+  /** Defaults to 150. */
   readonly heartbeatMs?: number;
-  /** More of the agents' environment. */
+  /** Additional environment variables for the agents. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
 export interface Shape {
-  /** Voters with data. */
+  /** The number of voters with data. */
   readonly members: number;
-  /** One more voter without. */
+  /** Adds one voter without data. */
   readonly witness: boolean;
 }
 
-/** After the faults all members must answer at the same time, and a busy machine is slow. */
+/** After the faults, all members must respond in the same poll, even on a busy machine. */
 const ANSWER_MS = 5_000;
 
-/** As a user would write it; small, so that five fit. */
+/** User-supplied MySQL options, small enough for five servers to fit on one machine. */
 const USER_CONFIG = {
   user: "root",
   innodb_redo_log_capacity: "16M",
@@ -68,7 +69,7 @@ const USER_CONFIG = {
 export class Cluster {
   readonly name = "shop";
   readonly members: Member[] = [];
-  /** Each PID 1 that ended by itself. */
+  /** A message for each unexpected exit of a pod's PID 1. */
   readonly unexpectedEnds: string[] = [];
   intent!: Intent;
   private turn = 0;
@@ -82,7 +83,7 @@ export class Cluster {
     readonly directory: string,
   ) {}
 
-  /** Makes all members; none runs yet. */
+  /** Creates the members without starting them. */
   static async create(shared: SharedSettings, number: number, shape: Shape): Promise<Cluster> {
     const directory = join(shared.directory, `c${number}`);
     mkdirSync(directory);
@@ -112,7 +113,7 @@ export class Cluster {
   async start(): Promise<void> {
     for (const member of this.members) member.start();
     await this.putIntent({});
-    await this.whole(300_000); // Three data directories are made, perhaps on busy cores.
+    await this.whole(300_000); // Initialising three data directories is slow on a busy machine.
     await this.putIntent({ initialised: true });
   }
 
@@ -152,23 +153,23 @@ export class Cluster {
     return isOfGroup(this.shared.topology);
   }
 
-  /** Those with a mysqld. */
+  /** The members that run mysqld. */
   get data(): Member[] {
     return this.members.filter(({ witness }) => !witness);
   }
 
-  /** Sends the intent to every agent, as the controller does. @throws when one does not take it. */
+  /** Sends the intent to every agent, as the controller does. Throws if an agent does not accept it. */
   async putIntent(change: Partial<Intent>): Promise<void> {
     this.intent = { ...this.intent, ...change, generation: this.intent.generation + 1 };
     for (const member of this.members)
       await waitUntil(`${member.name} takes the intent`, () => this.tell(member));
   }
 
-  /** False when the agent does not take it. */
+  /** Returns false if the agent does not accept the intent. */
   private async tell({ host }: Member): Promise<boolean> {
     const names = [agentName(this.name)];
     const client = createPeerClient({ port: PORTS.agent, certificates: this.certificates, names });
-    // What of my.cnf goes online stands in every intent.
+    // Every intent includes the dynamic options from my.cnf.
     const onlineConfig = { ...onlineOptions(USER_CONFIG), ...this.intent.onlineConfig };
     const body = JSON.stringify({ ...this.intent, onlineConfig });
     try {
@@ -181,7 +182,7 @@ export class Cluster {
     }
   }
 
-  /** Asks the leader to hand over. Returns its answer's status code; 0 = no answer. */
+  /** Requests a switchover. Returns the HTTP status code, or 0 if there is no response. */
   async transfer(from: Member, to?: string, { spare = false } = {}): Promise<number> {
     const names = [agentName(this.name)];
     const client = createPeerClient({ port: PORTS.agent, certificates: this.certificates, names });
@@ -196,17 +197,17 @@ export class Cluster {
     }
   }
 
-  /** Of every member that answers in time, in the members' order. */
+  /** Returns each member's status in order, or undefined for a member that does not respond in time. */
   async statuses(timeoutMs?: number): Promise<(MemberStatus | undefined)[]> {
     return Promise.all(this.members.map((member) => member.status(timeoutMs).catch(() => undefined)));
   }
 
-  /** Of the members that answer; 0 when none does. */
+  /** Returns the highest term among the responding members, or 0 if none responds. */
   async highestTerm(): Promise<number> {
     return Math.max(0, ...(await this.statuses()).map((status) => status?.term ?? 0));
   }
 
-  /** The one that serves as primary now; undefined when none does. */
+  /** Returns the ready primary, if there is one. */
   async primary(): Promise<Member | undefined> {
     const found = (await this.statuses())
       .filter((status) => status?.role === "primary" && status.ready)
@@ -214,7 +215,9 @@ export class Cluster {
     return found && this.member(found.name);
   }
 
-  /** Waits until every member serves and all agree. @throws Error with the status of each. */
+  /**
+   * Waits until all members are ready and agree on the term. On timeout, throws with each member's status.
+   */
   async whole(limitMs = 90_000): Promise<{ primary: Member; term: number }> {
     let seen: (MemberStatus | undefined)[] = [];
     const missing = (): string =>
@@ -243,8 +246,8 @@ export class Cluster {
   }
 
   /**
-   * Does `work` on the primary of the whole cluster, three times at most: on a busy machine the primary may
-   * change without a fault. @throws the last error.
+   * Runs `work` on the primary once the cluster is healthy. Tries up to three times, because on a busy
+   * machine the primary may change without a fault, and then throws the last error.
    */
   async onPrimary<T>(work: (primary: Member) => Promise<T>, limitMs = 90_000): Promise<T> {
     for (let tries = 1; ; tries++) {
@@ -264,7 +267,7 @@ export class Cluster {
     await Promise.all(behind.map((member) => this.tell(member)));
   }
 
-  /** Whether every mysqld answers, whatever its agent reports. */
+  /** Queries every mysqld directly, regardless of what its agent reports. */
   private async answers(): Promise<boolean> {
     const asked = this.data.map((member) => member.sql("SELECT 1", ANSWER_MS));
     return Promise.all(asked).then(
@@ -278,7 +281,7 @@ export class Cluster {
     return (await this.endpoints()).map(({ instance }) => instance).join() === wanted.join();
   }
 
-  /** What a client of `<c>-primary` would reach: each in its turn. */
+  /** Returns the endpoint that a client of `<c>-primary` would reach, in round-robin order. */
   async endpoint(): Promise<PublishedEndpoint | undefined> {
     const all = await this.endpoints();
     return all[this.turn++ % all.length];

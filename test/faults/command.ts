@@ -1,11 +1,11 @@
-/** Runs commands of the machine, and waits for conditions. */
+/** Runs host commands and polls for conditions. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { sleep } from "../../testkit/waits";
 
 const execute = promisify(execFile);
 
-/** Runs a program to its end (30 s at most). @throws Error with what it wrote to its standard error. */
+/** Runs a command with a 30 s timeout and returns its stdout. On failure, throws with its stderr. */
 export async function command(program: string, args: readonly string[]): Promise<string> {
   try {
     return (await execute(program, [...args], { timeout: 30_000 })).stdout;
@@ -16,8 +16,8 @@ export async function command(program: string, args: readonly string[]): Promise
 }
 
 /**
- * Polls until the condition holds; a rejection ends the wait. `what` may be a function, called at the end.
- * @throws Error naming what did not come.
+ * Polls until the condition holds or rejects. `what` completes "waiting for" in the timeout error. If it is a
+ * function, it is called only on timeout.
  */
 export async function waitUntil(
   what: string | (() => string),

@@ -1,10 +1,9 @@
 /**
- * How the clients find the primary, and what an error of theirs means.
+ * Finds the primary for the clients, and classifies their errors.
  *
- * Clients ask the agents themselves (`/primary`, as a proxy's health check does) or read the published
- * endpoint (as kube-proxy does), and then hold a connection of their own to mysqld. There is no proxy between
- * them: it would disconnect the clients of a deposed primary, and the harness must see what such a primary
- * still answers.
+ * Clients either query the agents (`/primary`, like a proxy's health check) or read the published endpoint
+ * (like kube-proxy), and then connect directly to mysqld. A proxy would disconnect the clients of a deposed
+ * primary, but the harness must observe how such a primary responds.
  */
 import type { Connection } from "mysql2/promise";
 import type { Cluster } from "./cluster";
@@ -13,7 +12,7 @@ import { errorText } from "../../testkit/errors";
 
 export type Route = "agents" | "published";
 
-/** The member that clients of the primary are sent to. @throws when there is none. */
+/** Returns the member to which clients of the primary are routed. Throws if there is none. */
 export async function routed(cluster: Cluster, route: Route): Promise<Member> {
   if (route === "published") {
     const endpoint = await cluster.endpoint();
@@ -33,20 +32,20 @@ export async function routed(cluster: Cluster, route: Route): Promise<Member> {
 export class Refused extends Error {}
 
 /**
- * Errors after which the statement certainly changed nothing: the server said so before it began, or rolled
- * it back. 1290 read only, 3032 offline, 1205 lock wait, 1213 deadlock, 1040 too many connections, 1045
- * access denied, 3101 refused by a group for another commit's sake.
+ * Errors which guarantee that the statement was rejected or rolled back: 1290 read-only, 3032 offline mode,
+ * 1205 lock wait timeout, 1213 deadlock, 1040 too many connections, 1045 access denied, and 3101 Group
+ * Replication certification conflict.
  */
 const WITHOUT_EFFECT = new Set([1290, 3032, 1205, 1213, 1040, 1045, 3101]);
 
-/** True when the statement certainly had no effect; false when nobody knows. */
+/** Returns true if the statement certainly had no effect, and false if its outcome is unknown. */
 export function hadNoEffect(error: unknown): boolean {
   if (error instanceof Refused) return true;
   const errno = (error as { errno?: unknown }).errno;
   return typeof errno === "number" && WITHOUT_EFFECT.has(errno);
 }
 
-/** Connects a client to the primary. @throws when that is not possible */
+/** Connects a client to the primary, or throws. */
 export type Connect = () => Promise<Connection>;
 
 export const connectVia =
@@ -54,13 +53,13 @@ export const connectVia =
   async () =>
     (await routed(cluster, route)).connect();
 
-/** A client's connection, made when needed. */
+/** A client connection that is opened on first use. */
 export class ClientConnection {
   private connection: Connection | undefined;
 
   constructor(private readonly connect: Connect) {}
 
-  /** @throws Refused when no connection could be made: then nothing was sent. */
+  /** @throws StatementNotSentError if the connection fails. */
   async open(): Promise<Connection> {
     try {
       this.connection ??= await this.connect();

@@ -1,4 +1,4 @@
-/** The faults of the harness, each with its undo. A fault is in effect when its promise resolves. */
+/** The faults that the harness injects. A fault is in effect when its promise resolves. */
 import { sleep } from "../../testkit/waits";
 import type { Random } from "../../testkit/random";
 import { MYSQL_PORT } from "../../api/wire/agent";
@@ -10,21 +10,21 @@ import type { ProcessKind } from "../../sandbox/faults";
 import type { FaultName as AnyFaultName } from "../../testkit/faults/names";
 import { cut, heal, plug, unplug } from "./network";
 
-/** Where and how long. */
+/** The target and duration of a fault. */
 export interface FaultContext {
   readonly cluster: Cluster;
   readonly victim: Member;
   readonly others: readonly Member[];
-  /** Until it is undone, ms. */
+  /** The time until the fault is undone. */
   readonly lastsMs: number;
   readonly random: Random;
 }
 
-/** Ends the fault; called once, `lastsMs` after it began. */
+/** Called once, `lastsMs` after the fault started. */
 export type Undo = () => Promise<void> | void;
 export type Fault = (context: FaultContext) => Promise<Undo> | Undo;
 
-/** For a fault that is over at once or ends by itself. */
+/** The undo function of a fault that is instantaneous or clears automatically. */
 export const nothing: Undo = () => undefined;
 
 const signal =
@@ -34,7 +34,7 @@ const signal =
     return nothing;
   };
 
-/** Stops a process, and continues it if it is still the same. */
+/** Suspends a process. The undo function resumes it unless it has been replaced. */
 const stop =
   (kind: ProcessKind): Fault =>
   ({ victim }) => {
@@ -53,7 +53,7 @@ const killPods = (members: readonly Member[]): Undo => {
   };
 };
 
-/** What the replicas had not flushed counts as lost, though this machine's kernel still has it. */
+/** Unflushed data counts as lost, although the host's page cache still has it. */
 const cutPower = (members: readonly Member[]): Undo => {
   const start = killPods(members);
   return () => {
@@ -62,7 +62,7 @@ const cutPower = (members: readonly Member[]): Undo => {
   };
 };
 
-/** Away for so long that what it needs is purged everywhere else: it must clone itself. */
+/** Purges the binary logs that the victim needs while it is down, which forces it to clone. */
 const purgeWhileAway: Fault = ({ cluster, victim }) => {
   const gone = victim.kill();
   return async () => {
@@ -73,7 +73,7 @@ const purgeWhileAway: Fault = ({ cluster, victim }) => {
   };
 };
 
-/** The volume is lost with the pod: what comes back under the name is a new member. */
+/** Destroys the volume with the pod, so that a new member starts under the same name. */
 const wipe: Fault = ({ victim }) => {
   const gone = victim.kill();
   return async () => {
@@ -83,9 +83,7 @@ const wipe: Fault = ({ victim }) => {
   };
 };
 
-/**
- * Leaves the last binary log; MySQL spares those that a replica is reading. @throws when mysqld is not there.
- */
+/** Purges all binary logs except the last and those that a replica is reading. Throws if mysqld is down. */
 async function purgeLogs(member: Member): Promise<void> {
   await member.sql("FLUSH BINARY LOGS", 3_000);
   const logs = await member.sql("SHOW BINARY LOGS", 3_000);
@@ -94,7 +92,7 @@ async function purgeLogs(member: Member): Promise<void> {
 
 const cables = (members: readonly Member[]) => members.map(({ cable }) => cable);
 
-/** The victim, and as many others as make up this share of all, on one side; the rest on the other. */
+/** Puts the victim and a random number of other members on one side, and the rest on the other. */
 function sides({ cluster, victim, others, random }: FaultContext): [Member[], Member[]] {
   const count = Math.floor(random() * (cluster.members.length - 1));
   const shuffled = [...others].sort(() => random() - 0.5);
@@ -120,7 +118,7 @@ async function flap({ victim, others, random, lastsMs }: FaultContext): Promise<
   return nothing;
 }
 
-/** Leaves little room: the first writes fit, and a later one is cut off in the middle. */
+/** Leaves a little free space, so that the first writes succeed and a later one fails partway. */
 async function fillVolume({ victim, random }: FaultContext): Promise<Undo> {
   await victim.fillVolume(4_096 + Math.floor(random() * 100_000));
   return () => victim.emptyVolume();
@@ -132,7 +130,7 @@ const slowFsync = (members: readonly Member[], { random }: FaultContext): Undo =
   return () => members.forEach(({ shim }) => shim.slowFsync(0));
 };
 
-/** Seconds to hours, forward or back. */
+/** Moves the wall clock forwards or backwards by seconds to hours. */
 function jump({ victim, random }: FaultContext): Undo {
   const ms = 10 ** (3 + random() * 4) * (random() < 0.5 ? -1 : 1);
   victim.shim.moveClock(ms);
@@ -147,10 +145,10 @@ function freezeAndUnplug({ victim }: FaultContext): Promise<Undo> {
   });
 }
 
-/** SIGTERM to PID 1, as the kubelet sends it; the pod comes back when it has ended. */
+/** Sends SIGTERM to PID 1, as the kubelet does, and restarts the pod after it exits. */
 function deletePod({ victim }: FaultContext): Undo {
   victim.signal("supervisor", "SIGTERM");
-  // Watched from now on, since another fault of the incident may start it again.
+  // Start waiting now, because another fault of the incident may restart the pod.
   const gone = victim.gone();
   gone.catch(() => undefined); // Reported where it is awaited.
   return async () => {
@@ -159,13 +157,13 @@ function deletePod({ victim }: FaultContext): Undo {
   };
 }
 
-/** A planned switchover is no fault; a fault in the middle of one is. */
+/** Requests a switchover, so that a second fault can interrupt it. */
 async function transfer({ cluster, victim }: FaultContext): Promise<Undo> {
   const primary = await cluster.primary();
   if (primary === undefined) return nothing;
   const before = await cluster.highestTerm();
   if ((await cluster.transfer(primary, victim === primary ? undefined : victim.name)) !== 200) return nothing;
-  // The cluster is whole while it prepares that. A second fault may keep it from ever happening.
+  // The cluster still appears healthy while it prepares the switchover, which a second fault may prevent.
   const isOver = async (): Promise<boolean> => (await cluster.highestTerm()) > before;
   await waitUntil("a new term", isOver, { limitMs: 5_000 }).catch(() => undefined);
   return nothing;
@@ -256,14 +254,16 @@ export const FAULTS = {
 
 export type FaultName = keyof typeof FAULTS;
 
-/** Never drawn: a seed must give the same faults as in runs that were published before these existed. */
+/**
+ * These are never drawn at random, so that seeds published before they existed still give the same faults.
+ */
 export const ONLY_BY_NAME: ReadonlySet<FaultName> = new Set([
   "power-lost",
   "power-lost-everywhere",
   "external-acknowledger",
 ]);
 
-/** Faults of a process that a witness does not have. */
+/** Faults that cannot be injected into a witness. */
 export const NEEDS_DATA: ReadonlySet<FaultName> = new Set([
   "external-acknowledger",
   "mysqld-sigkill",
@@ -273,7 +273,7 @@ export const NEEDS_DATA: ReadonlySet<FaultName> = new Set([
   "transfer",
 ]);
 
-/** Faults between members: a single one cannot have them. */
+/** Faults that cannot be injected into a single-member cluster. */
 export const NEEDS_PEERS: ReadonlySet<FaultName> = new Set([
   "external-acknowledger",
   "isolated",
@@ -287,7 +287,7 @@ export const NEEDS_PEERS: ReadonlySet<FaultName> = new Set([
   "transfer",
 ]);
 
-/** When a follower has one of these, leadership must not change. */
+/** Faults that must not cause a failover when they are injected into a follower. */
 export const SPARE_THE_LEADER: ReadonlySet<FaultName> = new Set([
   "external-acknowledger",
   "power-lost",

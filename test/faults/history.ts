@@ -1,23 +1,23 @@
-/** What clients asked and were told, and the checker of it (checker/main.go: porcupine). */
+/** Client operation histories, and the Porcupine linearizability checker in checker/main.go. */
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { CACHE } from "../../testkit/process/mysqlPackage";
 
-/** One operation; the words are those of checker/main.go. */
+/** The field names match those in checker/main.go. */
 export interface Operation {
   readonly client: number;
   readonly object: "register" | "list";
   readonly key: number;
   readonly kind: "read" | "write" | "cas" | "append";
-  /** Written or appended; of a read: what it returned. */
+  /** The value that was written, appended or read. */
   readonly value: string;
   readonly expected: string;
   readonly found: boolean;
-  /** Nobody was told what became of it. */
+  /** The client received no result, so the outcome is unknown. */
   readonly unknown: boolean;
-  /** ns of one monotonic clock. */
+  /** `call` and `return` are nanoseconds on a shared monotonic clock. */
   readonly call: number;
   readonly return: number;
 }
@@ -26,14 +26,14 @@ export interface Judgement {
   readonly result: "ok" | "illegal" | "unknown";
   readonly operations: number;
   readonly unknown: number;
-  /** Objects that no single copy of the data explains; null = none. */
+  /** The objects whose history is not linearizable, or null if there are none. */
   readonly illegal: readonly string[] | null;
   readonly undecided: readonly string[] | null;
 }
 
 const SOURCES = join(__dirname, "checker");
 
-/** The checker's program in the cache, built when it is not there. @throws when it does not build. */
+/** Builds the checker unless it is cached, and returns its path. */
 export async function buildChecker(): Promise<string> {
   const sources = readdirSync(SOURCES).filter((name) => /\.(go|mod|sum)$/.test(name));
   const text = sources.map((name) => readFileSync(join(SOURCES, name), "utf8")).join("\0");
@@ -50,11 +50,13 @@ export async function buildChecker(): Promise<string> {
   return program;
 }
 
-/** Whether one copy of the data, answering one operation after the other, could have given this history. */
+/**
+ * Checks whether a single copy of the data, executing operations sequentially, could produce this history.
+ */
 export async function checkHistory(
   program: string,
   history: readonly Operation[],
-  /** Where to draw what is wrong. */
+  /** The directory for visualisations of violations. */
   pictures?: string,
 ): Promise<Judgement> {
   const input = history.map((operation) => `${JSON.stringify(operation)}\n`).join("");
@@ -79,7 +81,7 @@ function run(
     let [output, errors] = ["", ""];
     child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
     child.stderr.on("data", (chunk: Buffer) => (errors += chunk.toString()));
-    child.stdin.on("error", () => undefined); // Told by its exit.
+    child.stdin.on("error", () => undefined); // The exit code reports the failure.
     child.once("error", failed);
     child.once("close", (code) => done({ code, output, errors }));
     child.stdin.end(input);

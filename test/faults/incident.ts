@@ -1,6 +1,5 @@
 /**
- * One incident: clients write, one or two faults begin and end, the cluster becomes whole, and the data are
- * judged.
+ * Runs one incident: injects one or two faults while clients write, waits for recovery and verifies the data.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,48 +23,51 @@ export interface IncidentOptions {
   readonly checker: string;
   readonly largeMegabytes: number;
   readonly idleConnections: number;
-  /** For the cluster to be whole again. */
+  /** How long to wait for the cluster to become healthy. */
   readonly wholeMs: number;
-  /** Where the checker draws illegal histories. */
+  /** The directory for the checker's visualisations of non-linearizable histories. */
   readonly pictures: string;
-  /** Of earlier incidents: their ids must still be there. */
+  /** IDs acknowledged in earlier incidents, which must still be present. */
   readonly earlier: readonly Acknowledged[];
 }
 
 export interface Incident {
   readonly plan: IncidentPlan;
-  /** The members that had the faults. */
+  /** The members into which faults were injected. */
   readonly victims: readonly string[];
-  /** Whether the second fault met the moment it waited for. */
+  /** False if the second fault's trigger did not occur in time. */
   readonly met: boolean;
   /**
-   * The longest silence of all writers together from the first fault on; undefined when none wrote after it.
+   * The longest gap between acknowledged writes after the first fault, or undefined if there were no writes.
    */
   readonly outageMs: number | undefined;
   readonly term: number;
-  /** The leader changed without a fault of its own. */
+  /** The leader changed although no fault was injected into it. */
   readonly falseFailover: boolean;
-  /** From the first fault until the cluster was whole, ms. */
+  /** The time from the first fault until the cluster was healthy. */
   readonly backMs: number;
   readonly acknowledged: readonly Acknowledged[];
-  /** Acknowledged rows that are gone, of a cluster that may lose some. */
+  /** The number of acknowledged rows lost in a topology that permits data loss. */
   readonly lost: number;
   readonly history: Judgement;
-  /** What is wrong; empty = the verdict is good. */
+  /** The failed checks. Empty if the incident passed. */
   readonly wrong: readonly string[];
 }
 
-/** An incident without a verdict. */
+/** An incident failed before its data could be verified. */
 export class Unfinished extends Error {}
 
-/** After the faults clients write at full pace for so long. A group's member is back only with all rows. */
+/**
+ * How long clients keep writing at full rate after the faults. A Group Replication member rejoins only when
+ * it has caught up completely.
+ */
 const FULL_PACE_MS = { raft: 20_000, group: 2_000 };
 
-/** A group keeps a primary whose disk is full, and that looks for room once a minute. */
+/** Group Replication keeps a primary whose disk is full, and mysqld checks for free space once a minute. */
 const writesOnLimit = ({ first, second }: IncidentPlan, { isGroup }: Cluster): { limitMs?: number } =>
   isGroup && [first.fault, second?.fault].includes("disk-full") ? { limitMs: 120_000 } : {};
 
-/** A clone begins late: the member is away first, or comes back with an empty volume. A group notices late. */
+/** A clone starts only after the member has come back. Group Replication detects failures slowly. */
 const momentMs = (moment: Moment, { isGroup }: Cluster): number =>
   (moment === "clone" ? 15_000 : 3_000) + (isGroup ? 9_000 : 0);
 
@@ -78,7 +80,7 @@ async function stage<T>(name: string, work: Promise<T>): Promise<T> {
   }
 }
 
-/** Runs the plan on a cluster that is whole. @throws Unfinished, saying what did not come. */
+/** Runs the plan on a healthy cluster. Throws UnfinishedIncidentError if a stage fails. */
 export async function runIncident(
   cluster: Cluster,
   plan: IncidentPlan,
@@ -137,8 +139,8 @@ export async function runIncident(
 }
 
 /**
- * A replica is ready when it has caught up. With five mysqlds and all clients on two cores it may apply no
- * faster than the clients write: after a while they write less.
+ * A replica is ready once it has caught up. With five mysqlds and all clients on two cores, it may apply no
+ * faster than the clients write, so the clients slow down after a while.
  */
 async function awaitWhole(
   clients: IncidentClients,
@@ -157,7 +159,7 @@ const sparesTheLeader = ({ first, second }: IncidentPlan): boolean =>
   second === undefined && first.on === "follower" && SPARE_THE_LEADER.has(first.fault);
 
 interface InjectedFaults {
-  /** Monotonic ms of the first fault. */
+  /** The monotonic time of the first fault, in milliseconds. */
   readonly at: number;
   readonly victims: readonly string[];
   readonly met: boolean;
@@ -169,7 +171,7 @@ interface Leadership {
   readonly term: number;
 }
 
-/** `spread`: some loads need the first fault so many times later. */
+/** `spread` multiplies the first fault's delay, for loads that take long. */
 async function injectAll(
   cluster: Cluster,
   { first, second }: IncidentPlan,
@@ -191,7 +193,7 @@ async function injectAll(
     victims.push(two.victim.name);
     await two.undone;
   };
-  // Wait for both in any case: a fault that lasts would spoil the incidents that follow.
+  // Always wait for both, because a fault left in effect would affect later incidents.
   const results = await Promise.allSettled([one.undone, other()]);
   const failed = results.find((result) => result.status === "rejected");
   if (failed) throw failed.reason;
@@ -214,7 +216,7 @@ function inject(
     const over: Promise<void>[] = [];
     if (undo !== nothing) over.push(sleep(lastsMs));
     if (deposes) over.push(newerPrimary(cluster, term));
-    // Undone in any case: the members must be able to answer when none has taken over.
+    // Always undo the fault, so that the members can respond even if no failover happened.
     await Promise.all(over).finally(undo);
   })();
   return { victim, undone };
@@ -227,7 +229,7 @@ async function newerPrimary(cluster: Cluster, than: number): Promise<void> {
   await waitUntil(`a primary of a term after ${than}`, async () => (await cluster.statuses()).some(serves));
 }
 
-/** Whether the moment comes in time. */
+/** Returns false if the trigger does not occur in time. */
 async function awaitMoment(cluster: Cluster, moment: Moment, leader: Member): Promise<boolean> {
   if (moment === "at once") return true;
   const term = await cluster.highestTerm();
@@ -263,7 +265,7 @@ function isMoment(status: MemberStatus, moment: Moment, term: number): boolean {
   }
 }
 
-/** The member that stands for election or has just won one. */
+/** Returns the member that is a candidate or has just won an election. */
 async function candidate(cluster: Cluster): Promise<Member | undefined> {
   const found = (await cluster.statuses()).find(
     (status) => status !== undefined && /^elected in term|stands for election/.test(status.phase),
@@ -271,7 +273,7 @@ async function candidate(cluster: Cluster): Promise<Member | undefined> {
   return found && cluster.member(found.name);
 }
 
-/** From the last OK before the fault on. */
+/** Measures from the last acknowledged write before `since`. */
 export function longestSilence(times: readonly number[], since: number): number | undefined {
   const from = Math.max(0, times.filter((at) => at <= since).length - 1);
   const gaps = times.slice(from + 1).map((at, index) => at - (times[from + index] ?? at));
@@ -284,11 +286,11 @@ interface Examined {
   readonly options: IncidentOptions;
   readonly clients: IncidentClients;
   readonly load: Load;
-  /** Transactions that events had named as lost. */
+  /** The number of transactions that events had reported as discarded before the incident. */
   readonly namedBefore: number;
 }
 
-/** The last reads, the checks of data and of history. */
+/** Performs the final reads, then checks the data and the history. */
 async function examine({ cluster, plan, options, clients, load, namedBefore }: Examined): Promise<{
   wrong: string[];
   lost: number;
@@ -314,7 +316,7 @@ async function examine({ cluster, plan, options, clients, load, namedBefore }: E
   const told = cluster.intent.lossy ? named(cluster) - namedBefore : 0;
   if (lost > told) wrong.push(`${lost} acknowledged commits are lost, and events name ${told} transactions`);
   wrong.push(...judge(copies, rest));
-  // What is lost was seen by clients before.
+  // After reported data loss the history cannot be linearizable, because clients had seen the lost commits.
   if (history.result !== "ok" && told === 0) {
     const lines = clients.history.map((operation) => `${JSON.stringify(operation)}\n`);
     writeFileSync(join(options.pictures, "history.jsonl"), lines.join(""));

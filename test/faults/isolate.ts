@@ -1,7 +1,6 @@
 /**
- * Runs the harness in new network, mount and PID namespaces. Everything it makes there (a bridge, mounts,
- * processes) ends with its first process, also when that is killed. No address can collide, and no other
- * process can be hit.
+ * Runs the harness in new network, mount and PID namespaces. Its bridge, mounts and processes disappear when
+ * its first process exits or is killed. Addresses cannot collide, and faults cannot reach other processes.
  */
 import { spawn } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -11,7 +10,7 @@ import { join } from "node:path";
 const INSIDE = "PORPOISE_FAULTS_DIR";
 const PREFIX = "porpoise-faults-";
 
-/** The run's directory when this process is in such namespaces; undefined outside. */
+/** Returns the run's directory inside the namespaces, and undefined outside them. */
 export const insideDirectory = (): string | undefined => process.env[INSIDE];
 
 /**
@@ -32,7 +31,7 @@ export async function runInside(
     env: { ...process.env, ...env, [INSIDE]: directory, TMPDIR: directory },
     stdio: "inherit",
   });
-  // A Ctrl-C reaches the whole group of the terminal: the harness inside ends by itself and tells why.
+  // Ctrl-C reaches the terminal's entire process group, so the inner harness exits and reports why.
   const wait = (): void => undefined;
   process.on("SIGINT", wait);
   process.on("SIGTERM", () => child.kill("SIGKILL"));
@@ -45,7 +44,7 @@ export async function runInside(
   return code;
 }
 
-/** Directories of runs whose process is gone. Their mounts ended with the namespaces. */
+/** Removes the directories of runs that have exited. Their mounts disappeared with the namespaces. */
 function removeLeftovers(): void {
   for (const name of readdirSync(tmpdir()).filter((each) => each.startsWith(PREFIX))) {
     const directory = join(tmpdir(), name);

@@ -1,6 +1,4 @@
-/**
- * Keeps what is needed to understand a bad incident: states, logs as one story, binary logs, answers of SQL.
- */
+/** Saves diagnostics for an incident: member states, a merged log, binary logs and query results. */
 import {
   copyFileSync,
   existsSync,
@@ -18,7 +16,6 @@ import { nameOf } from "./runs";
 
 const readText = (file: string): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
 
-/** Everything that is needed to understand what happened. */
 export async function keep(
   cluster: Cluster,
   { plan, wrong, to }: { plan: object | undefined; wrong: readonly string[]; to: string },
