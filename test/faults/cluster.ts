@@ -137,7 +137,7 @@ export class Cluster {
       command: [shared.node, join(shared.bundles, "supervisor.js")],
       env: witness ? { ...env, PORPOISE_ROLE: "witness" } : env,
       onUnexpectedEnd: (how) => {
-        this.unexpectedEnds.push(`PID 1 of ${name} ended by itself: ${how}`);
+        this.unexpectedEnds.push(`PID 1 of ${name} exited unexpectedly: ${how}`);
         this.members[ordinal]?.start();
       },
     });
@@ -162,7 +162,7 @@ export class Cluster {
   async putIntent(change: Partial<Intent>): Promise<void> {
     this.intent = { ...this.intent, ...change, generation: this.intent.generation + 1 };
     for (const member of this.members)
-      await waitUntil(`${member.name} takes the intent`, () => this.tell(member));
+      await waitUntil(`${member.name} to accept the intent`, () => this.tell(member));
   }
 
   /** Returns false if the agent does not accept the intent. */
@@ -186,7 +186,7 @@ export class Cluster {
   async transfer(from: Member, to?: string, { spare = false } = {}): Promise<number> {
     const names = [agentName(this.name)];
     const client = createPeerClient({ port: PORTS.agent, certificates: this.certificates, names });
-    const body = JSON.stringify({ to, reason: "a test asks", spare });
+    const body = JSON.stringify({ to, reason: "requested by a test", spare });
     try {
       const request = { method: "POST", path: "/v1/transfer", body, timeoutMs: 2_000 } as const;
       return (await client.request(from.host, request)).status;
@@ -237,7 +237,7 @@ export class Cluster {
         (await this.answers())
       );
     };
-    await waitUntil(() => `the cluster whole: ${missing()}`, holds, {
+    await waitUntil(() => `the cluster to become healthy: ${missing()}`, holds, {
       limitMs,
       everyMs: this.isGroup ? 250 : 50,
     });
@@ -358,7 +358,7 @@ export class Cluster {
 }
 
 function describe(status: MemberStatus | undefined): string {
-  if (!status) return "does not answer";
+  if (!status) return "not responding";
   const { role, term, ready, phase, configuration } = status;
   return `${role} of term ${term}, ${ready ? "ready" : "not ready"}, ${configuration?.voters.length ?? 0} voters: ${phase}`;
 }

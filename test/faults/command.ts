@@ -27,7 +27,9 @@ export async function waitUntil(
   const until = performance.now() + limitMs;
   while (!(await holds())) {
     if (performance.now() > until)
-      throw new Error(`not within ${limitMs} ms: ${typeof what === "string" ? what : what()}`);
+      throw new Error(
+        `timed out after ${limitMs} ms waiting for ${typeof what === "string" ? what : what()}`,
+      );
     await sleep(everyMs);
   }
 }

@@ -16,7 +16,7 @@ export type Route = "agents" | "published";
 export async function routed(cluster: Cluster, route: Route): Promise<Member> {
   if (route === "published") {
     const endpoint = await cluster.endpoint();
-    if (!endpoint) throw new Refused("nothing is published");
+    if (!endpoint) throw new Refused("no primary endpoint is published");
     return cluster.member(endpoint.instance);
   }
   const asked = cluster.data.map(async (member) => {
@@ -24,7 +24,7 @@ export async function routed(cluster: Cluster, route: Route): Promise<Member> {
     return member;
   });
   return Promise.any(asked).catch(() => {
-    throw new Refused("no agent says that it leads");
+    throw new Refused("no agent reports that it is the primary");
   });
 }
 

@@ -186,9 +186,9 @@ async function isolateWithExternalAcknowledger({
   const primary = (await cluster.primary()) ?? victim;
   for (const statement of createBinlogAccount(user)) await primary.sql(statement);
   const replica = new BinlogClient({ host: victim.host, port: MYSQL_PORT, user, semiSync: true });
-  await waitUntil("the external replica connects", () => replica.streams.length > 0);
+  await waitUntil("the external replica to connect", () => replica.streams.length > 0);
   // If the replica is never stopped, the verdict shows what that loses.
-  await waitUntil("the external replica stops", () => replica.hasStopped, { limitMs: 3_000 }).catch(
+  await waitUntil("the external replica to stop", () => replica.hasStopped, { limitMs: 3_000 }).catch(
     () => undefined,
   );
   const reconnect = await isolate();

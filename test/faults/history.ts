@@ -61,7 +61,7 @@ export async function checkHistory(
 ): Promise<Judgement> {
   const input = history.map((operation) => `${JSON.stringify(operation)}\n`).join("");
   const { code, output, errors } = await run(program, pictures === undefined ? [] : [pictures], { input });
-  if (code !== 0) throw new Error(`the checker of histories: ${errors || output}`);
+  if (code !== 0) throw new Error(`the linearizability checker failed: ${errors || output}`);
   return JSON.parse(output) as Judgement;
 }
 

@@ -96,7 +96,7 @@ export async function runIncident(
   let load: Load | undefined;
   try {
     const wrote = (): boolean => clients.writers.every(({ acknowledged }) => acknowledged.length > 2);
-    const errors = (): string => `every writer wrote: ${JSON.stringify(clients.errors())}`;
+    const errors = (): string => `the writers to commit; client errors: ${JSON.stringify(clients.errors())}`;
     await stage("before the fault", waitUntil(errors, wrote));
     const { largeMegabytes, idleConnections } = options;
     const replicas = cluster.data.filter((member) => member !== leader);
@@ -104,7 +104,7 @@ export async function runIncident(
     const setting = { ...servers, incident: plan.number, largeMegabytes, idleConnections };
     load = await stage(`the load ${plan.load}`, LOADS[plan.load](setting));
     const before = { leader, term: termBefore };
-    const injected = await stage("the faults", injectAll(cluster, plan, before, load.spread));
+    const injected = await stage("injecting the faults", injectAll(cluster, plan, before, load.spread));
     await stage("releasing the load", load.release());
     const { term } = await stage("after the faults", awaitWhole(clients, cluster, options.wholeMs));
     const backMs = Math.round(performance.now() - injected.at);
@@ -115,7 +115,7 @@ export async function runIncident(
     await watch.stop();
     const wrong = [...watch.wrong, ...cluster.unexpectedEnds.splice(0)];
     const judged = await stage(
-      "the verdict",
+      "verifying the data",
       examine({ cluster, plan, options, clients, load, namedBefore }),
     );
     wrong.push(...judged.wrong);
@@ -314,7 +314,7 @@ async function examine({ cluster, plan, options, clients, load, namedBefore }: E
   const { rest, lost: ids } = cluster.intent.lossy ? withoutLost(copies, all) : { rest: all, lost: 0 };
   const lost = ids + found.length - wrong.length;
   const told = cluster.intent.lossy ? named(cluster) - namedBefore : 0;
-  if (lost > told) wrong.push(`${lost} acknowledged commits are lost, and events name ${told} transactions`);
+  if (lost > told) wrong.push(`more acknowledged commits were lost (${lost}) than events reported (${told})`);
   wrong.push(...judge(copies, rest));
   // After reported data loss the history cannot be linearizable, because clients had seen the lost commits.
   if (history.result !== "ok" && told === 0) {

@@ -33,7 +33,10 @@ export async function keep(
   );
   put("story.txt", timeline(Object.fromEntries(logs)));
   for (const member of cluster.members) await keepMember(member, to, wrong.length > 0);
-  if (wrong.length > 0) console.log(`kept in ${to}: story.txt, logs, states, binary logs, answers of SQL`);
+  if (wrong.length > 0)
+    console.log(
+      `diagnostics saved in ${to}: story.txt (merged log), logs, states, binary logs and query results`,
+    );
 }
 
 const QUESTIONS = [
