@@ -1,6 +1,6 @@
 /**
- * Passwords that end in a line break, as `echo` and `--from-file` leave them: whoever reads the Secret gets
- * in.
+ * A password that ends in a newline, as `echo` and `--from-file` produce, must work however the Secret is
+ * read.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { BOOT_MS, CLUSTER, Lab, SECRETS, type Member } from "../mysqld";
@@ -21,10 +21,10 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-/** How often one of the two was made. */
+/** Counts how often the application or root account has been created or updated. */
 const made = (): number => leader.logged.filter((line) => /^account made .*(app|root):/.test(line)).length;
 
-/** Which of these passwords the application and root get in with. */
+/** Lists the passwords with which the application and root can log in. */
 async function taken(...passwords: string[]): Promise<string[]> {
   const found: string[] = [];
   for (const { username } of [SECRETS.app, SECRETS.root])
@@ -36,7 +36,6 @@ async function taken(...passwords: string[]): Promise<string[]> {
   return found;
 }
 
-/** The Secrets' passwords from now on. */
 async function change(password: string): Promise<void> {
   const before = made();
   const own = { app: { ...SECRETS.app, password }, root: { ...SECRETS.root, password } };
@@ -44,7 +43,7 @@ async function change(password: string): Promise<void> {
   await waitUntil("both accounts", () => made() >= before + 2);
 }
 
-test("as the Secret has it, and as a shell reads it; a release that took the line break away made the latter", async () => {
+test("a password with a trailing newline works both with and without it", async () => {
   await change("secret1");
   expect(await taken("secret1", "secret1\n")).toEqual(['app "secret1"', 'root "secret1"']);
   await change("secret1\n");
@@ -52,7 +51,7 @@ test("as the Secret has it, and as a shell reads it; a release that took the lin
   expect(await taken("secret1", "secret1\n")).toEqual(both);
 });
 
-test("another password ends both", async () => {
+test("changing a password invalidates both forms of the previous one", async () => {
   await change("secret2\n");
   expect(await taken("secret1", "secret1\n", "secret2\n")).toEqual(['app "secret2\\n"', 'root "secret2\\n"']);
   await change("secret3");

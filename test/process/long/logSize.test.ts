@@ -1,6 +1,6 @@
 /**
- * `SET GLOBAL max_binlog_size` beside a START REPLICA locks mysqld for good, and nobody gets in any more: the
- * agent never does both at once.
+ * `SET GLOBAL max_binlog_size` concurrently with START REPLICA deadlocks mysqld and blocks all logins, so the
+ * agent must never run both at the same time.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Lab, type Member } from "../mysqld";
@@ -17,7 +17,7 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => lab.close());
 
-test("a replica is given another size again and again while it turns to its leader", async () => {
+test("repeatedly changing max_binlog_size while starting replication does not deadlock", async () => {
   const sizes = [8_192, 4_096];
   for (let turn = 0; turn < 100; turn += 1) {
     await replica.sql("STOP REPLICA");

@@ -1,4 +1,6 @@
-/** A real mysqld's slow and general log: printed without values, cut, and never ours. */
+/**
+ * The slow and general logs of a real mysqld are printed without values or agent statements, and are rotated.
+ */
 import { existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -59,7 +61,7 @@ async function seen(what: string, isIt: (line: LogLine) => boolean): Promise<Log
   return printed.find(isIt) as LogLine;
 }
 
-test("a slow statement, without its values, with MySQL's own digest", async () => {
+test("prints a slow statement without its values and with MySQL's digest", async () => {
   wanted = { slow: true };
   a.mysql.applyOnlineConfig({ slow_query_log: "ON", long_query_time: "0.05" });
   await watch.look();
@@ -80,7 +82,7 @@ test("a slow statement, without its values, with MySQL's own digest", async () =
   expect(line.seconds).toBeGreaterThan(0.09);
 });
 
-test("an audit: who came, who was refused, what was changed; nothing of the agent", async () => {
+test("audits logins, rejected logins and changes, but not the agent's activity", async () => {
   wanted = { audit: true };
   a.mysql.applyOnlineConfig({ general_log: "ON" });
   await waitUntil("the general log", async () => {
@@ -113,7 +115,7 @@ test("a session that imitates Porpoise's login in a string is still audited unde
   expect(line).toMatchObject({ log: "audit", user: "root" });
 });
 
-test("a log is cut, whoever reads it, and one that was printed is deleted", async () => {
+test("rotates a log even if it is not printed, and deletes a rotated log after printing it", async () => {
   const [rows] = await a.mysql.about.ask(["SELECT @@global.general_log_file f"], 5_000);
   const path = String(rows?.[0]?.["f"]);
   wanted = {};
@@ -124,10 +126,10 @@ test("a log is cut, whoever reads it, and one that was printed is deleted", asyn
   wanted = { general: true };
   await watch.look();
   await run("SELECT 'before the cut'", ...Array.from({ length: 200 }, () => `SELECT '${"x".repeat(200)}'`));
-  await watch.look(); // Reads, then cuts.
+  await watch.look(); // Reads the log, then rotates it.
   await run("SELECT 1, 2, 3");
-  await seen("what came after the cut", ({ statement }) => statement === "SELECT ?, ...");
-  await waitUntil("the former file to go", async () => {
+  await seen("the statement after the rotation", ({ statement }) => statement === "SELECT ?, ...");
+  await waitUntil("the rotated file to be deleted", async () => {
     await watch.look();
     return !existsSync(`${path}.1`);
   });

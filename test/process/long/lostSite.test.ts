@@ -1,6 +1,6 @@
 /**
- * A site is lost, the other takes the writes by force, and the lost one comes back: by real agents, mysqlds
- * and links. The tests are one story.
+ * One site is lost, the other is promoted by force, and the lost site returns. Uses real agents, mysqld
+ * processes and replication links. The tests depend on each other's order.
  */
 import { appendFile, readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -20,10 +20,10 @@ import { Writer } from "../writers";
 const sites = new TwoSites(63);
 const { clusters } = sites;
 const READ_ONLY = /--(super-)?read-only option/;
-/** Before MySQL 9.6 no log has what foreign keys change. */
+/** Before MySQL 9.6, cascading foreign key changes are not in the binary log. */
 const UNDONE = TESTED_SERIES.startsWith("8") ? CHANGES : [...CHANGES, ...CASCADING];
 
-/** As the application. */
+/** Runs statements as the application. */
 async function run(site: Site, statements: readonly string[]): Promise<void> {
   const connection = await (await sites.leader(site)).connect();
   try {
@@ -42,19 +42,19 @@ async function sums(instance: Instance): Promise<string> {
   );
 }
 
-/** When every member of both has all that the writer has. */
+/** Compares checksums once every member of both sites has caught up with the writable site. */
 async function expectEqual(writer: Site): Promise<void> {
   const leader = await sites.leader(writer);
   const [all, expected] = [parseGtidSet(await executed(leader)), await sums(leader)];
   for (const instance of [...clusters.a.instances, ...clusters.b.instances]) {
-    await waitUntil(`${instance.host} has all`, async () =>
+    await waitUntil(`${instance.host} to catch up`, async () =>
       containsGtid(parseGtidSet(await executed(instance)), all),
     );
     expect(await sums(instance), instance.host).toBe(expected);
   }
 }
 
-/** As after weeks. */
+/** Simulates binary log expiry. */
 async function purgeLogs(site: Site): Promise<void> {
   const leader = await sites.leader(site);
   await leader.sql("FLUSH BINARY LOGS");
@@ -82,12 +82,12 @@ const step =
       { leader: sites.orders(otherOf(site)), absent },
     );
 
-/** Such a file does not say what came before it. */
+/** A file of discarded transactions has no Previous_gtids event. */
 function withoutBeginning(error: unknown): void {
   if (!(error instanceof EmptyLog)) throw error;
 }
 
-/** How many transactions the files in `discarded/` of its members have. */
+/** Counts the transactions in the `discarded/` directories of the site's members. */
 async function kept(site: Site): Promise<number> {
   let count = 0;
   for (const { directory } of clusters[site].instances) {
@@ -110,7 +110,7 @@ beforeAll(async () => {
 }, 400_000);
 afterAll(() => sites.close());
 
-test("a site that was cut off and went on writing keeps that, undoes it, and follows, through its own failover", async () => {
+test("a partitioned site saves and undoes its extra writes, then replicates despite a local failover", async () => {
   const before = await sums(await sites.leader("a"));
   const { hasUntil = "" } = await sites.until("b", (status) => status.hasUntil !== undefined);
   expect(Date.parse(hasUntil)).toBeLessThanOrEqual(Date.now());
@@ -155,7 +155,7 @@ test("a site that was cut off and went on writing keeps that, undoes it, and fol
   );
   expect(await sums(await sites.leader("a"))).toBe(before);
 
-  // Between the undo and the first transaction of the other.
+  // Fail over after the undo and before the first transaction arrives from the other site.
   const former = await sites.leader("a");
   const { term } = await former.status();
   process.kill(await former.mysqldPid(), "SIGKILL");
@@ -165,7 +165,7 @@ test("a site that was cut off and went on writing keeps that, undoes it, and fol
   await expectEqual("b");
 }, 400_000);
 
-test("what it gave up never comes back, when the writes do", async () => {
+test("discarded transactions do not reappear after switching back to the original site", async () => {
   await sites.link("b");
   const expected = await sums(await sites.leader("b"));
   await sites.moveTo("a");
@@ -174,7 +174,7 @@ test("what it gave up never comes back, when the writes do", async () => {
   expect(await sums(await sites.leader("b"))).toBe(expected);
 }, 400_000);
 
-test("the writes go to a follower whose logs no longer have what its agents wrote", async () => {
+test("promotes a standby that has purged its agents' local transactions", async () => {
   const before = await executed(await sites.leader("a"));
   const own = async (): Promise<boolean> =>
     !containsGtid(
@@ -189,7 +189,7 @@ test("the writes go to a follower whose logs no longer have what its agents wrot
   await expectEqual("b");
 }, 400_000);
 
-test("a site whose pods come back takes no write, before any controller has reached it; it had nothing more", async () => {
+test("a demoted site rejects writes as soon as its pods restart, before any controller reaches it", async () => {
   const { epoch: last } = await sites.follows("a");
   const epoch = last + 1;
   for (const instance of clusters.b.instances) await instance.end();
@@ -214,7 +214,7 @@ test("a site whose pods come back takes no write, before any controller has reac
   await expectEqual("a");
 }, 400_000);
 
-test("what cannot be undone is kept and named, and the site stays as it is, closed", async () => {
+test("a site whose extra transactions cannot be undone saves and reports them and stays read-only", async () => {
   const epoch = (await sites.follows("b")).epoch + 1;
   await sites.cut("b");
   await run("a", ["INSERT INTO ids VALUES ('lost')", "ALTER TABLE keyless ADD COLUMN more INT"]);

@@ -1,6 +1,6 @@
 /**
- * Fewer than three with data: a witness that stands in, and what only a person may decide. Whole agents, real
- * mysqlds.
+ * Tests clusters with fewer than three data members: failover with a witness, and quorum recovery that only
+ * an administrator may start.
  */
 import { readFile } from "node:fs/promises";
 import * as path from "node:path";
@@ -37,7 +37,7 @@ async function written(more: number): Promise<void> {
 
 const others = (but: Instance): Instance[] => cluster.instances.filter((each) => each !== but);
 
-test("two and a witness: the loss of the primary stops writes until k is 0; it comes back and is taken in", async () => {
+test("two instances and a witness resume writes after losing the primary, which later rejoins", async () => {
   const primary = await start({ net: 14, members: 2, witness: true });
   const [witness] = cluster.instances.filter(({ role }) => role === "witness");
   const [survivor] = others(primary).filter((each) => each !== witness);
@@ -70,14 +70,14 @@ test("two and a witness: the loss of the primary stops writes until k is 0; it c
   expect([lost, divergent]).toEqual([{ [primary.name]: 0, [survivor.name]: 0 }, []]);
 });
 
-test("two without a witness: the one that is left takes over from nobody, and says why", async () => {
+test("the survivor of two instances without a witness does not promote itself, and reports why", async () => {
   const primary = await start({ net: 28, members: 2 });
   const { term } = await primary.status();
   const [survivor] = others(primary);
   if (!survivor) throw new Error("no survivor");
   await primary.end();
   const alone = /^hears no leader; asks who would elect it in term \d+ \(1 of 2 votes\)$/;
-  // Needed by its leader it waits four times as long before it stands.
+  // A member that its leader needs for quorum waits four times as long before it starts an election.
   const asks = async (): Promise<boolean> => alone.test((await survivor.status()).phase);
   await waitUntil("it asks around", asks);
   const acknowledged = writer?.acks.length;
@@ -93,7 +93,7 @@ test("two without a witness: the one that is left takes over from nobody, and sa
   expect([Object.values(lost), divergent]).toEqual([[0, 0], []]);
 });
 
-test("two of three are lost: nobody goes on alone but by a person's two steps; the two are rebuilt when they come back", async () => {
+test("quorum recovery needs a plan and a confirmation, and the lost members are rebuilt when they return", async () => {
   const primary = await start({ net: 15 });
   const [survivor, other] = others(primary);
   if (!survivor || !other) throw new Error("no replicas");
@@ -107,7 +107,7 @@ test("two of three are lost: nobody goes on alone but by a person's two steps; t
   const acknowledged = writer?.acks.length ?? 0;
 
   let planned: { status: number; body: string } = { status: 0, body: "" };
-  await waitUntil("the leader is missed", async () => {
+  await waitUntil("a recovery plan", async () => {
     planned = await recover({ step: "plan" });
     return planned.status === 200;
   });
@@ -119,7 +119,7 @@ test("two of three are lost: nobody goes on alone but by a person's two steps; t
   const done = await recover({ step: "execute", token: plan.token, acceptDataLoss: true });
   expect([done.status, JSON.parse(done.body) as Recovered]).toEqual([200, { clusterId: plan.clusterId }]);
 
-  await waitUntil("it leads alone", async () => (await survivor.status()).role === "primary");
+  await waitUntil("the survivor to become primary", async () => (await survivor.status()).role === "primary");
   const alone = await survivor.status();
   expect(alone).toMatchObject({ clusterId: plan.clusterId, formerClusterIds: [former] });
   expect(alone.term).toBeGreaterThan(term);
@@ -128,7 +128,7 @@ test("two of three are lost: nobody goes on alone but by a person's two steps; t
   expect(record).not.toContain(plan.token);
   expect((await cluster.events()).join("\n")).toContain("Recovered: ");
 
-  // The controller adopts the id; the others come back with what they held.
+  // The controller adopts the new cluster ID, and the other members return with their old data.
   const { clusterId } = plan;
   await cluster.putIntent({ clusterId, formerClusterIds: [former ?? ""] }, [survivor]);
   await Promise.all([primary.start(), other.start()]);

@@ -1,7 +1,7 @@
 /**
- * Alerts about members by their real cause: mysqlds, agents and the archive as they run in pods. First with
- * the rules as they are shipped, for what is planned and must wake nobody; then each alert without the time
- * that its cause has to last (causes.test.ts).
+ * Triggers member alerts through their real causes, with real mysqld, agent and archiver processes. The
+ * shipped rules must stay silent during planned maintenance. Each alert is then tested without its `for`
+ * duration. See also operatorAlerts.test.ts.
  */
 import { execFileSync } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -32,7 +32,7 @@ const SLOW_MS = 240_000;
 const SETUP_MS = 600_000;
 const DAY_MS = 86_400_000;
 const VOLUME_MB = 3_072;
-/** Of Prometheus, in seconds: twice as often as it is wise in earnest. */
+/** Twice as frequent as is advisable in production. */
 const LOOKS_S = 5;
 const SCOPE = { namespace: "retail", cluster: "shop" };
 
@@ -42,12 +42,12 @@ let pod: Pod;
 let pager: Pager;
 let prometheus: Prometheus;
 let backups: BackedUp;
-/** What runs, the newest last: all of it ends, however far the beginning came. */
+/** Cleanups run in reverse order, even if setup fails partway. */
 const ends: (() => unknown)[] = [];
-/** What each alert took, for the page (docs/monitoring.md). */
+/** Each alert's time to fire and to resolve, for docs/monitoring.md. */
 const table: string[] = [];
 
-/** Members, their exporter, and the archive; nothing wakes anybody yet. */
+/** Starts the members, their exporter and the archiver. */
 async function withMembers({ ownVolumes = false } = {}): Promise<void> {
   await begin();
   cluster = await Cluster.start({ net: 53, template: true, ...PATIENT, intentLimitMs: SLOW_MS });
@@ -66,7 +66,7 @@ async function withMembers({ ownVolumes = false } = {}): Promise<void> {
   ends.push(() => writer.stop());
 }
 
-/** Else each has the machine's disk, which others fill as well. */
+/** Gives the instance its own volume, because other processes also fill the machine's disk. */
 async function giveVolume(instance: Instance): Promise<void> {
   await instance.terminate();
   const volume = new Volume(instance, VOLUME_MB);
@@ -75,7 +75,6 @@ async function giveVolume(instance: Instance): Promise<void> {
   await cluster.settled({ limitMs: SLOW_MS });
 }
 
-/** Somebody who is woken. */
 async function begin(): Promise<void> {
   await installMonitoring();
   started = new Started(await mkdtemp(join(tmpdir(), "porpoise-causes-")));
@@ -92,7 +91,10 @@ async function look(at: readonly string[]): Promise<void> {
       ...{ job_name: one, honor_labels: true, static_configs: [{ targets: [one] }] },
     })),
   });
-  await waitUntil("all are asked", async () => (await prometheus.ask("up == 1")).length === at.length);
+  await waitUntil(
+    "all targets to be scraped",
+    async () => (await prometheus.ask("up == 1")).length === at.length,
+  );
 }
 
 async function end(): Promise<void> {
@@ -104,7 +106,7 @@ afterAll(() => {
 
 const RULES = [...clusterGroups(SCOPE), ...installationGroups()];
 
-/** Without the time that a cause has to last, and an hour as two minutes: nobody waits here for the next one. */
+/** The rules without `for` durations, and with the one-hour failover window shortened to two minutes. */
 const AT_ONCE: readonly RuleGroup[] = RULES.map(({ name, rules }) => ({
   name: `${name}-at-once`,
   rules: rules.map((rule) => {
@@ -114,7 +116,7 @@ const AT_ONCE: readonly RuleGroup[] = RULES.map(({ name, rules }) => ({
   }),
 }));
 
-/** Its members' certificate ends in so many days; mysqld takes it within seconds. */
+/** Issues a certificate that expires in `days`. mysqld loads it within seconds. */
 async function certificateFor(days: number): Promise<void> {
   const { authority, directory, hosts } = cluster;
   const pair = await issue(authority, {
@@ -136,7 +138,7 @@ async function aReplica(): Promise<Instance> {
 async function handOver(): Promise<void> {
   const primary = await cluster.settled({ limitMs: SLOW_MS });
   const { term } = await primary.status();
-  await waitUntil("the hand-over", async () => {
+  await waitUntil("the switchover", async () => {
     const { status } = await primary.ask("POST", "/v1/transfer", { reason: "a test" });
     return status === 200;
   });
@@ -144,14 +146,14 @@ async function handOver(): Promise<void> {
 }
 
 interface Cause {
-  /** @returns when the cause was there, if that took longer than a moment; ms since 1970 */
+  /** Injects the fault. If that is slow, returns when it took effect, in Unix milliseconds. */
   readonly begins: () => Promise<number | void>;
-  /** @returns when it was gone, likewise */
+  /** Removes the fault, and may likewise return the time. */
   readonly ends: () => Promise<unknown>;
   readonly limitMs?: number;
 }
 
-/** Each of these alerts fires by the cause, and clears when it is gone. */
+/** Asserts that each alert fires for the cause and resolves once it is removed. */
 async function play(names: readonly string[], { begins, ends, limitMs = 120_000 }: Cause): Promise<void> {
   for (const name of names) await pager.calms(name, limitMs);
   const from = Date.now();
@@ -169,11 +171,11 @@ async function play(names: readonly string[], { begins, ends, limitMs = 120_000 
   );
 }
 
-describe("with the rules as they are", () => {
+describe("the shipped alert rules", () => {
   beforeAll(() => withMembers(), SETUP_MS);
   afterAll(end, SETUP_MS);
 
-  test("a planned switchover, and a restart of each member in turn, wake nobody", async () => {
+  test("do not fire during a switchover or a rolling restart", async () => {
     await sleep(60_000);
     await handOver();
     const primary = await cluster.settled({ limitMs: SLOW_MS });
@@ -188,7 +190,7 @@ describe("with the rules as they are", () => {
   });
 });
 
-describe("what members tell, by its cause", () => {
+describe("member alerts", () => {
   beforeAll(async () => {
     await withMembers({ ownVolumes: true });
     await prometheus.follow(AT_ONCE);
@@ -196,7 +198,7 @@ describe("what members tell, by its cause", () => {
   }, SETUP_MS);
   afterAll(end, SETUP_MS);
 
-  test("a lock that somebody keeps", async () => {
+  test("PorpoiseLocksHoldUp fires for a long-held row lock", async () => {
     const primary = await cluster.settled({ limitMs: SLOW_MS });
     const [keeps, waits] = await Promise.all([1, 2].map(() => connectApp(primary.host, 10_000)));
     await keeps?.query("CREATE TABLE IF NOT EXISTS app.stock (id INT PRIMARY KEY, v INT)");
@@ -215,7 +217,7 @@ describe("what members tell, by its cause", () => {
     waits?.destroy();
   });
 
-  test("clients that take nearly all connections", async () => {
+  test("PorpoiseConnectionsNearlyUsedUp fires near the connection limit", async () => {
     const primary = await cluster.settled({ limitMs: SLOW_MS });
     const crowd: Connection[] = [];
     await play(["PorpoiseConnectionsNearlyUsedUp"], {
@@ -227,14 +229,14 @@ describe("what members tell, by its cause", () => {
     });
   });
 
-  test("a certificate that was not renewed", async () => {
+  test("PorpoiseCertificateEnds fires for a certificate that was not renewed", async () => {
     await play(["PorpoiseCertificateEnds"], {
       begins: () => certificateFor(3),
       ends: () => certificateFor(60),
     });
   });
 
-  test("a table on a replica that is locked", async () => {
+  test("PorpoiseReplicaBehind fires when a table lock blocks the applier", async () => {
     const replica = await aReplica();
     const reader = await connectApp(replica.host, 10_000);
     await play(["PorpoiseReplicaBehind"], {
@@ -244,7 +246,7 @@ describe("what members tell, by its cause", () => {
     reader.destroy();
   });
 
-  test("a table on a replica that is in the way of the primary's", async () => {
+  test("PorpoiseReplicationStopped fires when a conflicting table stops the applier", async () => {
     const primary = await cluster.settled({ limitMs: SLOW_MS });
     const replica = await aReplica();
     await play(["PorpoiseReplicationStopped"], {
@@ -257,7 +259,7 @@ describe("what members tell, by its cause", () => {
     });
   });
 
-  test("a volume that fills up", async () => {
+  test("PorpoiseVolumeFullSoon and PorpoiseVolumeNearlyFull fire as a volume fills", async () => {
     const data = join((await aReplica()).directory, "data");
     const fillTo = (part: number): void => {
       const [, size = "0", used = "0"] = /(\d+)\s+(\d+)\s*$/.exec(
@@ -272,12 +274,12 @@ describe("what members tell, by its cause", () => {
     });
   });
 
-  test("a member that was written to behind the primary's back", async () => {
+  test("PorpoiseDiverged fires for an errant transaction", async () => {
     const replica = await aReplica();
     await play(["PorpoiseDiverged"], {
       async begins() {
         await behindItsBack(replica, "INSERT INTO app.ids VALUES ('by hand')", { isLogged: true });
-        // It is found out when the member next has to follow.
+        // Divergence is detected when the member next starts replication.
         process.kill(await replica.agentPid(), "SIGKILL");
       },
       async ends() {
@@ -289,7 +291,7 @@ describe("what members tell, by its cause", () => {
     await cluster.settled({ limitMs: SLOW_MS });
   });
 
-  test("a member that is lost", async () => {
+  test("PorpoiseNoSpareVoter and PorpoiseMemberDown fire when a member is lost", async () => {
     const replica = await aReplica();
     await play(["PorpoiseNoSpareVoter", "PorpoiseMemberDown"], {
       begins: async () => replica.end(),
@@ -298,7 +300,7 @@ describe("what members tell, by its cause", () => {
     await cluster.settled({ limitMs: SLOW_MS });
   });
 
-  test("one change of the primary after the other", async () => {
+  test("PorpoiseManyFailovers fires after repeated primary changes", async () => {
     await play(["PorpoiseManyFailovers"], {
       async begins() {
         for (let turn = 0; turn < 6; turn += 1) await handOver();
@@ -309,7 +311,7 @@ describe("what members tell, by its cause", () => {
     });
   });
 
-  test("a majority that is lost for a minute and a half: an alert now, and one by what is left of the month's goal", async () => {
+  test("PorpoiseNobodyWrites and PorpoiseWritesMissTheirGoal fire for a 90-second quorum loss", async () => {
     const primary = await cluster.settled({ limitMs: SLOW_MS });
     const lost = replicasOf(primary);
     const since = Date.now();
@@ -330,7 +332,7 @@ describe("what members tell, by its cause", () => {
     table.push(`| PorpoiseWritesMissTheirGoal | ${seconds(woken - since)} | ${seconds(calm - from)} |`);
   });
 
-  test("binary logs that are gone before the archive has read them; a backup leads across", async () => {
+  test("PorpoiseArchiveGap fires when unarchived logs are purged and resolves after a backup", async () => {
     await backups.begin();
     await play(["PorpoiseArchiveGap"], {
       async begins() {
@@ -351,7 +353,7 @@ describe("what members tell, by its cause", () => {
     });
   });
 
-  test("an exporter that is gone", () =>
+  test("PorpoiseNoMetrics fires when the exporter is frozen", () =>
     play(["PorpoiseNoMetrics"], {
       begins: async () => void pod.program.kill("SIGSTOP"),
       ends: async () => void pod.program.kill("SIGCONT"),

@@ -1,4 +1,7 @@
-/** Voters come and go under load, verb by verb, on three real mysqlds: protocol.md, Membership. */
+/**
+ * Adds and removes voters under load, one action at a time, on three real mysqld processes (protocol.md,
+ * Membership).
+ */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Connection } from "mysql2/promise";
 import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
@@ -28,7 +31,7 @@ beforeAll(async () => {
   await a.run(1, { verb: "arm", k: 1 });
   await follow(b, true);
   await follow(c, false);
-  // Before the barrier, too: who was lost must not hold up the promotion.
+  // Exclusion also works before the barrier, because a lost member must not block promotion.
   await a.run(1, { verb: "exclude", member: "m-9.00000000", address: "127.0.9.99" });
   await a.run(1, { verb: "admit", member: "m-9.00000000", address: "127.0.9.99" });
   // A new leader admits the members that an earlier one excluded.
@@ -62,12 +65,12 @@ async function dumps(): Promise<string[]> {
   return list.filter((row) => /Dump/.test(String(row["Command"]))).map((row) => String(row["Host"]));
 }
 
-/** The connections by which a member receives from `a`. */
+/** Lists the dump threads on `a` that serve the member. */
 const threadsOf = async (member: Member): Promise<unknown[]> => a.sql(dumpThreads([await member.uuid()]));
 
 const LOG_TRANSACTIONS = 100;
 
-test("a replica begins a new binary log in time for those who may have to follow it; its primary does not", async () => {
+test("a replica rotates its binary log after enough transactions, and the primary does not", async () => {
   const logs = async (member: Member): Promise<number> => (await member.sql("SHOW BINARY LOGS")).length;
   const [ofA, ofB] = [await logs(a), await logs(b)];
   for (let n = 0; n < LOG_TRANSACTIONS; n++) await commit().done;
@@ -76,7 +79,7 @@ test("a replica begins a new binary log in time for those who may have to follow
 });
 
 let last = 0;
-/** A commit of the application; whether it was answered, and the answer. */
+/** Starts an application commit and tracks whether it has been acknowledged. */
 function commit(): { readonly answered: () => boolean; readonly done: Promise<unknown> } {
   let answered = false;
   last += 1;
@@ -84,15 +87,15 @@ function commit(): { readonly answered: () => boolean; readonly done: Promise<un
   return { answered: () => answered, done };
 }
 
-test("I6: only who was told to acknowledge does, and a re-follow changes it", async () => {
+test("I6: only replicas instructed to acknowledge are semi-sync clients", async () => {
   expect(await status("clients")).toBe("1");
   await follow(c, true);
-  await waitUntil("two that acknowledge", async () => (await status("clients")) === "2");
+  await waitUntil("two semi-sync clients", async () => (await status("clients")) === "2");
   await follow(c, false);
-  await waitUntil("one that acknowledges", async () => (await status("clients")) === "1");
+  await waitUntil("one semi-sync client", async () => (await status("clients")) === "1");
 });
 
-test("k rises and falls on an open primary; who waits is answered when enough have acknowledged", async () => {
+test("changing the required acknowledgement count blocks and releases commits on a writable primary", async () => {
   expect(await a.run(1, { verb: "setAcks", k: 2 })).toEqual({ type: "acksSet", term: 1, k: 2 });
   const waiting = commit();
   await waitUntil("the commit waits", async () => Number(await status("wait_sessions")) > 0);
@@ -102,11 +105,11 @@ test("k rises and falls on an open primary; who waits is answered when enough ha
   await waiting.done;
 });
 
-test("k = 0 turns semi-sync off without the monitor's taking it for a break; from 0 it is on again", async () => {
+test("requiring no acknowledgements disables semi-sync without a fault, and raising the count re-enables it", async () => {
   await a.run(1, { verb: "setAcks", k: 0 });
   await Promise.all([b, c].map((member) => member.run(1, { verb: "stopReceiver" })));
   await commit().done; // Nobody acknowledges.
-  await sleep(300); // Some looks of the monitor.
+  await sleep(300); // Lets the monitor poll several times.
   expect(await status("status")).toBe("OFF");
   await a.run(1, { verb: "setAcks", k: 1 });
   const waiting = commit();
@@ -116,22 +119,22 @@ test("k = 0 turns semi-sync off without the monitor's taking it for a break; fro
   await follow(c, false);
 });
 
-test("I6: an excluded member is cut and kept out, others are not; nothing of it is logged; admitted, it is back", async () => {
+test("I6: excluding a member disconnects and blocks only that member, is not replicated and can be undone", async () => {
   await follow(c, true);
   const before = await a.executed();
   const { host } = c;
   const gone = { type: "excluded", term: 1, member: c.id };
-  // By its name, as one does whom it told no address.
+  // Exclude by name, as for a member that has reported no address.
   expect(await a.run(1, { verb: "exclude", member: c.id, address: "" })).toEqual(gone);
   expect((await dumps()).filter((from) => from.startsWith(`${host}:`))).toEqual([]);
   const refused = async (): Promise<boolean> =>
     (await c.sql("SHOW REPLICA STATUS")).some((row) => Number(row["Last_IO_Errno"]) > 0);
   await waitUntil("the receiver is refused", refused);
   expect(await status("clients")).toBe("1");
-  await commit().done; // By b's acknowledgement.
+  await commit().done; // Acknowledged by b.
   expect(await a.sql(LOCKED)).toEqual([{ host }]);
   expect(await b.sql(LOCKED)).toEqual([]);
-  // The server's own transactions of this while: the commit and nudges, none for the account.
+  // The primary logged only the commit and its nudges, not the account change.
   const accounts = "SELECT COUNT(*) n FROM mysql.user WHERE user = 'porpoise_repl'";
   expect([before === "", (await b.sql(accounts))[0]]).toEqual([false, { n: 1 }]);
   await a.run(1, { verb: "admit", member: c.id, address: host });
@@ -141,29 +144,29 @@ test("I6: an excluded member is cut and kept out, others are not; nothing of it 
   expect(await a.sql(LOCKED)).toEqual([]);
 });
 
-test("a member whose host is gone has nothing to shut out", async () => {
+test("excluding a member whose host name no longer resolves locks no account", async () => {
   const gone = { type: "excluded", term: 1, member: "m-9.00000000" };
   expect(await a.run(1, { verb: "exclude", member: gone.member, address: "" })).toEqual(gone);
   const locked = "SELECT 1 FROM mysql.user WHERE account_locked = 'Y' AND user LIKE 'porpoise%'";
   expect(await a.sql(locked)).toEqual([]);
 });
 
-test("a member that told no address is shut out where it was heard: no name is looked up", async () => {
+test("a member that reported no address is excluded by its last observed address, without DNS", async () => {
   const member = "m-9.00000000";
   lab.heardAddresses.set(member, "127.0.9.97");
   await a.run(1, { verb: "exclude", member, address: "" });
   expect(await a.sql(LOCKED)).toEqual([{ host: "127.0.9.97" }]);
   await a.run(1, { verb: "admit", member, address: "" });
   expect(await a.sql(LOCKED)).toEqual([]);
-  lab.heardAddresses.set(b.id, "127.0.9.97"); // Its pod is gone, and another member's has the address.
+  lab.heardAddresses.set(b.id, "127.0.9.97"); // Another member's pod has taken over the address.
   onTestFinished(() => void lab.heardAddresses.clear());
   await a.run(1, { verb: "exclude", member, address: "127.0.9.97" });
   expect(await a.sql(LOCKED)).toEqual([]);
 });
 
-test("I6: a member whose instance is another member by now takes nothing from that one", async () => {
+test("I6: excluding a former member does not affect its replacement on the same instance", async () => {
   const former = "m-2.ffffffff";
-  lab.detours.set(former, { host: b.host, port: b.port }); // As its name leads there.
+  lab.detours.set(former, { host: b.host, port: b.port }); // The old member's host name resolves to b.
   lab.heardAddresses.set(b.id, b.host);
   onTestFinished(() => (lab.detours.clear(), lab.heardAddresses.clear()));
   const before = await dumps();
@@ -172,8 +175,8 @@ test("I6: a member whose instance is another member by now takes nothing from th
   expect(await dumps()).toEqual(before);
 });
 
-test("I6: behind a proxy, too, who is told to be excluded receives no more; others are not cut for it", async () => {
-  // A service mesh: whoever connects comes from one address.
+test("I6: behind a proxy, exclusion succeeds only once the member stops receiving, and spares the others", async () => {
+  // As in a service mesh, all connections come from one address.
   const wire = await Wire.open({ to: a, from: "127.0.9.60" });
   onTestFinished(() => wire.close());
   lab.detours.set(a.id, wire.address);
@@ -186,7 +189,7 @@ test("I6: behind a proxy, too, who is told to be excluded receives no more; othe
   const verb = { verb: "exclude", member: c.id, address: c.host } as const;
   const end = await a.tryRun(1, verb);
   const receiver = (await c.sql("SHOW REPLICA STATUS"))[0]?.["Replica_IO_Running"];
-  // It comes back each time, unless the cut makes it stop for good (error 13122).
+  // The receiver keeps reconnecting, unless the disconnect stops it permanently (error 13122).
   if (receiver !== "No") expect(end).toMatchObject({ type: "failed", reason: /receives on here/ });
   expect(await threadsOf(b)).toEqual(ofB);
   await c.run(1, { verb: "stopReceiver" });
@@ -196,7 +199,7 @@ test("I6: behind a proxy, too, who is told to be excluded receives no more; othe
   await follow(c, false);
 });
 
-test("a delayed learner receives at once and applies late; without its delay it is up to date", async () => {
+test("a delayed replica receives immediately, applies late and catches up when the delay is removed", async () => {
   const rows = async (): Promise<number> => Number((await c.sql("SELECT COUNT(*) n FROM app.t"))[0]?.["n"]);
   await waitUntil("c is up to date", async () => (await rows()) === last);
   c.mysql.setDelay(3_600_000);
@@ -207,7 +210,7 @@ test("a delayed learner receives at once and applies late; without its delay it 
     return Number(row?.["SQL_Delay"]) === 3_600 && String(row?.["SQL_Remaining_Delay"]) !== "null";
   });
   expect(await rows()).toBe(last - 1);
-  // I9 is not meant: it answers people. But no Service, and no donor.
+  // Unlike under I9, it accepts direct connections, but it is not in a Service and is not a donor.
   const from = c.events.length;
   const is = (event: Event): event is Observed => event.type === "observed";
   const { health } = await c.event("a look", is, { from });
@@ -225,7 +228,7 @@ async function applying(member: Member): Promise<string[]> {
 }
 
 test("a promotion does not wait for the rest of a transaction that will never come", async () => {
-  // The wire from the primary ends in the middle of a large transaction; then the primary dies.
+  // The connection stalls in the middle of a large transaction, then the primary crashes.
   const wire = await Wire.open({ to: a, from: b.host });
   onTestFinished(() => wire.close());
   lab.detours.set(a.id, wire.address);
@@ -236,22 +239,22 @@ test("a promotion does not wait for the rest of a transaction that will never co
   await app.query(
     "INSERT INTO app.big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20000) SELECT i, REPEAT('x', 300) FROM n",
   );
-  await waitUntil("b has all", async () => (await b.executed()) === (await a.executed()));
+  await waitUntil("b to catch up", async () => (await b.executed()) === (await a.executed()));
   const from = a.events.length;
   const pid = await a.pid();
   const relayed = async (): Promise<number> =>
     Number((await b.sql("SHOW REPLICA STATUS"))[0]?.["Relay_Log_Space"]);
   const before = await relayed();
-  wire.allow(3_000_000); // Of some 12 MB.
+  wire.allow(3_000_000); // The transaction is about 12 MB.
   const update = app.query("UPDATE app.big SET v = REPEAT('y', 300)").catch(() => undefined);
-  await waitUntil("a part of it has come", async () => (await relayed()) > before + 1_000_000);
+  await waitUntil("part of the transaction to arrive", async () => (await relayed()) > before + 1_000_000);
   process.kill(pid, "SIGKILL");
   await Promise.all([a.exited(from), update]);
   const stopped = await b.run(2, { verb: "stopReceiver" });
   if (stopped.type !== "receiverStopped") throw new Error("not stopped");
   const received = parseGtidSet(stopped.received);
   const isPart = (gtid: string): boolean => !containsGtid(received, parseGtidSet(gtid));
-  // Else this test tests nothing.
+  // The test is only meaningful if a worker has started the incomplete transaction.
   await waitUntil("a worker holds a part of it", async () => (await applying(b)).some(isPart));
   const started = performance.now();
   await b.run(2, { verb: "drain" });

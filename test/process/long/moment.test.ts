@@ -1,6 +1,6 @@
 /**
- * A restore to any moment by the program of its Job, on real mysqlds: what clients had committed until then
- * is there, by rows, and nothing else; what cannot be reached is refused before any data are moved.
+ * Tests the point-in-time recovery Job against real mysqld processes. Exactly the rows committed before the
+ * target must be restored, and an unreachable target must be rejected before any data is transferred.
  */
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
@@ -37,7 +37,7 @@ let directory = "";
 let program: Program;
 let shelf: Shelf;
 let [first, second]: PastServer[] = [];
-/** Of all that was committed, in order, with the statement's mark. */
+/** Every committed transaction, in order. */
 let past: readonly Logged[] = [];
 let accident = "";
 let wrongDelete = "";
@@ -49,8 +49,8 @@ const insert = (from: number, to: number): string[] =>
 const last = async (server: PastServer): Promise<string> => (await server.transactions()).at(-1)?.gtid ?? "";
 
 /**
- * Two leaders: the first writes the orders below 150, with a backup behind the first 50; the second those up
- * to 200, after a DELETE that was a mistake. At last it drops the table.
+ * Builds a history with two primaries. The first writes orders below 150 and is backed up after 50. The
+ * second writes those up to 200, runs a mistaken DELETE and finally drops the table.
  */
 beforeAll(async () => {
   await bundle();
@@ -90,7 +90,7 @@ beforeAll(async () => {
     "CREATE EVENT app.sweep ON SCHEDULE EVERY 1 SECOND DO DELETE FROM app.orders",
     ...insert(100, 150),
   );
-  // The second has all of it, as a replica that is promoted.
+  // The second server catches up like a replica that is about to be promoted.
   await first.sql("CREATE USER repl@'%' IDENTIFIED BY 'x'", "GRANT REPLICATION SLAVE ON *.* TO repl@'%'");
   let known = await archiveLogs(shelf, first, held, 20);
   second = await server("second", { server_id: "8" }).start();
@@ -139,10 +139,7 @@ async function run(
   return startJob(directory, "restore", restoreConfig({ directory, install: mysqlPackage() }, wanted)).ended;
 }
 
-/**
- * Restores, and opens what came of it as the first member does: with a binary log, and events if they were
- * on.
- */
+/** Restores the data and starts it as the first member would, with a binary log and any enabled events. */
 async function restored(asked: Asked): Promise<{
   readonly result: Extract<JobResult, { path: string }>;
   readonly server: PastServer;
@@ -166,7 +163,7 @@ const ids = async (server: PastServer): Promise<number[]> =>
 const range = (from: number, to: number): number[] =>
   Array.from({ length: to - from }, (_, each) => from + each);
 
-test("B2: before a DROP TABLE every row is back, written by two leaders; and what else was made", async () => {
+test("B2: restoring to before a DROP TABLE recovers all rows and objects written by two primaries", async () => {
   const { result, server } = await restored({ to: { beforeGtid: accident } });
   expect(await ids(server)).toEqual(range(10, 200));
   const before = past[past.findIndex(({ gtid }) => gtid === accident) - 1];
@@ -194,8 +191,8 @@ test("B2: before a DROP TABLE every row is back, written by two leaders; and wha
   await server.stop();
 });
 
-test("B3: between two commits of the same second; the answer may be asked for twice", async () => {
-  // Of the 61st and the 62nd order, with microseconds between them.
+test("B3: restores to a time between two commits in the same second, and a retry gives the same result", async () => {
+  // The commits of the 61st and 62nd orders are less than a second apart.
   const mark = past.findIndex(({ gtid }) => gtid.endsWith(":63"));
   const [one, next] = [past[mark], past[mark + 1]];
   const time = timeOf(one?.committed ?? 0);
@@ -207,7 +204,7 @@ test("B3: between two commits of the same second; the answer may be asked for tw
   expect(await run({ to: { time } }, false)).toMatchObject({ code: 0, result: { restoredTo: time } });
 });
 
-test("B4: a quiet hour after the last commit holds all that there is", async () => {
+test("B4: a target in the idle period after the last commit restores everything", async () => {
   const { server } = await restored({ to: { time: timeOf((past.at(-1)?.committed ?? 0) + HOUR / 2) } });
   expect(await server.sql("SHOW TABLES FROM app")).toEqual(
     ["hashed", "later", "old"].map((Tables_in_app) => ({ Tables_in_app })),
@@ -216,7 +213,7 @@ test("B4: a quiet hour after the last commit holds all that there is", async () 
   await server.stop();
 });
 
-test("without a DELETE that was a mistake: it counts as executed, and never will be", async () => {
+test("skipGtids omits a mistaken DELETE and marks it as executed", async () => {
   const { server } = await restored({ to: { beforeGtid: accident }, skipGtids: wrongDelete });
   expect(await ids(server)).toEqual(range(0, 200));
   expect(formatGtidSet(await server.executed())).toContain(wrongDelete.slice(0, 36));
@@ -224,7 +221,7 @@ test("without a DELETE that was a mistake: it counts as executed, and never will
   await server.stop();
 });
 
-test("however many batches it takes, each in the place of the one before", async () => {
+test("replays the archive in many batches and leaves no relay logs", async () => {
   const { store, key } = shelf;
   const { signal } = program;
   const config = {
@@ -253,7 +250,7 @@ test("however many batches it takes, each in the place of the one before", async
   await server.stop();
 });
 
-test("what MySQL cannot apply is told in its words, with the transaction", async () => {
+test("a replay failure reports MySQL's error and the transaction", async () => {
   // An order that was never written cannot be changed.
   const written = past.find(({ gtid }) => gtid.endsWith(":63"))?.gtid ?? "";
   await refused(
@@ -262,7 +259,7 @@ test("what MySQL cannot apply is told in its words, with the transaction", async
   );
 });
 
-test("B1: a missing piece, a broken one, a wrong key: named, and nothing is left on the volume", async () => {
+test("B1: reports a missing or corrupt segment, a late target and a wrong key, leaving the volume empty", async () => {
   const piece = join(directory, "store", CLUSTER, "log/0000000003.json");
   renameSync(piece, `${piece}.away`);
   await refused({ to: { beforeGtid: accident } }, /it lacks 20 transactions .* Piece 3 is not in the store/);

@@ -1,7 +1,6 @@
 /**
- * A cluster of three that begins with a moment after the only backup of another one, archived by the program
- * that does it, under writers. Every row that was acknowledged until then is there; the other members copy
- * them, and go on as a whole.
+ * Bootstraps a three-instance cluster from a point in time after another cluster's only backup, archived
+ * under write load. It must contain every row acknowledged before the target and become healthy.
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -43,7 +42,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-test("a moment after the backup", async () => {
+test("bootstraps a healthy cluster from a point in time after the backup", async () => {
   const writers = [1, 2].map((each) => new Writer(cluster, `w${each}`, 200));
   const acknowledged = (): string[] => writers.flatMap(({ acks }) => acks.map(({ id }) => id));
   const more = (count: number): Promise<void> => {

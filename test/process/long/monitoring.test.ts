@@ -1,4 +1,4 @@
-/** spec.monitoring on real members: mysqld_exporter as Debian has it, and our program beside it. */
+/** Tests `spec.monitoring` with real members, Debian's mysqld_exporter and the metrics sidecar. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -30,7 +30,7 @@ import { AdmissionMetrics } from "../../../webhooks/metrics";
 
 const DASHBOARDS = { fleet: FLEET, cluster: CLUSTER, mysql: MYSQL, controller: CONTROLLER_DASHBOARD };
 
-/** With PICTURES=1 (`make dashboards`) those of docs/monitoring.md are taken anew, of two minutes. */
+/** PICTURES=1 (`make dashboards`) regenerates the images in docs/monitoring.md from two minutes of data. */
 const [PICTURES, PICTURE_MS] = process.env["PICTURES"] ? [FIGURES, 120_000] : [OUT, 0];
 
 const QUERIES = `
@@ -45,7 +45,7 @@ too_long:
   metrics: [{ pairs: { usage: GAUGE } }]
 `;
 
-/** On a machine with other work. */
+/** Long enough for a busy machine. */
 const SLOW_MS = 240_000;
 
 let cluster: Cluster;
@@ -88,7 +88,7 @@ function samplesIn(text: string): readonly Sample[] {
   }));
 }
 
-test("one address has every member's metrics, with cluster, instance and role", async () => {
+test("one endpoint serves every member's metrics with cluster, instance and role labels", async () => {
   const samples = samplesIn(await pod.metrics());
   const up = samples.filter(({ name }) => name === "mysql_up");
   expect(up.map(({ labels }) => labels["instance"]).sort()).toEqual(["shop-0", "shop-1", "shop-2"]);
@@ -99,7 +99,7 @@ test("one address has every member's metrics, with cluster, instance and role", 
 });
 
 test.each(Object.entries(EXPECTED))(
-  "%s: every metric that dashboards ask for has a value",
+  "%s: every metric that the dashboards query has a value",
   async (_, names) => {
     const samples = samplesIn(await pod.metrics());
     const missing = names.filter(
@@ -110,7 +110,7 @@ test.each(Object.entries(EXPECTED))(
   },
 );
 
-test("replication has the names of old dashboards and of new ones", async () => {
+test("replication metrics have both their legacy and current names", async () => {
   const samples = samplesIn(await pod.metrics()).filter(({ labels }) => labels["role"] === "replica");
   const missing = EXPECTED_OF_REPLICAS.filter(
     (name) => samples.filter((one) => one.name === name && Number.isFinite(one.value)).length !== 2,
@@ -118,7 +118,7 @@ test("replication has the names of old dashboards and of new ones", async () => 
   expect(missing).toEqual([]);
 });
 
-test("own queries ask a replica once; one that takes too long fails alone", async () => {
+test("custom queries run once on a replica, and a timeout fails only the slow query", async () => {
   await primary.sql("CREATE TABLE IF NOT EXISTS app.orders (id INT PRIMARY KEY, status VARCHAR(9))");
   await primary.sql("REPLACE INTO app.orders VALUES (1, 'new'), (2, 'new'), (3, 'sent')");
   await primary.sql(`GRANT SELECT ON app.* TO '${LOGIN.username}'@'%'`);
@@ -136,7 +136,7 @@ test("own queries ask a replica once; one that takes too long fails alone", asyn
   ]);
 });
 
-test("another password comes into force by itself, and the exporter runs on", async () => {
+test("the exporter picks up a changed password without interruption", async () => {
   await primary.sql(`ALTER USER '${LOGIN.username}'@'%' IDENTIFIED BY 'another' RETAIN CURRENT PASSWORD`);
   await writeLogin(join(pod.folder, "account"), { ...LOGIN, password: "another" });
   await pod.metrics();
@@ -145,7 +145,7 @@ test("another password comes into force by itself, and the exporter runs on", as
   expect(up.map(({ value }) => value)).toEqual([1, 1, 1]);
 });
 
-test("after a failover no panel of any dashboard is empty, and nobody is woken for nothing", async () => {
+test("after a failover, no dashboard panel is empty and no alert is firing", async () => {
   const admission = new AdmissionMetrics(() => Date.now() / 1_000 + 5_000_000);
   const backups = await BackedUp.start(cluster, [admission.registry]);
   const reviews = backups.review((server) => admission.follow(server));
@@ -160,7 +160,7 @@ test("after a failover no panel of any dashboard is empty, and nobody is woken f
       { job_name: "porpoise", ...target(backups.address, { pod: "pepr-porpoise-watcher" }) },
     ];
     const prometheus = await startPrometheus(started, { port: 29_190, scrapes, intervalSeconds: 10 });
-    await waitUntil("both are asked", async () => (await prometheus.ask("up == 1")).length === 2);
+    await waitUntil("both targets to be scraped", async () => (await prometheus.ask("up == 1")).length === 2);
     const fromMs = Date.now();
     await sleep(PICTURE_MS / 2);
     primary = await cluster.settled({ limitMs: SLOW_MS });
