@@ -181,7 +181,7 @@ test("promotes a standby that has purged its agents' local transactions", async 
       parseGtidSet(`${before},${await executed(await sites.leader("a"))}`),
       parseGtidSet(await executed(await sites.leader("b"))),
     );
-  await waitUntil("b has written for itself", own);
+  await waitUntil("a local transaction on site b", own);
   await purgeLogs("b");
   await sites.moveTo("b");
   await run("b", ["INSERT INTO ids VALUES ('after the purge')"]);

@@ -79,7 +79,7 @@ test("the survivor of two instances without a witness does not promote itself, a
   const alone = /^hears no leader; asks who would elect it in term \d+ \(1 of 2 votes\)$/;
   // A member that its leader needs for quorum waits four times as long before it starts an election.
   const asks = async (): Promise<boolean> => alone.test((await survivor.status()).phase);
-  await waitUntil("it asks around", asks);
+  await waitUntil("the survivor to request votes", asks);
   const acknowledged = writer?.acks.length;
   await sleep(5_000);
   expect(await survivor.status()).toMatchObject({ term });
@@ -141,5 +141,7 @@ test("quorum recovery needs a plan and a confirmation, and the lost members are 
   const { lost, divergent } = await verdict(cluster, leader, [writer]);
   expect([Object.values(lost), divergent]).toEqual([[0, 0, 0], []]);
   const [row] = await leader.sql("SELECT COUNT(*) n FROM app.ids WHERE id LIKE 'majority-%'");
-  console.log(`${acknowledged} acknowledged before, ${String(row?.["n"])} of them or more kept`);
+  console.log(
+    `${acknowledged} rows acknowledged before the quorum loss, ${String(row?.["n"])} rows after recovery`,
+  );
 });

@@ -213,7 +213,7 @@ test("a delayed replica receives immediately, applies late and catches up when t
   // Unlike under I9, it accepts direct connections, but it is not in a Service and is not a donor.
   const from = c.events.length;
   const is = (event: Event): event is Observed => event.type === "observed";
-  const { health } = await c.event("a look", is, { from });
+  const { health } = await c.event("a health observation", is, { from });
   expect(health.serving).toBe(false);
   c.mysql.setDelay(0);
   await waitUntil("c has applied it", async () => (await rows()) === last);
