@@ -1,4 +1,3 @@
-/** What is published of the real faults: a line an incident, and their sum. */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -31,13 +30,13 @@ const bad = {
   wrong: ["2 acknowledged ids, gone"],
 };
 
-test("a line says what repeats it and what it came to", () => {
+test("a fault ledger line records how to reproduce the incident and its result", () => {
   expect(lineOf(entryOf(incident, of))).toBe(
     '"N=2 SEED=1 MEMBERS=3,5",7,abc,2+witness,1,mysqld-sigkill@leader under ddl,1,300,2000,0,40,\n',
   );
 });
 
-test("runs add up; single faults have a row, whatever went on beside", () => {
+test("the fault ledger sums runs, with one row per single fault regardless of load", () => {
   const directory = mkdtempSync(join(tmpdir(), "ledger-"));
   try {
     publish([entryOf(incident, of)], directory);

@@ -1,7 +1,7 @@
 /**
- * What the published faults came to: docs/figures/faults.csv has a line for each incident of every run with
- * LEDGER=1, docs/figures/faults.json what they add up to. A run that is stopped keeps what it had done. Pure
- * but for `publish`.
+ * The published results of fault injection. docs/figures/faults.csv has a line for each incident of every run
+ * with LEDGER=1, and docs/figures/faults.json has the totals. An interrupted run keeps its completed
+ * incidents. Pure except for `appendToFaultLedger`.
  */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,22 +10,21 @@ import type { Incident } from "./incident";
 import type { IncidentPlan } from "./plan";
 import { nameOf, rowsOf, type Outcome } from "./report";
 
-/** One incident as it is published. */
 export interface Entry extends Outcome {
-  /** What repeats it: the variables of `make faults`, and its number in that run. */
+  /** The `make faults` variables that reproduce the run. `n` is the incident's number in that run. */
   readonly run: string;
   readonly n: number;
   readonly commit: string;
-  /** Of whom the cluster is made: 3, or 2+witness. */
+  /** The cluster's shape, such as "3" or "2+witness". */
   readonly cluster: string;
-  /** Faults in it: 1 or 2. */
+  /** The number of faults: 1 or 2. */
   readonly faults: number;
-  /** Whether a second fault met the moment it waited for. */
+  /** False if the second fault's trigger did not occur in time. */
   readonly met: boolean;
   readonly falseFailover: boolean;
-  /** Of the clients' histories, checked. */
+  /** The number of client operations checked for linearizability. */
   readonly operations: number;
-  /** Empty = every verdict was good. */
+  /** The failed checks. Empty if the incident passed. */
   readonly wrong: string;
 }
 
@@ -53,7 +52,7 @@ export function entryOf({ plan, met, outageMs, backMs, falseFailover, history, w
   };
 }
 
-/** One that came to no verdict: it counts among those that were not good. */
+/** Builds the entry for an incident that could not be verified, which counts as failed. */
 export function unfinishedOf(plan: IncidentPlan, of: Of, reason: string): Entry {
   const nothing = {
     outageMs: undefined,
@@ -65,12 +64,12 @@ export function unfinishedOf(plan: IncidentPlan, of: Of, reason: string): Entry 
 }
 
 const plain = (text: string): string => text.replaceAll(/[",\n]/g, " ");
-/** As it is typed: `MEMBERS=3,5`. */
+/** Preserves the commas in values such as `MEMBERS=3,5`. */
 const quoted = (text: string): string => (text.includes(",") ? `"${text}"` : text);
 const cellsOf = (line: string): string[] =>
   [...line.matchAll(/(?:^|,)(?:"([^"]*)"|([^,]*))/g)].map(([, inQuotes, bare = ""]) => inQuotes ?? bare);
 
-/** A line of the file, with its end. */
+/** Returns a CSV line, including its newline. */
 export function lineOf(entry: Entry): string {
   const { run, n, commit, cluster, faults, name, met, outageMs, backMs, falseFailover } = entry;
   const what = [quoted(run), n, commit, cluster, faults, plain(name), Number(met)];
@@ -83,7 +82,7 @@ export function lineOf(entry: Entry): string {
   return `${[...what, ...came, plain(entry.wrong)].join(",")}\n`;
 }
 
-/** @throws Error for a line that is none. */
+/** @throws Error if the header or a line is malformed. */
 export function parseLedger(text: string): Entry[] {
   const [head, ...lines] = text.trim().split("\n");
   if (head !== HEAD) throw new Error(`not the heads of a ledger of faults: ${head}`);
@@ -109,7 +108,7 @@ export interface Total {
   readonly incidents: number;
   readonly faults: number;
   readonly operations: number;
-  /** Incidents with a verdict that was not good. */
+  /** The number of failed incidents. */
   readonly bad: number;
   readonly falseFailovers: number;
   readonly rows: readonly Row[];
@@ -130,7 +129,7 @@ export function totalOf(entries: readonly Entry[], onMachine: string): Total {
   };
 }
 
-/** Adds them to the two files. `directory`: where these are. */
+/** Appends the entries to faults.csv in `directory`, and rewrites faults.json. */
 export function publish(entries: readonly Entry[], directory = FIGURES): Total {
   const path = join(directory, "faults.csv");
   if (!existsSync(path)) writeFileSync(path, `${HEAD}\n`);

@@ -1,29 +1,28 @@
 /**
- * What else goes on while a fault strikes. Each begins before it and is looked at when the cluster is whole
- * again.
+ * Additional workloads that run during a fault. Each starts before the fault and is verified after recovery.
  */
 import type { Connection } from "mysql2/promise";
 import { countGtid, parseGtidSet } from "../../api/mysql/gtid";
 import { waitUntil } from "./command";
 import { sleep } from "../../testkit/waits";
 
-/** Nothing has struck yet: who is slow to answer is only short of CPU. */
+/** No fault has been injected yet, so a slow server is only short of CPU. */
 const CONNECT_MS = 5_000;
-/** Transactions that each replica has received and not applied. */
+/** The number of transactions that each replica must have received but not applied. */
 const BACKLOG = 1_000;
 
 /** A mysqld, wherever it runs. */
 export interface Server {
-  /** As the application, which speaks TLS unless `tls` is false. */
+  /** Connects as the application, with TLS unless `tls` is false. */
   connect(timeoutMs: number, tls?: boolean): Promise<Connection>;
-  /** As one who may do all. */
+  /** Runs a statement with all privileges. */
   sql(statement: string): Promise<readonly Readonly<Record<string, unknown>>[]>;
 }
 
 export interface Setting {
   readonly leader: Server;
   readonly replicas: readonly Server[];
-  /** One that clients write to all the time. */
+  /** A table to which clients write continuously. */
   readonly table: string;
   readonly incident: number;
   readonly largeMegabytes: number;
@@ -31,13 +30,11 @@ export interface Setting {
 }
 
 export interface Load {
-  /**
-   * The first fault's delay is multiplied by this: what takes long is to be struck anywhere in it. Default 1.
-   */
+  /** Multiplies the first fault's delay, so that it can occur at any point of a long load. Defaults to 1. */
   readonly spread?: number;
-  /** Ends it. Called when the faults are undone, before the cluster is waited for. */
+  /** Stops the load. Called after the faults are undone and before waiting for recovery. */
   release(): Promise<void>;
-  /** On the final primary, before the verdict: what is wrong. Leaves nothing behind. */
+  /** Verifies the load's effects on the final primary, cleans up and returns the failed checks. */
   inspect(primary: Server): Promise<string[]>;
 }
 
@@ -46,12 +43,12 @@ export const LOAD_TABLES = [
   "CREATE TABLE IF NOT EXISTS app.altered (id INT PRIMARY KEY, v VARCHAR(200))",
 ];
 
-/** How a finding of `inspect` ends that is one transaction lost as a whole. */
+/** The suffix of an `inspect` failure that represents exactly one lost transaction. */
 export const GONE = "was acknowledged, and is not there";
 
 const QUIET: Load = { release: () => Promise.resolve(), inspect: () => Promise.resolve([]) };
 
-/** What became of a statement: "ok" once the server said so. */
+/** The server's response to a statement so far. */
 interface Outcome {
   told: "ok" | "error" | "nothing";
 }
@@ -70,7 +67,7 @@ async function count(primary: Server, incident: number): Promise<number> {
   return Number(rows[0]?.["n"]);
 }
 
-/** A reader of each replica holds a lock that its applier needs: what is received is not applied. */
+/** Builds up an apply backlog by locking a table that each replica's applier needs. */
 async function backlog({ leader, replicas, table }: Setting): Promise<Load> {
   if (replicas.length === 0) return QUIET;
   const readers = await Promise.all(
@@ -96,7 +93,7 @@ async function executedOn(server: Server): Promise<number> {
   return countGtid(parseGtidSet(String(row?.["executed"]).replace(/\s/g, "")));
 }
 
-/** Written, not committed, idle. Its commit comes after the fault: OK means that the row is there. */
+/** Leaves a transaction open and commits it after the fault. If the commit succeeds, the row must exist. */
 async function longTransaction({ leader, incident }: Setting): Promise<Load> {
   const session = await leader.connect(CONNECT_MS);
   await session.query("START TRANSACTION");
@@ -116,7 +113,7 @@ async function longTransaction({ leader, incident }: Setting): Promise<Load> {
   };
 }
 
-/** One transaction of many megabytes, on its way when the fault strikes. All of it or nothing. */
+/** Runs a transaction of many megabytes during the fault. It must be applied completely or not at all. */
 async function largeTransaction({ leader, incident, largeMegabytes }: Setting): Promise<Load> {
   const session = await leader.connect(CONNECT_MS);
   await session.query(`SET SESSION cte_max_recursion_depth = ${largeMegabytes + 10}`);
@@ -139,7 +136,7 @@ async function largeTransaction({ leader, incident, largeMegabytes }: Setting): 
   };
 }
 
-/** A table that is altered again and again, by copy. */
+/** Repeatedly alters a table with ALGORITHM=COPY. */
 async function ddl({ leader, incident }: Setting): Promise<Load> {
   const session = await leader.connect(CONNECT_MS);
   await session.query({ sql: "REPLACE INTO app.altered VALUES (1, ?)", values: [`of ${incident}`] });
@@ -155,13 +152,15 @@ async function ddl({ leader, incident }: Setting): Promise<Load> {
     ...QUIET,
     async release() {
       running = false;
-      await Promise.race([loop, sleep(3_000)]); // A statement whose session is destroyed may never come back.
+      await Promise.race([loop, sleep(3_000)]); // A statement whose session is destroyed may never return.
       session.destroy();
     },
   };
 }
 
-/** Prepared and acknowledged, then left alone: it outlives its server and can be committed on the next. */
+/**
+ * Prepares an XA transaction. Once acknowledged, it must survive a failover and commit on the new primary.
+ */
 async function xa({ leader, incident }: Setting): Promise<Load> {
   const id = `xa-${incident}`;
   const session = await leader.connect(CONNECT_MS);
@@ -189,7 +188,7 @@ async function finishXa(
 ): Promise<string[]> {
   const found = (await primary.sql("XA RECOVER")).some((row) => row["data"] === id);
   if (!found) {
-    // Where the primary was lost after its commit, an inspection before this one has done it.
+    // An earlier inspection may have committed it before the primary changed.
     const isGone = acknowledged && (await count(primary, incident)) === 0;
     return isGone ? [`the prepared ${id} ${GONE}`] : [];
   }
@@ -197,9 +196,9 @@ async function finishXa(
   return (await count(primary, incident)) === 1 ? [] : [`the row of ${id} is not there after its commit`];
 }
 
-/** Clients that hold a connection and say nothing. */
+/** Holds idle connections open. */
 async function idleConnections({ leader, idleConnections: wanted }: Setting): Promise<Load> {
-  // The first over TLS: from then on the server knows the password's hash and asks no key of the others.
+  // Connect with TLS first. The server then caches the password hash, so later logins need no RSA key.
   const held: Connection[] = [await leader.connect(CONNECT_MS)];
   while (held.length < wanted) {
     const batch = Array.from({ length: Math.min(25, wanted - held.length) }, () =>

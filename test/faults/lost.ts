@@ -1,15 +1,15 @@
-/** What a cluster with `topology: async` may lose: no more than its events name. */
+/** A cluster with `topology: async` may lose commits, but no more than its events report. */
 import { countGtid, parseGtidSet } from "../../api/mysql/gtid";
 import type { Cluster } from "./cluster";
 import type { Acknowledged, DataCopy } from "./verdict";
 
 export interface Losses {
-  /** What is still to be judged. */
+  /** The surviving IDs, which must still be verified. */
   readonly rest: readonly Acknowledged[];
   readonly lost: number;
 }
 
-/** Takes out what the primary, whose copy is the first, does not have. Pure. */
+/** Removes the IDs that are missing on the primary, whose snapshot comes first. Pure. */
 export function withoutLost([primary]: readonly DataCopy[], acknowledged: readonly Acknowledged[]): Losses {
   const rest = acknowledged.map(({ incident, writer, seqs }) => ({
     ...{ incident, writer },
@@ -20,7 +20,7 @@ export function withoutLost([primary]: readonly DataCopy[], acknowledged: readon
   return { rest, lost: count(acknowledged) - count(rest) };
 }
 
-/** Transactions that events have named as discarded so far. */
+/** Counts the transactions that events have reported as discarded so far. */
 export const named = (cluster: Cluster): number =>
   cluster
     .events()

@@ -1,9 +1,8 @@
 /**
  * `make faults N=… SEED=… [MEMBERS=1|2|3|5|2+witness] [FAULT=…] [TOPOLOGY=async|group|writers]
- * [DURABILITY=disk]`: real agents and mysqlds, real faults. Prints one line an incident, a table by fault at
- * the end, and writes out/faults.json. The first incident with a bad verdict ends the run; what is needed to
- * understand it is then in out/faults-failure/. With the argument `ci`, or `ci group`: the faults that
- * `make test` runs.
+ * [DURABILITY=disk]`: injects faults into real agents and mysqlds. Prints a line per incident and a table by
+ * fault, and writes out/faults.json. The first failed incident stops the run and saves diagnostics in
+ * out/faults-failure/. The arguments `ci` and `ci group` select the faults that `make test` runs.
  */
 import { join } from "node:path";
 import { choice, setting } from "../../testkit/command/setting";
@@ -24,7 +23,7 @@ import { isOfGroup, TOPOLOGIES } from "./topologies";
 import type { Disk } from "./member";
 
 const ROOT = join(__dirname, "..", "..");
-/** The checkout whose agents are tested; default this one. */
+/** The checkout whose agents are tested. Defaults to this checkout. */
 const SOURCE = process.env["SOURCE"] || ROOT;
 
 async function main(): Promise<void> {
@@ -34,7 +33,7 @@ async function main(): Promise<void> {
   const isGroup = isOfGroup(topology);
   const runs = isCi ? ciRuns({ isGroup }) : readRuns(process.env);
   if (directory === undefined) {
-    // The checker needs the network of the machine.
+    // Building the checker needs the host's network.
     await buildChecker();
     await installMysqlPackage();
     process.exitCode = await runInside([
@@ -62,16 +61,18 @@ async function main(): Promise<void> {
   };
   await bundle(directory);
   const good = await runAll(shared, runs, await buildChecker());
-  // The namespaces end with this process, and with them all that still runs there.
+  // Exiting destroys the namespaces and every process in them.
   process.exit(good ? 0 : 1);
 }
 
-/** As images/bundle.ts makes them, into the run's own directory: others build in dist/ at the same time. */
+/**
+ * Builds the bundles like images/bundle.ts, but in the run's directory, because other builds may use dist/.
+ */
 async function bundle(directory: string): Promise<void> {
   const entries = { agent: "agent/main.ts", supervisor: "agent/supervisor/main.ts" };
   for (const [name, source] of Object.entries(entries))
     await bundleOne(SOURCE, source, join(directory, `${name}.js`));
-  await compileHolder(SOURCE, directory); // For a release that has it as a file.
+  await compileHolder(SOURCE, directory); // Some releases ship this as a separate file.
 }
 
 main().catch((cause: unknown) => {

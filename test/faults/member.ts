@@ -1,7 +1,4 @@
-/**
- * A pod without Kubernetes: its network, its disk and its processes. The harness takes the place of the
- * kubelet.
- */
+/** Emulates a pod's network, disk and processes without Kubernetes. The harness acts as the kubelet. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import {
@@ -36,16 +33,16 @@ export interface MemberOptions {
   readonly name: string;
   readonly witness: boolean;
   readonly cable: Cable;
-  /** Of this member: data (a file system of its own), run, log. */
+  /** Contains the member's data (a separate file system), run directory and log. */
   readonly directory: string;
   readonly shimLibrary: string;
   readonly dataMegabytes: number;
-  /** What the data volume is made of: memory, or a file of this machine's disk. */
+  /** Whether the data volume is backed by memory or by a file on the host's disk. */
   readonly disk: Disk;
-  /** Node.js of the image, and the bundle of PID 1. */
+  /** The image's Node.js binary and the supervisor bundle. */
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** Called when PID 1 ended though nobody asked for it. */
+  /** Called when PID 1 exits without a request from the harness. */
   readonly onUnexpectedEnd: (how: string) => void;
 }
 
@@ -64,7 +61,7 @@ export class Member {
   readonly run: string;
   readonly log: string;
   readonly shim: Shim;
-  /** File of the id that the kernel shows; the machine's own as long as there is none. */
+  /** The file that overrides the kernel's boot ID. Until it exists, the member sees the host's ID. */
   private readonly bootId: string;
   private wrapper: ChildProcess | undefined;
   private frozen: number[] = [];
@@ -82,7 +79,7 @@ export class Member {
     this.shim = new Shim(options.shimLibrary, join(options.directory, "shim"));
   }
 
-  /** Makes the disk: a full one is full, and says ENOSPC itself. */
+  /** Creates the member with its own file system, which returns a real ENOSPC when full. */
   static async create(options: MemberOptions): Promise<Member> {
     const member = new Member(options);
     const size = `${options.dataMegabytes}M`;
@@ -102,7 +99,7 @@ export class Member {
     return this.cable.ip;
   }
 
-  /** Starts PID 1, in namespaces of its own as in a container: the others end with it. */
+  /** Starts PID 1 in new namespaces. As in a container, the other processes exit with it. */
   start(): void {
     const { options } = this;
     const out = openSync(this.log, "a");
@@ -123,7 +120,7 @@ export class Member {
     });
   }
 
-  /** Its next start is on a kernel that has started anew: what was not flushed is lost. */
+  /** Changes the boot ID, so that the member treats unflushed data as lost at its next start. */
   reboot(): void {
     writeFileSync(this.bootId, `${randomUUID()}\n`);
   }
@@ -137,28 +134,24 @@ export class Member {
     return this.wrapper !== undefined;
   }
 
-  /** PIDs as this harness sees them, PID 1 first; empty when the pod does not run. */
+  /** Returns the pod's PIDs in the harness's namespace, PID 1 first, or none if the pod is not running. */
   pids(): number[] {
     const wrapper = this.wrapper?.pid;
     return wrapper === undefined ? [] : childrenOf(wrapper).flatMap((pid) => [pid, ...descendants(pid)]);
   }
 
-  /** The process of that kind; undefined when there is none. */
   pid(kind: ProcessKind): number | undefined {
     return this.pids().find((pid) => wordsOf(pid).some((word) => word.endsWith(ENDING[kind])));
   }
 
-  /**
-   * Sends the signal; false when there is no such process. The harness starts again a pod whose PID 1 is
-   * meant.
-   */
+  /** Returns false if the process does not exist. A caller that terminates PID 1 must restart the pod. */
   signal(kind: ProcessKind, signal: NodeJS.Signals): boolean {
     const pid = this.pid(kind);
     if (kind === "supervisor" && (signal === "SIGKILL" || signal === "SIGTERM")) this.ending = true;
     return pid !== undefined && send(pid, signal);
   }
 
-  /** Stops every process of the pod. */
+  /** Suspends every process of the pod. */
   freeze(): void {
     this.frozen = this.pids();
     for (const pid of this.frozen) send(pid, "SIGSTOP");
@@ -169,7 +162,7 @@ export class Member {
     this.frozen = [];
   }
 
-  /** Kills the pod: PID 1, and the kernel all the rest. Resolves when it is gone. */
+  /** Kills PID 1, and with it the pod's other processes. Resolves when the pod has exited. */
   async kill(): Promise<void> {
     if (!this.runs) return;
     this.signal("supervisor", "SIGKILL");
@@ -180,7 +173,7 @@ export class Member {
     await waitUntil(`the end of ${this.name}`, () => !this.runs, { limitMs, everyMs: 10 });
   }
 
-  /** The agent's status. @throws when it does not answer in time. */
+  /** Returns the agent's status. Throws if the agent does not respond in time. */
   async status(timeoutMs = 700): Promise<MemberStatus> {
     const { status, body } = await get(this.host, "/status", timeoutMs);
     if (status !== 200) throw new Error(`${this.name} answered ${status}`);
@@ -192,7 +185,7 @@ export class Member {
     return (await get(this.host, "/primary", timeoutMs)).status === 200;
   }
 
-  /** As the agent's own account, over the socket: works whatever the state of the server. */
+  /** Runs a statement over the socket with the agent's account, which works in any server state. */
   async sql(statement: string, timeoutMs = 60_000): Promise<Row[]> {
     const { username: user, password } = ACCOUNTS.system;
     const socketPath = join(this.run, "mysqld.sock");
@@ -206,7 +199,7 @@ export class Member {
     }
   }
 
-  /** As the application, over TCP and TLS. */
+  /** Connects as the application over TCP, with TLS by default. */
   async connect(connectTimeout = 500, tls = true): Promise<Connection> {
     const { username: user, password, database } = ACCOUNTS.app;
     const where = { host: this.host, port: MYSQL_PORT, connectTimeout };
@@ -217,8 +210,7 @@ export class Member {
   }
 
   /**
-   * Shrinks the data volume (memory; a disk is filled) to what is used and `leaveBytes`: a larger write gets
-   * ENOSPC.
+   * Leaves only `leaveBytes` free, by shrinking a tmpfs volume or filling a disk. Larger writes get ENOSPC.
    */
   async fillVolume(leaveBytes: number): Promise<void> {
     if (this.options.disk === "loop") return this.allocate(leaveBytes);
@@ -228,7 +220,7 @@ export class Member {
       try {
         return await this.resize(`${Math.ceil((used + leaveBytes * tries) / 1024)}k`);
       } catch (cause) {
-        if (tries === 5) throw cause; // Else more was written meanwhile.
+        if (tries === 5) throw cause; // Otherwise retry, because more data was written in the meantime.
       }
     }
   }
@@ -248,20 +240,20 @@ export class Member {
     await command("mount", ["-o", `remount,size=${size}`, this.data]);
   }
 
-  /** The volume is a new one. */
+  /** Deletes all data, as if the volume had been replaced. */
   async wipe(): Promise<void> {
     for (const name of readdirSync(this.data))
       await rm(join(this.data, name), { recursive: true, force: true });
   }
 
-  /** Forgets the log of the last incident but one, so that it does not grow for ever. */
+  /** Keeps only the previous incident's log, to bound its size. */
   rotateLog(): void {
     if (!existsSync(this.log)) return;
     copyFileSync(this.log, `${this.log}.before`);
     truncateSync(this.log);
   }
 
-  /** At the end of a run. */
+  /** Releases the member's resources at the end of a run. */
   async end(): Promise<void> {
     this.thaw();
     await this.kill();
@@ -270,7 +262,7 @@ export class Member {
   }
 }
 
-/** The environment that names the ports as in a pod: each member has all of them for itself. */
+/** Each member has its own network namespace, so it uses the same ports as a real pod. */
 export const PORTS = { agent: AGENT_PORT, health: HEALTH_PORT, mysql: MYSQL_PORT };
 
 function get(host: string, path: string, timeout: number): Promise<{ status: number; body: string }> {

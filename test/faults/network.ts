@@ -1,6 +1,6 @@
 /**
- * The cables of a cluster: one bridge, a network namespace per member, the clients at the bridge itself. All
- * of it in the harness's own namespace (isolate.ts), so names and addresses are free.
+ * A cluster's network: one bridge, a network namespace per member, and the clients on the bridge itself.
+ * Everything is inside the harness's namespace (isolate.ts), so names and addresses cannot conflict.
  */
 import { command } from "./command";
 
@@ -11,20 +11,20 @@ export const CLIENTS = `${SUBNET}.254`;
 
 export interface Cable {
   readonly netns: string;
-  /** The bridge's end. */
+  /** The interface on the bridge side. */
   readonly link: string;
   readonly ip: string;
 }
 
-/** The cable of the n-th member of the n-th cluster of a run: addresses are not used twice. */
+/** Derives a member's link from its cluster number and ordinal, so that a run does not reuse addresses. */
 export function cableOf(cluster: number, ordinal: number): Cable {
   const number = cluster * 10 + ordinal;
   return { netns: `m${number}`, link: `v${number}`, ip: `${SUBNET}.${1 + (number % 250)}` };
 }
 
-/** Lays the bridge. Once a run. */
+/** Call once per run. */
 export async function createBridge(): Promise<void> {
-  // `ip netns` keeps its names here; what is below a mount of our own ends with it.
+  // `ip netns` stores its names here. A private mount removes them when the harness exits.
   await command("mkdir", ["-p", "/run/netns"]);
   await command("mount", ["-t", "tmpfs", "none", "/run/netns"]);
   await command("ip", ["link", "set", "lo", "up"]);
@@ -33,7 +33,7 @@ export async function createBridge(): Promise<void> {
   await command("ip", ["link", "set", BRIDGE, "up"]);
 }
 
-/** Makes the member's namespace and plugs it in. */
+/** Creates the member's network namespace and attaches it to the bridge. */
 export async function connect({ netns, link, ip }: Cable): Promise<void> {
   await command("ip", ["netns", "add", netns]);
   await command("ip", ["link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", netns]);
@@ -43,38 +43,35 @@ export async function connect({ netns, link, ip }: Cable): Promise<void> {
   await command("ip", ["-n", netns, "link", "set", "eth0", "up"]);
 }
 
-/** Removes the cable and the namespace. */
+/** Removes the link and its namespace. */
 export async function disconnect({ netns, link }: Cable): Promise<void> {
   await command("ip", ["link", "del", link]);
   await command("ip", ["netns", "del", netns]);
 }
 
-/** The cable carries so much in each direction; what is more waits in line, for 100 ms at most. */
+/** Limits the bandwidth in each direction. Excess traffic is queued for up to 100 ms. */
 export async function slow({ netns, link }: Cable, megabits: number): Promise<void> {
   const line = ["root", "tbf", "rate", `${megabits}mbit`, "burst", "128kb", "latency", "100ms"];
   await command("tc", ["qdisc", "replace", "dev", link, ...line]);
   await command("tc", ["-n", netns, "qdisc", "replace", "dev", "eth0", ...line]);
 }
 
-/** The cable carries what the machine can. */
 export async function unslow({ netns, link }: Cable): Promise<void> {
   await command("tc", ["qdisc", "del", "dev", link, "root"]);
   await command("tc", ["-n", netns, "qdisc", "del", "dev", "eth0", "root"]);
 }
 
-/** Pulls the cable at the switch, without closing connections; clients lose the member, too. */
+/** Takes the link down without closing connections. Clients also lose access to the member. */
 export const unplug = async ({ link }: Cable): Promise<void> =>
   void (await command("ip", ["link", "set", link, "down"]));
 
 export const plug = async ({ link }: Cable): Promise<void> =>
   void (await command("ip", ["link", "set", link, "up"]));
 
-/** What no longer reaches the member ("in"), leaves it ("out"), or both. */
+/** The traffic to drop, from the member's point of view. */
 export type Direction = "both" | "in" | "out";
 
-/**
- * Drops what passes between the member and these addresses, open connections included. Clients are spared.
- */
+/** Drops traffic between the member and its peers, including on open connections. Clients are unaffected. */
 export async function cut(
   { netns }: Cable,
   peers: readonly Cable[],
@@ -87,10 +84,10 @@ export async function cut(
   await restore(netns, rules);
 }
 
-/** Ends every cut of the member. */
+/** Removes all of the member's drop rules. */
 export const heal = ({ netns }: Cable): Promise<void> => restore(netns, []);
 
-/** All rules at once: a partition begins for all connections at the same moment. */
+/** Replaces all rules atomically, so that a partition affects all connections simultaneously. */
 async function restore(netns: string, rules: readonly string[]): Promise<void> {
   const table = ["*filter", ":INPUT ACCEPT", ":FORWARD ACCEPT", ":OUTPUT ACCEPT", ...rules, "COMMIT", ""];
   const script = `printf '%s' "$1" | iptables-restore -w`;

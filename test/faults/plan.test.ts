@@ -1,18 +1,17 @@
-/** One number gives the same faults again; every fault and load has its turn. */
 import { expect, test } from "vitest";
 import { FAULTS, NEEDS_DATA, NEEDS_PEERS, ONLY_BY_NAME, SPARE_THE_LEADER } from "./faults";
 import { LOADS } from "./loads";
 import { fits, plan } from "./plan";
 import { ciRuns, readRuns } from "./runs";
 
-test("the same seed gives the same incidents; another gives others; a longer list begins like a shorter one", () => {
+test("fault plans are determined by the seed, and a shorter plan is a prefix of a longer one", () => {
   const once = plan({ seed: 7, count: 30, members: 3 });
   expect(plan({ seed: 7, count: 30, members: 3 })).toEqual(once);
   expect(plan({ seed: 8, count: 30, members: 3 })).not.toEqual(once);
   expect(plan({ seed: 7, count: 60, members: 3 }).slice(0, 30)).toEqual(once);
 });
 
-test("a thousand incidents have every fault, every load, every moment and both roles", () => {
+test("1,000 incidents cover every fault, load, trigger and role", () => {
   const all = plan({ seed: 1, count: 1_000, members: 5 });
   const strokes = all.flatMap(({ first, second }) => (second ? [first, second] : [first]));
   const drawn = (Object.keys(FAULTS) as (keyof typeof FAULTS)[]).filter((name) => !ONLY_BY_NAME.has(name));
@@ -23,7 +22,7 @@ test("a thousand incidents have every fault, every load, every moment and both r
   expect(new Set(moments)).toEqual(new Set(["at once", "election", "drain", "rewind", "clone"]));
 });
 
-test("what a second fault waits for is what the first one leads to", () => {
+test("the first fault of an incident causes the trigger of the second", () => {
   const waiting = plan({ seed: 1, count: 500, members: 3 }).flatMap(({ first, second }) =>
     second === undefined ? [] : [`${second.moment} after ${first.fault}@${first.on}`],
   );
@@ -32,7 +31,7 @@ test("what a second fault waits for is what the first one leads to", () => {
   expect(waiting.filter((each) => /^rewind/.test(each) && !/@leader$/.test(each))).toEqual([]);
 });
 
-test("CI does each of its faults once, on one cluster; those of its leader last until another primary serves", () => {
+test("the CI plan injects each fault once into one cluster, and keeps leader faults until a failover", () => {
   const { runs } = ciRuns();
   expect(runs.map(({ shape }) => shape)).toEqual([{ members: 3, witness: false }]);
   const strokes = runs.flatMap(({ incidents }) => incidents.map(({ first }) => first));
@@ -42,7 +41,7 @@ test("CI does each of its faults once, on one cluster; those of its leader last 
   expect(deposing.length).toBeGreaterThan(0);
 });
 
-test("a member alone is never cut off from its peers", () => {
+test("a single-member cluster gets no fault that requires peers", () => {
   const strokes = plan({ seed: 1, count: 500, members: 1 }).flatMap(({ first, second }) => [
     first,
     second ?? first,
@@ -50,7 +49,7 @@ test("a member alone is never cut off from its peers", () => {
   expect(strokes.filter(({ fault }) => NEEDS_PEERS.has(fault))).toEqual([]);
 });
 
-test("a witness has no mysqld to strike", () => {
+test("faults that require mysqld do not apply to a witness", () => {
   for (const fault of NEEDS_DATA) {
     expect(fits(fault, { witness: true })).toBe(false);
     expect(fits(fault, { witness: false })).toBe(true);
@@ -58,7 +57,7 @@ test("a witness has no mysqld to strike", () => {
   expect(fits("pod-killed", { witness: true })).toBe(true);
 });
 
-test("a run is divided among the clusters asked for, each with a plan of its own", () => {
+test("divides a run among the requested cluster shapes, each with its own plan", () => {
   const { runs } = readRuns({ N: "130", SEED: "5", MEMBERS: "3,2+witness" });
   expect(runs.map(({ shape, incidents }) => [shape.members, shape.witness, incidents.length])).toEqual([
     [3, false, 44],
@@ -78,6 +77,6 @@ test.each([
   [{ N: "x" }, /N is not a whole number/],
   [{ MEMBERS: "4" }, /MEMBERS must be one of 1, 2, 3, 5/],
   [{ FAULT: "rain" }, /FAULT must be one of mysqld-sigkill/],
-])("%j is refused by name", (env, reason) => {
+])("rejects %j and names the invalid variable", (env, reason) => {
   expect(() => readRuns(env)).toThrow(reason);
 });

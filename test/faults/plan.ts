@@ -1,24 +1,24 @@
-/** Which faults a run injects, into which members, and when: all drawn from its seed. Pure. */
+/** Derives a run's faults, their targets and their timing from its seed. Pure. */
 import { random as seeded, type Random } from "../../testkit/random";
 import { FAULTS, NEEDS_DATA, NEEDS_PEERS, ONLY_BY_NAME, type FaultName } from "./faults";
 import { LOADS, type LoadName } from "./loads";
 
-/** Of the member, at the moment of the fault. */
+/** The target's role at the time of the fault. */
 export type Role = "leader" | "follower";
 
-/** What the second fault of an incident waits for; after a time limit it is injected in any case. */
+/** The event that an incident's second fault waits for. After a timeout, the fault is injected anyway. */
 export type Moment = "at once" | "election" | "drain" | "rewind" | "clone";
 
 export interface PlannedFault {
   readonly fault: FaultName;
   readonly on: Role;
-  /** From the moment it waits for, ms. */
+  /** The delay after the trigger. */
   readonly delayMs: number;
-  /** Until it is undone, ms. */
+  /** The time until the fault is undone. */
   readonly lastsMs: number;
-  /** It lasts until a newer term has a primary, however slow the machine; that none comes is a failure. */
+  /** The fault lasts until a newer term has a primary. The incident fails if no failover happens. */
   readonly deposes?: boolean;
-  /** Picks the member among those of the role, and all that the fault itself leaves open. */
+  /** Seeds the choice of member within the role, and the fault's own random choices. */
   readonly seed: number;
 }
 
@@ -28,7 +28,7 @@ export interface SecondFault extends PlannedFault {
 
 export interface IncidentPlan {
   readonly number: number;
-  /** Of the clients' choices. */
+  /** Seeds the clients' random choices. */
   readonly seed: number;
   readonly load: LoadName;
   readonly first: PlannedFault;
@@ -38,15 +38,17 @@ export interface IncidentPlan {
 export interface PlanOptions {
   readonly seed: number;
   readonly count: number;
-  /** All members, the witness included. */
+  /** The number of members, including the witness. */
   readonly members: number;
-  /** Only this fault; default: all that the members allow. */
+  /** Restricts the run to one fault. Defaults to all faults that the cluster's size allows. */
   readonly only?: FaultName;
-  /** Every incident has one of these; default: any, in a third of them. */
+  /**
+   * Gives every incident one of these loads. By default, about a third of the incidents have a random load.
+   */
   readonly loads?: readonly LoadName[];
 }
 
-/** How often, relative to 1, where that is not 1. */
+/** Relative frequencies. Faults that are not listed have a weight of 1. */
 const WEIGHTS: Partial<Record<FaultName, number>> = {
   "mysqld-sigkill": 4,
   "pod-killed": 3,
@@ -58,7 +60,9 @@ const WEIGHTS: Partial<Record<FaultName, number>> = {
   transfer: 2,
 };
 
-/** This fault has fixed places, so that every longer run has it and a seed keeps all its other incidents. */
+/**
+ * This fault has fixed positions, so that every long run includes it and a seed keeps its other incidents.
+ */
 const EXTERNAL_ACKNOWLEDGER_EVERY = 20;
 
 const withExternalAcknowledger = ({ number, seed, first }: IncidentPlan): IncidentPlan => ({
@@ -68,7 +72,7 @@ const withExternalAcknowledger = ({ number, seed, first }: IncidentPlan): Incide
   first: { ...first, fault: "external-acknowledger", on: "leader", deposes: true },
 });
 
-/** The incidents of a run. The same options give the same list; a longer list begins like a shorter one. */
+/** Plans a run. The same options give the same list, and a shorter list is a prefix of a longer one. */
 export function plan({ seed, count, members, only, loads }: PlanOptions): IncidentPlan[] {
   const random = seeded(seed);
   const allowed = (Object.keys(FAULTS) as FaultName[]).filter(
@@ -91,7 +95,7 @@ export function plan({ seed, count, members, only, loads }: PlanOptions): Incide
   });
 }
 
-/** Faults that lead to the moment that a second one waits for: most lead to no rewind or clone. */
+/** The first faults that cause each trigger. Most faults cause neither a rewind nor a clone. */
 const CAUSES: Readonly<
   Record<Exclude<Moment, "at once">, { readonly faults: readonly FaultName[]; readonly on: Role }>
 > = {
@@ -110,7 +114,7 @@ function causing(moment: Moment, first: PlannedFault, allowed: readonly FaultNam
 
 function drawFault(faults: readonly FaultName[], random: Random): PlannedFault {
   const fault = weighted(faults, random);
-  // Faults of the leader show the most.
+  // Faults on the leader reveal the most bugs.
   const on = random() < 0.65 ? "leader" : "follower";
   const lastsMs = random() < 0.3 ? between(50, 700, random) : between(800, 3_000, random);
   return { fault, on, delayMs: between(0, 800, random), lastsMs, seed: whole(random) };
@@ -122,7 +126,6 @@ function drawSecondFault(faults: readonly FaultName[], random: Random): SecondFa
   return { ...drawFault(faults, random), delayMs: between(0, short ? 100 : 1_500, random), moment };
 }
 
-/** Whether that member can have the fault. */
 export const fits = (fault: FaultName, member: { readonly witness: boolean }): boolean =>
   !member.witness || !NEEDS_DATA.has(fault);
 
@@ -146,12 +149,12 @@ const between = (low: number, high: number, random: Random): number =>
   Math.round(low + random() * (high - low));
 const whole = (random: Random): number => Math.floor(random() * 2 ** 31);
 
-/** A group expels a member after five seconds: faults end before that, and after it. */
+/** Group Replication expels a member after five seconds, so faults must last both less and more than that. */
 const longer = <T extends PlannedFault>(fault: T): T => ({ ...fault, lastsMs: 3 * fault.lastsMs });
 
 /**
- * The same incident for a group. One that loses its majority together with a volume waits for a person, so a
- * lost volume has a second fault only once its successor is being filled.
+ * A group that loses its majority together with a volume needs manual recovery. A lost volume is therefore
+ * combined with a second fault only once the replacement is cloning.
  */
 export function inGroup({ first, second, ...plan }: IncidentPlan): IncidentPlan {
   const isForPerson =

@@ -1,4 +1,4 @@
-/** Processes of other PID namespaces, as the harness sees them: by what /proc says. */
+/** Finds processes in nested PID namespaces through /proc, and signals them. */
 import { readdirSync, readFileSync } from "node:fs";
 
 export function childrenOf(pid: number): number[] {
@@ -10,7 +10,7 @@ export function childrenOf(pid: number): number[] {
         .map(Number),
     );
   } catch {
-    return []; // It ended meanwhile.
+    return []; // The process has exited.
   }
 }
 

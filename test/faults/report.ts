@@ -1,4 +1,4 @@
-/** What a run prints and writes. */
+/** Formats and writes the results of a fault run. */
 import { row, writeResult, type Row } from "../../testkit/command/result";
 import { table } from "../../testkit/command/terminal";
 import type { Incident } from "./incident";
@@ -8,7 +8,7 @@ export const headLine = (seed: number, total: number): string => `${total} incid
 
 const COLUMNS = [5, 10, 58, 16, 10, 10, 12] as const;
 
-/** n, cluster, faults, on whom, outage, term, back after, verdict. */
+/** The columns are number, cluster, faults, targets, outage, term, recovery time and result. */
 export function incidentLine(incident: Incident, number: number, shape: string): string {
   const { victims, outageMs, term, backMs, wrong, met, falseFailover, lost } = incident;
   const cells = [
@@ -27,25 +27,24 @@ export function incidentLine(incident: Incident, number: number, shape: string):
 
 const faultText = ({ fault, on }: PlannedFault): string => `${fault}@${on}`;
 
-/** The incident's faults in words. */
+/** The format is stored in the fault ledger. */
 export function nameOf({ plan: { first, second, load } }: Pick<Incident, "plan">): string {
   const then = second ? ` + ${faultText(second)} at ${second.moment.replace("at ", "")}` : "";
   return `${faultText(first)}${then}${load === "none" ? "" : ` under ${load}`}`;
 }
 
-/** What an incident adds to the figures. */
 export interface Outcome {
-  /** In words, as `nameOf` gives them. */
+  /** The result of `describeIncidentFaults`. */
   readonly name: string;
   readonly outageMs: number | undefined;
   readonly backMs: number | undefined;
 }
 
-/** Single faults have a row of their own, whatever went on beside; what comes together is one row. */
+/** Each single fault has its own row, regardless of load. All double faults share one row. */
 const rowName = ({ name }: Outcome): string =>
   name.includes(" + ") ? "two faults" : name.replace(/ under .*/, "");
 
-/** Outages and times until the cluster was whole, by fault. */
+/** Summarises outages and recovery times by fault. The row names are keys in the published results. */
 export function rowsOf(outcomes: readonly Outcome[]): Row[] {
   const names = [...new Set(outcomes.map(rowName)), "all"].sort();
   return names.flatMap((name) => {
@@ -56,7 +55,7 @@ export function rowsOf(outcomes: readonly Outcome[]): Row[] {
   });
 }
 
-/** The outages of `rowsOf` as a table to read. */
+/** Formats the outage rows from `summariseIncidentTimings`. */
 export const outageTable = (rows: readonly Row[]): string =>
   table(
     ["fault", "n", "p50 ms", "max ms"],
@@ -66,7 +65,7 @@ export const outageTable = (rows: readonly Row[]): string =>
     [1, 2, 3],
   ).join("\n");
 
-/** One line of out/<name>.jsonl: enough to tell and to repeat it. */
+/** Returns a line of out/<name>.jsonl, with enough detail to describe and reproduce the incident. */
 export function record(incident: Incident, number: number, shape: string): string {
   const { plan, victims, met, outageMs, term, falseFailover, backMs, lost, history, wrong } = incident;
   const { operations, unknown, result } = history;
@@ -82,7 +81,7 @@ export function record(incident: Incident, number: number, shape: string): strin
   return `${JSON.stringify({ number, shape, plan, victims, met, ...told })}\n`;
 }
 
-/** Prints the table, writes out/<name>.json. */
+/** Prints the summary and writes out/<name>.json. */
 export function finish(run: {
   name: string;
   seed: number;

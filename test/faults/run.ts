@@ -1,4 +1,4 @@
-/** Runs the incidents of all clusters, and keeps what is needed to understand a failure. */
+/** Runs the incidents of all clusters, and saves diagnostics on failure. */
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { commit, OUT } from "../../testkit/command/result";
@@ -13,16 +13,19 @@ import { finish, headLine, incidentLine, record } from "./report";
 import { nameOf, type Run, type Runs } from "./runs";
 import type { Acknowledged } from "./verdict";
 
-/** Ids of this many incidents back must still be there. */
+/** The IDs written in this many previous incidents must still be present. */
 const REMEMBERED = 5;
-/** After so many incidents old binary logs and kept tails are removed, when everybody has everything. */
+/**
+ * Old binary logs and discarded transactions are deleted after this many incidents, once all members have
+ * caught up.
+ */
 const CLEAN_EVERY = 10;
-/** A busy machine needs a minute and a half after a power cut: what takes longer than this is broken. */
+/** A busy machine needs 90 s to recover from a power loss. Exceeding this timeout indicates a bug. */
 const WHOLE_MS = 300_000;
 /** A member that receives a large transaction again writes it three times, on a shared disk. */
 const WHOLE_MS_PER_MEGABYTE = 500;
 
-/** Runs all; false when an incident ended badly. */
+/** Returns false if an incident failed. */
 export async function runAll(
   shared: SharedSettings,
   { name, seed, words, runs, ...sizes }: Runs,
@@ -68,13 +71,13 @@ interface RunSizes {
   readonly largeMegabytes: number;
   readonly idleConnections: number;
   readonly checker: string;
-  /** Incidents of earlier clusters. */
+  /** The number of incidents on earlier clusters. */
   readonly before: number;
-  /** Where the evidence of a bad incident goes. */
+  /** The directory for the diagnostics of a failed incident. */
   readonly failure: string;
-  /** File of one line an incident. */
+  /** The file to which a line is appended for each incident. */
   readonly records: string;
-  /** What repeats the run. */
+  /** The `make faults` variables that reproduce the run. */
   readonly words: string;
 }
 
@@ -121,7 +124,7 @@ async function runOne(
 
 async function prepare(cluster: Cluster): Promise<void> {
   await cluster.onPrimary(async (primary) => {
-    // The application's account and database are made after the first opening.
+    // The application's account and database are created after the first primary becomes writable.
     const hasAccount = async (): Promise<boolean> =>
       (await primary.sql("SHOW DATABASES LIKE 'app'")).length > 0;
     await waitUntil("the application's database", hasAccount);
@@ -129,7 +132,7 @@ async function prepare(cluster: Cluster): Promise<void> {
   });
 }
 
-/** Removes rows, logs and kept tails of old incidents. */
+/** Removes the rows, logs and discarded transactions of old incidents. */
 async function tidy(cluster: Cluster, number: number): Promise<void> {
   const oldest = number - REMEMBERED + 1;
   const statements = [
@@ -146,7 +149,7 @@ async function tidy(cluster: Cluster, number: number): Promise<void> {
   for (const member of cluster.data) {
     await member.sql("FLUSH BINARY LOGS");
     const logs = (await member.sql("SHOW BINARY LOGS")).map((row) => String(row["Log_name"]));
-    // Keep the last but one: a replica may still read its end.
+    // Keep the second-newest log, because a replica may still be reading its end.
     await member.sql(`PURGE BINARY LOGS TO '${logs.at(-2) ?? logs.at(-1)}'`);
     rmSync(join(member.data, "discarded"), { recursive: true, force: true });
   }

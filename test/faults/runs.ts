@@ -1,4 +1,4 @@
-/** What a command is to run, from its environment. Pure. */
+/** Derives the clusters and incidents of a run from environment variables. Pure. */
 import { random } from "../../testkit/random";
 import type { Shape } from "./cluster";
 import { FAULTS, type FaultName } from "./faults";
@@ -6,26 +6,26 @@ import { LOADS, type LoadName } from "./loads";
 import { inGroup, plan, type IncidentPlan, type PlannedFault } from "./plan";
 import { isOfGroup } from "./topologies";
 
-/** A cluster and what is done to it. */
+/** One cluster and its incidents. */
 export interface Run {
   readonly shape: Shape;
-  /** Number of its first incident in the whole; 1 is the first of all. */
+  /** The number of the cluster's first incident in the entire run, starting at 1. */
   readonly first: number;
   readonly incidents: readonly IncidentPlan[];
 }
 
 export interface Runs {
-  /** Of the files in out/: two runs beside each other need two. */
+  /** The base name of the files in out/. Concurrent runs need different names. */
   readonly name: string;
   readonly seed: number;
-  /** What repeats it: the variables of `make faults`. */
+  /** The `make faults` variables that reproduce the run. */
   readonly words: string;
   readonly runs: readonly Run[];
   readonly largeMegabytes: number;
   readonly idleConnections: number;
 }
 
-/** MEMBERS=…: the voters with data, and whether a witness votes beside them. */
+/** The allowed values of MEMBERS. */
 export const SHAPES: Readonly<Record<string, Shape>> = {
   "1": { members: 1, witness: false },
   "2": { members: 2, witness: false },
@@ -37,16 +37,14 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
 export const sizeOf = ({ members, witness }: Shape): number => members + (witness ? 1 : 0);
 export const nameOf = ({ members, witness }: Shape): string => `${members}${witness ? "+witness" : ""}`;
 
-/**
- * A cluster is made anew after so many: sets of GTIDs grow with every new server UUID, and logs with time.
- */
+/** Clusters are replaced because GTID sets grow with every new server UUID, and logs grow over time. */
 const INCIDENTS_MAX = 60;
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
 /**
- * N, SEED, MEMBERS (a list is gone through in turn), FAULT, LOAD, LARGE_MB, IDLE, NAME; FROM continues a run
- * that ended before that incident; main.ts reads the others. @throws Error naming what is wrong
+ * Reads N, SEED, MEMBERS (a list, used round-robin), FAULT, LOAD, LARGE_MB, IDLE, NAME and FROM (the incident
+ * at which to resume). main.ts reads the other variables. Throws if a value is invalid.
  */
 export function readRuns(env: Variables): Runs {
   const seed = numberOf(env, "SEED", Date.now() % 1_000_000);
@@ -69,8 +67,8 @@ export function readRuns(env: Variables): Runs {
 type NamedFault = Pick<PlannedFault, "fault" | "on" | "lastsMs" | "deposes">;
 
 /**
- * Long enough that a primary which is cut off, or full, has its clients yet while its successor serves
- * others.
+ * The fault lasts long enough for an isolated or full primary to keep its clients while the new primary
+ * serves others.
  */
 const ofTheLeader = (fault: FaultName): NamedFault => ({
   fault,
@@ -79,7 +77,7 @@ const ofTheLeader = (fault: FaultName): NamedFault => ({
   deposes: true,
 });
 
-/** One of each kind: a process, the pod, the network, the node, the disk, the data, the power. */
+/** One fault of each kind: process, pod, network, node, disk, data and power. */
 const CI: readonly NamedFault[] = [
   ofTheLeader("mysqld-sigkill"),
   ofTheLeader("agent-sigkill"),
@@ -92,7 +90,9 @@ const CI: readonly NamedFault[] = [
   ofTheLeader("external-acknowledger"),
 ];
 
-/** What a group leaves to the agents: to begin again, to come back, to hand over, to copy. */
+/**
+ * Covers what Group Replication leaves to the agents: bootstrapping again, rejoining, switchover and cloning.
+ */
 const GROUP: readonly NamedFault[] = [
   ofTheLeader("mysqld-sigkill"),
   { fault: "transfer", on: "leader", lastsMs: 500, deposes: true },
@@ -104,7 +104,7 @@ const GROUP: readonly NamedFault[] = [
   { fault: "volume-lost", on: "follower", lastsMs: 500 },
 ];
 
-/** What `make test` runs: one cluster of three, the same faults in the same order every time. */
+/** The run for `make test`: one three-member cluster with a fixed sequence of faults. */
 export function ciRuns({ isGroup = false } = {}): Runs {
   const incidents = (isGroup ? GROUP : CI).map((named, at): IncidentPlan => {
     const seed = at + 1;
@@ -139,7 +139,9 @@ interface Division {
   readonly loads?: readonly LoadName[];
 }
 
-/** As many clusters as needed, the shapes in turn, each with its own plan. */
+/**
+ * Spreads the incidents over as many clusters as needed, cycling through the shapes. Each has its own plan.
+ */
 function divide({ seed, count, shapes, only, loads }: Division): Run[] {
   const clusters = Math.max(Math.ceil(count / INCIDENTS_MAX), Math.min(shapes.length, count));
   const seeds = random(seed);
@@ -159,7 +161,6 @@ function divide({ seed, count, shapes, only, loads }: Division): Run[] {
   return runs;
 }
 
-/** Without the incidents before that one. */
 const since = (from: number, runs: readonly Run[]): Run[] =>
   runs.flatMap(({ first, incidents, shape }) => {
     const left = incidents.slice(Math.max(0, from - first));

@@ -1,4 +1,4 @@
-/** Builds shim.c with the machine's gcc and turns its knobs. */
+/** Builds and controls shim.c, an LD_PRELOAD library that slows fsync and shifts the clock. */
 import { closeSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { command } from "./command";
@@ -11,7 +11,7 @@ export async function buildShim(directory: string): Promise<string> {
   return library;
 }
 
-/** One member's knobs. All its processes see a turn at once. */
+/** One member's shim settings. All of its processes see a change immediately. */
 export class Shim {
   private readonly file: number;
 
@@ -23,25 +23,22 @@ export class Shim {
     writeSync(this.file, Buffer.alloc(4096), 0, 4096, 0);
   }
 
-  /** Environment that loads it. */
+  /** The environment variables that load the shim. */
   get env(): Record<string, string> {
     return { LD_PRELOAD: this.library, SHIM_CONTROL: this.path };
   }
 
-  /** Every fsync and fdatasync takes this much longer; 0 = as the disk is. */
+  /** Delays every fsync and fdatasync by `ms`. 0 disables the delay. */
   slowFsync(ms: number): void {
     this.put(0, BigInt(Math.round(ms * 1_000)));
   }
 
-  /** The wall clock is ahead by this; negative = behind. */
+  /** Sets the wall clock's offset. A negative value puts the clock behind. */
   moveClock(ms: number): void {
     this.put(1, BigInt(Math.round(ms)) * 1_000_000n);
   }
 
-  /**
-   * Every fsync takes as long as a disk that writes so many megabytes a second needs for what was written
-   * before it; 0 = as the disk is.
-   */
+  /** Delays each fsync to emulate a disk that writes `megabytes` per second. 0 removes the limit. */
   limitDisk(megabytes: number): void {
     this.put(2, BigInt(Math.round(megabytes * 1e6)));
   }

@@ -1,11 +1,11 @@
-/** TOPOLOGY=…: what the controller would tell the agents. Pure. */
+/** The intent fields that the controller would send for each value of TOPOLOGY. Pure. */
 import type { Intent } from "../../api/wire/intent";
 
 export const TOPOLOGIES = {
   raft: {},
   async: { lossy: { waitMs: 0 } },
   group: {},
-  /** A group with clients at every member. With less consistency a read there may miss what was committed. */
+  /** Multi-primary Group Replication. With a weaker consistency level, reads could miss committed writes. */
   writers: { writers: "all", consistency: "before" },
 } as const satisfies Record<string, Partial<Intent>>;
 

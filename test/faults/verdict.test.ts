@@ -1,4 +1,4 @@
-/** The judges can say no: each line of the verdict against data that breaks it. */
+/** Tests that each check of the fault harness detects a violation. */
 import { expect, test } from "vitest";
 import { longestSilence } from "./incident";
 import { judge, type DataCopy } from "./verdict";
@@ -15,7 +15,7 @@ const member = (name: string, change: Partial<DataCopy> = {}): DataCopy => ({
 });
 const acknowledged = [{ incident: 1, writer: 0, seqs: [1, 2] }];
 
-test("equal members that hold every acknowledged id are good", () => {
+test("the consistency check accepts identical members that have every acknowledged ID", () => {
   expect(judge([member("a"), member("b", { received: `${A}:3-9` })], acknowledged)).toEqual([]);
 });
 
@@ -26,7 +26,7 @@ test.each([
   ["a replica received more", { received: `${A}:10` }, /b received what a has not/],
   ["a checksum differs", { checksums: { "app.ids": "2" } }, /app\.ids has checksum 2 on b, 1 on a/],
   ["a table is missing", { checksums: {} }, /app\.ids has checksum none on b/],
-])("%s", (_, change, reason) => {
+])("the consistency check fails when %s", (_, change, reason) => {
   expect(judge([member("a"), member("b", change)], acknowledged).join("\n")).toMatch(reason);
 });
 
@@ -36,23 +36,23 @@ const says = (name: string, term: number, at: number, serves = true): Sample => 
   status: { name, memberId: `${name}.1`, role: serves ? "primary" : "replica", ready: serves, term },
 });
 
-test("a term that goes back is seen; of two answers that overlap none is later", () => {
+test("detects a decreasing term, except between overlapping status requests", () => {
   const judges = new Judge();
   expect(judges.take(says("a", 5, 0, false))).toEqual([]);
   expect(judges.take(says("a", 4, 3, false))).toEqual([]);
   expect(judges.take(says("a", 4, 10, false))).toEqual(["the term of a went back from 5 to 4"]);
 });
 
-test("who serves after a newer primary did is seen, and two of one term", () => {
+test("detects a stale primary, and two primaries in one term", () => {
   const judges = new Judge();
   expect(judges.take(says("a", 5, 0))).toEqual([]);
   expect(judges.take(says("b", 6, 10))).toEqual([]);
-  expect(judges.take(says("a", 5, 12))).toEqual([]); // Began before b's answer was had.
+  expect(judges.take(says("a", 5, 12))).toEqual([]); // This request started before b's response arrived.
   expect(judges.take(says("a", 5, 20))).toEqual(["a serves as primary of term 5 after b did of 6"]);
   expect(judges.take(says("c", 6, 30))).toEqual(["c and b both serve as primary of term 6"]);
 });
 
-test("an outage begins with the last OK before the fault", () => {
+test("measures an outage from the last acknowledged write before the fault", () => {
   expect(longestSilence([0, 10, 20, 300, 310], 50)).toBe(280);
   expect(longestSilence([0, 200, 210, 220], 205)).toBe(10);
   expect(longestSilence([0, 10], 50)).toBeUndefined();

@@ -1,29 +1,28 @@
-/** Whether the data are right at the end of an incident (I1, I10), read from every mysqld over its socket. */
+/** Verifies the data after an incident (I1, I10) by reading every mysqld over its socket. */
 import { containsGtid, parseGtidSet } from "../../api/mysql/gtid";
 import type { Cluster } from "./cluster";
 import { waitUntil } from "./command";
 import { sleep } from "../../testkit/waits";
 import type { Member } from "./member";
 
-/** A member's copy of the data. */
 export interface DataCopy {
   readonly name: string;
   readonly executed: string;
   readonly received: string;
-  /** Table → CHECKSUM TABLE, of the application's tables and ours. */
+  /** The CHECKSUM TABLE result of each application and Porpoise table. */
   readonly checksums: Readonly<Record<string, string>>;
-  /** Ids as incident/writer/seq. */
+  /** IDs in the form "incident/writer/seq". */
   readonly ids: ReadonlySet<string>;
 }
 
-/** Ids that writers were told OK for, by incident and writer. */
+/** The IDs acknowledged to one writer during one incident. */
 export interface Acknowledged {
   readonly incident: number;
   readonly writer: number;
   readonly seqs: readonly number[];
 }
 
-/** What is wrong; empty when nothing is. Pure. `holdings` begin with the primary's. */
+/** Returns the failed checks. The primary's snapshot must come first. Pure. */
 export function judge(copies: readonly DataCopy[], acknowledged: readonly Acknowledged[]): string[] {
   const [primary, ...replicas] = copies;
   if (primary === undefined) return ["no member to judge"];
@@ -55,9 +54,9 @@ export function judge(copies: readonly DataCopy[], acknowledged: readonly Acknow
 }
 
 /**
- * Reads all members when the clients have stopped. The leader itself may still write, so a reading counts
- * only when its GTID set is the same before and after, and no commit is under way: replicas execute one that
- * waits for its acknowledgement. @throws Error when that never is.
+ * Reads all members after the clients have stopped. The leader's agent may still write, so a reading is valid
+ * only if the primary's GTID set is unchanged and no commit is in progress: replicas apply a commit while it
+ * still awaits acknowledgement. Throws if no reading is valid.
  */
 export async function copiesOf(cluster: Cluster, primary: Member, since: number): Promise<DataCopy[]> {
   const members = [primary, ...cluster.data.filter((member) => member !== primary)];
@@ -90,7 +89,7 @@ const SETS = `SELECT @@global.gtid_executed executed, (SELECT GROUP_CONCAT(recei
 const OURS = `SELECT CONCAT('\`', table_schema, '\`.\`', table_name, '\`') t FROM information_schema.tables
   WHERE table_schema IN ('app', 'porpoise') AND table_type = 'BASE TABLE' ORDER BY 1`;
 
-/** `since`: ids of older incidents are not read. */
+/** Skips the IDs of incidents before `since`. */
 async function copyOf(member: Member, since: number): Promise<DataCopy> {
   const sets = (await member.sql(SETS))[0];
   const text = (value: unknown): string => String(value ?? "").replace(/\s/g, "");

@@ -1,27 +1,29 @@
 /**
- * Reads the status of every agent all the time: no term may go back, and no older primary may serve after a
- * newer one.
+ * Polls every agent's status to check that terms never decrease and that no primary serves after a newer one.
  */
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { Cluster } from "./cluster";
 import { sleep } from "../../testkit/waits";
 
-/** One answer, with the monotonic ms of the question and of the answer. */
+/**
+ * A status response, with the monotonic times in milliseconds of request (`askedAt`) and receipt (`hadAt`).
+ */
 export interface Sample {
   readonly askedAt: number;
   readonly hadAt: number;
   readonly status: Pick<MemberStatus, "name" | "memberId" | "role" | "ready" | "term">;
 }
 
-/** Keeps what must be remembered of all samples and says what is wrong with the next. */
+/** Checks each sample against the earlier ones. */
 export class Judge {
-  /** Member id → the highest term it answered with, and when that answer was had. */
+  /** The highest term that each member ID has reported, and when that response arrived. */
   private readonly terms = new Map<string, { term: number; hadAt: number }>();
-  /** The earliest end of an answer of the newest primary that served. */
+  /** The newest primary that has served, and when its first response arrived. */
   private newest: { term: number; name: string; hadAt: number } | undefined;
 
   /**
-   * I3 and I7: what this sample breaks; empty when nothing. An answer is compared with those it began after.
+   * Returns the sample's violations of I3 and I7. A sample is compared only with responses that arrived
+   * before its request was sent.
    */
   take({ askedAt, hadAt, status }: Sample): string[] {
     const wrong: string[] = [];
@@ -53,10 +55,10 @@ export class Judge {
   }
 }
 
-/** Asks all members in turn until it is stopped. */
+/** Polls all members until it is stopped. */
 export class Watch {
   readonly wrong: string[] = [];
-  /** The last answer of each member. */
+  /** The last status of each member. */
   readonly last = new Map<string, MemberStatus>();
   private readonly judge = new Judge();
   private running = true;

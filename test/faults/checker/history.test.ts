@@ -1,4 +1,4 @@
-/** The checker of histories can fail: each kind of lie is seen, and what may have been is let pass. */
+/** Tests that the linearizability checker rejects each kind of anomaly and accepts valid histories. */
 import { beforeAll, expect, test } from "vitest";
 import { buildChecker, checkHistory, type Operation } from "../history";
 
@@ -8,7 +8,7 @@ beforeAll(async () => {
 }, 120_000);
 
 let clock = 0;
-/** One after the other unless `call` and `return` say otherwise. */
+/** Operations are sequential unless `call` and `return` are overridden. */
 function operation(kind: Operation["kind"], value: string, change: Partial<Operation> = {}): Operation {
   clock += 10;
   const object = kind === "append" ? "list" : "register";
@@ -29,7 +29,7 @@ function operation(kind: Operation["kind"], value: string, change: Partial<Opera
 const list = { object: "list" } as const;
 const result = async (...history: Operation[]) => (await checkHistory(checker, history)).result;
 
-test("what one copy could have said is linearizable", async () => {
+test("accepts a sequential history as linearizable", async () => {
   expect(
     await result(
       operation("read", ""),
@@ -44,19 +44,19 @@ test("what one copy could have said is linearizable", async () => {
   ).toBe("ok");
 });
 
-test("a stale read is seen", async () => {
+test("detects a stale read", async () => {
   const history = [operation("write", "1"), operation("write", "2"), operation("read", "1")];
   expect(await result(...history)).toBe("illegal");
 });
 
-test("a lost write is seen", async () => {
+test("detects a lost write", async () => {
   expect(await result(operation("write", "1"), operation("read", ""))).toBe("illegal");
   expect(await result(operation("append", "x"), operation("append", "y"), operation("read", "y", list))).toBe(
     "illegal",
   );
 });
 
-test("a write that comes back after it was overwritten is seen", async () => {
+test("detects a value that reappears after being overwritten", async () => {
   const history = [
     operation("write", "1"),
     operation("write", "2"),
@@ -66,18 +66,18 @@ test("a write that comes back after it was overwritten is seen", async () => {
   expect(await result(...history)).toBe("illegal");
 });
 
-test("two clients that read a list in different orders are seen", async () => {
+test("detects a list that is read in a different order from its appends", async () => {
   const history = [operation("append", "x"), operation("append", "y"), operation("read", "y,x", list)];
   expect(await result(...history)).toBe("illegal");
 });
 
-test("a swap that found what was not there is seen", async () => {
+test("detects a compare-and-swap that matched a value that was never written", async () => {
   expect(await result(operation("write", "1"), operation("cas", "3", { expected: "2", found: true }))).toBe(
     "illegal",
   );
 });
 
-test("a write of unknown outcome may have happened, late, or never; but not be taken back", async () => {
+test("allows a write with unknown outcome to apply late or never, but not to be reverted", async () => {
   const lost = operation("write", "1", { unknown: true, return: 0 });
   expect(await result(lost, operation("read", ""))).toBe("ok");
   expect(await result(lost, operation("read", "1"))).toBe("ok");
@@ -85,7 +85,7 @@ test("a write of unknown outcome may have happened, late, or never; but not be t
   expect(await result(lost, operation("read", "1"), operation("read", ""))).toBe("illegal");
 });
 
-test("an append of unknown outcome that one saw and a later one did not is seen", async () => {
+test("detects reads that disagree about an append with unknown outcome", async () => {
   const lost = operation("append", "x", { unknown: true, return: 0 });
   const y = operation("append", "y");
   expect(await result(lost, y, operation("read", "x,y", list))).toBe("ok");
@@ -94,15 +94,15 @@ test("an append of unknown outcome that one saw and a later one did not is seen"
   expect(await result(lost, y, operation("read", "x,y", list), operation("read", "y", list))).toBe("illegal");
 });
 
-test("a swap may fail because of a write of unknown outcome that nobody read", async () => {
+test("allows a compare-and-swap to fail because of an unread write with unknown outcome", async () => {
   const [one, lost] = [operation("write", "1"), operation("write", "2", { unknown: true, return: 0 })];
   const failed = operation("cas", "3", { expected: "1", found: false });
   expect(await result(one, lost, failed)).toBe("ok");
   expect(await result(one, failed)).toBe("illegal");
 });
 
-// One by one they would be 2^40 histories: the checker would give up and say "unknown".
-test("forty operations of unknown outcome are no more than it can judge", async () => {
+// Without reduction there would be 2^40 histories, and the checker would time out with "unknown".
+test("decides a history with 40 operations of unknown outcome", async () => {
   const lost = Array.from({ length: 40 }, (_, at) =>
     operation("append", `u${at}`, { unknown: true, return: 0 }),
   );
@@ -114,7 +114,7 @@ test("forty operations of unknown outcome are no more than it can judge", async 
   expect(await result(...lost, ...told)).toBe("ok");
 });
 
-test("of writes at the same time either may be last", async () => {
+test("allows either order for concurrent writes", async () => {
   const [a, b] = [
     operation("write", "1", { call: 1, return: 9 }),
     operation("write", "2", { call: 2, return: 8 }),
@@ -123,7 +123,7 @@ test("of writes at the same time either may be last", async () => {
   expect(await result(a, b, operation("read", "2"))).toBe("ok");
 });
 
-test("each object is judged for itself, and named", async () => {
+test("checks each object separately and names the one that is not linearizable", async () => {
   const found = await checkHistory(checker, [
     operation("write", "1"),
     operation("write", "1", { key: 2 }),
