@@ -85,11 +85,11 @@ export function lineOf(entry: Entry): string {
 /** @throws Error if the header or a line is malformed. */
 export function parseLedger(text: string): Entry[] {
   const [head, ...lines] = text.trim().split("\n");
-  if (head !== HEAD) throw new Error(`not the heads of a ledger of faults: ${head}`);
+  if (head !== HEAD) throw new Error(`unexpected header in the fault ledger: ${head}`);
   return lines.map((line) => {
     const [run, n, commit, cluster, faults, name, met, outage, back, falseFailover, operations, wrong] =
       cellsOf(line);
-    if (wrong === undefined) throw new Error(`a line without its end: ${line}`);
+    if (wrong === undefined) throw new Error(`truncated line in the fault ledger: ${line}`);
     return {
       ...({ run, n: Number(n), commit, cluster, faults: Number(faults), name } as Entry),
       met: met === "1",

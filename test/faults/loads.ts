@@ -44,7 +44,7 @@ export const LOAD_TABLES = [
 ];
 
 /** The suffix of an `inspect` failure that represents exactly one lost transaction. */
-export const GONE = "was acknowledged, and is not there";
+export const GONE = "was acknowledged but is missing";
 
 const QUIET: Load = { release: () => Promise.resolve(), inspect: () => Promise.resolve([]) };
 
@@ -131,7 +131,7 @@ async function largeTransaction({ leader, incident, largeMegabytes }: Setting): 
       if (outcome.told === "ok" && found === 0) return [`a large transaction ${GONE}`];
       return found === 0 || found === largeMegabytes
         ? []
-        : [`${found} of ${largeMegabytes} rows of one transaction`];
+        : [`a large transaction was partially applied: ${found} of ${largeMegabytes} rows`];
     },
   };
 }
@@ -190,10 +190,10 @@ async function finishXa(
   if (!found) {
     // An earlier inspection may have committed it before the primary changed.
     const isGone = acknowledged && (await count(primary, incident)) === 0;
-    return isGone ? [`the prepared ${id} ${GONE}`] : [];
+    return isGone ? [`prepared transaction ${id} ${GONE}`] : [];
   }
   await primary.sql(`XA COMMIT '${id}'`);
-  return (await count(primary, incident)) === 1 ? [] : [`the row of ${id} is not there after its commit`];
+  return (await count(primary, incident)) === 1 ? [] : [`the row of ${id} is missing after its commit`];
 }
 
 /** Holds idle connections open. */

@@ -170,13 +170,13 @@ export class Member {
   }
 
   async gone(limitMs = 60_000): Promise<void> {
-    await waitUntil(`the end of ${this.name}`, () => !this.runs, { limitMs, everyMs: 10 });
+    await waitUntil(`${this.name} to exit`, () => !this.runs, { limitMs, everyMs: 10 });
   }
 
   /** Returns the agent's status. Throws if the agent does not respond in time. */
   async status(timeoutMs = 700): Promise<MemberStatus> {
     const { status, body } = await get(this.host, "/status", timeoutMs);
-    if (status !== 200) throw new Error(`${this.name} answered ${status}`);
+    if (status !== 200) throw new Error(`${this.name} returned HTTP ${status}`);
     return JSON.parse(body) as MemberStatus;
   }
 
@@ -277,7 +277,7 @@ function get(host: string, path: string, timeout: number): Promise<{ status: num
       });
       response.on("error", reject);
     });
-    const timer = setTimeout(() => request.destroy(new Error(`${host} is silent`)), timeout);
+    const timer = setTimeout(() => request.destroy(new Error(`${host} did not respond`)), timeout);
     request.on("error", (error) => {
       clearTimeout(timer);
       reject(error);

@@ -6,7 +6,7 @@ import type { PlannedFault } from "./plan";
 
 export const headLine = (seed: number, total: number): string => `${total} incidents, seed ${seed}`;
 
-const COLUMNS = [5, 10, 58, 16, 10, 10, 12] as const;
+const COLUMNS = [5, 10, 58, 16, 10, 10, 17] as const;
 
 /** The columns are number, cluster, faults, targets, outage, term, recovery time and result. */
 export function incidentLine(incident: Incident, number: number, shape: string): string {
@@ -14,15 +14,15 @@ export function incidentLine(incident: Incident, number: number, shape: string):
   const cells = [
     String(number),
     shape,
-    `${nameOf(incident)}${met ? "" : " (moment missed)"}`,
+    `${nameOf(incident)}${met ? "" : " (trigger missed)"}`,
     victims.join(" "),
     outageMs === undefined ? "-" : `${outageMs} ms`,
     `term ${term}${falseFailover ? "!" : ""}`,
-    `back ${(backMs / 1000).toFixed(1)} s`,
+    `recovery ${(backMs / 1000).toFixed(1)} s`,
   ];
   const line = cells.map((cell, at) => cell.padEnd(COLUMNS[at] ?? 0)).join(" ");
-  const good = lost === 0 ? "good" : `good, ${lost} rows lost by name`;
-  return `${line} ${wrong.length === 0 ? good : `BAD: ${wrong.join("; ")}`}`;
+  const good = lost === 0 ? "passed" : `passed, lost rows reported in events: ${lost}`;
+  return `${line} ${wrong.length === 0 ? good : `FAILED: ${wrong.join("; ")}`}`;
 }
 
 const faultText = ({ fault, on }: PlannedFault): string => `${fault}@${on}`;
@@ -99,12 +99,12 @@ export function finish(run: {
     seed,
     rows,
     lost: wrong.filter((text) => /acknowledged/.test(text)).length,
-    divergent: wrong.filter((text) => /checksum|has not|lacks GTIDs/.test(text)).length,
+    divergent: wrong.filter((text) => /checksum|errant GTIDs|is missing GTIDs/.test(text)).length,
     falseFailovers: incidents.filter(({ falseFailover }) => falseFailover).length,
     faults,
   });
   const operations = incidents.reduce((sum, { history }) => sum + history.operations, 0);
   console.log(
-    `${incidents.length} of ${total} incidents, ${faults} faults, ${operations} operations checked; ${bad === 0 ? "every verdict good" : "NOT GOOD"}; ${path}`,
+    `${incidents.length} of ${total} incidents, ${faults} faults, ${operations} operations checked; ${bad === 0 ? "all checks passed" : "FAILED"}; ${path}`,
   );
 }

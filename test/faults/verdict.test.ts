@@ -20,10 +20,14 @@ test("the consistency check accepts identical members that have every acknowledg
 });
 
 test.each([
-  ["an acknowledged id is missing", { ids: new Set(["1/0/1"]) }, /b lacks 1 acknowledged ids: 1\/0\/2/],
-  ["a replica executed more", { executed: `${A}:1-10` }, /b executed what a has not/],
-  ["a replica executed less", { executed: `${A}:1-8` }, /b lacks GTIDs of a/],
-  ["a replica received more", { received: `${A}:10` }, /b received what a has not/],
+  [
+    "an acknowledged id is missing",
+    { ids: new Set(["1/0/1"]) },
+    /b is missing acknowledged IDs \(1\): 1\/0\/2/,
+  ],
+  ["a replica executed more", { executed: `${A}:1-10` }, /b executed errant GTIDs: .* but a has/],
+  ["a replica executed less", { executed: `${A}:1-8` }, /b is missing GTIDs from a/],
+  ["a replica received more", { received: `${A}:10` }, /b received errant GTIDs that a does not have/],
   ["a checksum differs", { checksums: { "app.ids": "2" } }, /app\.ids has checksum 2 on b, 1 on a/],
   ["a table is missing", { checksums: {} }, /app\.ids has checksum none on b/],
 ])("the consistency check fails when %s", (_, change, reason) => {
@@ -48,7 +52,7 @@ test("detects a stale primary, and two primaries in one term", () => {
   expect(judges.take(says("a", 5, 0))).toEqual([]);
   expect(judges.take(says("b", 6, 10))).toEqual([]);
   expect(judges.take(says("a", 5, 12))).toEqual([]); // This request started before b's response arrived.
-  expect(judges.take(says("a", 5, 20))).toEqual(["a serves as primary of term 5 after b did of 6"]);
+  expect(judges.take(says("a", 5, 20))).toEqual(["a serves as primary of term 5 after b served in term 6"]);
   expect(judges.take(says("c", 6, 30))).toEqual(["c and b both serve as primary of term 6"]);
 });
 

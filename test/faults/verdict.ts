@@ -25,25 +25,27 @@ export interface Acknowledged {
 /** Returns the failed checks. The primary's snapshot must come first. Pure. */
 export function judge(copies: readonly DataCopy[], acknowledged: readonly Acknowledged[]): string[] {
   const [primary, ...replicas] = copies;
-  if (primary === undefined) return ["no member to judge"];
+  if (primary === undefined) return ["there is no member to verify"];
   const wrong: string[] = [];
   for (const { name, ids } of copies) {
     const lost = acknowledged.flatMap(({ incident, writer, seqs }) =>
       seqs.map((seq) => `${incident}/${writer}/${seq}`).filter((id) => !ids.has(id)),
     );
     if (lost.length > 0)
-      wrong.push(`${name} lacks ${lost.length} acknowledged ids: ${lost.slice(0, 5).join(", ")}`);
+      wrong.push(`${name} is missing acknowledged IDs (${lost.length}): ${lost.slice(0, 5).join(", ")}`);
   }
   const leading = parseGtidSet(primary.executed);
   for (const replica of replicas) {
     if (!containsGtid(leading, parseGtidSet(replica.executed)))
       wrong.push(
-        `${replica.name} executed what ${primary.name} has not: ${replica.executed} against ${primary.executed}`,
+        `${replica.name} executed errant GTIDs: it has ${replica.executed}, but ${primary.name} has ${primary.executed}`,
       );
     if (!containsGtid(parseGtidSet(replica.executed), leading))
-      wrong.push(`${replica.name} lacks GTIDs of ${primary.name}`);
+      wrong.push(`${replica.name} is missing GTIDs from ${primary.name}`);
     if (!containsGtid(leading, parseGtidSet(replica.received)))
-      wrong.push(`${replica.name} received what ${primary.name} has not: ${replica.received}`);
+      wrong.push(
+        `${replica.name} received errant GTIDs that ${primary.name} does not have: ${replica.received}`,
+      );
     for (const table of new Set([...Object.keys(primary.checksums), ...Object.keys(replica.checksums)]))
       if (primary.checksums[table] !== replica.checksums[table])
         wrong.push(
@@ -68,13 +70,13 @@ export async function copiesOf(cluster: Cluster, primary: Member, since: number)
     if (under?.["way"] === "" && before === (await executedOf(primary))) return copies;
     await sleep(100);
   }
-  throw new Error(`${primary.name} never came to rest`);
+  throw new Error(`${primary.name} never stopped committing`);
 }
 
 async function caughtUp(replica: Member, primary: Member, wanted: string): Promise<void> {
   const set = parseGtidSet(wanted);
   const holds = async (): Promise<boolean> => containsGtid(parseGtidSet(await executedOf(replica)), set);
-  await waitUntil(`${replica.name} has executed all that ${primary.name} has`, holds, {
+  await waitUntil(`${replica.name} to catch up with ${primary.name}`, holds, {
     limitMs: 120_000,
     everyMs: 30,
   });

@@ -48,7 +48,7 @@ export class Judge {
       return [];
     }
     if (newest.hadAt < askedAt && term < newest.term)
-      return [`${name} serves as primary of term ${term} after ${newest.name} did of ${newest.term}`];
+      return [`${name} serves as primary of term ${term} after ${newest.name} served in term ${newest.term}`];
     if (newest.term === term && newest.name !== name)
       return [`${name} and ${newest.name} both serve as primary of term ${term}`];
     return [];
