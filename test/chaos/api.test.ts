@@ -1,7 +1,7 @@
 /**
- * The controller while the API server misbehaves: refusals, slowness, watches that are cut, an outage. It
- * converges, loses nothing, and asks no more often than it should. OUTAGE_S for another length than a minute;
- * SEED for other faults.
+ * Tests the controller against an API server that returns errors, responds slowly, drops watches and goes
+ * down. The controller must converge, lose nothing and limit its request rate. Set OUTAGE_S to change the
+ * length of the outage (default: 60), and SEED to inject different faults.
  */
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { API_VERSION, names } from "../../api/kinds/names";
@@ -14,14 +14,13 @@ import { ChaosProxy, type Asked, type Fault } from "./proxy";
 const CLUSTERS = 5;
 const OUTAGE_MS = Number(process.env["OUTAGE_S"] || 60) * 1_000;
 const NAMESPACE = "bench-0";
-/** These only tell broken from slow. */
+/** These timeouts are generous: they detect a hang, not slowness. */
 const CONVERGE_MS = 180_000;
 const PATIENT = { timeout: 600_000 };
 
 let proxy: ChaosProxy;
 let installation: TestInstallation;
 let identities: Map<string, string | undefined>;
-/** How many the controller has open. */
 let watches: number;
 
 beforeAll(async () => {
@@ -68,7 +67,7 @@ const allReady = () =>
     CONVERGE_MS,
   );
 
-test("clusters are made while every eighth request fails in some way", PATIENT, async () => {
+test("creates clusters while one in eight API requests fails", PATIENT, async () => {
   const next = random(Number(process.env["SEED"] || 7));
   const faults: readonly Fault[] = [
     { status: 409 },
@@ -99,10 +98,10 @@ test("clusters are made while every eighth request fails in some way", PATIENT, 
   }
 });
 
-test("watches that are cut are opened again: a change right then is seen", PATIENT, async () => {
+test("reopens dropped watches and sees a change made in the meantime", PATIENT, async () => {
   await sleep(2_000);
   const since = Date.now();
-  // A sweep would find the change, too, but not so soon.
+  // The periodic resync would also find the change, but not within this deadline.
   expect(proxy.dropWatches()).toBeGreaterThan(10);
   await change(0, { instances: 5 });
   await waitUntil("five StatefulSets", async () => (await count("StatefulSet", "apps/v1", 0)) === 5, 25_000);
@@ -111,7 +110,7 @@ test("watches that are cut are opened again: a change right then is seen", PATIE
   expect(opened.length).toBeLessThan(60);
 });
 
-test("Retry-After is honoured: nobody asks before", PATIENT, async () => {
+test("sends no request before the Retry-After delay has passed", PATIENT, async () => {
   const from = Date.now();
   proxy.fault = ({ ours, watch }) =>
     ours && !watch && Date.now() < from + 6_000 ? { status: 429, retryAfterSeconds: 3 } : undefined;
@@ -119,7 +118,7 @@ test("Retry-After is honoured: nobody asks before", PATIENT, async () => {
   await sleep(6_000);
   const refused = proxy.ours(from).filter(({ fault }) => fault !== undefined);
   expect(refused.length).toBeGreaterThan(0);
-  // Those that were on their way together, thrice at most in six seconds; a loop would be hundreds.
+  // Concurrent requests are tried at most three times in six seconds. A busy loop would send hundreds.
   expect(refused.length).toBeLessThan(100);
   const first = refused[0].at;
   const early = refused.filter(({ at }) => at > first + 1_000 && at < first + 2_900);
@@ -128,48 +127,43 @@ test("Retry-After is honoured: nobody asks before", PATIENT, async () => {
   proxy.fault = () => undefined;
 });
 
-test(
-  "an outage: afterwards it catches up with everything, and meanwhile does not hammer",
-  PATIENT,
-  async () => {
-    const pid = installation.module.controller?.pid;
-    const before = proxy.refused;
-    proxy.setAway(true);
-    await change(1, { failover: { electionTimeout: "4s" } });
-    await change(2, { instances: 5 });
-    await installation.kube.delete({
-      apiVersion: "v1",
-      kind: "Service",
-      namespace: NAMESPACE,
-      name: names.replicasService(nameOf(3)),
-    });
-    await sleep(OUTAGE_MS);
-    expect((proxy.refused - before) / (OUTAGE_MS / 1_000)).toBeLessThan(20);
-    expect((await cluster(1)).status?.observedGeneration).not.toBe((await cluster(1)).metadata.generation);
-    proxy.setAway(false);
-    const back = Date.now();
-    await allReady();
-    await waitUntil("the deleted Service is back", async () => (await count("Service", "v1", 3)) === 4);
-    expect(await count("StatefulSet", "apps/v1", 2)).toBe(5);
-    expect(installation.module.controller?.ended()).toBeUndefined();
-    expect(installation.module.controller?.pid).toBe(pid);
-    // What failed meanwhile comes again up to a minute later, or with the next sweep, which looks at all
-    // within 24 s.
-    const isSweep = ({ path }: Asked): boolean => path.startsWith(`/apis/${API_VERSION}/mysqlclusters?`);
-    await waitUntil("the next sweep", async () => proxy.ours(back).some(isSweep));
-    await sleep(25_000);
-  },
-);
+test("backs off during an API server outage and catches up afterwards", PATIENT, async () => {
+  const pid = installation.module.controller?.pid;
+  const before = proxy.refused;
+  proxy.setAway(true);
+  await change(1, { failover: { electionTimeout: "4s" } });
+  await change(2, { instances: 5 });
+  await installation.kube.delete({
+    apiVersion: "v1",
+    kind: "Service",
+    namespace: NAMESPACE,
+    name: names.replicasService(nameOf(3)),
+  });
+  await sleep(OUTAGE_MS);
+  expect((proxy.refused - before) / (OUTAGE_MS / 1_000)).toBeLessThan(20);
+  expect((await cluster(1)).status?.observedGeneration).not.toBe((await cluster(1)).metadata.generation);
+  proxy.setAway(false);
+  const back = Date.now();
+  await allReady();
+  await waitUntil("the deleted Service is back", async () => (await count("Service", "v1", 3)) === 4);
+  expect(await count("StatefulSet", "apps/v1", 2)).toBe(5);
+  expect(installation.module.controller?.ended()).toBeUndefined();
+  expect(installation.module.controller?.pid).toBe(pid);
+  // Failed reconciles are retried within a minute, or by the next resync, which visits every cluster within
+  // 24 s.
+  const isSweep = ({ path }: Asked): boolean => path.startsWith(`/apis/${API_VERSION}/mysqlclusters?`);
+  await waitUntil("the next sweep", async () => proxy.ours(back).some(isSweep));
+  await sleep(25_000);
+});
 
-test("then all is at rest, and nothing was lost or made twice", PATIENT, async () => {
-  // Until the last watch is back, up to 15 s after an outage, nothing is believed that the cache says: every
-  // look asks.
+test("becomes idle after the faults, with no object lost or duplicated", PATIENT, async () => {
+  // The controller bypasses its cache until the last watch has reconnected, up to 15 s after an outage.
   await waitUntil("every watch is open again", async () => proxy.watching >= watches);
   await sleep(6_000);
   const since = Date.now();
   await sleep(10_000);
-  // Every five minutes, each at its own time, a cluster writes the figures that always move; never twice in
-  // ten seconds.
+  // Each cluster writes its constantly changing status values every five minutes, so one write may fall into
+  // these ten seconds, but never two.
   const asked = proxy.ours(since);
   const calls = asked.map(({ method, path }) => `${method} ${path}`);
   const twice = calls.filter((call, index) => calls.indexOf(call) !== index);

@@ -1,6 +1,4 @@
-/**
- * An HTTPS proxy between the controller and the API server that does what networks and overloaded servers do.
- */
+/** An HTTPS proxy that injects network and overload faults between the controller and the API server. */
 import { readFileSync } from "node:fs";
 import { Agent, createServer, request, type Server } from "node:https";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -8,11 +6,10 @@ import type { AddressInfo, Socket } from "node:net";
 import { pkiIn } from "../../sandbox/pki";
 import type { ApiServer } from "../../testkit/apiserver/start";
 
-/** What is done with a request; undefined = it passes. */
 export type Fault =
   | { readonly status: number; readonly retryAfterSeconds?: number }
   | { readonly delayMs: number }
-  /** The connection is cut without an answer. */
+  /** Closes the connection without a response. */
   | { readonly cut: true };
 
 export interface Asked {
@@ -20,20 +17,20 @@ export interface Asked {
   readonly method: string;
   readonly path: string;
   readonly watch: boolean;
-  /** The controller's own client, not Pepr's. */
+  /** True if the request came from the controller's Kubernetes client rather than Pepr's. */
   readonly ours: boolean;
   readonly fault?: Fault;
 }
 
 export class ChaosProxy {
-  /** Decides about each request. */
+  /** Chooses the fault for a request, or returns undefined to forward it unchanged. */
   fault: (asked: Omit<Asked, "fault">) => Fault | undefined = () => undefined;
   readonly asked: Asked[] = [];
-  /** Connections that were refused while it was `away`. */
+  /** The number of connections refused during simulated outages. */
   refused = 0;
   private away = false;
   private readonly sockets = new Set<Socket>();
-  /** Open ones, and whether they are the controller's own client's. */
+  /** Maps each open watch to whether it belongs to the controller's client. */
   private readonly watches = new Map<ServerResponse, boolean>();
   private readonly upstream: Agent;
 
@@ -45,7 +42,7 @@ export class ChaosProxy {
     this.upstream = new Agent({ ca, keepAlive: true });
     server.on("request", (asking: IncomingMessage, answer: ServerResponse) => this.handle(asking, answer));
     server.on("connection", (socket: Socket) => this.connected(socket));
-    server.on("tlsClientError", () => undefined); // We cut them ourselves.
+    server.on("tlsClientError", () => undefined); // The proxy causes these errors itself.
   }
 
   /** Listens on a free loopback port with the API server's own certificate. */
@@ -61,25 +58,25 @@ export class ChaosProxy {
     return `https://127.0.0.1:${(this.server.address() as AddressInfo).port}`;
   }
 
-  /** As if the API server were gone: nobody gets a connection, those there are cut. */
+  /** Simulates an API server outage: refuses new connections and closes existing ones. */
   setAway(away: boolean): void {
     this.away = away;
     if (away) this.sockets.forEach((socket) => socket.destroy());
   }
 
-  /** Cuts every watch in the middle. @returns how many */
+  /** Drops every open watch and returns their number. */
   dropWatches(): number {
     const count = this.watches.size;
     this.watches.forEach((_, answer) => answer.destroy());
     return count;
   }
 
-  /** Watches of the controller's own client that are open. */
+  /** The number of watches that the controller's client has open. */
   get watching(): number {
     return [...this.watches.values()].filter((ours) => ours).length;
   }
 
-  /** Requests of the controller's own client since a time (ms since 1970). */
+  /** Returns the requests of the controller's client since a time (epoch ms). */
   ours(since: number): Asked[] {
     return this.asked.filter(({ at, ours }) => ours && at >= since);
   }
@@ -149,7 +146,7 @@ export class ChaosProxy {
   }
 }
 
-/** As the API server itself refuses. */
+/** Responds with a Status object, as the API server does. */
 function refuse(
   asking: IncomingMessage,
   answer: ServerResponse,

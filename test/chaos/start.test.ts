@@ -1,10 +1,10 @@
-/** Both processes begin while the API server is away: they wait for it, and then serve without a restart. */
+/** The controller and admission wait for an unavailable API server at startup, without restarting. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { startModule, type Module } from "../../testkit/apiserver/module";
 import { installCrds, startApiServer, type ApiServer } from "../../testkit/apiserver/start";
 import { ChaosProxy } from "./proxy";
 
-/** Longer than Pepr waits before it asks for its store, the only time it does (3 s). */
+/** Longer than the 3 s after which Pepr makes its only attempt to read its store. */
 const AWAY_MS = 10_000;
 
 let api: ApiServer;
@@ -26,10 +26,10 @@ afterEach(async () => {
 test.each([
   ["the controller", { controller: true }],
   ["admission", { webhooks: true }],
-])("%s", async (_which, parts) => {
+])("%s starts during an API server outage and serves without a restart", async (_which, parts) => {
   proxy.setAway(true);
   const back = setTimeout(() => proxy.setAway(false), AWAY_MS);
-  // Returns when Pepr has read its store: before, and if it never does, its port answers 404.
+  // This returns once Pepr has read its store. Until then, Pepr's port responds with 404.
   porpoise = await startModule(api.kubeconfig, { ...parts, server: proxy.url });
   clearTimeout(back);
   expect(proxy.refused).toBeGreaterThan(0);

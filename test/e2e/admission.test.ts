@@ -1,6 +1,6 @@
 /**
- * Admission as it is installed: schemas and webhooks of every kind answer. Nothing is stored. Every line of
- * docs/admission.md is asked of a real API server by test/process/admission.test.ts.
+ * Checks with dry runs that the installed schemas and webhooks respond for every kind.
+ * test/process/admission.test.ts checks each rule of docs/admission.md against a real API server.
  */
 import { beforeAll, describe, expect, test } from "vitest";
 import { MYSQLCLUSTER_KIND } from "../../api/kinds/mysqlcluster";
@@ -15,7 +15,7 @@ const refusal = async (work: Promise<string>): Promise<string> =>
     (cause: unknown) => String(cause),
   );
 
-/** Of a cluster that does not exist; `shop` does. */
+/** Builds a resource named `trial`, which does not exist. The cluster `shop` does. */
 const manifest = (kind: string, spec: object): object => ({
   apiVersion: API_VERSION,
   kind,
@@ -32,7 +32,7 @@ const BAD: readonly { readonly kind: string; readonly spec: object; readonly say
   {
     kind: MYSQLCLUSTER_KIND,
     spec: { version: "9.8", config: { log_bin: "OFF" } },
-    // Every problem at once.
+    // One response reports all problems.
     says: [
       "denied the request",
       "spec.version: not known; got 9.8. Known: 8.0, 8.4, 9.7.",
@@ -77,7 +77,7 @@ beforeAll(async () => {
   await wholeShop();
 });
 
-describe("a bad one is denied", () => {
+describe("admission rejects an invalid resource", () => {
   test.each(BAD.map((one) => ({ ...one, title: `${one.kind} ${JSON.stringify(one.spec)}` })))(
     "$title",
     async ({ kind, spec, says }) => {
@@ -88,7 +88,7 @@ describe("a bad one is denied", () => {
   );
 });
 
-test("kubectl knows every kind, and says what a field is for", async () => {
+test("kubectl lists the Porpoise kinds and explains their fields", async () => {
   const others = new Set(BAD.map(({ kind }) => kind).filter((kind) => kind !== MYSQLCLUSTER_KIND));
   const explained = [...others].map((kind) => kubectl(["explain", `${kind.toLowerCase()}.spec.cluster`]));
   for (const text of await Promise.all(explained)) expect(text).toContain("Name of the MySQLCluster");
@@ -96,14 +96,14 @@ test("kubectl knows every kind, and says what a field is for", async () => {
   expect(listed).toContain("mysqlcluster.porpoise.dev/shop");
 });
 
-test("kubectl scale is denied by the schema: /scale reaches no webhook", async () => {
+test("the schema rejects an invalid kubectl scale, which bypasses the webhooks", async () => {
   const text = await refusal(kubectl(["-n", NAMESPACE, "scale", "mysqlcluster", "shop", "--replicas=10"]));
   expect(text).toContain(
     "spec.instances: must be 1 to 9; got 10. Set stopped: true to keep data without pods.",
   );
 });
 
-test("a protected cluster is not deleted until the protection is taken away", async () => {
+test("a cluster with deletion protection cannot be deleted", async () => {
   await patchSpec(SHOP, { deletion: { protect: true } });
   try {
     const text = await refusal(
@@ -115,7 +115,7 @@ test("a protected cluster is not deleted until the protection is taken away", as
   }
 });
 
-test("an empty spec is given what it needs", async () => {
+test("an empty spec receives defaults, the cluster label and the finalizer", async () => {
   const input = JSON.stringify(manifest(MYSQLCLUSTER_KIND, {}));
   const text = await kubectl(["apply", "--dry-run=server", "-o", "json", "-f", "-"], { input });
   const given = JSON.parse(text) as {

@@ -1,4 +1,4 @@
-/** Backups and rows, for the stories about them. */
+/** Helpers that create backups and query rows. */
 import type { RowDataPacket } from "mysql2/promise";
 import type { MySQLBackup } from "../../api/kinds/mysqlbackup";
 import { API_VERSION } from "../../api/kinds/names";
@@ -10,17 +10,17 @@ import { waitFor } from "../../testkit/waits";
 import { leaderOf } from "./members";
 import { NAMESPACE, WHOLE_MS } from "./shop";
 
-/** To copy, open and store a small server, on two cores that do other things, too. */
+/** Time to clone, verify and store a small server on two busy cores. */
 const BACKUP_MS = 300_000;
 const LOGIN_MS = 60_000;
 const ARCHIVED_MS = 120_000;
 export const RESTORE_MS = BACKUP_MS + WHOLE_MS;
 
-/** On the primary of a cluster, by its application's account. */
+/** Runs SQL on the primary as the application account. */
 export async function query(ref: ClusterRef, sql: string): Promise<RowDataPacket[]> {
   const { name } = await leaderOf(ref);
   const pod = (await readPods(ref)).find(({ instance }) => instance === name);
-  // A new cluster is open a moment before its application's account is there.
+  // A new cluster accepts connections shortly before its application account exists.
   const connection = await waitFor(`a login at ${name}`, { deadlineMs: LOGIN_MS }, async () => ({
     value: await connectTo(await appAccess(ref), pod?.ip ?? "", 5_000),
   }));
@@ -39,14 +39,13 @@ const refOf = (name: string) => ({
   ...{ name, namespace: NAMESPACE },
 });
 
-/** A volume for backups, as a person makes one. */
 export async function makeClaim(name: string): Promise<void> {
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "5Gi" } } };
   const metadata = { name, namespace: NAMESPACE };
   await applyManifests([{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec }]);
 }
 
-/** Asks for a backup and waits for its good end. @throws as soon as it has failed */
+/** Creates a MySQLBackup and waits for it to succeed. Throws if it fails. */
 export async function backUp(name: string, spec: MySQLBackup["spec"]): Promise<MySQLBackup> {
   const { apiVersion, kind, ...metadata } = refOf(name);
   await applyManifests([{ apiVersion, kind, metadata, spec }]);
@@ -59,7 +58,7 @@ export async function backUp(name: string, spec: MySQLBackup["spec"]): Promise<M
   });
 }
 
-/** Until the archive reaches this moment, ms. */
+/** Waits until the binary log archive covers the time `at` (epoch ms). */
 export const awaitArchive = (ref: ClusterRef, at: number): Promise<void> =>
   waitFor("the archive", { deadlineMs: ARCHIVED_MS, everyMs: 1_000 }, async () => {
     const { restorableTo = "nothing" } = (await readCluster(ref))?.status?.backup ?? {};

@@ -1,6 +1,4 @@
-/**
- * `kubectl drain` of the primary's node, as an administrator uses it. More of them: changes/drain.test.ts.
- */
+/** Tests `kubectl drain` of the primary's node. */
 import { expect } from "vitest";
 import { FAULTS, incident } from "../../testkit/faults/incident";
 import { primaryOf } from "../../testkit/cluster/view";
@@ -8,14 +6,14 @@ import { waitFor } from "../../testkit/waits";
 import { firstTakeover } from "./members";
 import { expectFailover, lookAt, SHOP, scenario, underWriters, UNHURRIED, WHOLE_MS, wholeShop } from "./shop";
 
-/** What the primary says of itself while it serves on in a pod that is being deleted. */
+/** Returns the phase that the primary reports while it keeps serving in a terminating pod. */
 const evictedPrimary = (): Promise<string> =>
   waitFor("an evicted primary that serves on", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
     const { phase = "nobody is primary" } = primaryOf(await lookAt()) ?? {};
     return phase.includes("evicted") ? { value: phase } : phase;
   });
 
-scenario("a drain of the primary's node is a planned hand-over, and its member comes back on the node", () =>
+scenario("draining the primary's node causes a switchover, and the member returns to that node", () =>
   underWriters(UNHURRIED, async (writers) => {
     const { pods } = await wholeShop();
     const at = Date.now();
@@ -26,7 +24,7 @@ scenario("a drain of the primary's node is a planned hand-over, and its member c
     expect(said).toContain("it hands over 15 s after that (failover.drainDelay)");
     await expectFailover("node-drained", one);
     expect(await firstTakeover(SHOP, at)).toBe("SwitchedOver");
-    // Nothing was left unacknowledged: the gate was closed first.
+    // Writes were blocked first, so there were no unacknowledged transactions to discard.
     expect(one.comeback.how).toBe("kept");
     const now = await lookAt();
     const anew = now.pods.filter(({ uid }) => !pods.some((pod) => pod.uid === uid));

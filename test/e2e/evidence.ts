@@ -9,7 +9,7 @@ import { kubectl } from "../../sandbox/kube";
 
 export const failuresDir = join(OUT, "e2e-failure");
 
-/** Gathers logs, events and statuses. What cannot be had is said in its file; nothing throws. */
+/** Saves logs, events and statuses. If an item cannot be read, its file holds the error instead. */
 export async function dump(test: string, ref: ClusterRef, cause: unknown): Promise<string> {
   const dir = join(failuresDir, test.replace(/[^a-z0-9]+/gi, "-").slice(0, 80));
   mkdirSync(dir, { recursive: true });

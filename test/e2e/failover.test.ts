@@ -1,12 +1,12 @@
 /**
- * The primary's node is lost under eight clients at the Service: kubelet, network and Service as they are
- * when it goes.
+ * Disconnects the primary's node while eight clients write through the Service, with the real kubelet and
+ * network.
  */
 import { expect } from "vitest";
 import { FAULTS, incident } from "../../testkit/faults/incident";
 import { expectFailover, SHOP, scenario, underWriters } from "./shop";
 
-scenario("the primary's node is off the network: another takes over, and it joins again afterwards", () =>
+scenario("fails over when the primary's node is disconnected, and the old primary rejoins", () =>
   underWriters({}, async (writers) => {
     const one = await incident(SHOP, writers, FAULTS["node-lost"]);
     await expectFailover("node-lost", one);

@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "nod
 import { dirname, join } from "node:path";
 import { row, writeResult, OUT } from "../../testkit/command/result";
 
-// A file, for every test file is a process of its own.
+// The gaps are collected in a file because each test file runs in its own process.
 const FILE = join(OUT, "test", "gaps.jsonl");
 
 interface Gap {
@@ -11,7 +11,7 @@ interface Gap {
   readonly ms: number;
 }
 
-/** Notes a figure of a test. */
+/** Records a measured duration under a row name. */
 export function recordGap(name: string, ms: number): void {
   mkdirSync(dirname(FILE), { recursive: true });
   appendFileSync(FILE, `${JSON.stringify({ row: name, ms } satisfies Gap)}\n`);
@@ -19,7 +19,7 @@ export function recordGap(name: string, ms: number): void {
 
 export const forgetGaps = (): void => rmSync(FILE, { force: true });
 
-/** Writes out/<name>.json. Lost and divergent are 0 here: a test that saw one has failed. */
+/** Writes out/<name>.json. `lost` and `divergent` are always 0, because either one fails its test. */
 export function writeGaps(name: string): void {
   if (!existsSync(FILE)) return;
   const gaps = readFileSync(FILE, "utf8")

@@ -8,7 +8,7 @@ const OWNED =
   "pods,statefulsets,deployments,services,endpointslices,secrets,configmaps,poddisruptionbudgets,networkpolicies,serviceaccounts,roles,rolebindings";
 const CLAIMS = "persistentvolumeclaims";
 
-/** As kind/name, sorted. */
+/** Returns the objects as sorted kind/name strings. */
 async function list({ namespace, name }: ClusterRef, kinds: string): Promise<string[]> {
   const selector = `porpoise.dev/cluster=${name}`;
   const args = ["-n", namespace, "get", kinds, "-l", selector, "-o", "name", "--ignore-not-found"];
@@ -18,10 +18,12 @@ async function list({ namespace, name }: ClusterRef, kinds: string): Promise<str
     .sort();
 }
 
-/** Its volumes, those of instances that were scaled away, too: persistentvolumeclaim/data-shop-0-0. */
+/**
+ * Lists the cluster's claims, including those of removed instances, as persistentvolumeclaim/data-shop-0-0.
+ */
 export const claimsOf = (ref: ClusterRef): Promise<string[]> => list(ref, CLAIMS);
 
-/** Waits until exactly this is left, as kind/name. */
+/** Waits until exactly the expected objects (kind/name) remain. */
 export const awaitLeft = (ref: ClusterRef, wanted: readonly string[]): Promise<void> =>
   waitFor(`nothing left of ${ref.name} but what stays`, { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
     const left = await list(ref, `${OWNED},${CLAIMS}`);

@@ -1,6 +1,6 @@
 /**
- * The lifecycle of a cluster: created, deleted with its volumes kept, created again over them, and deleted
- * with them.
+ * Creates a cluster, deletes it while retaining its volumes, recreates it on them, and deletes it with its
+ * volumes. The body is kept out of the test file so that the test file stays the smallest and runs last.
  */
 import { expect } from "vitest";
 import { names } from "../../api/kinds/names";
@@ -18,7 +18,7 @@ import { makeShop, NAMESPACE, SHOP, wholeShop } from "./shop";
 
 const ROWS = 20;
 
-/** Clients write a few rows, with the credentials that the Secret has now. */
+/** Writes a few rows with the current credentials from the Secret. */
 async function write(): Promise<Writers> {
   const writers = await Writers.start(SHOP, { writers: 2 });
   const wait = { deadlineMs: 30_000 };
@@ -30,7 +30,7 @@ async function write(): Promise<Writers> {
   return writers;
 }
 
-/** The cluster says that it is Ready, as Kubernetes' tools expect it. */
+/** Checks that the cluster reports Ready in the form that Kubernetes tools expect. */
 async function expectReady({ cluster, pods }: View): Promise<void> {
   await kubectl(["-n", NAMESPACE, "wait", "mysqlcluster/shop", "--for=condition=Ready", "--timeout=10s"]);
   const status = cluster?.status;

@@ -7,7 +7,7 @@ import { podProcesses } from "../../sandbox/faults";
 export interface Listener {
   readonly pods: readonly string[];
   readonly port: number;
-  /** As `listSockets` names it. */
+  /** The socket in the format of `listListeningSockets`. */
   readonly socket: string;
   readonly protocol: string;
 }
@@ -30,7 +30,7 @@ const LISTENING = { tcp: "0A", udp: "07" };
 /** 127.0.0.0/8, also mapped into IPv6, and ::1, in the kernel's byte order. */
 const LOOPBACK = /^((0{16}FFFF0000)?\w{6}7F|0{24}01000000)$/;
 
-/** Sorted, such as "tcp 3306 pod" and "tcp 9105 loopback". `pod`: "namespace/name". */
+/** Returns sorted entries such as "tcp 3306 pod" and "tcp 9105 loopback". `pod` is "namespace/name". */
 export async function listSockets(pod: string): Promise<string[]> {
   const [first] = await podProcesses(pod);
   if (first === undefined) throw new Error(`${pod} has no process`);

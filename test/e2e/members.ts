@@ -1,4 +1,4 @@
-/** Changes the members of a cluster, and waits for them by the status and by the leader. */
+/** Helpers that change a cluster's membership and wait until the status and the primary confirm it. */
 import {
   readCluster,
   readEvents,
@@ -15,7 +15,6 @@ import { HttpAgents } from "../../agentClient/agents";
 import { kubectl } from "../../sandbox/kube";
 import { WHOLE_MS } from "./shop";
 
-/** The names of a cluster's first instances. */
 export const instancesOf = ({ name }: ClusterRef, count: number): string[] =>
   Array.from({ length: count }, (_, n) => names.instance(name, n));
 
@@ -25,25 +24,25 @@ export async function patchSpec({ namespace, name }: ClusterRef, spec: object): 
   await kubectl(["-n", namespace, "patch", "mysqlcluster", name, "--type=merge", "-p", patch]);
 }
 
-/** `kubectl scale`: by the scale subresource. */
+/** Scales the cluster through the scale subresource. */
 export async function scale({ namespace, name }: ClusterRef, replicas: number): Promise<void> {
   await kubectl(["-n", namespace, "scale", "mysqlcluster", name, `--replicas=${replicas}`]);
 }
 
-/** The leader's own status. @throws while there is none. */
+/** Returns the status that the primary's agent reports. Throws if there is no primary. */
 export async function leaderOf(ref: ClusterRef): Promise<MemberStatus> {
   const leader = primaryOf({ members: await readMembers(await readPods(ref)) });
   if (!leader) throw new Error("nobody is primary");
   return leader;
 }
 
-/** Names of those with a vote, as the leader has them. */
+/** Returns the voters in a member's Raft configuration. */
 export const votersIn = ({ configuration }: MemberStatus): string[] =>
   (configuration?.voters ?? []).map(instanceOfMember).sort();
 
 /**
- * A planned switchover, as the controller asks for it. @throws with the leader's reason, after two minutes of
- * asking.
+ * Requests a switchover as the controller does. Retries for two minutes, then throws with the primary's
+ * reason.
  */
 export async function switchTo(ref: ClusterRef, to: string): Promise<void> {
   const { namespace, name } = ref;
@@ -66,8 +65,8 @@ export async function switchTo(ref: ClusterRef, to: string): Promise<void> {
 }
 
 /**
- * Waits until the status of the present generation is Ready with exactly these members, and these vote;
- * default: all.
+ * Waits until the current generation is Ready with exactly these members and voters. By default, all members
+ * vote.
  */
 export function awaitMembers(
   ref: ClusterRef,
@@ -93,13 +92,12 @@ export function awaitMembers(
   });
 }
 
-/** Who is what, as the status says. */
 export async function rolesOf(ref: ClusterRef): Promise<Record<string, string>> {
   const { status } = (await readCluster(ref)) ?? {};
   return Object.fromEntries((status?.members ?? []).map(({ name, role }) => [name, role]));
 }
 
-/** How the first change of leadership since then (epoch, ms) came about, by the event's reason. */
+/** Returns the event reason of the first change of primary after `since` (epoch ms). */
 export async function firstTakeover(ref: ClusterRef, since: number): Promise<string | undefined> {
   const events = await readEvents(ref, since - 1_000);
   return events.find(({ reason }) => /^(SwitchedOver|FailedOver)$/.test(reason))?.reason;

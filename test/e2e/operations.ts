@@ -1,4 +1,4 @@
-/** Applies MySQLOperations to the shared cluster, and waits for their end. */
+/** Helpers that apply MySQLOperations to the shared cluster and wait for them to finish. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
@@ -11,7 +11,6 @@ import { NAMESPACE, WHOLE_MS } from "./shop";
 export const readOperation = (name: string): Promise<MySQLOperation> =>
   kubectlJson<MySQLOperation>(["-n", NAMESPACE, "get", "mysqloperation", name]);
 
-/** Waits for its end, which must be Succeeded. */
 export async function awaitSuccess(name: string, deadlineMs = WHOLE_MS): Promise<MySQLOperation> {
   const operation = await waitFor(`the end of ${name}`, { deadlineMs, everyMs: 500 }, async () => {
     const one = await readOperation(name);
@@ -31,10 +30,7 @@ export const operationManifest = (name: string, spec: object): string =>
     spec: { cluster: "shop", ...spec },
   });
 
-/**
- * Applies examples/operations/<name>.yaml, as the documentation does, after deleting an older one of that
- * name.
- */
+/** Applies examples/operations/<name>.yaml, after deleting any earlier operation with the same name. */
 export async function applyOperation(name: string, change = (text: string): string => text): Promise<void> {
   await kubectl(["-n", NAMESPACE, "delete", "mysqloperation", `shop-${name}`, "--ignore-not-found"]);
   const text = readFileSync(join(CHECKOUT, "examples", "operations", `${name}.yaml`), "utf8");

@@ -1,4 +1,4 @@
-/** The plan of `--dry-run=server`, and then the same change for real: what was announced is what is seen. */
+/** Compares the plan that `--dry-run=server` prints with the effects of applying the same change. */
 import { join } from "node:path";
 import { describe, expect } from "vitest";
 import { readCluster, readEvents, readPods } from "../../testkit/cluster/read";
@@ -13,7 +13,7 @@ import { noteGap } from "./silence";
 const VOTERS = instancesOf(SHOP, 3);
 const CHANGE = { config: { innodb_page_cleaners: 3, max_connections: 177 } };
 
-/** The warnings of a patch that is not made, as kubectl prints them. */
+/** Returns the plan lines that kubectl prints for a dry run of the patch. */
 async function planOf(spec: object): Promise<string[]> {
   const kubectlPath = join(paths().bin, "kubectl");
   const patch = ["patch", "mysqlcluster", "shop", "--type=merge", "-p", JSON.stringify({ spec })];
@@ -24,8 +24,8 @@ async function planOf(spec: object): Promise<string[]> {
   return text.split("\n").flatMap((line) => /^Warning: (plan: .*)$/.exec(line)?.[1] ?? []);
 }
 
-describe("the plan", () => {
-  scenario("is printed by a dry run, which changes nothing, and is what the change then does", () =>
+describe("the change plan", () => {
+  scenario("is printed by a dry run and matches the effects of the real change", () =>
     underWriters(UNHURRIED, async (writers) => {
       const before = await wholeShop();
       const { metadata, status } = (await readCluster(SHOP)) ?? {};
@@ -58,7 +58,8 @@ describe("the plan", () => {
         switchovers.map(({ reason }) => reason),
         scenario,
       ).toEqual(["SwitchedOver"]);
-      // Between the last replica's restart and the former primary's (events tell whole seconds).
+      // The switchover falls between the restarts of the last replica and of the old primary. Event times
+      // have a resolution of one second.
       expect(switchovers[0]?.at).toBeGreaterThanOrEqual(restarts[1]?.at ?? NaN);
       expect(switchovers[0]?.at).toBeLessThanOrEqual(restarts[2]?.at ?? NaN);
       expect(await planOf(CHANGE)).toEqual(["plan: nothing changes"]);

@@ -1,4 +1,4 @@
-/** The cluster of the stories with proxies in front. */
+/** Helpers for tests that run proxies in front of the shared cluster. */
 import { names } from "../../api/kinds/names";
 import { kubectlJson } from "../../sandbox/kube";
 import { readCluster, serviceIp } from "../../testkit/cluster/read";
@@ -11,7 +11,7 @@ interface Front {
   readonly spec: { readonly externalName: string };
 }
 
-/** Where applications are led. */
+/** Returns the Service that the cluster's main Service name resolves to. */
 const front = async (): Promise<string> =>
   (await kubectlJson<Front>(["-n", NAMESPACE, "get", "service", SHOP.name])).spec.externalName.split(
     ".",
@@ -32,7 +32,7 @@ export async function awaitProxies(ready: number): Promise<void> {
   });
 }
 
-/** Clients that go to the proxy as long as it is there, as the name leads them. */
+/** Returns writer options that use the proxy while it exists and the primary otherwise, as DNS would. */
 export const through = async () => ({
   hosts: [await serviceIp(NAMESPACE, PROXY), await serviceIp(NAMESPACE, names.primaryService(SHOP.name))],
 });

@@ -1,7 +1,6 @@
 /**
- * A release over a running one: every pod of Porpoise is made anew while writes of our objects come without a
- * pause, and none of them is refused. A cluster that runs notices nothing, and is the new release's from then
- * on.
+ * Redeploys the operator under a continuous stream of admission requests, none of which may fail. A running
+ * cluster is unaffected, and the new controller takes it over.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +14,7 @@ import { controllerFollows, expectUntouched, snapshot } from "./release";
 import { SHOP, scenario, WHOLE_MS, wholeShop } from "./shop";
 
 const BUNDLE = join(CHECKOUT, "dist/pepr-porpoise.js");
-/** Longer than its own limits. */
+/** Longer than the deploy command's own timeouts. */
 const DEPLOY_MS = 480_000;
 
 let restore: (() => void) | undefined;
@@ -26,23 +25,23 @@ const pods = async (): Promise<string[]> => {
   return names.split("\n").filter((name) => name !== "");
 };
 
-/** `npm run deploy` of a bundle that is another one, until no pod of the former release is left. */
+/** Deploys a modified bundle and waits until the old operator pods are gone. */
 async function release(): Promise<void> {
   const before = await pods();
-  // The pods go by the bundle: another one makes them all anew.
+  // Any change to the bundle recreates all operator pods.
   const bundle = readFileSync(BUNDLE, "utf8");
   restore = () => writeFileSync(BUNDLE, bundle);
   writeFileSync(BUNDLE, `${bundle}\n// ${process.pid}\n`);
   const env = { KUBECONFIG: paths().kubeconfig };
   await run("npm", ["run", "--silent", "deploy"], { cwd: CHECKOUT, env, timeoutMs: DEPLOY_MS });
-  // The old pods answer on while the Service forgets them; then they are gone.
+  // The old pods keep serving until they have been removed from the Service.
   await waitFor("the end of the old pods", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
     const left = (await pods()).filter((name) => before.includes(name));
     return left.length === 0 ? { value: undefined } : left.join(", ");
   });
 }
 
-scenario("a release over a running one refuses no write, and no cluster notices", async () => {
+scenario("redeploying the operator fails no admission request and disrupts no cluster", async () => {
   await wholeShop();
   const cluster = await snapshot(SHOP);
   const secret = ["-n", "pepr-system", "get", "secret", "pepr-porpoise-tls", "-o", "jsonpath={.data}"];
@@ -50,7 +49,7 @@ scenario("a release over a running one refuses no write, and no cluster notices"
   const writes = dryRuns(paths().kubeconfig, 20);
   try {
     await release();
-    // The writes go on meanwhile: the new pods answer alone now.
+    // The requests continue, and only the new pods serve them now.
     await controllerFollows(SHOP);
   } finally {
     await writes.stop();

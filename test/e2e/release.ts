@@ -1,4 +1,4 @@
-/** What another release of Porpoise must not change in a cluster, and whether its controller works. */
+/** Checks that an operator upgrade leaves a cluster undisturbed and that the new controller works. */
 import { expect } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
 import { readCluster, type ClusterRef } from "../../testkit/cluster/read";
@@ -15,7 +15,7 @@ interface Pods {
   }[];
 }
 
-/** A cluster at a moment (epoch, ms): its pods with the restarts of their containers, and the term. */
+/** A cluster's pods, container restart counts and Raft term at the time `at` (epoch ms). */
 export interface Snapshot {
   readonly at: number;
   readonly pods: readonly object[];
@@ -35,7 +35,6 @@ export async function snapshot(ref: ClusterRef): Promise<Snapshot> {
   return { at, pods, term: (await readCluster(ref))?.status?.term ?? NaN };
 }
 
-/** The same pods, the same processes in them, and the same primary. */
 export async function expectUntouched(ref: ClusterRef, before: Snapshot): Promise<void> {
   const now = await snapshot(ref);
   expect(now.pods).toEqual(before.pods);

@@ -1,4 +1,4 @@
-/** A voter comes and goes under load, by `kubectl scale`. More of it: long/scaling.test.ts. */
+/** Adds and removes a voter with `kubectl scale` under load. */
 import { expect } from "vitest";
 import { awaitHealthy, readEvents } from "../../testkit/cluster/read";
 import { claimsOf } from "./leftovers";
@@ -6,7 +6,7 @@ import { awaitMembers, instancesOf, scale } from "./members";
 import { SHOP, scenario, underWriters, UNHURRIED, WHOLE_MS } from "./shop";
 import { noteGap } from "./silence";
 
-scenario("3 -> 4 -> 3: nobody's row is lost, and the volume stays", () =>
+scenario("scaling from 3 to 4 instances and back loses no row and retains the volume", () =>
   underWriters(UNHURRIED, async (writers) => {
     const out = Date.now();
     await scale(SHOP, 4);

@@ -1,6 +1,6 @@
 /**
- * Before the first end-to-end test: the sandbox is up, this checkout's Porpoise is in it, and the namespace
- * of the tests is empty. What is up already is used.
+ * Global setup for the end-to-end tests: starts or reuses the sandbox, installs this checkout's Porpoise, and
+ * empties the test namespace.
  */
 import { existsSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,7 +16,7 @@ import { NAMESPACE } from "./shop";
 
 const TURN_FILE = join(tmpdir(), "porpoise-e2e.lock");
 
-/** `name`: the project's, as in vitest.config.ts. */
+/** `name` is the project name from vitest.config.ts. */
 export default async function setup({ name }: { readonly name: string }): Promise<() => Promise<void>> {
   const release = await takeTurn();
   try {
@@ -34,10 +34,10 @@ export default async function setup({ name }: { readonly name: string }): Promis
   };
 }
 
-/** Two runs at a time would delete each other's clusters: the second waits. @returns what lets it begin */
+/** Concurrent runs would delete each other's clusters, so they take a lock. Returns its release function. */
 async function takeTurn(): Promise<() => Promise<void>> {
   const held = holder(TURN_FILE);
-  // Another project of this run has it: `vitest run --project e2e --project e2e-long`.
+  // Another project of the same run holds the lock, as in `vitest run --project e2e --project e2e-long`.
   if (held?.pid === process.pid && holderAlive(held)) return () => Promise.resolve();
   let end: () => void = () => undefined;
   let turn: Promise<void> = Promise.resolve();

@@ -1,6 +1,6 @@
 /**
- * The cluster that the end-to-end tests share, and the frame of each test: whole cluster, clients, fault,
- * verdict.
+ * The cluster that the end-to-end tests share, and their common steps: wait until it is healthy, start
+ * writers, inject a fault and verify the data.
  */
 import { expect, test } from "vitest";
 import { names } from "../../api/kinds/names";
@@ -18,18 +18,22 @@ import { expectExplained } from "./starved";
 export const NAMESPACE = "porpoise-e2e";
 export const SHOP: ClusterRef = { namespace: NAMESPACE, name: "shop" };
 
-/** On two loaded cores. The figures are recorded; these limits only tell broken from slow. */
+/**
+ * Generous enough for two busy cores. The actual durations are recorded; this timeout only detects a hang.
+ */
 export const WHOLE_MS = 180_000;
 /** A failover that takes longer than this is broken, not slow. */
 export const OUTAGE_MAX_MS = 30_000;
 
-/** For planned changes: with shorter pauses, replicas on two cores need most of the time to catch up. */
+/**
+ * The load for planned changes. With shorter pauses, replicas on two cores spend most of a test catching up.
+ */
 export const UNHURRIED: WritersOptions = { pauseMs: 50 };
 
 export const podOf = (instance: string, ref: ClusterRef = SHOP): string =>
   `${ref.namespace}/${names.pod(instance)}`;
 
-/** A test that keeps the evidence when it fails. */
+/** Defines a test that saves the cluster's diagnostics if it fails. */
 export function scenario(name: string, run: () => Promise<void>, ref: ClusterRef = SHOP): void {
   test(name, async () => {
     try {
@@ -41,13 +45,13 @@ export function scenario(name: string, run: () => Promise<void>, ref: ClusterRef
   });
 }
 
-/** The shared cluster when it is whole; the first test creates it. */
+/** Waits until the shared cluster is healthy, creating it if necessary. */
 export async function wholeShop(): Promise<View> {
   if (!(await readCluster(SHOP))) return makeShop("apply to whole");
   return awaitHealthy(SHOP, { deadlineMs: WHOLE_MS });
 }
 
-/** Applies the example; how long it took until it was whole is recorded under `row`. */
+/** Applies the example manifest and records the time until the cluster is healthy under `row`. */
 export async function makeShop(row: string): Promise<View> {
   const appliedAt = Date.now();
   await applyExample(NAMESPACE);
@@ -56,10 +60,7 @@ export async function makeShop(row: string): Promise<View> {
   return view;
 }
 
-/**
- * Runs `run` while clients write to the shared cluster, and waits until it is whole; then judges as
- * `writingTo`.
- */
+/** Calls `runWithWriters` for the shared cluster, which must be healthy before and afterwards. */
 export async function underWriters(
   options: WritersOptions,
   run: (writers: Writers) => Promise<void>,
@@ -70,14 +71,15 @@ export async function underWriters(
 
 interface Judged {
   readonly ref: ClusterRef;
-  /** Instances that hold the data. */
+  /** The number of instances that hold the data. */
   readonly copies: number;
-  /** Awaited between the last write and the verdict. */
+  /** Awaited after the last write, before the data is verified. */
   readonly settled?: () => Promise<unknown>;
 }
 
 /**
- * Runs `run` while clients write; then no acknowledged row may be missing on any copy, and all must be equal.
+ * Calls `run` while clients write, then checks that all instances are identical and have every acknowledged
+ * row.
  */
 export async function writingTo(
   { ref, copies, settled }: Judged,
@@ -107,7 +109,7 @@ export async function expectFailover(row: string, incident: Incident): Promise<v
   await expectExplained(furtherElections, SHOP, Date.now() - wholeAfterMs - 1_000);
 }
 
-/** Waits for a whole cluster in a later term than the view's, or in any when `sameTerm` will do. */
+/** Waits until the cluster is healthy in a later term than `before`, or in any term if `sameTerm` is set. */
 export async function wholeAgain(before: View, { sameTerm }: { sameTerm: boolean }): Promise<View> {
   const { term } = leadershipOf(before);
   const deadlineMs = WHOLE_MS;

@@ -5,10 +5,10 @@ import type { Writers } from "../../testkit/clients/writers";
 import { recordGap } from "./gaps";
 import { OUTAGE_MAX_MS } from "./shop";
 
-/** A mysqld or a disk that hangs is given up after ten seconds: it may be slow. */
+/** A hung mysqld or disk might only be slow, so its failover starts after ten seconds. */
 export const HANG_MAX_MS = 60_000;
 
-/** The longest time since `at` in which no client could write, ms; recorded under `row`. */
+/** Returns the longest write gap since `at` in ms, records it under `row`, and checks it against `maxMs`. */
 export function noteGap(row: string, writers: Writers, at: number, maxMs = OUTAGE_MAX_MS): number {
   const silence = longestSilence(writers.entries(), { from: at, to: Date.now() });
   expect(silence, `${row}: clients wrote before and after`).toBeDefined();

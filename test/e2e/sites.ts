@@ -1,4 +1,4 @@
-/** Clusters that follow each other, for the stories about them. */
+/** Helpers for tests of replica clusters. */
 import { expect } from "vitest";
 import { names } from "../../api/kinds/names";
 import { cutPod, healPod } from "../../sandbox/faults";
@@ -17,14 +17,14 @@ import { noteGap } from "./silence";
 export const replicaOf = ({ namespace, name }: ClusterRef) => ({ cluster: name, namespace });
 export const siteOf = async (ref: ClusterRef) => (await readCluster(ref))?.status?.replicaOf;
 
-/** Until it has what the other one commits, as soon as that does. */
+/** Waits until the replica cluster has caught up with its source. */
 export const awaitFollowing = (ref: ClusterRef, deadlineMs = WHOLE_MS): Promise<void> =>
   waitFor(`${ref.name} to follow`, { deadlineMs, everyMs: 500 }, async () => {
     const now = await siteOf(ref);
     return now?.state === "Following" ? { value: undefined } : JSON.stringify(now ?? "nothing is said");
   });
 
-/** Two sites in two namespaces: three instances, and two with a witness. */
+/** The sites are in separate namespaces. East has three instances; west has two and a witness. */
 export const EAST: ClusterRef = { namespace: NAMESPACE, name: "east" };
 export const WEST: ClusterRef = { namespace: `${NAMESPACE}-west`, name: "west" };
 export const BOTH_SITES = [
@@ -32,7 +32,7 @@ export const BOTH_SITES = [
   [WEST, 2],
 ] as const;
 
-/** West follows east. */
+/** Creates east, and west as its replica cluster. */
 export async function makeBothSites(): Promise<void> {
   await applyCluster(EAST, { instances: 3, allowedNamespaces: [WEST.namespace] });
   await awaitHealthy(EAST, { deadlineMs: 2 * WHOLE_MS });
@@ -47,7 +47,7 @@ export async function removeBothSites(): Promise<void> {
   await deleteNamespace(WEST.namespace);
 }
 
-/** As with manifests in git: it happens when both say so. */
+/** Switches sites as a GitOps tool would. The switchover starts once both specs agree. */
 export async function moveManifests(to: ClusterRef, from: ClusterRef): Promise<void> {
   await patchSpec(to, { replicaOf: null });
   await patchSpec(from, { replicaOf: replicaOf(to) });
@@ -55,7 +55,9 @@ export async function moveManifests(to: ClusterRef, from: ClusterRef): Promise<v
 
 let plugin: Promise<Type> | undefined;
 
-/** `kubectl porpoise VERB CLUSTER …`. @returns all that it has printed, and whether it was done */
+/**
+ * Runs `kubectl porpoise COMMAND CLUSTER …` and returns stdout, all output (`said`) and whether it succeeded.
+ */
 export async function typed({ namespace, name }: ClusterRef, verb: string, ...more: readonly string[]) {
   const type = await (plugin ??= pluginOf(admin(), WHOLE_MS));
   const { out, err, code } = await type(verb, name, "-n", namespace, ...more);
@@ -70,8 +72,8 @@ export async function done(ref: ClusterRef, verb: string, ...more: readonly stri
 }
 
 /**
- * Eight writers who know both addresses, while `run` runs; then each has every acknowledged row on so many
- * instances.
+ * Calls `run` while eight clients write to whichever cluster is writable, then checks that every instance of
+ * both clusters has all acknowledged rows.
  */
 export async function writingToBoth(
   both: readonly (readonly [ClusterRef, instances: number])[],
@@ -83,7 +85,7 @@ export async function writingToBoth(
     refs.map(({ namespace, name }) => serviceIp(namespace, names.primaryService(name))),
   );
   const ca = (await Promise.all(refs.map(async (ref) => (await appAccess(ref)).ca))).join("\n");
-  // Together some forty rows a second.
+  // The writers insert about 40 rows per second in total.
   const writers = await Writers.start(refs[0], { pauseMs: 200, hosts, ca, maxMs });
   await run(writers).finally(() => writers.stop());
   const written = [{ run: writers.run, entries: writers.entries() }];
@@ -99,7 +101,7 @@ export async function writingToBoth(
   writers.forget();
 }
 
-/** `act` makes `to` the writer; the gap is recorded under `row`. */
+/** Calls `act` to make `to` the writable cluster, and records the write gap under `row`. */
 export async function changeWriter(
   row: string,
   { from, to, writers }: { readonly from: ClusterRef; readonly to: ClusterRef; readonly writers: Writers },
@@ -118,7 +120,7 @@ export function linkPodOf({ namespace, name }: ClusterRef): Promise<string> {
   return kubectl(["-n", namespace, "get", "pod", "-l", labels, "-o", "jsonpath={.items[0].metadata.name}"]);
 }
 
-/** The writer commits what never arrives, is lost, and the follower takes the writes by force. */
+/** Commits transactions that never reach the replica cluster, stops the source, and forces a promotion. */
 export async function lose(
   writer: ClusterRef,
   follower: ClusterRef,
@@ -129,7 +131,7 @@ export async function lose(
   await cutPod(link, { direction: "both" });
   await unseen();
   await done(writer, "stop");
-  // Its connections would bring the rest.
+  // The link pod's open connections would deliver the remaining transactions once the network heals.
   await kubectl(["-n", follower.namespace, "delete", "pod", pod, "--grace-period=0", "--force"]);
   await healPod(link).catch(() => undefined);
   expect((await typed(follower, "promote", "--forced")).said).toContain("What may be lost");

@@ -1,19 +1,19 @@
-/** Elections without a cause. Only a machine without a spare core explains them. */
+/** An election without an injected fault is acceptable only if the test machine starved an agent of CPU. */
 import { expect } from "vitest";
 import { readPods, type ClusterRef } from "../../testkit/cluster/read";
 import { kubectl } from "../../sandbox/kube";
 
-/** An agent that waits so long for a core, and once more, has lost its lease (docs/benchmarks.md). */
+/** An agent that waits this long for a core twice loses its lease (docs/benchmarks.md). */
 const STARVED_MS = 250;
 
-/** Fails when there were such elections since then (epoch, ms), and no agent had to wait for a core. */
+/** Fails if there were elections but no agent was starved of CPU after `since` (epoch ms). */
 export async function expectExplained(elections: number, ref: ClusterRef, since: number): Promise<void> {
   if (elections === 0) return;
   const why = `${elections} elections that nothing explains; the longest wait of an agent for a core, ms`;
   expect(await longestWait(ref, since), why).toBeGreaterThan(STARVED_MS);
 }
 
-/** By the agents' own logs (agent/stalls.ts). */
+/** Reads the scheduling delays that the agents log (agent/stalls.ts). */
 async function longestWait(ref: ClusterRef, since: number): Promise<number> {
   const from = `--since-time=${new Date(since).toISOString()}`;
   const logs = (await readPods(ref)).map(({ name }) =>

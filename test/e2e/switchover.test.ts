@@ -1,11 +1,11 @@
-/** An act as a record, on the whole. The other kinds of acts: changes/operations.test.ts. */
+/** Tests a switchover requested with a MySQLOperation. */
 import { expect } from "vitest";
 import { leadershipOf } from "../../testkit/faults/incident";
 import { runOperation } from "./operations";
 import { scenario, underWriters, wholeShop } from "./shop";
 import { noteGap } from "./silence";
 
-scenario("a MySQLOperation hands leadership over, is signed by who asked, and tells its result", () =>
+scenario("a switchover operation changes the primary and records its requester and result", () =>
   underWriters({}, async (writers) => {
     const { primary } = leadershipOf(await wholeShop());
     const to = primary === "shop-0" ? "shop-1" : "shop-0";

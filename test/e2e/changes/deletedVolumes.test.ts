@@ -1,6 +1,6 @@
 /**
- * Somebody deletes every volume of a cluster that is written to, as a GitOps tool that prunes would: each
- * instance gets another one, and no acknowledged row is lost.
+ * Deletes every volume of a cluster under load, as a pruning GitOps tool might. Each instance must get a new
+ * volume without losing an acknowledged row.
  */
 import { expect } from "vitest";
 import { names } from "../../../api/kinds/names";
@@ -15,7 +15,7 @@ const REPLACED_MS = 600_000;
 const storage = async () =>
   (await readCluster(SHOP))?.status?.conditions?.find(({ type }) => type === "StorageHealthy");
 
-/** UID of each claim that stays. */
+/** Returns the UIDs of the claims that are not being deleted. */
 async function volumes(): Promise<readonly string[]> {
   const path = '{range .items[*]}{.metadata.uid} {.metadata.deletionTimestamp}{"\\n"}{end}';
   const found = await kubectl(["-n", NAMESPACE, "get", "pvc", ...CLAIMS, "-o", `jsonpath=${path}`]);
@@ -25,7 +25,7 @@ async function volumes(): Promise<readonly string[]> {
   });
 }
 
-scenario("every volume is deleted under writers", () =>
+scenario("replaces all volumes without data loss when their claims are deleted under load", () =>
   underWriters(UNHURRIED, async () => {
     const former = await volumes();
     expect(former).toHaveLength(3);

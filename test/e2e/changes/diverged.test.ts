@@ -1,5 +1,5 @@
 /**
- * Somebody writes on a replica: it is shown, nothing is thrown away, and a person has it rebuilt
+ * An errant transaction on a replica is reported and kept until an administrator requests a rebuild
  * (docs/recover.md).
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -16,52 +16,50 @@ import { commandsOf } from "../../samples/page";
 import { awaitSuccess, operationManifest } from "../operations";
 import { typed } from "./user";
 
-/** By the agents' own account: no other gets past `super_read_only`. */
+/** Uses the agent's account, the only one that can turn off `super_read_only`. */
 async function writeOn(replica: string): Promise<void> {
   const secret = "/etc/porpoise/secrets/system";
-  // One transaction: what comes after the first is not told any more.
+  // Write a single transaction, because only the first errant transaction is reported.
   const sql = "SET GLOBAL super_read_only=OFF; CREATE TABLE app.strange AS SELECT 'by hand' AS word";
   const line = `MYSQL_PWD=$(cat ${secret}/password) mysql -S /run/mysqld/mysqld.sock -u $(cat ${secret}/username) -e "${sql}"`;
   await kubectl(["-n", NAMESPACE, "exec", names.pod(replica), "-c", "mysql", "--", "sh", "-c", line]);
 }
 
-scenario(
-  "somebody writes on a replica: it serves no reads, says what it holds, and is rebuilt when a person says so",
-  () =>
-    underWriters({}, async () => {
-      const { primary } = leadershipOf(await wholeShop());
-      const replica = ["shop-0", "shop-1", "shop-2"].find((name) => name !== primary) ?? "";
-      await writeOn(replica);
-      const told = await waitFor("the condition", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
-        const conditions = (await readCluster(SHOP))?.status?.conditions ?? [];
-        const found = conditions.find(({ type }) => type === "Replicating");
-        return found?.reason === "Diverged" ? { value: found.message } : (found?.message ?? "no status");
-      });
-      expect(told).toMatch(new RegExp(`${replica} has [0-9a-f-]{36}:\\d+`));
+scenario("a diverged replica reports its errant transactions and is rebuilt only with acceptLoss", () =>
+  underWriters({}, async () => {
+    const { primary } = leadershipOf(await wholeShop());
+    const replica = ["shop-0", "shop-1", "shop-2"].find((name) => name !== primary) ?? "";
+    await writeOn(replica);
+    const told = await waitFor("the condition", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+      const conditions = (await readCluster(SHOP))?.status?.conditions ?? [];
+      const found = conditions.find(({ type }) => type === "Replicating");
+      return found?.reason === "Diverged" ? { value: found.message } : (found?.message ?? "no status");
+    });
+    expect(told).toMatch(new RegExp(`${replica} has [0-9a-f-]{36}:\\d+`));
 
-      const directory = mkdtempSync(join(tmpdir(), "porpoise-diverged-"));
-      try {
-        const lines = commandsOf("diverged", "recover.md").map((line) =>
-          line.replace("=shop-2", `=${replica}`),
-        );
-        await typed(lines, { namespace: NAMESPACE, directory });
-        const saved = readFileSync(join(directory, `${replica}.txt`), "utf8");
-        expect(saved).toMatch(/CREATE TABLE .*strange/);
-        expect(saved).toContain("@1='by hand'");
-      } finally {
-        rmSync(directory, { recursive: true });
-      }
+    const directory = mkdtempSync(join(tmpdir(), "porpoise-diverged-"));
+    try {
+      const lines = commandsOf("diverged", "recover.md").map((line) =>
+        line.replace("=shop-2", `=${replica}`),
+      );
+      await typed(lines, { namespace: NAMESPACE, directory });
+      const saved = readFileSync(join(directory, `${replica}.txt`), "utf8");
+      expect(saved).toMatch(/CREATE TABLE .*strange/);
+      expect(saved).toContain("@1='by hand'");
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
 
-      const rebuild = (acceptLoss: boolean): Promise<string> =>
-        applyManifests(
-          operationManifest("rebuild-diverged", {
-            type: "rebuild",
-            rebuild: { instances: [replica], acceptLoss },
-          }),
-        );
-      await expect(rebuild(false)).rejects.toThrow("acceptLoss");
-      await rebuild(true);
-      await awaitSuccess("rebuild-diverged");
-      await wholeShop();
-    }),
+    const rebuild = (acceptLoss: boolean): Promise<string> =>
+      applyManifests(
+        operationManifest("rebuild-diverged", {
+          type: "rebuild",
+          rebuild: { instances: [replica], acceptLoss },
+        }),
+      );
+    await expect(rebuild(false)).rejects.toThrow("acceptLoss");
+    await rebuild(true);
+    await awaitSuccess("rebuild-diverged");
+    await wholeShop();
+  }),
 );

@@ -1,4 +1,4 @@
-/** `kubectl drain`, as an administrator uses it: node after node, without looking (docs/adr/0006). */
+/** Drains one node after another without checking the cluster in between (docs/adr/0006). */
 import { describe, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
 import { readPods } from "../../../testkit/cluster/read";
@@ -11,7 +11,7 @@ import { firstTakeover, patchSpec, switchTo } from "../members";
 import { lookAt, NAMESPACE, SHOP, scenario, underWriters, WHOLE_MS, wholeShop } from "../shop";
 import { noteGap } from "../silence";
 
-/** Why the API server would not evict the pod; undefined = it would. Nothing is done. */
+/** Dry-runs an eviction. Returns the API server's error, or undefined if the eviction is allowed. */
 async function refusal(instance: string): Promise<string | undefined> {
   const name = names.pod(instance);
   const path = `/api/v1/namespaces/${NAMESPACE}/pods/${name}/eviction`;
@@ -33,10 +33,10 @@ const mayGo = (instance: string): Promise<undefined> =>
     return why === undefined ? { value: undefined } : why;
   });
 
-/** Empties the node, as an administrator would; it is in use again afterwards. */
+/** Drains the node and then uncordons it. */
 async function drain(node: string, writers: Writers): Promise<void> {
   try {
-    // The node before is in use again, its member may not be back: the disruption budget waits for it.
+    // The member on the previous node may not be back yet. The disruption budget makes the drain wait.
     await drainNode(node);
     await writers.awaitOk(Date.now(), 30_000);
   } finally {
@@ -44,8 +44,8 @@ async function drain(node: string, writers: Writers): Promise<void> {
   }
 }
 
-describe("kubectl drain under writers", () => {
-  scenario("of every node in turn: each hand-over is a planned one, nobody's row is lost", () =>
+describe("kubectl drain under load", () => {
+  scenario("draining every node in turn causes only switchovers and loses no row", () =>
     underWriters({}, async (writers) => {
       const before = await wholeShop();
       const nodes = [...new Set(before.pods.map(({ node }) => node ?? ""))].sort();
@@ -62,7 +62,7 @@ describe("kubectl drain under writers", () => {
       const uids = new Set(before.pods.map(({ uid }) => uid));
       expect(now.pods.filter(({ uid }) => uids.has(uid))).toEqual([]);
       expect(leadershipOf(now).term).toBeGreaterThan(leadershipOf(before).term);
-      // For comparison, by the same clients: hand-overs alone, and beside the end of another member's node.
+      // For comparison, measure plain switchovers and a switchover while another member's node is drained.
       for (const drained of [false, false, true]) {
         const view = await wholeShop();
         const { primary } = leadershipOf(view);
@@ -76,14 +76,14 @@ describe("kubectl drain under writers", () => {
     }),
   );
 
-  scenario("no second voter is evicted while one is missing, also where its pod does not exist", async () => {
+  scenario("no second voter is evicted while one is down, even if its pod does not exist", async () => {
     const { primary } = leadershipOf(await wholeShop());
     const others = ["shop-0", "shop-1", "shop-2"].filter((name) => name !== primary);
     const [gone = "", left = ""] = others;
     await mayGo(gone);
     await patchSpec(SHOP, { paused: true });
     try {
-      // No pod at all, and nobody who makes it anew: as with a quota that is used up.
+      // Remove the pod so that nothing recreates it, as with an exhausted quota.
       await kubectl(["-n", NAMESPACE, "scale", "statefulset", gone, "--replicas=0"]);
       await waitFor(`${gone} without a pod`, { deadlineMs: 60_000, everyMs: 500 }, async () => {
         const found = (await readPods(SHOP)).some(({ instance }) => instance === gone);
