@@ -62,7 +62,7 @@ const count = async (kind: string, apiVersion: string, index: number) =>
 
 const allReady = () =>
   waitUntil(
-    "every cluster is Ready and its status is of its present spec",
+    "every cluster to be Ready at its current generation",
     async () => (await installation.clusters()).filter(isReady).length === CLUSTERS,
     CONVERGE_MS,
   );
@@ -145,20 +145,20 @@ test("backs off during an API server outage and catches up afterwards", PATIENT,
   proxy.setAway(false);
   const back = Date.now();
   await allReady();
-  await waitUntil("the deleted Service is back", async () => (await count("Service", "v1", 3)) === 4);
+  await waitUntil("the deleted Service to be recreated", async () => (await count("Service", "v1", 3)) === 4);
   expect(await count("StatefulSet", "apps/v1", 2)).toBe(5);
   expect(installation.module.controller?.ended()).toBeUndefined();
   expect(installation.module.controller?.pid).toBe(pid);
   // Failed reconciles are retried within a minute, or by the next resync, which visits every cluster within
   // 24 s.
   const isSweep = ({ path }: Asked): boolean => path.startsWith(`/apis/${API_VERSION}/mysqlclusters?`);
-  await waitUntil("the next sweep", async () => proxy.ours(back).some(isSweep));
+  await waitUntil("the next resync", async () => proxy.ours(back).some(isSweep));
   await sleep(25_000);
 });
 
 test("becomes idle after the faults, with no object lost or duplicated", PATIENT, async () => {
   // The controller bypasses its cache until the last watch has reconnected, up to 15 s after an outage.
-  await waitUntil("every watch is open again", async () => proxy.watching >= watches);
+  await waitUntil("every watch to reconnect", async () => proxy.watching >= watches);
   await sleep(6_000);
   const since = Date.now();
   await sleep(10_000);

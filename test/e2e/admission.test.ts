@@ -11,7 +11,7 @@ import { NAMESPACE, SHOP, wholeShop } from "./shop";
 
 const refusal = async (work: Promise<string>): Promise<string> =>
   work.then(
-    (output) => `not refused: ${output}`,
+    (output) => `not rejected: ${output}`,
     (cause: unknown) => String(cause),
   );
 

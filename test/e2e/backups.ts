@@ -61,8 +61,8 @@ export async function backUp(name: string, spec: MySQLBackup["spec"]): Promise<M
 /** Waits until the binary log archive covers the time `at` (epoch ms). */
 export const awaitArchive = (ref: ClusterRef, at: number): Promise<void> =>
   waitFor("the archive", { deadlineMs: ARCHIVED_MS, everyMs: 1_000 }, async () => {
-    const { restorableTo = "nothing" } = (await readCluster(ref))?.status?.backup ?? {};
-    return Date.parse(restorableTo) >= at ? { value: undefined } : `it has ${restorableTo}`;
+    const { restorableTo = "not set" } = (await readCluster(ref))?.status?.backup ?? {};
+    return Date.parse(restorableTo) >= at ? { value: undefined } : `restorableTo is ${restorableTo}`;
   });
 
 export const deleteBackup = (name: string): Promise<unknown> => kube().delete(refOf(name));

@@ -8,10 +8,14 @@ import { expectFailover, lookAt, SHOP, scenario, underWriters, UNHURRIED, WHOLE_
 
 /** Returns the phase that the primary reports while it keeps serving in a terminating pod. */
 const evictedPrimary = (): Promise<string> =>
-  waitFor("an evicted primary that serves on", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
-    const { phase = "nobody is primary" } = primaryOf(await lookAt()) ?? {};
-    return phase.includes("evicted") ? { value: phase } : phase;
-  });
+  waitFor(
+    "the evicted primary to report that it is still serving",
+    { deadlineMs: WHOLE_MS, everyMs: 1_000 },
+    async () => {
+      const { phase = "there is no primary" } = primaryOf(await lookAt()) ?? {};
+      return phase.includes("evicted") ? { value: phase } : phase;
+    },
+  );
 
 scenario("draining the primary's node causes a switchover, and the member returns to that node", () =>
   underWriters(UNHURRIED, async (writers) => {

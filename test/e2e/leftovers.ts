@@ -25,7 +25,11 @@ export const claimsOf = (ref: ClusterRef): Promise<string[]> => list(ref, CLAIMS
 
 /** Waits until exactly the expected objects (kind/name) remain. */
 export const awaitLeft = (ref: ClusterRef, wanted: readonly string[]): Promise<void> =>
-  waitFor(`nothing left of ${ref.name} but what stays`, { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
-    const left = await list(ref, `${OWNED},${CLAIMS}`);
-    return left.join() === [...wanted].sort().join() ? { value: undefined } : left.join(", ");
-  });
+  waitFor(
+    `only the retained objects of ${ref.name} to remain`,
+    { deadlineMs: WHOLE_MS, everyMs: 250 },
+    async () => {
+      const left = await list(ref, `${OWNED},${CLAIMS}`);
+      return left.join() === [...wanted].sort().join() ? { value: undefined } : left.join(", ");
+    },
+  );

@@ -39,7 +39,7 @@ async function expectReady({ cluster, pods }: View): Promise<void> {
   for (const good of ["Ready", "Available", "FaultTolerant", "Replicating"])
     expect(conditions.get(good), good).toBe("True");
   for (const bad of ["Reconciling", "Stalled"]) expect(conditions.get(bad), bad).toBe("False");
-  expect(new Set(pods.map(({ node }) => node)).size, "one instance a node").toBe(3);
+  expect(new Set(pods.map(({ node }) => node)).size, "one instance per node").toBe(3);
   const line = (await kubectl(["-n", NAMESPACE, "get", "mysql", "shop", "--no-headers"])).split(/\s+/);
   expect(line.slice(0, 6)).toEqual(["shop", "raft", status?.primary, "3/3", status?.version, "Ready"]);
 }
@@ -60,7 +60,7 @@ export async function wholeLifecycle(): Promise<void> {
   await deleteCluster(SHOP);
   await awaitLeft(SHOP, [...claims, ...keys]);
 
-  const again = await makeShop("apply over retained volumes to whole");
+  const again = await makeShop("apply on retained volumes until healthy");
   const idOf = ({ cluster }: View) => cluster?.metadata.annotations?.[ANNOTATION.clusterId];
   expect(again.cluster?.metadata.uid).not.toBe(first.cluster?.metadata.uid);
   expect(idOf(first)).toBeTruthy();

@@ -32,7 +32,7 @@ export async function scale({ namespace, name }: ClusterRef, replicas: number): 
 /** Returns the status that the primary's agent reports. Throws if there is no primary. */
 export async function leaderOf(ref: ClusterRef): Promise<MemberStatus> {
   const leader = primaryOf({ members: await readMembers(await readPods(ref)) });
-  if (!leader) throw new Error("nobody is primary");
+  if (!leader) throw new Error(`cluster ${ref.name} has no primary`);
   return leader;
 }
 
@@ -53,14 +53,14 @@ export async function switchTo(ref: ClusterRef, to: string): Promise<void> {
     authority: secret["ca.crt"] ?? "",
   };
   const agents = new HttpAgents();
-  await waitFor(`${to} primary`, { deadlineMs: 120_000, everyMs: 500 }, async () => {
+  await waitFor(`${to} to become the primary`, { deadlineMs: 120_000, everyMs: 500 }, async () => {
     const leader = await leaderOf(ref).catch(() => undefined);
     if (leader?.name === to) return { value: undefined };
     const ip = (await readPods(ref)).find(({ instance }) => instance === leader?.name)?.ip;
-    if (!leader || ip === undefined) return "nobody is primary";
+    if (!leader || ip === undefined) return "there is no primary";
     const address = { ip, host: instanceHost(name, leader.name, namespace) };
-    const answer = await agents.transfer(address, credentials, { to, reason: "a test asks for it" });
-    return answer.accepted ? `${leader.name} hands over` : answer.reason;
+    const answer = await agents.transfer(address, credentials, { to, reason: "requested by a test" });
+    return answer.accepted ? `${leader.name} is switching over` : answer.reason;
   });
 }
 
@@ -76,7 +76,8 @@ export function awaitMembers(
   return waitFor(`members ${members.join(", ")}`, { deadlineMs, everyMs: 500 }, async () => {
     const cluster = await readCluster(ref);
     const { status, metadata } = cluster ?? {};
-    if (status?.observedGeneration !== metadata?.generation) return "the status is of an older generation";
+    if (status?.observedGeneration !== metadata?.generation)
+      return "the status describes an older generation";
     if (status?.phase !== "Ready") {
       const doing = (status?.members ?? [])
         .filter(({ ready }) => !ready)
@@ -88,7 +89,9 @@ export function awaitMembers(
     const pods = await readPods(ref);
     if (pods.length !== members.length) return `${pods.length} pods exist`;
     const voting = votersIn(await leaderOf(ref));
-    return voting.join() === [...voters].sort().join() ? { value: undefined } : `${voting.join(", ")} vote`;
+    return voting.join() === [...voters].sort().join()
+      ? { value: undefined }
+      : `voters are ${voting.join(", ")}`;
   });
 }
 

@@ -12,11 +12,11 @@ export const readOperation = (name: string): Promise<MySQLOperation> =>
   kubectlJson<MySQLOperation>(["-n", NAMESPACE, "get", "mysqloperation", name]);
 
 export async function awaitSuccess(name: string, deadlineMs = WHOLE_MS): Promise<MySQLOperation> {
-  const operation = await waitFor(`the end of ${name}`, { deadlineMs, everyMs: 500 }, async () => {
+  const operation = await waitFor(`operation ${name} to finish`, { deadlineMs, everyMs: 500 }, async () => {
     const one = await readOperation(name);
     const { phase = "", conditions } = one.status ?? {};
     if (["Succeeded", "Failed", "Cancelled"].includes(phase)) return { value: one };
-    return `${phase}: ${conditions?.[0]?.message ?? "nobody has looked at it"}`;
+    return `${phase}: ${conditions?.[0]?.message ?? "not reconciled yet"}`;
   });
   expect(operation.status, operation.status?.result).toMatchObject({ phase: "Succeeded" });
   return operation;

@@ -42,7 +42,7 @@ describe("the change plan", () => {
       await patchSpec(SHOP, CHANGE);
       await awaitMembers(SHOP, { members: VOTERS });
       const uids = new Set(before.pods.map(({ uid }) => uid));
-      await waitFor("every pod a new one", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+      await waitFor("every pod to be recreated", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
         const old = (await readPods(SHOP)).filter(({ uid }) => uids.has(uid));
         return old.length === 0 ? { value: undefined } : old.map(({ name }) => name).join(", ");
       });

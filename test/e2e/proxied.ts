@@ -18,11 +18,15 @@ const front = async (): Promise<string> =>
   )[0] ?? "";
 
 export async function awaitFront(wanted: string): Promise<void> {
-  await waitFor(`${SHOP.name} leads to ${wanted}`, { deadlineMs: 240_000, everyMs: 1_000 }, async () => {
-    const found = await front();
-    const { conditions, proxy } = (await readCluster(SHOP))?.status ?? {};
-    return found === wanted ? { value: undefined } : JSON.stringify({ found, proxy, conditions });
-  });
+  await waitFor(
+    `Service ${SHOP.name} to point to ${wanted}`,
+    { deadlineMs: 240_000, everyMs: 1_000 },
+    async () => {
+      const found = await front();
+      const { conditions, proxy } = (await readCluster(SHOP))?.status ?? {};
+      return found === wanted ? { value: undefined } : JSON.stringify({ found, proxy, conditions });
+    },
+  );
 }
 
 export async function awaitProxies(ready: number): Promise<void> {

@@ -35,7 +35,7 @@ async function release(): Promise<void> {
   const env = { KUBECONFIG: paths().kubeconfig };
   await run("npm", ["run", "--silent", "deploy"], { cwd: CHECKOUT, env, timeoutMs: DEPLOY_MS });
   // The old pods keep serving until they have been removed from the Service.
-  await waitFor("the end of the old pods", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+  await waitFor("the old operator pods to terminate", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
     const left = (await pods()).filter((name) => before.includes(name));
     return left.length === 0 ? { value: undefined } : left.join(", ");
   });

@@ -39,7 +39,7 @@ export function scenario(name: string, run: () => Promise<void>, ref: ClusterRef
     try {
       await run();
     } catch (cause) {
-      console.error(`evidence: ${await dump(name, ref, cause)}`);
+      console.error(`diagnostics saved to ${await dump(name, ref, cause)}`);
       throw cause;
     }
   });
@@ -47,7 +47,7 @@ export function scenario(name: string, run: () => Promise<void>, ref: ClusterRef
 
 /** Waits until the shared cluster is healthy, creating it if necessary. */
 export async function wholeShop(): Promise<View> {
-  if (!(await readCluster(SHOP))) return makeShop("apply to whole");
+  if (!(await readCluster(SHOP))) return makeShop("apply until healthy");
   return awaitHealthy(SHOP, { deadlineMs: WHOLE_MS });
 }
 
@@ -113,7 +113,7 @@ export async function expectFailover(row: string, incident: Incident): Promise<v
 export async function wholeAgain(before: View, { sameTerm }: { sameTerm: boolean }): Promise<View> {
   const { term } = leadershipOf(before);
   const deadlineMs = WHOLE_MS;
-  return waitFor("the cluster whole again", { deadlineMs, everyMs: 500 }, async () => {
+  return waitFor("the cluster to become healthy again", { deadlineMs, everyMs: 500 }, async () => {
     const view = await awaitHealthy(SHOP, { deadlineMs });
     const now = leadershipOf(view).term;
     return now > term || sameTerm ? { value: view } : `still term ${term}`;

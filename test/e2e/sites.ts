@@ -19,9 +19,11 @@ export const siteOf = async (ref: ClusterRef) => (await readCluster(ref))?.statu
 
 /** Waits until the replica cluster has caught up with its source. */
 export const awaitFollowing = (ref: ClusterRef, deadlineMs = WHOLE_MS): Promise<void> =>
-  waitFor(`${ref.name} to follow`, { deadlineMs, everyMs: 500 }, async () => {
+  waitFor(`${ref.name} to replicate from its source`, { deadlineMs, everyMs: 500 }, async () => {
     const now = await siteOf(ref);
-    return now?.state === "Following" ? { value: undefined } : JSON.stringify(now ?? "nothing is said");
+    return now?.state === "Following"
+      ? { value: undefined }
+      : JSON.stringify(now ?? "status.replicaOf is not set");
   });
 
 /** The sites are in separate namespaces. East has three instances; west has two and a witness. */

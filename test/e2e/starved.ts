@@ -9,7 +9,7 @@ const STARVED_MS = 250;
 /** Fails if there were elections but no agent was starved of CPU after `since` (epoch ms). */
 export async function expectExplained(elections: number, ref: ClusterRef, since: number): Promise<void> {
   if (elections === 0) return;
-  const why = `${elections} elections that nothing explains; the longest wait of an agent for a core, ms`;
+  const why = `unexplained elections: ${elections}; longest time that an agent waited for CPU, in ms`;
   expect(await longestWait(ref, since), why).toBeGreaterThan(STARVED_MS);
 }
 

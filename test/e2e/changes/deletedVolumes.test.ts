@@ -30,17 +30,17 @@ scenario("replaces all volumes without data loss when their claims are deleted u
     const former = await volumes();
     expect(former).toHaveLength(3);
     await kubectl(["-n", NAMESPACE, "delete", "pvc", ...CLAIMS, "--wait=false"]);
-    await waitFor("it is told", { deadlineMs: 30_000, everyMs: 300 }, async () => {
+    await waitFor("StorageHealthy to report the deletion", { deadlineMs: 30_000, everyMs: 300 }, async () => {
       const found = await storage();
       return found?.reason === "Deleted" ? { value: found } : (found?.message ?? "no condition");
     });
     const stop = ["patch", "mysqlcluster", "shop", "--type=merge", "-p", '{"spec":{"stopped":true}}'];
     await expect(kubectl(["-n", NAMESPACE, ...stop])).rejects.toThrow("deleted volumes go with their pods");
-    await waitFor("three other volumes", { deadlineMs: REPLACED_MS, everyMs: 2_000 }, async () => {
+    await waitFor("three new volumes", { deadlineMs: REPLACED_MS, everyMs: 2_000 }, async () => {
       const [found, now] = [await storage(), await volumes().catch(() => [])];
       const isDone =
         now.length === 3 && now.every((uid) => !former.includes(uid)) && found?.status === "True";
-      return isDone ? { value: now } : `${now.length} of 3 stay; ${found?.message ?? ""}`;
+      return isDone ? { value: now } : `${now.length} of 3 claims exist; ${found?.message ?? ""}`;
     });
     await wholeShop();
   }),

@@ -28,7 +28,7 @@ async function refusal(instance: string): Promise<string | undefined> {
 }
 
 const mayGo = (instance: string): Promise<undefined> =>
-  waitFor(`${instance} may go`, { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
+  waitFor(`${instance} to become evictable`, { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
     const why = await refusal(instance);
     return why === undefined ? { value: undefined } : why;
   });
@@ -85,14 +85,14 @@ describe("kubectl drain under load", () => {
     try {
       // Remove the pod so that nothing recreates it, as with an exhausted quota.
       await kubectl(["-n", NAMESPACE, "scale", "statefulset", gone, "--replicas=0"]);
-      await waitFor(`${gone} without a pod`, { deadlineMs: 60_000, everyMs: 500 }, async () => {
+      await waitFor(`the pod of ${gone} to be deleted`, { deadlineMs: 60_000, everyMs: 500 }, async () => {
         const found = (await readPods(SHOP)).some(({ instance }) => instance === gone);
-        return found ? "it is there" : { value: undefined };
+        return found ? "the pod still exists" : { value: undefined };
       });
       for (const instance of [left, primary])
         await waitFor(`${instance} not to be evicted`, { deadlineMs: 60_000, everyMs: 500 }, async () => {
           const why = await refusal(instance);
-          return why?.includes("disruption budget") ? { value: undefined } : `said: ${why}`;
+          return why?.includes("disruption budget") ? { value: undefined } : `response: ${why}`;
         });
     } finally {
       await kubectl(["-n", NAMESPACE, "scale", "statefulset", gone, "--replicas=1"]);
