@@ -1,7 +1,7 @@
 /**
- * docs/install.md by its own commands, with a cluster that runs and is written to all the while: upgraded,
- * removed, installed again in each of the three ways. Its pods notice nothing: same pods, same mysqlds, same
- * term. Its namespace and Porpoise's enforce the Pod Security Standard "restricted".
+ * Runs the commands of docs/install.md while a cluster takes writes: upgrades, uninstalls and reinstalls
+ * Porpoise with all three methods. The cluster must keep its pods, mysqld processes and term. Both namespaces
+ * enforce the "restricted" Pod Security Standard.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -22,19 +22,19 @@ import { controllerFollows, expectUntouched, snapshot, type Snapshot } from "../
 import { OUTAGE_MAX_MS, WHOLE_MS, scenario as storyOf } from "../shop";
 
 const SHOP: ClusterRef = { namespace: "porpoise-e2e-install", name: "shop" };
-/** Its evidence is of the cluster here. */
+/** Defines a test that saves the diagnostics of this file's cluster. */
 const scenario = (name: string, tell: () => Promise<void>): void => storyOf(name, tell, SHOP);
-/** `npx pepr deploy` compiles, with a third of what the writers leave. */
+/** `npx pepr deploy` has to compile with a third of the CPU that the writers leave. */
 const COMMAND_MS = 800_000;
-/** Helm from nothing takes minutes. */
+/** Building Helm from source takes minutes. */
 const TOOLS_MS = 900_000;
 
-/** The lines of the page's block; what was built a moment ago is not built again. */
+/** Returns the commands of a marked block, without the build, which has just run. */
 const commands = (mark: string): string[] =>
   commandsOf(mark).filter((line) => line !== "npx pepr build -i $PORPOISE_IMAGE");
 
 let path = "";
-/** npx keeps what it was interrupted in, and fails by it from then on: each run has a folder of its own. */
+/** An interrupted npx corrupts its cache, so each run uses a new one. */
 const npmCache = mkdtempSync(join(tmpdir(), "porpoise-npm-"));
 const environment = (): Record<string, string> => ({
   KUBECONFIG: paths().kubeconfig,
@@ -44,15 +44,14 @@ const environment = (): Record<string, string> => ({
 });
 
 /**
- * A user's machine is none of the nodes. Here both have the same cores: what he types is a group of its own
- * for the scheduler, with a third of the weight; `nice` weighs only within a group.
+ * The user's workstation shares its cores with the nodes here. To compensate, commands run in their own
+ * scheduler group with a third of the weight. `nice` only has an effect within a group.
  */
 const ASIDE = "{ echo 5 >/proc/self/autogroup; } 2>/dev/null || :";
 
-/** Runs a line as a user types it. @returns what it printed */
+/** Runs a shell command and returns its output. */
 const type = (line: string, env: Record<string, string> = {}): Promise<string> =>
-  // --norc: a bash whose input is a socket may take itself for a remote shell and read the machine's start
-  // files.
+  // Without --norc, bash may mistake a socket on stdin for a remote login and read its startup files.
   run("setsid", ["--wait", "bash", "--norc", "-euo", "pipefail", "-c", `${ASIDE}\n${line} 2>&1`], {
     cwd: CHECKOUT,
     env: { ...environment(), ...env },
@@ -65,10 +64,7 @@ async function follow(mark: string): Promise<string> {
   return printed.join("\n");
 }
 
-/**
- * Writes of our kinds go on: asks admission again and again until stopped. @returns refusals, and how often
- * it asked
- */
+/** Sends admission requests until stopped, then returns their number and the errors. */
 function askingAdmission(): { stop: () => Promise<{ asked: number; refused: string[] }> } {
   let going = true;
   let asked = 0;
@@ -97,10 +93,7 @@ function askingAdmission(): { stop: () => Promise<{ asked: number; refused: stri
   };
 }
 
-/**
- * An upgrade by this block: pods of another release are replaced, and no write of our kinds is refused
- * meanwhile.
- */
+/** Upgrades with the marked block, and checks that no admission request fails while the pods are replaced. */
 async function upgrade(mark: string): Promise<void> {
   const other = '{"spec":{"template":{"metadata":{"annotations":{"porpoise.dev/module":"of-former"}}}}}';
   for (const name of ["pepr-porpoise", "pepr-porpoise-watcher"])
@@ -113,7 +106,7 @@ async function upgrade(mark: string): Promise<void> {
   }
   const { asked, refused } = await admission.stop();
   expect(refused).toEqual([]);
-  // A busy machine asks once a second and takes ten for the whole.
+  // A busy machine sends about one request per second, and the upgrade takes about ten seconds.
   expect(asked).toBeGreaterThan(3);
 }
 
@@ -144,20 +137,20 @@ describe("docs/install.md", () => {
     rmSync(npmCache, { recursive: true, force: true });
     await writers?.stop();
     writers?.forget();
-    // Whatever went wrong, the next test finds Porpoise, and no release of Helm's.
+    // Even after a failure, leave Porpoise installed without a Helm release for the next test.
     await type("helm uninstall porpoise --namespace pepr-system --ignore-not-found --wait");
     await type("npm run --silent deploy");
     await deleteNamespace(SHOP.namespace);
   }, 400_000);
 
-  scenario("upgrade: no pod restarts, nobody fails over, no write of our kinds is refused", async () => {
+  scenario("an upgrade causes no pod restart, failover or failed admission request", async () => {
     await upgrade("npx");
     await expectUntouched(SHOP, before);
     expect(await follow("check")).toContain("mysqlcluster.porpoise.dev/shop created (server dry run)");
     await controllerFollows(SHOP);
   });
 
-  scenario("removal: refuses while there are clusters, then leaves them serving", async () => {
+  scenario("uninstall refuses while clusters exist, and leaves them running with CLUSTERS=keep", async () => {
     await expect(follow("uninstall")).rejects.toThrow("Nothing was removed: 1 cluster");
     expect(await installed()).toContain("deployment.apps/pepr-porpoise");
     const printed = await type(commands("uninstall").join("\n"), { CLUSTERS: "keep" });
@@ -172,7 +165,7 @@ describe("docs/install.md", () => {
     await expectUntouched(SHOP, before);
   });
 
-  scenario("installed again with kubectl: it takes up what it finds; and upgraded", async () => {
+  scenario("a kubectl installation adopts the running cluster and can be upgraded", async () => {
     await follow("kubectl");
     await controllerFollows(SHOP);
     await expectUntouched(SHOP, before);
@@ -181,7 +174,7 @@ describe("docs/install.md", () => {
     await expectUntouched(SHOP, before);
   });
 
-  scenario("and with Helm, over it and from nothing", async () => {
+  scenario("Helm installs both over an existing installation and from scratch", async () => {
     await upgrade("helm");
     await controllerFollows(SHOP);
     await type("helm uninstall porpoise --namespace pepr-system --wait");
@@ -194,7 +187,7 @@ describe("docs/install.md", () => {
     await expectUntouched(SHOP, before);
   });
 
-  scenario("save writes MySQL's image whole, for a registry", async () => {
+  scenario("the save command exports the MySQL image with all its layers", async () => {
     const directory = mkdtempSync(join(tmpdir(), "porpoise-save-"));
     try {
       const [line = ""] = commandsOf("images").filter((one) => one.endsWith("save mysql.tar mysql"));
@@ -216,13 +209,13 @@ describe("docs/install.md", () => {
     }
   });
 
-  scenario("all the while the clients wrote", async () => {
+  scenario("clients kept writing throughout all installations", async () => {
     await writers.stop();
     const commits = writers.entries().flatMap(({ outcome, at }) => (outcome === "ok" ? [at] : []));
     commits.sort((one, other) => one - other);
     const gaps = commits.slice(1).map((at, index) => at - (commits[index] ?? at));
     expect(commits.length).toBeGreaterThan(1_000);
-    // More than a call takes as arguments.
+    // There are too many gaps to spread into Math.max.
     expect(gaps.reduce((most, gap) => Math.max(most, gap), 0)).toBeLessThan(OUTAGE_MAX_MS);
   });
 });

@@ -1,4 +1,4 @@
-/** Two of three members are lost for good, volumes and all: docs/recover.md by its own commands. */
+/** Destroys two of three members with their volumes, then runs the commands of docs/recover.md. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,7 +17,7 @@ import { typed } from "./user";
 
 const LOST: ClusterRef = { namespace: "porpoise-e2e-lost", name: "shop" };
 
-/** The page's two blocks, its answer's token put where it says THE TOKEN. @returns what was printed */
+/** Runs the plan and execute blocks, replacing THE TOKEN with the plan's token. Returns the output. */
 function recover(survivor: string, directory: string): Promise<string> {
   const ask = commandsOf("plan", "recover.md").map((line) =>
     line
@@ -30,7 +30,7 @@ function recover(survivor: string, directory: string): Promise<string> {
   return typed([...ask, token, ...execute], { namespace: LOST.namespace, directory });
 }
 
-describe("the loss of a majority", () => {
+describe("permanent quorum loss", () => {
   const directory = mkdtempSync(join(tmpdir(), "porpoise-lost-"));
   afterAll(async () => {
     rmSync(directory, { recursive: true });
@@ -38,15 +38,15 @@ describe("the loss of a majority", () => {
   }, 150_000);
 
   scenario(
-    "one survivor goes on by a person's two steps, the others are made anew from it",
+    "the two-step recovery promotes the survivor and rebuilds the other members from it",
     async () => {
-      await deleteNamespace(LOST.namespace); // Of a run that was killed.
+      await deleteNamespace(LOST.namespace); // An interrupted run may have left it behind.
       await applyExample(LOST.namespace);
       const before = await awaitHealthy(LOST, { deadlineMs: WHOLE_MS });
       const writers = await Writers.start(LOST, { writers: 2 });
       await writers.awaitOk(Date.now() + 1_000, 30_000).finally(() => writers.stop());
       const written = [{ run: writers.run, entries: writers.entries() }];
-      expect(isGood(await verdict(LOST, written, { instances: 3 }))).toBe(true); // The survivor has all of it.
+      expect(isGood(await verdict(LOST, written, { instances: 3 }))).toBe(true); // The survivor has every row.
 
       const { primary } = leadershipOf(before);
       const survivor = before.pods.find(({ instance }) => instance !== primary)?.instance ?? "";

@@ -1,6 +1,6 @@
 /**
- * The manual's own commands and manifests, page after page on one cluster, by somebody who types what is
- * printed. None fails or prints an error, and after each page the applications have the rights that they had.
+ * Runs the manual's commands and manifests as printed, page by page, on one cluster. None may fail or print
+ * an error, and applications must keep their privileges after each page.
  */
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,24 +17,22 @@ import { query } from "../backups";
 import { scenario, WHOLE_MS } from "../shop";
 import { typed } from "./user";
 
-/** As the pages have it. */
+/** The namespace that the manual uses. */
 const NAMESPACE = "retail";
 const SHOP: ClusterRef = { namespace: NAMESPACE, name: "shop" };
 const CLUSTER = "mysqlcluster/shop";
 
 interface Page {
   readonly page: string;
-  /** What a manifest without a head belongs to, unless it has what only a cluster has. */
+  /** The resource that partial manifests apply to, unless they set a field that only a cluster has. */
   readonly about?: string;
-  /**
-   * Blocks with these words need what a test has not: another machine's client, a cloud, last year's backup.
-   */
+  /** Matches blocks to skip because they need an external client, a cloud service or an old backup. */
   readonly elsewhere?: RegExp;
-  /** In place of a cloud. */
+  /** Setup commands, such as a local replacement for a cloud service. */
   readonly first?: readonly string[];
 }
 
-/** A store on a volume, and the example that the page applies beside its bucket. */
+/** Configures a volume store in place of the page's bucket, and applies the example backup. */
 const STORE = [
   `kubectl create -f - <<'END'
 {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "backups"},
@@ -76,20 +74,20 @@ afterAll(async () => {
 const terminal = (): { namespace: string; directory: string } => ({ namespace: NAMESPACE, directory });
 const filledIn = (text: string): string => text.replaceAll("…", "a-Blue-whale-of-42");
 
-/** What the person types for this block; undefined = he only reads it. */
+/** Returns the commands for a block, or undefined if there is nothing to run. */
 function linesOf(block: Block, about: string): string | undefined {
   if (block.language !== "yaml") return typedIn(block);
   const manifests = loadAll(filledIn(block.text)) as { kind?: string; spec?: object }[];
   if (manifests.every(({ kind }) => kind !== undefined))
     return `kubectl apply -f - <<'END'\n${block.text}END`;
-  // A part of a manifest: whether it would be taken. Many need more memory than there is here.
+  // Partial manifests only get a dry run, because many need more memory than the sandbox has.
   const [{ spec } = {}] = manifests;
   const patch = JSON.stringify({ spec });
   const target = spec !== undefined && "passwords" in spec ? CLUSTER : about;
   return spec && `kubectl patch ${target} --type=merge --dry-run=server -p '${patch}'`;
 }
 
-/** @returns what went wrong, a text for each block: one page does not hide what the next one has */
+/** Returns one error per failed block instead of throwing, so that later pages are still checked. */
 async function follow({ page, about = CLUSTER, elsewhere, first = [] }: Page): Promise<string[]> {
   const wrong: string[] = [];
   await typed(first, terminal());
@@ -104,14 +102,14 @@ async function follow({ page, about = CLUSTER, elsewhere, first = [] }: Page): P
   return wrong;
 }
 
-/** By an administrator in a pod: what the account of the manual's application may do. */
+/** Shows the privileges of the manual's application account, as root inside a pod. */
 const GRANTS = String.raw`kubectl exec shop-0-0 -c mysql -- sh -c '
   cd /etc/porpoise/secrets/root && export MYSQL_PWD="$(cat password)" &&
   exec mysql -S /run/mysqld/mysqld.sock -u "$(cat username)" -N -e "SHOW GRANTS FOR \"orders-api\""'`;
 
-/** Whoever has the Secret gets in, checks the server's name, and has the rights that the pages gave. */
+/** Checks that the application can log in with its Secret and has the privileges that the manual granted. */
 async function expectServed(hasOrders: boolean): Promise<void> {
-  // A password that was changed by hand comes into force within two minutes, as the page says.
+  // The manual promises that an edited password takes effect within two minutes.
   await waitFor("a login of the application", { deadlineMs: 150_000 }, async () => ({
     value: await query(SHOP, "SELECT 1"),
   }));
@@ -123,9 +121,9 @@ async function expectServed(hasOrders: boolean): Promise<void> {
   expect(await typed([GRANTS], terminal())).toMatch(/GRANT .*INSERT.* ON `orders`\.\*/);
 }
 
-describe("what the pages print can be typed", () => {
+describe("the commands in the manual", () => {
   scenario(
-    "one page after the other",
+    "succeed when run page by page on one cluster",
     async () => {
       const [read, wrong]: [string[], string[]] = [[], []];
       for (const page of PAGES) {

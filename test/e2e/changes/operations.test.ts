@@ -1,4 +1,4 @@
-/** Acts as records, on the whole: applied from examples/operations/, as the documentation tells. */
+/** Applies the MySQLOperations in examples/operations/ as documented. */
 import { describe, expect } from "vitest";
 import { readCluster, readEvents, readPods } from "../../../testkit/cluster/read";
 import { leadershipOf } from "../../../testkit/faults/incident";
@@ -15,8 +15,8 @@ async function refusal(manifest: string): Promise<string> {
   );
 }
 
-describe("acts under writers: no acknowledged row is lost", () => {
-  scenario("switchover, rebuild, two at once, stop and start", () =>
+describe("MySQLOperations under load", () => {
+  scenario("switchover, rebuild, queued operations, stop and start lose no acknowledged row", () =>
     underWriters({}, async () => {
       await wholeShop();
       await switchTo(SHOP, "shop-1");
@@ -32,7 +32,7 @@ describe("acts under writers: no acknowledged row is lost", () => {
       await wholeShop();
       const nobody = operationManifest("no", { type: "switchover", switchover: { to: "shop-7" } });
       const named = /spec\.switchover\.to: not a healthy voter; got shop-7\. Choose shop-\d/;
-      // By the cluster's status, which follows the agents by a look or two.
+      // Admission uses the cluster status, which lags behind the agents by a poll or two.
       await waitFor("those that are healthy named", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
         const text = await refusal(nobody);
         return named.test(text) ? { value: text } : text;

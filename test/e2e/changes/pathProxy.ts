@@ -5,13 +5,13 @@ import { API_SERVER, paths } from "../../../sandbox/config";
 import { pki } from "../../../sandbox/pki";
 
 /**
- * What stands before an API server at Rancher's: the cluster is a path of the address, and clients have a
- * token of the proxy's. What asks elsewhere is answered 404.
+ * Imitates Rancher's API proxy: the cluster is served under a path prefix, and clients use the proxy's token.
+ * Other paths return 404.
  */
 export interface PathProxy {
-  /** File. */
+  /** The path of a kubeconfig file that points at the proxy. */
   readonly kubeconfig: string;
-  /** Requests outside of the cluster's path. */
+  /** Requests that lacked the path prefix or the token. */
   readonly astray: readonly string[];
   readonly close: () => void;
 }

@@ -1,6 +1,6 @@
 /**
- * Rules of platforms that no sandbox has by itself: OpenShift's for EndpointSlices, a control plane that may
- * not reach the webhooks' port, as on GKE's private clusters, and an API server behind a path, as Rancher's.
+ * Simulates three platform restrictions: OpenShift's rule for EndpointSlices, the firewall between control
+ * plane and webhooks on private GKE clusters, and Rancher's path prefix for the API server.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ const SHOP: ClusterRef = { namespace: "porpoise-e2e-platforms", name: "shop" };
 const scenario = (name: string, tell: () => Promise<void>): void => storyOf(name, tell, SHOP);
 const POLICY = readFileSync(join(__dirname, "openshift.yaml"), "utf8");
 
-/** `npx pepr deploy` as a user runs it. @returns what it printed */
+/** Runs `npx pepr deploy` and returns its output. */
 const deploy = (env: Record<string, string> = {}): Promise<string> =>
   run("bash", ["--norc", "-c", "npm run --silent deploy 2>&1"], {
     cwd: CHECKOUT,
@@ -28,7 +28,7 @@ const deploy = (env: Record<string, string> = {}): Promise<string> =>
     timeoutMs: 400_000,
   });
 
-/** The firewall before the nodes: the control plane reaches the webhooks' pods at this port no more. */
+/** Inserts or deletes a rule that blocks the control plane from reaching the webhook port. */
 async function firewall(act: "-I" | "-D"): Promise<void> {
   const port = String(WEBHOOK_PORT);
   const rule = ["OUTPUT", "-d", NETWORK.pods, "-p", "tcp", "--dport", port, "-j", "DROP"];
@@ -43,36 +43,30 @@ describe("platforms", () => {
     await deleteNamespace(SHOP.namespace);
   });
 
-  scenario(
-    "OpenShift: who writes endpoints needs a right of its own; a cluster is made and fails over",
-    async () => {
-      await applyManifests(POLICY);
-      await applyExample(SHOP.namespace);
-      const settled = () => awaitHealthy(SHOP, { deadlineMs: WHOLE_MS });
-      const primary = primaryOf(await settled())?.name ?? "";
-      await writingTo({ ref: SHOP, copies: 3, settled }, async () => {
-        await killInPod(podOf(primary, SHOP), "mysqld");
-        await settled();
-      });
-      expect(primaryOf(await settled())?.name).not.toBe(primary);
-    },
-  );
+  scenario("a cluster is created and fails over under OpenShift's EndpointSlice restriction", async () => {
+    await applyManifests(POLICY);
+    await applyExample(SHOP.namespace);
+    const settled = () => awaitHealthy(SHOP, { deadlineMs: WHOLE_MS });
+    const primary = primaryOf(await settled())?.name ?? "";
+    await writingTo({ ref: SHOP, copies: 3, settled }, async () => {
+      await killInPod(podOf(primary, SHOP), "mysqld");
+      await settled();
+    });
+    expect(primaryOf(await settled())?.name).not.toBe(primary);
+  });
 
-  scenario(
-    "a closed port: the installation ends with what is in the way, and another port helps",
-    async () => {
-      await firewall("-I");
-      try {
-        await expect(deploy()).rejects.toThrow(`port ${WEBHOOK_PORT} of the admission pods is closed`);
-        expect(await deploy({ PORPOISE_WEBHOOK_PORT: "10250" })).toContain("Porpoise is installed");
-      } finally {
-        await firewall("-D");
-        await deploy({ PORPOISE_WEBHOOK_PORT: String(WEBHOOK_PORT) });
-      }
-    },
-  );
+  scenario("installation reports a blocked webhook port and succeeds with another port", async () => {
+    await firewall("-I");
+    try {
+      await expect(deploy()).rejects.toThrow(`port ${WEBHOOK_PORT} of the admission pods is closed`);
+      expect(await deploy({ PORPOISE_WEBHOOK_PORT: "10250" })).toContain("Porpoise is installed");
+    } finally {
+      await firewall("-D");
+      await deploy({ PORPOISE_WEBHOOK_PORT: String(WEBHOOK_PORT) });
+    }
+  });
 
-  scenario("behind a path, as kubectl: the installation works", async () => {
+  scenario("installation works when the API server is behind a path prefix", async () => {
     const proxy = await startPathProxy();
     try {
       expect(await deploy({ KUBECONFIG: proxy.kubeconfig })).toContain("Porpoise is installed");

@@ -1,6 +1,4 @@
-/**
- * A node that does not come back, by docs/recover.md: its member is missed, and its place given to a new one.
- */
+/** Follows docs/recover.md to replace a member whose node is permanently lost. */
 import { describe, expect } from "vitest";
 import { names } from "../../../api/kinds/names";
 import { readCluster } from "../../../testkit/cluster/read";
@@ -11,7 +9,7 @@ import { applyManifests, kubectl } from "../../../sandbox/kube";
 import { NAMESPACE, SHOP, scenario, underWriters, WHOLE_MS, wholeShop } from "../shop";
 import { awaitSuccess, operationManifest, readOperation } from "../operations";
 
-/** The API server may still ask the admission pod that was on the node (docs/security.md). */
+/** The API server may still call the admission pod on the lost node (docs/security.md). */
 const applyPatiently = (manifest: string): Promise<string> =>
   waitFor("the admission pod that is left", { deadlineMs: WHOLE_MS, everyMs: 500 }, () =>
     applyManifests(manifest).then(
@@ -25,7 +23,7 @@ const applyPatiently = (manifest: string): Promise<string> =>
 
 const WATCHER = "deployment/pepr-porpoise-watcher";
 
-/** Nothing may hang on where the controller happens to run: here it is lost with the member. */
+/** Recovery must not depend on where the controller runs, so the test moves it to the node that will fail. */
 async function controllerTo(node: string, nodes: readonly string[]): Promise<void> {
   const others = nodes.filter((name) => name !== node);
   await kubectl(["cordon", ...others]);
@@ -39,47 +37,45 @@ async function controllerTo(node: string, nodes: readonly string[]): Promise<voi
   }
 }
 
-describe("a replica's node that stays away", () => {
-  scenario(
-    "with the controller on it: it is missed, and a rebuild gives the member's place to a new one on another node",
-    () =>
-      underWriters({}, async () => {
-        const before = await wholeShop();
-        const { primary } = leadershipOf(before);
-        const { instance = "", node = "" } = before.pods.find((pod) => pod.instance !== primary) ?? {};
-        await controllerTo(
-          node,
-          before.pods.map((pod) => pod.node ?? ""),
+describe("permanent loss of a replica's node", () => {
+  scenario("a rebuild moves the member to another node, even if the controller was on the lost node", () =>
+    underWriters({}, async () => {
+      const before = await wholeShop();
+      const { primary } = leadershipOf(before);
+      const { instance = "", node = "" } = before.pods.find((pod) => pod.instance !== primary) ?? {};
+      await controllerTo(
+        node,
+        before.pods.map((pod) => pod.node ?? ""),
+      );
+      await nodeDown(node);
+      try {
+        // Kubernetes takes 40 s to mark a node as lost, and 10 s more to move the controller.
+        await waitFor(
+          `status.members: ${instance} silent`,
+          { deadlineMs: WHOLE_MS, everyMs: 500 },
+          async () => {
+            const members = (await readCluster(SHOP))?.status?.members ?? [];
+            const { silentSince } = members.find(({ name }) => name === instance) ?? {};
+            return silentSince === undefined ? "it answers" : { value: silentSince };
+          },
         );
-        await nodeDown(node);
-        try {
-          // Kubernetes takes 40 s to call a node lost, ten more to move the controller.
-          await waitFor(
-            `status.members: ${instance} silent`,
-            { deadlineMs: WHOLE_MS, everyMs: 500 },
-            async () => {
-              const members = (await readCluster(SHOP))?.status?.members ?? [];
-              const { silentSince } = members.find(({ name }) => name === instance) ?? {};
-              return silentSince === undefined ? "it answers" : { value: silentSince };
-            },
-          );
 
-          await applyPatiently(
-            operationManifest("replace", { type: "rebuild", rebuild: { instances: [instance] } }),
-          );
-          // Nobody but a person knows that the node will not come back.
-          const remedy = `kubectl delete pod ${names.pod(instance)} --force`;
-          await waitFor("what is to be done told", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
-            const message = (await readOperation("replace")).status?.conditions?.[0]?.message ?? "";
-            return message.includes(remedy) ? { value: message } : message;
-          });
-          await kubectl(["-n", NAMESPACE, ...remedy.split(" ").slice(1)]);
-          await awaitSuccess("replace");
-          const after = await wholeShop();
-          expect(after.pods.find((pod) => pod.instance === instance)?.node).not.toBe(node);
-        } finally {
-          await nodeUp(node);
-        }
-      }),
+        await applyPatiently(
+          operationManifest("replace", { type: "rebuild", rebuild: { instances: [instance] } }),
+        );
+        // Only an administrator can know that the node will not return.
+        const remedy = `kubectl delete pod ${names.pod(instance)} --force`;
+        await waitFor("what is to be done told", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+          const message = (await readOperation("replace")).status?.conditions?.[0]?.message ?? "";
+          return message.includes(remedy) ? { value: message } : message;
+        });
+        await kubectl(["-n", NAMESPACE, ...remedy.split(" ").slice(1)]);
+        await awaitSuccess("replace");
+        const after = await wholeShop();
+        expect(after.pods.find((pod) => pod.instance === instance)?.node).not.toBe(node);
+      } finally {
+        await nodeUp(node);
+      }
+    }),
   );
 });

@@ -1,4 +1,4 @@
-/** A person at his terminal, who types what a page of docs says. */
+/** Runs commands from the manual in a shell that is set up like a user's. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { paths } from "../../../sandbox/config";
@@ -7,13 +7,13 @@ import { run } from "../../../sandbox/run";
 import { installMysqlPackage, program } from "../../../testkit/process/mysqlPackage";
 import { buildPlugin } from "../../../testkit/plugin/program";
 
-/** All the lines together: some of them wait for the cluster. */
+/** The timeout for a whole script, which may wait for the cluster. */
 const TYPED_MS = 240_000;
 
-/** kubectl porpoise, which the pages use, too. */
+/** The directory of the kubectl plugin, which is built on first use. */
 let plugin: Promise<string> | undefined;
 
-/** He has MySQL's own programs on his computer; the pods need not. */
+/** The manual expects mysqlbinlog on the user's workstation, because the pods may not have it. */
 function ownPrograms(directory: string): string {
   const [command, ...leading] = program("usr/bin/mysqlbinlog");
   const file = join(directory, "mysqlbinlog");
@@ -24,15 +24,14 @@ function ownPrograms(directory: string): string {
 }
 
 interface Terminal {
-  /** kubectl's own, which the pages do not name. */
+  /** kubectl's default namespace. The manual's commands do not specify one. */
   readonly namespace: string;
-  /** Where he is; what the commands write is there. */
+  /** The working directory. */
   readonly directory: string;
 }
 
 /**
- * Runs the lines in one shell, and ends what they leave running. @returns what they print; @throws Error when
- * one fails
+ * Runs the lines in one shell, stops their background jobs and returns the output. Throws if a command fails.
  */
 export async function typed(lines: readonly string[], { namespace, directory }: Terminal): Promise<string> {
   const kubeconfig = join(directory, "kubeconfig");

@@ -1,6 +1,6 @@
 /**
- * MySQLUser and MySQLDatabase as a user meets them: applied before their cluster, used by their Secret,
- * changed, failed over, deleted.
+ * Tests the lifecycle of MySQLUser and MySQLDatabase: creation before the cluster, login with the Secret,
+ * changes, failover and deletion.
  */
 import type { Connection, RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, expect } from "vitest";
@@ -23,7 +23,7 @@ const declared = (kind: string, name: string, spec: object, namespace = NAMESPAC
 const user = (name: string, spec: object = {}): object => declared("MySQLUser", name, spec);
 const database = (name: string, spec: object = {}): object => declared("MySQLDatabase", name, spec);
 
-/** Waits until the object says so. @throws with its own words */
+/** Waits for the Ready condition, and throws with its message on timeout. */
 async function awaitReady(kind: string, name: string, namespace = NAMESPACE): Promise<Declared> {
   return waitFor(`${kind} ${name}`, { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
     const object = await kubectlJson<Declared>(["-n", namespace, "get", kind, name]);
@@ -35,7 +35,7 @@ async function awaitReady(kind: string, name: string, namespace = NAMESPACE): Pr
   });
 }
 
-/** On the primary, with what the account's Secret says; `password` in place of that. */
+/** Connects to the primary with the account's Secret. `password` overrides the password in the Secret. */
 async function logIn(name: string, { password, namespace = NAMESPACE } = {} as Login): Promise<Connection> {
   const { name: leader } = await leaderOf(SHOP);
   const pod = (await readPods(SHOP)).find(({ instance }) => instance === leader);
@@ -78,7 +78,7 @@ afterAll(async () => {
   await deleteNamespace(SALES);
 }, 600_000);
 
-scenario("objects that come before their cluster are there when it is", async () => {
+scenario("users and databases applied before their cluster are created once it is ready", async () => {
   await applyManifests([
     user("orders-api", { grants: [{ scope: "orders.*", preset: "readWrite" }] }),
     user("dba", { grants: [{ scope: "*.*", preset: "admin", grantOption: true }] }),
@@ -92,7 +92,7 @@ scenario("objects that come before their cluster are there when it is", async ()
   await expect(run("orders-api", "DROP TABLE items")).rejects.toThrow(/denied/);
 });
 
-scenario("what somebody changes in MySQL does not last, also after a failover", async () => {
+scenario("a manual GRANT is reverted, even after a failover", async () => {
   const view = await wholeShop();
   const { name: leader } = await leaderOf(SHOP);
   await kubectl(["-n", NAMESPACE, "delete", "pod", names.pod(leader), "--grace-period=0", "--force"]);
@@ -118,7 +118,7 @@ scenario("what somebody changes in MySQL does not last, also after a failover", 
   });
 });
 
-scenario("an edited password works within seconds, and the former one beside it", async () => {
+scenario("an edited password works within seconds while the previous password stays valid", async () => {
   const { password: former = "" } = await readSecret(NAMESPACE, "orders-api-mysql");
   const password = "edited-by-hand-4711";
   const patch = JSON.stringify({ stringData: { password } });
@@ -130,7 +130,7 @@ scenario("an edited password works within seconds, and the former one beside it"
   });
   expect(await works("orders-api", { password: former })).toBe(true);
   expect(refused).toEqual([]);
-  // MySQL has it before the Secret.
+  // MySQL is updated before the Secret's other keys.
   await waitFor("the address with it", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
     const { uri = "", ...secret } = await readSecret(NAMESPACE, "orders-api-mysql");
     const isThere = uri.includes(`orders-api:${password}@`) && secret["password"] === password;
@@ -143,10 +143,10 @@ scenario("an edited password works within seconds, and the former one beside it"
   for (const secret of [password, former]) expect(logs.some((text) => text.includes(secret))).toBe(false);
 });
 
-/** Until the kubelet has brought a changed Secret to MySQL's pods, and the primary has read it. */
+/** Time for the kubelet to update a mounted Secret and for the primary to read it. */
 const MOUNTED_MS = 100_000;
 
-scenario("with passwords.rotate the application's former password works on, too", async () => {
+scenario("with passwords.rotate, the application's previous password stays valid", async () => {
   const secret = names.appSecret(SHOP.name);
   const enter = async (password: string): Promise<string> => {
     const { name: leader } = await leaderOf(SHOP);
@@ -175,7 +175,7 @@ scenario("with passwords.rotate the application's former password works on, too"
   expect([await enter(password), await enter(former)]).toEqual(["in", "in"]);
 });
 
-scenario("another namespace has an account where the cluster admits it", async () => {
+scenario("a MySQLUser in another namespace works only if allowedNamespaces lists it", async () => {
   const spec = { clusterNamespace: NAMESPACE, grants: [{ scope: "orders.*", preset: "readOnly" }] };
   const admit = (allowedNamespaces: readonly string[] | null): Promise<string> =>
     kubectl(["-n", NAMESPACE, "patch", "mysqlcluster", SHOP.name, "--type=merge", "-p", JSON.stringify({ spec: { allowedNamespaces } })]); // prettier-ignore
@@ -194,7 +194,7 @@ scenario("another namespace has an account where the cluster admits it", async (
   expect(await run("dba", "SELECT user FROM mysql.user WHERE user = 'reports'")).toEqual([]);
 });
 
-scenario("deleted objects leave what they say", async () => {
+scenario("deleting users and databases honours their deletionPolicy", async () => {
   await applyManifests([database("scratch", { deletionPolicy: "delete" }), user("temp")]);
   await awaitReady("mysqldatabase", "scratch");
   await awaitReady("mysqluser", "temp");
@@ -205,7 +205,7 @@ scenario("deleted objects leave what they say", async () => {
   expect(await run("dba", "SELECT user FROM mysql.user WHERE user = 'temp'")).toEqual([]);
 });
 
-/** Statements that the primary was sent since it started, those of these questions among them. */
+/** Counts the statements that the primary has received since it started, including the test's own. */
 async function statements(): Promise<number> {
   const [row] = await run("dba", "SHOW GLOBAL STATUS LIKE 'Questions'");
   return Number(row?.["Value"]);
@@ -213,10 +213,10 @@ async function statements(): Promise<number> {
 
 const CROWD = 500;
 const REST_MS = 60_000;
-/** On a machine that has much else to do. */
+/** Generous enough for a busy machine. */
 const CROWD_MS = 300_000;
 
-scenario(`${CROWD} users at once`, async () => {
+scenario(`${CROWD} users applied together become Ready and add little idle load`, async () => {
   const grants = [{ scope: "orders.*", preset: "readWrite" }];
   const all = Array.from({ length: CROWD }, (_, at) => `crowd-${at}`);
   const before = await statementsAtRest();
@@ -226,7 +226,7 @@ scenario(`${CROWD} users at once`, async () => {
   const appliedMs = Date.now() - from;
   const ready = ["wait", "mysqluser", "--all", "--for=condition=Ready", `--timeout=${CROWD_MS / 1_000}s`];
   await kubectl(["-n", NAMESPACE, ...ready], { timeoutMs: CROWD_MS });
-  // By their own words: kubectl looks at one after the other.
+  // Use the conditions' timestamps, because kubectl wait checks the objects one at a time.
   const { items } = await kubectlJson<{ items: Declared[] }>(["-n", NAMESPACE, "get", "mysqluser"]);
   const since = items.map(({ status }) => status?.conditions?.find(({ type }) => type === "Ready"));
   const readyMs = Math.max(...since.map((ready) => Date.parse(ready?.lastTransitionTime ?? ""))) - from;

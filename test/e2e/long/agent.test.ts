@@ -1,4 +1,4 @@
-/** An agent dies while its mysqld serves. */
+/** Kills an agent while its mysqld is running. */
 import { describe, expect } from "vitest";
 import { longestSilence } from "../../../testkit/clients/outage";
 import { leadershipOf } from "../../../testkit/faults/incident";
@@ -8,14 +8,14 @@ import { killInPod, podProcesses } from "../../../sandbox/faults";
 import { OUTAGE_MAX_MS, podOf, SHOP, scenario, underWriters, wholeAgain, wholeShop } from "../shop";
 import { recordGap } from "../gaps";
 
-/** Several election timeouts: whoever would stand has stood. */
+/** Several election timeouts, so that any election would have started. */
 const WATCH_MS = 6000;
 
 const mysqldPid = async (instance: string): Promise<number | undefined> =>
   (await podProcesses(podOf(instance))).find(({ comm }) => comm === "mysqld")?.pid;
 
-describe("an agent is killed while mysqld serves", () => {
-  scenario("a follower's: no failover, and its mysqld serves on", () =>
+describe("agent crash", () => {
+  scenario("killing a replica's agent causes no failover and no mysqld restart", () =>
     underWriters({}, async (writers) => {
       const before = await wholeShop();
       const { primary, term } = leadershipOf(before);
@@ -32,7 +32,7 @@ describe("an agent is killed while mysqld serves", () => {
     }),
   );
 
-  scenario("the leader's: a clean failover or none, and no row is missing", () =>
+  scenario("killing the primary's agent loses no row, with or without a failover", () =>
     underWriters({}, async (writers) => {
       const before = await wholeShop();
       const { primary } = leadershipOf(before);

@@ -1,7 +1,4 @@
-/**
- * The archive of binary logs as a user sees it: the status tells up to when all can be restored, whatever
- * happens meanwhile.
- */
+/** Checks that the status reports the recovery window of the binary log archive correctly during faults. */
 import { chmodSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
@@ -20,9 +17,9 @@ import { NAMESPACE, scenario, UNHURRIED, WHOLE_MS } from "../shop";
 const JOURNAL: ClusterRef = { namespace: NAMESPACE, name: "journal" };
 const CLAIM = "journal-logs";
 const FOLDER = "mysql";
-/** Its interval, and two looks of the controller. */
+/** Covers one archive interval and two controller polls. */
 const TOLD_MS = 60_000;
-/** Ten intervals are less: so long nobody is told of a store that is away. */
+/** An unavailable store is reported after five minutes or ten intervals, whichever is longer. */
 const LATE_MS = 300_000;
 
 const store = { name: "disk", pvc: { claimName: CLAIM, path: FOLDER } };
@@ -58,7 +55,7 @@ async function restorableNow(deadlineMs = TOLD_MS): Promise<BackupStatus> {
   });
 }
 
-/** The directory on this machine that the volume is. */
+/** Returns the host directory that backs the store's volume. */
 async function folderOfStore(): Promise<string> {
   const claim = await kube().get<KubeObject & { readonly spec: { readonly volumeName: string } }>({
     ...{ apiVersion: "v1", kind: "PersistentVolumeClaim" },
@@ -76,7 +73,7 @@ async function folderOfStore(): Promise<string> {
 }
 
 scenario(
-  "after the first backup every moment can be restored, up to less than a minute ago",
+  "after the first backup, the recovery window reaches to within a minute of now",
   async () => {
     await backUp("journal-first", { cluster: JOURNAL.name });
     const { restorableFrom = "", archiveLag } = await restorableNow();
@@ -87,7 +84,7 @@ scenario(
 );
 
 scenario(
-  "the primary is killed: the history goes on with the next one, without a gap",
+  "the archive has no gap after a failover",
   async () => {
     const from = (await restorableNow()).restorableFrom;
     await incident(JOURNAL, writers, FAULTS["mysqld-sigkill"]);
@@ -99,7 +96,7 @@ scenario(
 );
 
 scenario(
-  "the store goes away: the moment stands still, and after five minutes it is told why; it comes back",
+  "a store outage is reported after five minutes, and archiving resumes without a gap",
   async () => {
     const before = await restorableNow();
     const folder = await folderOfStore();
@@ -125,7 +122,7 @@ scenario(
 );
 
 scenario(
-  "turned off it is gone, and MySQL's pods are the same",
+  "disabling the archive removes its Deployment and restarts no MySQL pod",
   async () => {
     const uids = async () =>
       (await awaitHealthy(JOURNAL, { deadlineMs: WHOLE_MS })).pods.map(({ uid }) => uid);

@@ -1,7 +1,4 @@
-/**
- * Backups as a user makes them: of a cluster under a writer, to a volume and to S3, and a new cluster from
- * each.
- */
+/** Backs up a cluster under load to a volume and to S3, and bootstraps a new cluster from each backup. */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -69,13 +66,13 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 }, 600_000);
 
-describe("a cluster under a writer", () => {
+describe("physical backups", () => {
   const made: Record<string, MySQLBackup> = {};
-  /** Rows that the writer had when each backup began: they are in it. */
+  /** The row count when each backup started. The backup must contain at least these rows. */
   const before: Record<string, number> = {};
 
   scenario(
-    "is backed up to a volume and to S3; its commits go on",
+    "backups to a volume and to S3 do not block commits",
     async () => {
       await query(LEDGER, "CREATE TABLE entries (id INT PRIMARY KEY, note VARCHAR(40))");
       const numbers = Array.from({ length: ROWS }, (_, id) => `(${id}, 'entry ${id}')`);
@@ -101,7 +98,7 @@ describe("a cluster under a writer", () => {
   );
 
   scenario(
-    "a replica is rebuilt from its newest backup, and gets the rest from the primary",
+    "a replica is rebuilt from the latest backup and catches up from the primary",
     async () => {
       const { name: primary } = await leaderOf(LEDGER);
       const replica = instancesOf(LEDGER, 3).find((name) => name !== primary) ?? "";
@@ -117,7 +114,7 @@ describe("a cluster under a writer", () => {
   );
 
   scenario(
-    "deleted with a last backup, it serves until that is made; the backup has its last rows",
+    "the final backup of a deleted cluster contains its last rows",
     async () => {
       await patchSpec(LEDGER, { deletion: { finalBackup: true, volumes: "delete" } });
       await query(LEDGER, "INSERT INTO entries VALUES (-2, 'the last one')");
@@ -135,17 +132,17 @@ describe("a cluster under a writer", () => {
     LEDGER,
   );
 
-  // Their cluster is gone by now.
+  // The source cluster has been deleted by the time these tests run.
   const restored = (name: string, spec: () => object) =>
     scenario(
-      `a new cluster ${name} has every row`,
+      `the restored cluster ${name} has every row`,
       async () => {
         const ref = { namespace: NAMESPACE, name };
         await applyCluster(ref, spec());
         await awaitHealthy(ref, { deadlineMs: RESTORE_MS });
         expect(await countOf(ref, "entries")).toBe(ROWS);
         expect(await countOf(ref, TABLE)).toBeGreaterThanOrEqual(before[name.slice(5)] ?? Infinity);
-        // It takes writes, and its own accounts are those of its own Secrets.
+        // The cluster accepts writes with the credentials from its own Secrets.
         await query(ref, "INSERT INTO entries VALUES (-1, 'after the restore')");
         expect(await countOf(ref, "entries")).toBe(ROWS + 1);
       },

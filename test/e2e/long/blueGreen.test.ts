@@ -1,7 +1,7 @@
 /**
- * What is fixed at creation changes by a new cluster that follows, and is promoted: series and topology, then
- * topology and encryption. From the last a copy is made, and another cluster moves in. Names and pages
- * change by a dump.
+ * Changes immutable settings by promoting a replica cluster: first series and topology, then topology and
+ * encryption. The last cluster is then cloned and used as a migration source. Table name case and page size
+ * are changed through a logical backup.
  */
 import { afterAll, beforeAll, expect } from "vitest";
 import { API_VERSION } from "../../../api/kinds/names";
@@ -43,7 +43,7 @@ afterAll(async () => {
 }, 300_000);
 
 scenario(
-  "a group of 9.7 follows one instance of 8.4 through changes of its own primary, and takes the writes",
+  "a 9.7 group replicates from 8.4 across its own switchover and failover, and is promoted",
   async () => {
     await applyCluster(GREEN, { topology: "group", replicaOf: replicaOf(BLUE) });
     await awaitFollowing(GREEN, 2 * WHOLE_MS);
@@ -67,7 +67,7 @@ scenario(
 );
 
 scenario(
-  "an encrypted cluster follows the group, and takes the writes; the group follows it",
+  "an encrypted replica cluster of a group is promoted, and the group replicates from it",
   async () => {
     await applyCluster(GREY, { instances: 1, ...ENCRYPTED, replicaOf: replicaOf(GREEN) });
     await awaitFollowing(GREY);
@@ -86,7 +86,7 @@ scenario(
 );
 
 scenario(
-  "a copy is a cluster of its own; another moves in with an account, is compared, and takes the writes",
+  "a clone is independent of its source, and a migration is verified and promoted",
   async () => {
     const grants = [
       {
@@ -125,7 +125,7 @@ scenario(
 );
 
 scenario(
-  "one with names in lower case and smaller pages begins with a dump, follows, and takes the writes",
+  "a replica cluster bootstrapped from a dump changes table name case and page size",
   async () => {
     await Promise.all([GREY, COPY, MOVER].map((ref) => deleteCluster(ref)));
     await makeClaim("mixed-dumps");

@@ -1,7 +1,4 @@
-/**
- * Changes that nobody types: a new image in a catalog goes round the clusters that follow it, and one
- * without a mysqld ends at the first; a patch waits for its window; a cluster with hours stops and starts.
- */
+/** Tests automatic changes: image catalog rollouts, maintenance windows, and scheduled stops and starts. */
 import { afterAll, describe, expect } from "vitest";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { names } from "../../../api/kinds/names";
@@ -50,13 +47,13 @@ async function runs(ref: ClusterRef, image: string): Promise<void> {
   await well(ref);
 }
 
-/** When a cluster took the image that it has, ms since 1970. */
+/** Returns when the cluster adopted its current image (epoch ms). */
 async function takenAt(ref: ClusterRef): Promise<number> {
   const note = (await readCluster(ref))?.metadata.annotations?.[ANNOTATION.takenImage] ?? "{}";
   return Date.parse((JSON.parse(note) as { readonly at: string }).at);
 }
 
-/** Of the condition ConfigApplied. */
+/** Waits for a matching message in the ConfigApplied condition. */
 async function told(ref: ClusterRef, what: RegExp): Promise<string> {
   return waitFor(`${ref.name}: ${what}`, { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
     const { status } = (await readCluster(ref)) ?? {};
@@ -65,7 +62,7 @@ async function told(ref: ClusterRef, what: RegExp): Promise<string> {
   });
 }
 
-/** A minute of the day in cron's words, so long from now. */
+/** Returns a daily cron schedule that first fires `inMs` from now. */
 function cron(inMs: number): string {
   const at = new Date(Date.now() + inMs);
   return `${at.getUTCMinutes()} ${at.getUTCHours()} * * *`;
@@ -76,9 +73,9 @@ afterAll(async () => {
   await deleteCluster(CLUB);
 }, 300_000);
 
-describe("what nobody types", () => {
+describe("automatic maintenance", () => {
   scenario(
-    "a catalog's new image goes round; one without a mysqld stops at the first, and a mended one goes on",
+    "a catalog image rolls out cluster by cluster, and a broken image stops at the first until it is fixed",
     async () => {
       await ensureNamespace(NAMESPACE);
       await applyCluster(BANK, { instances: 1 });
@@ -117,7 +114,7 @@ describe("what nobody types", () => {
   );
 
   scenario(
-    "a patch of the catalog waits for its window",
+    "a patch release in the catalog waits for the maintenance window",
     async () => {
       const [now] = await imagesOf(CLUB);
       const next = `${now.replace(/:[^:/]*$/, "")}:patch`;
@@ -134,7 +131,7 @@ describe("what nobody types", () => {
   );
 
   scenario(
-    "a cluster runs in its hours, stops at their end, and starts with the next",
+    "a cluster stops outside maintenance.hours and starts when they next begin",
     async () => {
       await patchSpec(CLUB, { maintenance: { hours: [{ schedule: cron(60_000), duration: "2m" }] } });
       const isStopped = (wanted: boolean) =>

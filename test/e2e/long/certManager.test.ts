@@ -1,7 +1,4 @@
-/**
- * cert-manager signs MySQL's certificate, by its own controllers: it comes, is renewed, fails and is told,
- * while applications write.
- */
+/** Tests issuance, renewal and failure of MySQL's certificate with a real cert-manager, under load. */
 import { X509Certificate } from "node:crypto";
 import { createConnection, type RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, expect } from "vitest";
@@ -17,7 +14,7 @@ import { waitFor } from "../../../testkit/waits";
 import { leaderOf, patchSpec } from "../members";
 import { NAMESPACE, scenario, SHOP, underWriters, WHOLE_MS, wholeShop } from "../shop";
 
-/** Clients have five minutes to learn of a new CA, and the instances restart before. */
+/** Covers a rolling restart and the five minutes that clients get to pick up a new CA. */
 const LONG_MS = 600_000;
 const SLOWLY = { pauseMs: 50, writers: 4 };
 const ISSUED = names.issued(SHOP.name);
@@ -32,7 +29,7 @@ const certificate = (name: string, namespace: string, spec: object): object => (
 });
 const SELF_SIGNED = { selfSigned: {} };
 
-/** A CA of the company's, as cert-manager's manual makes one. */
+/** Creates a company CA in the way that cert-manager documents. */
 async function makeCompany(): Promise<void> {
   const issuerRef = { name: "first", kind: "ClusterIssuer" };
   await applyManifests([
@@ -50,7 +47,7 @@ async function awaitTold(text: string): Promise<void> {
   });
 }
 
-/** Until every member shows the certificate that cert-manager has in its Secret. @returns that one */
+/** Waits until every member serves the certificate in cert-manager's Secret, and returns it. */
 function awaitShown(): Promise<X509Certificate> {
   return waitFor("the issued certificate", { deadlineMs: LONG_MS, everyMs: 2_000 }, async () => {
     const issued = new X509Certificate((await readSecret(NAMESPACE, ISSUED))["tls.crt"] ?? "");
@@ -63,7 +60,7 @@ function awaitShown(): Promise<X509Certificate> {
   });
 }
 
-/** A client in a pod: by the Service's name, which it checks against `ca.crt` of the connection Secret. */
+/** Logs in from a pod through the Service, verifying its name against `ca.crt` of the connection Secret. */
 async function logInByName(): Promise<void> {
   const { host = "", "ca.crt": input = "" } = await readSecret(NAMESPACE, names.appSecret(SHOP.name));
   const account = 'cd /etc/porpoise/secrets/app && export MYSQL_PWD="$(cat password)"';
@@ -77,7 +74,7 @@ async function logInByName(): Promise<void> {
   });
 }
 
-/** When each mysqld started, by its own word; epoch, seconds. */
+/** Returns the start time of each mysqld (epoch seconds), calculated from its uptime. */
 async function starts(): Promise<number[]> {
   const access = await appAccess(SHOP);
   const each = (await readPods(SHOP)).map(async ({ ip = "" }) => {
@@ -98,7 +95,7 @@ async function askAt(access: Access, ip: string, sql: string): Promise<RowDataPa
   }
 }
 
-/** As `cmctl renew` does. */
+/** Triggers a renewal as `cmctl renew` does. */
 async function renew(): Promise<void> {
   const where = ["-n", NAMESPACE, "certificate", ISSUED];
   const { status } = await kubectlJson<{ status: { conditions: object[] } }>(["get", ...where]);
@@ -108,7 +105,7 @@ async function renew(): Promise<void> {
   await kubectl(["patch", ...where, "--subresource=status", "--type=merge", "-p", patch]);
 }
 
-/** cert-manager is built the first time: 18 minutes beside other work on two cores. */
+/** The first run builds cert-manager, which takes 18 minutes on two busy cores. */
 const BUILD_MS = 3_600_000;
 
 beforeAll(async () => {
@@ -121,7 +118,7 @@ afterAll(async () => {
   await removeCertManager();
 }, 600_000);
 
-scenario("an issuer that does not exist is told; when it is made, clients learn of its CA", async () => {
+scenario("a missing issuer is reported, and clients receive its CA once it exists", async () => {
   await patchSpec(SHOP, { tls: { issuer: { name: "company", kind: "ClusterIssuer" } } });
   await awaitTold('ClusterIssuer company: Referenced "ClusterIssuer" not found');
   await underWriters(SLOWLY, async () => {
@@ -133,14 +130,14 @@ scenario("an issuer that does not exist is told; when it is made, clients learn 
   });
 });
 
-scenario("its certificate is shown, and clients check it by the Service's name", async () => {
+scenario("MySQL serves the issued certificate, which is valid for the Service name", async () => {
   await underWriters(SLOWLY, async () => {
     expect((await awaitShown()).issuer).toBe("CN=Example Corp");
     await logInByName();
   });
 });
 
-scenario("a renewed certificate is shown without a restart of MySQL", async () => {
+scenario("MySQL serves a renewed certificate without restarting", async () => {
   const former = await awaitShown();
   const before = await starts();
   await underWriters(SLOWLY, async () => {
@@ -155,7 +152,7 @@ scenario("a renewed certificate is shown without a restart of MySQL", async () =
     expect(Math.abs(start - (before[n] ?? 0))).toBeLessThan(30);
 });
 
-scenario("an account that needs a certificate opens by one of the same issuer", async () => {
+scenario("an account that requires X509 accepts a client certificate from the same issuer", async () => {
   const metadata = { name: "auditor", namespace: NAMESPACE };
   const spec = { cluster: SHOP.name, require: "x509", grants: [{ scope: "app.*", preset: "readOnly" }] };
   const issuerRef = { name: "company", kind: "ClusterIssuer" };
@@ -180,27 +177,33 @@ scenario("an account that needs a certificate opens by one of the same issuer", 
   await expect(logIn({})).rejects.toThrow(/Access denied/);
 });
 
-scenario("an issuer that refuses is told with the remedy, and the certificate of before stays", async () => {
-  const former = await awaitShown();
-  const [good, other] = [await testAuthority("Broken Corp"), await testAuthority("Other Corp")];
-  const secret = (key: string): object => ({
-    ...{ apiVersion: "v1", kind: "Secret", metadata: { name: "broken-ca", namespace: NAMESPACE } },
-    stringData: { "tls.crt": good.certificate, "tls.key": key },
-  });
-  await applyManifests([secret(other.key), issuer("Issuer", "broken", { ca: { secretName: "broken-ca" } })]);
-  await patchSpec(SHOP, { tls: { issuer: { name: "broken", kind: "Issuer" } } });
-  await awaitTold("Issuer broken gives no certificate: The certificate request has failed");
-  expect((await awaitShown()).serialNumber).toBe(former.serialNumber);
-  await applyManifests([secret(good.key)]);
-  // As the condition says.
-  await kubectl(["delete", "certificate", ISSUED, "-n", NAMESPACE]);
-  await waitFor("a certificate", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
-    const issued = new X509Certificate((await readSecret(NAMESPACE, ISSUED))["tls.crt"] ?? "");
-    return issued.issuer === "CN=Broken Corp" ? { value: issued } : issued.issuer;
-  });
-});
+scenario(
+  "a failing issuer is reported with a remedy, and the previous certificate stays in use",
+  async () => {
+    const former = await awaitShown();
+    const [good, other] = [await testAuthority("Broken Corp"), await testAuthority("Other Corp")];
+    const secret = (key: string): object => ({
+      ...{ apiVersion: "v1", kind: "Secret", metadata: { name: "broken-ca", namespace: NAMESPACE } },
+      stringData: { "tls.crt": good.certificate, "tls.key": key },
+    });
+    await applyManifests([
+      secret(other.key),
+      issuer("Issuer", "broken", { ca: { secretName: "broken-ca" } }),
+    ]);
+    await patchSpec(SHOP, { tls: { issuer: { name: "broken", kind: "Issuer" } } });
+    await awaitTold("Issuer broken gives no certificate: The certificate request has failed");
+    expect((await awaitShown()).serialNumber).toBe(former.serialNumber);
+    await applyManifests([secret(good.key)]);
+    // This is the remedy that the condition recommends.
+    await kubectl(["delete", "certificate", ISSUED, "-n", NAMESPACE]);
+    await waitFor("a certificate", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
+      const issued = new X509Certificate((await readSecret(NAMESPACE, ISSUED))["tls.crt"] ?? "");
+      return issued.issuer === "CN=Broken Corp" ? { value: issued } : issued.issuer;
+    });
+  },
+);
 
-scenario("an Issuer whose certificates sign themselves: clients check it by itself", async () => {
+scenario("clients can verify a certificate from a self-signed Issuer", async () => {
   await applyManifests([issuer("Issuer", "self", SELF_SIGNED)]);
   await patchSpec(SHOP, { tls: { issuer: { name: "self", kind: "Issuer" } } });
   await waitFor("a certificate of its own", { deadlineMs: LONG_MS, everyMs: 2_000 }, async () => {
@@ -210,7 +213,7 @@ scenario("an Issuer whose certificates sign themselves: clients check it by itse
   await underWriters(SLOWLY, logInByName);
 });
 
-scenario("without the issuer MySQL shows the cluster's own certificate again", async () => {
+scenario("MySQL returns to the operator-managed certificate when the issuer is removed", async () => {
   await patchSpec(SHOP, { tls: { issuer: null } });
   await kubectl(["-n", NAMESPACE, "wait", "--for=delete", `certificate/${ISSUED}`, "--timeout=60s"]);
   await waitFor("the cluster's own", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {

@@ -1,7 +1,4 @@
-/**
- * A company's certificate on MySQL's port, and a new CA for the members: applications write, the primary
- * fails over.
- */
+/** Tests a user-provided server certificate and a rotation of the members' CA, with failovers under load. */
 import { expect } from "vitest";
 import { API_VERSION, names } from "../../../api/kinds/names";
 import { killInPod } from "../../../sandbox/faults";
@@ -15,7 +12,7 @@ import { leaderOf, patchSpec } from "../members";
 import { awaitSuccess } from "../operations";
 import { lookAt, NAMESPACE, podOf, scenario, SHOP, underWriters, WHOLE_MS, wholeAgain } from "../shop";
 
-/** Clients have five minutes to learn of a new CA, and the instances restart before. */
+/** Covers a rolling restart and the five minutes that clients get to pick up a new CA. */
 const LONG_MS = 600_000;
 const SECRET = "shop-certificate";
 const SLOWLY = { pauseMs: 50, writers: 4 };
@@ -26,7 +23,7 @@ async function failOver(): Promise<void> {
   await wholeAgain(before, { sameTerm: false });
 }
 
-/** The test's certificates end tomorrow, the cluster's own much later. */
+/** Identifies the certificate by expiry: the test's expires tomorrow, the operator's much later. */
 async function awaitShown(whose: "company" | "cluster"): Promise<void> {
   await waitFor(`the ${whose}'s certificate`, { deadlineMs: LONG_MS, everyMs: 2_000 }, async () => {
     const [row] = await query(SHOP, "SHOW SESSION STATUS LIKE 'Ssl_server_not_after'");
@@ -36,7 +33,7 @@ async function awaitShown(whose: "company" | "cluster"): Promise<void> {
   });
 }
 
-scenario("a company's certificate comes, and a failover under writers loses nothing", async () => {
+scenario("MySQL serves a user-provided certificate and fails over without data loss", async () => {
   const company = await testAuthority("Example Corp");
   const leaf = await company.issue([`${names.primaryService(SHOP.name)}.${NAMESPACE}.svc.cluster.local`]);
   const metadata = { name: SECRET, namespace: NAMESPACE };
@@ -53,14 +50,14 @@ scenario("a company's certificate comes, and a failover under writers loses noth
       return ca.includes(company.certificate.trim()) ? { value: ca } : "not in shop-app";
     });
   });
-  // These have read ca.crt again.
+  // These new writers read the updated ca.crt.
   await underWriters(SLOWLY, async () => {
     await awaitShown("company");
     await failOver();
   });
 });
 
-scenario("members get a new CA under writers, and a failover loses nothing", async () => {
+scenario("the members' CA is rotated under load, and a failover afterwards loses no data", async () => {
   const caOf = async (): Promise<string> =>
     (await readSecret(NAMESPACE, names.caSecret(SHOP.name)))["ca.crt"] ?? "";
   const before = await caOf();
@@ -74,7 +71,7 @@ scenario("members get a new CA under writers, and a failover loses nothing", asy
   expect(await caOf()).not.toBe(before);
 });
 
-scenario("without the company's certificate MySQL shows the cluster's own again", async () => {
+scenario("MySQL returns to the operator-managed certificate when tls.secretName is removed", async () => {
   await patchSpec(SHOP, { tls: { secretName: null } });
   await awaitShown("cluster");
   await underWriters(SLOWLY, failOver);
