@@ -155,10 +155,14 @@ describe("docs/install.md", () => {
     expect(await installed()).toContain("deployment.apps/pepr-porpoise");
     const printed = await type(commands("uninstall").join("\n"), { CLUSTERS: "keep" });
     expect(printed).toContain(`stays: MySQLCluster ${SHOP.namespace}/shop`);
-    await waitFor("nothing of the installation", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
-      const left = await installed();
-      return left === "" ? { value: left } : left;
-    });
+    await waitFor(
+      "the operator's objects to be deleted",
+      { deadlineMs: WHOLE_MS, everyMs: 500 },
+      async () => {
+        const left = await installed();
+        return left === "" ? { value: left } : left;
+      },
+    );
     expect(await kubectl(["-n", SHOP.namespace, "get", "mysqlcluster,pvc,secret", "-o", "name"])).toMatch(
       /mysqlcluster.porpoise.dev\/shop[\s\S]+persistentvolumeclaim\/data-shop-0-0[\s\S]+secret\/shop-app/,
     );

@@ -55,7 +55,7 @@ describe("permanent quorum loss", () => {
         await kubectl(["-n", namespace, "delete", "pvc", names.dataVolume(instance), "--wait=false"]);
         await kubectl(["-n", namespace, "delete", "pod", name, "--force"]);
       }
-      await waitFor("the loss to be told", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+      await waitFor("the status to report NoQuorum", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
         const conditions = (await readCluster(LOST))?.status?.conditions ?? [];
         const available = conditions.find(({ type }) => type === "Available");
         return available?.reason === "NoQuorum" ? { value: undefined } : (available?.message ?? "no status");

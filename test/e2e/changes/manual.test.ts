@@ -110,7 +110,7 @@ const GRANTS = String.raw`kubectl exec shop-0-0 -c mysql -- sh -c '
 /** Checks that the application can log in with its Secret and has the privileges that the manual granted. */
 async function expectServed(hasOrders: boolean): Promise<void> {
   // The manual promises that an edited password takes effect within two minutes.
-  await waitFor("a login of the application", { deadlineMs: 150_000 }, async () => ({
+  await waitFor("the application to log in", { deadlineMs: 150_000 }, async () => ({
     value: await query(SHOP, "SELECT 1"),
   }));
   if (!hasOrders) return;

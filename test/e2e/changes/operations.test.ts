@@ -33,22 +33,26 @@ describe("MySQLOperations under load", () => {
       const nobody = operationManifest("no", { type: "switchover", switchover: { to: "shop-7" } });
       const named = /spec\.switchover\.to: not a healthy voter; got shop-7\. Choose shop-\d/;
       // Admission uses the cluster status, which lags behind the agents by a poll or two.
-      await waitFor("those that are healthy named", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
-        const text = await refusal(nobody);
-        return named.test(text) ? { value: text } : text;
-      });
+      await waitFor(
+        "the error to list the healthy voters",
+        { deadlineMs: WHOLE_MS, everyMs: 500 },
+        async () => {
+          const text = await refusal(nobody);
+          return named.test(text) ? { value: text } : text;
+        },
+      );
       const volume = async (): Promise<string> =>
         kubectl(["-n", NAMESPACE, "get", "pvc", "data-shop-2-0", "-o", "jsonpath={.metadata.uid}"]);
       const old = await volume();
       await runOperation("rebuild");
-      expect(await volume(), "another volume").not.toBe(old);
+      expect(await volume(), "the volume was replaced").not.toBe(old);
 
       await wholeShop();
       const before = new Set((await readPods(SHOP)).map(({ uid }) => uid));
       await kubectl(["-n", NAMESPACE, "delete", "mysqloperation", "second", "--ignore-not-found"]);
       await applyOperation("restart");
       await applyManifests(operationManifest("second", { type: "switchover" }));
-      await waitFor("the second waits for the first", { deadlineMs: WHOLE_MS, everyMs: 300 }, async () => {
+      await waitFor("the second operation to be queued", { deadlineMs: WHOLE_MS, everyMs: 300 }, async () => {
         const { phase, conditions } = (await readOperation("second")).status ?? {};
         const why = conditions?.[0]?.message ?? "";
         return phase === "Queued" && why.includes("shop-restart to end")
@@ -58,7 +62,7 @@ describe("MySQLOperations under load", () => {
       const restarted = await awaitSuccess("shop-restart");
       expect(restarted.status?.progress).toBe("4/4");
       const left = (await readPods(SHOP)).filter(({ uid }) => before.has(uid));
-      expect(left, "every pod a new one").toEqual([]);
+      expect(left, "every pod was recreated").toEqual([]);
       await awaitSuccess("second");
 
       const { term } = leadershipOf(await wholeShop());

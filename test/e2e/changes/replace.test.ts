@@ -11,7 +11,7 @@ import { awaitSuccess, operationManifest, readOperation } from "../operations";
 
 /** The API server may still call the admission pod on the lost node (docs/security.md). */
 const applyPatiently = (manifest: string): Promise<string> =>
-  waitFor("the admission pod that is left", { deadlineMs: WHOLE_MS, everyMs: 500 }, () =>
+  waitFor("the surviving admission pod to respond", { deadlineMs: WHOLE_MS, everyMs: 500 }, () =>
     applyManifests(manifest).then(
       (value) => ({ value }),
       (error: unknown) => {
@@ -51,12 +51,12 @@ describe("permanent loss of a replica's node", () => {
       try {
         // Kubernetes takes 40 s to mark a node as lost, and 10 s more to move the controller.
         await waitFor(
-          `status.members: ${instance} silent`,
+          `the status to report ${instance} as unresponsive`,
           { deadlineMs: WHOLE_MS, everyMs: 500 },
           async () => {
             const members = (await readCluster(SHOP))?.status?.members ?? [];
             const { silentSince } = members.find(({ name }) => name === instance) ?? {};
-            return silentSince === undefined ? "it answers" : { value: silentSince };
+            return silentSince === undefined ? "silentSince is not set" : { value: silentSince };
           },
         );
 
@@ -65,10 +65,14 @@ describe("permanent loss of a replica's node", () => {
         );
         // Only an administrator can know that the node will not return.
         const remedy = `kubectl delete pod ${names.pod(instance)} --force`;
-        await waitFor("what is to be done told", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
-          const message = (await readOperation("replace")).status?.conditions?.[0]?.message ?? "";
-          return message.includes(remedy) ? { value: message } : message;
-        });
+        await waitFor(
+          "the operation to report the remedy",
+          { deadlineMs: WHOLE_MS, everyMs: 500 },
+          async () => {
+            const message = (await readOperation("replace")).status?.conditions?.[0]?.message ?? "";
+            return message.includes(remedy) ? { value: message } : message;
+          },
+        );
         await kubectl(["-n", NAMESPACE, ...remedy.split(" ").slice(1)]);
         await awaitSuccess("replace");
         const after = await wholeShop();

@@ -31,7 +31,7 @@ async function awaitReady(kind: string, name: string, namespace = NAMESPACE): Pr
     const isCurrent = ready?.observedGeneration === object.metadata.generation;
     return ready?.status === "True" && isCurrent
       ? { value: object }
-      : (ready?.message ?? "nobody has looked at it");
+      : (ready?.message ?? "not reconciled yet");
   });
 }
 
@@ -99,7 +99,7 @@ scenario("a manual GRANT is reverted, even after a failover", async () => {
   await wholeAgain(view, { sameTerm: false });
   await awaitReady("mysqluser", "orders-api");
   await run("dba", "GRANT DROP ON orders.* TO `orders-api`@`%`");
-  await waitFor("the grant gone", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
+  await waitFor("the grant to be revoked", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
     const grants = await run("orders-api", "SHOW GRANTS");
     const text = JSON.stringify(grants);
     return text.includes("DROP") ? text : { value: undefined };
@@ -131,10 +131,10 @@ scenario("an edited password works within seconds while the previous password st
   expect(await works("orders-api", { password: former })).toBe(true);
   expect(refused).toEqual([]);
   // MySQL is updated before the Secret's other keys.
-  await waitFor("the address with it", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
+  await waitFor("the URI to contain the new password", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
     const { uri = "", ...secret } = await readSecret(NAMESPACE, "orders-api-mysql");
     const isThere = uri.includes(`orders-api:${password}@`) && secret["password"] === password;
-    return isThere ? { value: undefined } : "the former one";
+    return isThere ? { value: undefined } : "the Secret still has the previous password";
   });
   const logs = await Promise.all([
     kubectl(["-n", "pepr-system", "logs", "-l", "app=pepr-porpoise-watcher", "--tail=-1"]),
@@ -158,14 +158,14 @@ scenario("with passwords.rotate, the application's previous password stays valid
   const change = (kind: string, name: string, patch: object): Promise<string> =>
     kubectl(["-n", NAMESPACE, "patch", kind, name, "--type=merge", "-p", JSON.stringify(patch)]);
   await change("mysqlcluster", SHOP.name, { spec: { passwords: { rotate: "90d" } } });
-  await waitFor("its record", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () =>
+  await waitFor("the password hashes in the Secret", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () =>
     "password-hashes" in (await readSecret(NAMESPACE, secret)) ? { value: undefined } : "none yet",
   );
   const { password: former = "" } = await readSecret(NAMESPACE, secret);
   const password = "the-application-s-next";
   await change("secret", secret, { stringData: { password } });
   const from = Date.now();
-  await waitFor("the new one", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
+  await waitFor("the new password to work", { deadlineMs: WHOLE_MS, everyMs: 250 }, async () => {
     const end = await enter(password);
     return end === "in" ? { value: undefined } : end;
   });
@@ -233,7 +233,7 @@ scenario(`${CROWD} users applied together become Ready and add little idle load`
   expect(await works(`crowd-${CROWD - 1}`)).toBe(true);
   const after = await statementsAtRest();
   const told = `${CROWD} users: applied in ${appliedMs} ms, all Ready after ${readyMs} ms`;
-  console.log(`${told}; statements a minute at rest: ${before} before, ${after} with them`);
+  console.log(`${told}; idle statements per minute: ${before} before, ${after} after`);
   expect(after - before).toBeLessThan(60);
 });
 

@@ -108,7 +108,7 @@ scenario(
         async () => {
           const { conditions = [] } = (await readCluster(JOURNAL))?.status ?? {};
           const found = conditions.find(({ reason }) => reason === "ArchiveBehind");
-          return found ? { value: found } : "nothing is told";
+          return found ? { value: found } : "no condition has that reason";
         },
       );
       expect(message).toMatch(/^No binary log is archived since .*: .*(EACCES|permission)/i);
@@ -129,8 +129,8 @@ scenario(
     const before = await uids();
     await patchSpec(JOURNAL, { backup: { archive: { enabled: false } } });
     const ref = { apiVersion: "apps/v1", kind: "Deployment", namespace: NAMESPACE, name: "journal-archive" };
-    await waitFor("the Deployment gone", { deadlineMs: TOLD_MS, everyMs: 500 }, async () =>
-      (await kube().get(ref)) ? "it is there" : { value: undefined },
+    await waitFor("the Deployment to be deleted", { deadlineMs: TOLD_MS, everyMs: 500 }, async () =>
+      (await kube().get(ref)) ? "it still exists" : { value: undefined },
     );
     expect(await uids()).toEqual(before);
   },

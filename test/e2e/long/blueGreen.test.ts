@@ -117,8 +117,8 @@ scenario(
     await done(MOVER, "promote");
     await query(MOVER, "INSERT INTO notes VALUES (4), (5)");
     expect([await countOf(COPY, "notes"), await countOf(MOVER, "notes")]).toEqual([4, 5]);
-    await waitFor("its replicaOf to go", { deadlineMs: 30_000 }, async () =>
-      (await readCluster(MOVER))?.status?.replicaOf ? "it is there" : { value: undefined },
+    await waitFor("status.replicaOf to be cleared", { deadlineMs: 30_000 }, async () =>
+      (await readCluster(MOVER))?.status?.replicaOf ? "it is still set" : { value: undefined },
     );
   },
   MOVER,

@@ -40,7 +40,7 @@ const writeCatalog = (image: string): Promise<string> =>
 const well = (ref: ClusterRef): Promise<void> => awaitMembers(ref, { members: instancesOf(ref, 1) });
 
 async function runs(ref: ClusterRef, image: string): Promise<void> {
-  await waitFor(`${ref.name} with ${image}`, { deadlineMs: 2 * WHOLE_MS, everyMs: 1_000 }, async () => {
+  await waitFor(`${ref.name} to run ${image}`, { deadlineMs: 2 * WHOLE_MS, everyMs: 1_000 }, async () => {
     const [engine] = await imagesOf(ref).catch(() => ["no pod"] as const);
     return engine === image ? { value: undefined } : engine;
   });
@@ -101,7 +101,7 @@ describe("automatic maintenance", () => {
 
       await writeCatalog(without);
       await told(CLUB, /waits for its turn: porpoise-e2e\/bank takes/);
-      await waitFor("bank not to be well", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
+      await waitFor("bank to leave the Ready phase", { deadlineMs: WHOLE_MS, everyMs: 500 }, async () => {
         const phase = (await readCluster(BANK))?.status?.phase;
         return phase === "Ready" ? "it is Ready" : { value: undefined };
       });

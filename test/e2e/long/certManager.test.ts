@@ -54,7 +54,8 @@ function awaitShown(): Promise<X509Certificate> {
     const access = await appAccess(SHOP);
     for (const { instance, ip = "" } of await readPods(SHOP)) {
       const { Value: end } = await askAt(access, ip, "SHOW SESSION STATUS LIKE 'Ssl_server_not_after'");
-      if (end !== issued.validTo) return `${instance} has one until ${end}, not ${issued.validTo}`;
+      if (end !== issued.validTo)
+        return `${instance} serves a certificate valid until ${end}, not ${issued.validTo}`;
     }
     return { value: issued };
   });
@@ -88,7 +89,7 @@ async function askAt(access: Access, ip: string, sql: string): Promise<RowDataPa
   const connection = await connectTo(access, ip, 5_000);
   try {
     const [[row]] = await connection.query<RowDataPacket[]>(sql);
-    if (row === undefined) throw new Error(`no row of ${sql}`);
+    if (row === undefined) throw new Error(`${sql} returned no row`);
     return row;
   } finally {
     connection.destroy();
@@ -142,9 +143,11 @@ scenario("MySQL serves a renewed certificate without restarting", async () => {
   const before = await starts();
   await underWriters(SLOWLY, async () => {
     await renew();
-    await waitFor("the renewed one", { deadlineMs: LONG_MS, everyMs: 2_000 }, async () => {
+    await waitFor("the renewed certificate", { deadlineMs: LONG_MS, everyMs: 2_000 }, async () => {
       const shown = await awaitShown();
-      return shown.serialNumber === former.serialNumber ? "the former one" : { value: shown };
+      return shown.serialNumber === former.serialNumber
+        ? "MySQL still serves the old certificate"
+        : { value: shown };
     });
     await logInByName();
   });
@@ -206,7 +209,7 @@ scenario(
 scenario("clients can verify a certificate from a self-signed Issuer", async () => {
   await applyManifests([issuer("Issuer", "self", SELF_SIGNED)]);
   await patchSpec(SHOP, { tls: { issuer: { name: "self", kind: "Issuer" } } });
-  await waitFor("a certificate of its own", { deadlineMs: LONG_MS, everyMs: 2_000 }, async () => {
+  await waitFor("a self-signed certificate", { deadlineMs: LONG_MS, everyMs: 2_000 }, async () => {
     const { issuer: by, subject } = await awaitShown();
     return by === subject ? { value: by } : by;
   });
@@ -216,7 +219,7 @@ scenario("clients can verify a certificate from a self-signed Issuer", async () 
 scenario("MySQL returns to the operator-managed certificate when the issuer is removed", async () => {
   await patchSpec(SHOP, { tls: { issuer: null } });
   await kubectl(["-n", NAMESPACE, "wait", "--for=delete", `certificate/${ISSUED}`, "--timeout=60s"]);
-  await waitFor("the cluster's own", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
+  await waitFor("the operator-managed certificate", { deadlineMs: WHOLE_MS, everyMs: 1_000 }, async () => {
     const { tls } = (await readCluster(SHOP))?.status ?? {};
     return tls?.issuer?.startsWith("CN=porpoise") === true ? { value: tls } : `issuer ${tls?.issuer}`;
   });

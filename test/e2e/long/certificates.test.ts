@@ -29,7 +29,7 @@ async function awaitShown(whose: "company" | "cluster"): Promise<void> {
     const [row] = await query(SHOP, "SHOW SESSION STATUS LIKE 'Ssl_server_not_after'");
     const end = String(row?.["Value"]);
     const isCompanys = Date.parse(end) < Date.now() + 2 * 86_400_000;
-    return isCompanys === (whose === "company") ? { value: end } : `one until ${end}`;
+    return isCompanys === (whose === "company") ? { value: end } : `the served certificate expires on ${end}`;
   });
 }
 
