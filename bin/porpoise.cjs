@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `porpoise` and `kubectl porpoise`: a checkout runs its sources, a package what was built of them.
+// Entry point of `porpoise` and `kubectl porpoise`. A checkout runs the sources; a package runs the bundle.
 "use strict";
 const { existsSync } = require("node:fs");
 const { basename, join } = require("node:path");

@@ -1,6 +1,6 @@
-// npm runs it when it makes a package, of a checkout or of what it has cloned, when it has installed the
-// packages of a checkout, and for `npx pepr` there. Only the first needs a build: npm then says which folder it
-// packs, as it does for npx. In a package that is installed there is nothing to build.
+// npm runs this script when it packs a checkout or a git clone, after it installs a checkout's dependencies,
+// and for `npx pepr`. Only packing needs a build. npm sets npm_package_resolved for packing and for npx. An
+// installed package has nothing to build.
 "use strict";
 const { existsSync } = require("node:fs");
 const { join } = require("node:path");

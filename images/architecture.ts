@@ -1,12 +1,12 @@
-/** The processors that our images are made for, by the names of OCI and Debian. */
+/** The CPU architectures that images are built for, as OCI and Debian name them. */
 export type Architecture = "amd64" | "arm64";
 
 interface ArchitectureFacts {
-  /** Debian's folder of libraries below /usr/lib. */
+  /** Debian's library directory under /usr/lib. */
   readonly libraries: string;
-  /** Of glibc: every program names it. */
+  /** The glibc dynamic loader, which every executable refers to. */
   readonly loader: string;
-  /** `process.arch` */
+  /** The value of `process.arch`. */
   readonly node: string;
 }
 

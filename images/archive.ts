@@ -2,46 +2,47 @@ import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { run } from "../sandbox/run";
 
-/** Single packages of another Debian release than this machine's: unpacked, never installed. */
+/**
+ * Downloads and unpacks single packages from a Debian release other than the host's, without installing them.
+ */
 
 export const RELEASE = "trixie";
 
 export interface Package {
   readonly name: string;
-  /** The one this was last tried with. */
+  /** The version that was last tested. */
   readonly version: string;
 }
 
 /**
- * Unpacks it into `files` below `dir`; returns that folder. `state`: where apt may keep its lists. Takes the
- * network.
+ * Downloads a package, unpacks it into `dir`/files and returns that directory. apt keeps its package lists in
+ * `aptStateDir`.
  */
 export async function unpackPackage(dir: string, { name, version }: Package, state: string): Promise<string> {
   mkdirSync(dir, { recursive: true });
   const apt = await optionsOfRelease(state);
   const download = (what: string): Promise<string> =>
     run("apt-get", [...apt, "download", what], { cwd: dir, timeoutMs: 600_000 });
-  // The archive keeps the newest of a release and no other.
+  // The Debian archive keeps only the newest version in each release.
   await download(`${name}=${version}`).catch(() => download(name));
   const files = join(dir, "files");
   await run("dpkg-deb", ["-x", join(dir, packageFile(dir) ?? ""), files]);
   return files;
 }
 
-/** The package that lies in a folder. */
 export const packageFile = (dir: string): string | undefined =>
   readdirSync(dir).find((file) => file.endsWith(".deb"));
 
 const asked = new Map<string, Promise<string[]>>();
 
-/** Options of apt by which it sees that one release, whatever this machine's own is. */
+/** Returns the apt options that select DEBIAN_RELEASE, regardless of the host's release. */
 function optionsOfRelease(state: string): Promise<string[]> {
   const known = asked.get(state) ?? openArchive(state);
   asked.set(state, known);
   return known;
 }
 
-/** Where this machine's own apt has its packages from. @throws when it has none */
+/** Returns the mirror that the host's apt uses. @throws if none is configured. */
 async function debianArchive(): Promise<string> {
   const sites = (await run("apt-get", ["indextargets", "--format", "$(SITE)"])).split("\n");
   const archive = sites.find((site) => site !== "" && !site.includes("security"));

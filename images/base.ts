@@ -9,9 +9,7 @@ import type { Architecture } from "./architecture";
 import { bringNode } from "./node";
 import { packLayer, writeImage, type ImageConfig } from "./pack";
 
-/**
- * What our image stands on and what seldom changes: a Debian with little in it, Node.js 24, the npm packages.
- */
+/** The rarely changing base of the Porpoise image: a minimal Debian, Node.js 24 and the npm packages. */
 const BASE = {
   suite: "bookworm",
   packages: ["base-files", "libc6", "libstdc++6", "ca-certificates", "tini", "libc-bin"],
@@ -19,7 +17,7 @@ const BASE = {
   users: [{ name: "porpoise", id: 65532 }],
 } as const;
 
-/** How a container of our image starts unless its pod says otherwise. */
+/** Container settings of the Porpoise image. A pod can override them. */
 export const RUNTIME: Omit<ImageConfig, "name"> = {
   user: "65532:65532",
   env: ["PATH=/porpoise:/usr/local/bin:/usr/bin:/bin", "NODE_ENV=production"],
@@ -28,15 +26,15 @@ export const RUNTIME: Omit<ImageConfig, "name"> = {
 };
 
 /**
- * What the module finds beside it: `pepr build` leaves out Pepr and its packages. All are tools for
- * package.json, since whoever installs the package gets them bundled.
+ * Packages that the module loads at run time, because `pepr build` does not bundle them. They are dev
+ * dependencies in package.json, because the published npm package contains them in bundled form.
  */
 const PACKAGES = [
   ...["@kubernetes/client-node", "@peculiar/x509", "croner", "express", "mysql2", "pepr", "pino"],
   ...["prom-client", "reflect-metadata", "valibot"],
 ] as const;
 
-/** What the module never loads: Pepr lists its own command line's packages as dependencies. */
+/** Dependencies of Pepr's command line, which the module never loads. */
 export const UNUSED_PACKAGES: readonly string[] = [
   "eslint",
   "@eslint",
@@ -61,8 +59,8 @@ interface LockEntry {
 }
 
 /**
- * What `PACKAGES` need by a lock file, as `path version`, with the Node.js of the pods; a change of a tool is
- * no change.
+ * Lists the runtime packages, their dependencies and the pods' Node.js from a lock file, as `path version`.
+ * Development tools are left out, so updating one does not rebuild the base image.
  */
 export function shippedPackages(lock: string): string[] {
   const { packages } = JSON.parse(lock) as { packages: Record<string, LockEntry> };
@@ -79,13 +77,13 @@ export function shippedPackages(lock: string): string[] {
   return [...shipped].sort().map((path) => `${path} ${packages[path]?.version ?? ""}`);
 }
 
-/** Where Node.js looks for packages: "node_modules/a/", then "". */
+/** Lists the directories in which Node.js looks for a package, for example "node_modules/a/" and then "". */
 function foldersAbove(folder: string): string[] {
   if (folder === "") return [""];
   return [folder, ...foldersAbove(folder.slice(0, folder.lastIndexOf("node_modules/")))];
 }
 
-/** Names the base image by all that goes into it. */
+/** Returns the cache key of the base image: a hash of all its inputs. */
 export function baseKey(): string {
   const inputs = [
     text("images/base.ts"),
@@ -95,7 +93,7 @@ export function baseKey(): string {
   return createHash("sha256").update(inputs.join("\0")).digest("hex").slice(0, 12);
 }
 
-/** Builds the base image in `dir`; returns its OCI layout. A minute and the network. */
+/** Builds the base image in `dir` and returns its OCI layout. Needs the network and takes about a minute. */
 export async function buildBase(dir: string, architecture: Architecture = "amd64"): Promise<string> {
   const root = join(dir, "root");
   await extractDebian(root, BASE, architecture);
@@ -122,7 +120,7 @@ async function installModules(app: string): Promise<void> {
   await run("npm", args, { cwd: app, timeoutMs: 600_000 });
   const modules = join(app, "node_modules");
   for (const name of UNUSED_PACKAGES) rmSync(join(modules, name), { recursive: true, force: true });
-  // Other packages bring their own, and it is a program for one processor.
+  // Other packages contain their own copies of esbuild, which is an architecture-specific binary.
   const esbuild = ["-name", "*esbuild", "-path", "*/node_modules/*", "-prune"];
   await run("find", [modules, "-type", "d", ...esbuild, "-exec", "rm", "-rf", "{}", "+"]);
   for (const file of ["package.json", "package-lock.json"]) rmSync(join(app, file));

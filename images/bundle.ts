@@ -4,11 +4,11 @@ import { copyFile, readFile, writeFile } from "node:fs/promises";
 import { build, type BuildOptions, type Plugin } from "esbuild";
 import { withoutTables } from "./standalone";
 
-/** Bundles what runs inside the MySQL pod: one file each, no node_modules beside it. */
+/** Bundles each program that runs in a cluster's pods into one file that needs no node_modules. */
 
 const ROOT = join(__dirname, "..");
 
-/** Source → bundle, relative to the checkout. */
+/** Maps each entry point to its bundle. Paths are relative to the checkout. */
 export const ENTRIES = {
   "agent/main.ts": "dist/agent/agent.js",
   "agent/supervisor/main.ts": "dist/agent/supervisor.js",
@@ -19,14 +19,16 @@ export const ENTRIES = {
 } as const;
 
 /**
- * What makes dumps of other servers fit a cluster: for people (docs/dumps.md), and for the Job that loads
- * them.
+ * The sed script that adapts dumps from other servers. Users (docs/dumps.md) and the import Job both run it.
  */
 const FILTER = "examples/import.sed";
 
 type Form = Pick<BuildOptions, "plugins" | "minify" | "define" | "keepNames">;
 
-/** V8 keeps the source in memory, at two bytes a character if one needs them. esbuild leaves some as they are. */
+/**
+ * Escapes the non-ASCII characters that esbuild leaves. V8 keeps the source in memory, and uses two bytes for
+ * every character if any character needs them.
+ */
 const inAscii: Plugin = {
   name: "in ASCII",
   setup(made) {
@@ -40,7 +42,7 @@ const inAscii: Plugin = {
   },
 };
 
-/** Express knows 2,500 types of content, and mysql2 the authorities of a cloud's databases. */
+/** Omits Express's table of 2,500 MIME types and mysql2's Amazon RDS CA certificates. */
 const withoutLists: Plugin = {
   name: "without lists",
   setup({ onLoad }) {
@@ -50,14 +52,14 @@ const withoutLists: Plugin = {
   },
 };
 
-/** Programs that travel in ConfigMaps are as small as they can be; the agent, in memory. */
+/** Bundles are optimised for size, to fit into ConfigMaps. The agent is optimised for memory use. */
 const FORMS: Readonly<Record<string, Form>> = {
   "agent/main.ts": { plugins: [withoutTables, withoutLists, inAscii], keepNames: false },
   "backup/main.ts": { minify: true },
   "proxy/main.ts": { minify: true, plugins: [withoutTables] },
 };
 
-/** Writes every bundle; returns the sources that do not exist. @throws on a bundle that does not build. */
+/** Writes every bundle and returns the entry points that do not exist. @throws if a bundle fails to build. */
 export async function bundle(): Promise<string[]> {
   const missing: string[] = [];
   for (const [source, target] of Object.entries(ENTRIES)) {
@@ -71,7 +73,7 @@ export async function bundle(): Promise<string[]> {
   return missing;
 }
 
-/** Bundles `source` of the checkout `root` into the file `target`. @throws on one that does not build. */
+/** Bundles `source`, relative to the checkout `root`, into the file `target`. @throws if the build fails. */
 export async function bundleOne(
   root: string,
   source: string,
@@ -86,7 +88,7 @@ export async function bundleOne(
     platform: "node",
     target: "node24",
     format: "cjs",
-    // No map: not minified, the bundle is readable as it is, and a map would stay in every agent's memory.
+    // A source map would stay in every agent's memory, and an unminified bundle is readable without one.
     keepNames: true,
     logLevel: "warning",
     legalComments: "none",

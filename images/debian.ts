@@ -12,17 +12,17 @@ import { dirname, join } from "node:path";
 import { run, trySync } from "../sandbox/run";
 import { ARCHITECTURES, type Architecture } from "./architecture";
 
-/** Root file systems from Debian packages, without running a maintainer's script. */
+/** Builds root file systems from Debian packages without running their maintainer scripts. */
 
 export interface Debian {
   readonly suite: "sid" | "trixie" | "bookworm";
   readonly packages: readonly string[];
-  /** Paths to take out again, relative to the root. */
+  /** Paths to delete after extraction, relative to the root. */
   readonly prune: readonly string[];
   readonly users: readonly { readonly name: string; readonly id: number }[];
 }
 
-/** What no container of ours reads. */
+/** Documentation and other files that Porpoise's containers never read. */
 export const DOCUMENTATION = [
   "usr/share/doc",
   "usr/share/man",
@@ -40,13 +40,13 @@ export const DOCUMENTATION = [
   "var/log",
 ];
 
-/** What apt takes for "no" (its manual page apt.conf). */
+/** The values that apt treats as false (see apt.conf(5)). */
 const NO = /^(no|false|without|off|disable|0)$/;
 
 /**
- * Old lists of packages are taken only where the machine's own apt is told to: a frozen mirror's are older
- * than they say to be good for. Anywhere else they may hide what was mended since. `told`: its word for
- * Acquire::Check-Valid-Until. Pure.
+ * Accepts expired package lists only if the host's apt does, as it must with a frozen mirror. Elsewhere,
+ * expired lists could hide security fixes. `checkValidUntil` is the host's Acquire::Check-Valid-Until
+ * setting.
  */
 export const validityOptions = (told = ""): string[] =>
   NO.test(told.trim()) ? [`--aptopt=Acquire::Check-Valid-Until "false"`] : [];
@@ -55,7 +55,8 @@ const told = (): string | undefined =>
   trySync("apt-config", ["dump", "--format", "%v", "Acquire::Check-Valid-Until"]);
 
 /**
- * Extracts packages with all they depend on; returns `name version` of each. Takes the network and a minute.
+ * Extracts packages and their dependencies, and returns `name version` for each. Needs the network and takes
+ * about a minute.
  */
 export async function extractDebian(
   dir: string,
@@ -91,7 +92,7 @@ export async function extractDebian(
 }
 
 /**
- * `name version` from package file names such as `libc6_2.36-9_amd64.deb`; `%3a` is the colon of an epoch.
+ * Parses file names such as `libc6_2.36-9_amd64.deb` into `name version`. `%3a` is the colon after an epoch.
  */
 export function parsePackages(listing: string): string[] {
   return listing
@@ -102,7 +103,10 @@ export function parsePackages(listing: string): string[] {
     .sort();
 }
 
-/** `extract` leaves out the links of a merged /usr, without which no program finds its loader. */
+/**
+ * Adds the merged-/usr links that mmdebstrap's `extract` variant omits. Executables need them to find the
+ * loader.
+ */
 function linkUsr(dir: string, loader: string): void {
   for (const name of ["bin", "sbin", "lib", "lib64"]) {
     const path = join(dir, name);
@@ -124,7 +128,7 @@ function writeUsers(dir: string, users: Debian["users"]): void {
   writeFileSync(join(dir, "etc/group"), all.map(({ name, id }) => `${name}:x:${id}:\n`).join(""));
 }
 
-/** What ca-certificates' maintainer script would do. */
+/** Builds the CA bundle, as the maintainer script of ca-certificates would. */
 function bundleCertificates(dir: string): void {
   const from = join(dir, "usr/share/ca-certificates/mozilla");
   if (!existsSync(from)) return;

@@ -1,11 +1,11 @@
-/** What a program or library asks of the system that it runs on, from its ELF file. Pure. */
+/** Reads the system requirements of an executable or library from its ELF file. */
 
 export interface ElfNeeds {
-  /** As Node.js names it: `process.arch`. */
+  /** A value of `process.arch`. */
   readonly architecture: string;
-  /** `libstdc++.so.6` */
+  /** Shared libraries, such as `libstdc++.so.6`. */
   readonly libraries: readonly string[];
-  /** `GLIBC_2.28`: versions of symbols that some library must have. */
+  /** Symbol versions, such as `GLIBC_2.28`. */
   readonly versions: readonly string[];
 }
 
@@ -17,11 +17,11 @@ const NEEDED = 1n;
 interface Section {
   readonly type: number;
   readonly content: Buffer;
-  /** Number of the section with its texts. */
+  /** Index of the section that holds this section's string table. */
   readonly texts: number;
 }
 
-/** @throws Error for anything but a little-endian ELF file of 64 bits */
+/** @throws Error unless the file is a 64-bit little-endian ELF file. */
 export function elfNeeds(file: Buffer): ElfNeeds {
   if (file.readUInt32BE(0) !== 0x7f454c46 || file.readUInt16BE(4) !== 0x0201)
     throw new Error("this is no little-endian ELF file of 64 bits");
@@ -54,7 +54,7 @@ function sectionsOf(file: Buffer): readonly Section[] {
   });
 }
 
-/** Pairs of a tag and a value, of 8 bytes each. */
+/** The dynamic section consists of tag and value pairs, with 8 bytes for each half. */
 function neededLibraries(dynamic: Buffer): number[] {
   const found: number[] = [];
   for (let at = 0; at < dynamic.length; at += 16)
@@ -62,7 +62,10 @@ function neededLibraries(dynamic: Buffer): number[] {
   return found;
 }
 
-/** For each library a list of versions; every entry says how far on the next one is, 0 in the last. */
+/**
+ * The table has a list of versions per library. Each entry holds the offset to the next, or 0 if it is the
+ * last.
+ */
 function neededVersions(table: Buffer): number[] {
   const found: number[] = [];
   for (let library = 0, next = -1; next !== 0; library += next) {
@@ -76,14 +79,14 @@ function neededVersions(table: Buffer): number[] {
   return found;
 }
 
-/** The oldest system that our programs must run on: what Oracle Linux 9 slim has. */
+/** The libraries of Oracle Linux 9 slim, the oldest system that Porpoise's binaries must run on. */
 export const ORACLE_LINUX_9 = {
   libraries: /^(lib(c|m|dl|pthread|rt)\.so\.\d|libstdc\+\+\.so\.6|libgcc_s\.so\.1|ld-linux-.*)$/,
   /** glibc 2.34, and libstdc++ and libgcc of GCC 11. */
   newest: { GLIBC: "2.34", GLIBCXX: "3.4.29", CXXABI: "1.3.13", GCC: "7.0.0" },
 } as const;
 
-/** What of these needs Oracle Linux 9 lacks, for people; none = it runs there. */
+/** Lists the required libraries and symbol versions that Oracle Linux 9 does not provide. */
 export function lacking({ libraries, versions }: ElfNeeds): string[] {
   const newest: Readonly<Record<string, string>> = ORACLE_LINUX_9.newest;
   const isNewer = (version: string): boolean => {

@@ -8,8 +8,8 @@ import { packLayer, writeImage } from "./pack";
 const MYSQL_ID = 999;
 
 /**
- * The engine image: MySQL 9.7 LTS as Debian sid packages it. Sid keeps no old versions, so the packages
- * cannot be pinned; what went in is recorded in /usr/share/porpoise/packages.txt of the image.
+ * The MySQL image contains MySQL 9.7 LTS from Debian sid. Sid keeps no old versions, so the packages cannot
+ * be pinned. The image records their versions in /usr/share/porpoise/packages.txt.
  */
 export const ENGINE = {
   suite: "sid",
@@ -46,7 +46,7 @@ export const ENGINE = {
 
 const SERIES = "9.7.";
 
-/** Without any of these the agent cannot do its work, so the image is not made. */
+/** The agent needs all of these files, so the build fails if one is missing. */
 const REQUIRED = [
   "usr/sbin/mysqld",
   "usr/bin/mysql",
@@ -57,7 +57,7 @@ const REQUIRED = [
   "usr/lib/mysql/plugin/group_replication.so",
 ];
 
-/** Builds the engine image in `dir` and returns its OCI layout. Takes about a minute and the network. */
+/** Builds the MySQL image in `dir` and returns its OCI layout. Needs the network and takes about a minute. */
 export async function buildEngine(dir: string, architecture: Architecture = "amd64"): Promise<string> {
   const root = join(dir, "root");
   const versions = await extractDebian(root, ENGINE, architecture);
@@ -80,13 +80,13 @@ export async function buildEngine(dir: string, architecture: Architecture = "amd
   return writeImage(join(dir, "oci"), config, { ship: [layer] });
 }
 
-/** What the package's maintainer script would make; mysqld refuses to start without its secure_file_priv. */
+/** Replaces the package's maintainer script. mysqld does not start without its secure_file_priv directory. */
 function own(dir: string): void {
   mkdirSync(dir, { recursive: true, mode: 0o750 });
   chownSync(dir, MYSQL_ID, MYSQL_ID);
 }
 
-/** `9.7.4` out of `mysql-server-core 9.7.4-2`. @throws when the package is not in the list. */
+/** Extracts `9.7.4` from `mysql-server-core 9.7.4-2`. @throws if the package is not in the list. */
 export function mysqlVersion(versions: readonly string[]): string {
   const entry = versions.find((line) => line.startsWith("mysql-server-core "));
   const version = /^mysql-server-core (?:\d+:)?(\d+\.\d+\.\d+)/.exec(entry ?? "")?.[1];

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
-/** Every file at or below a path, sorted by name; none when there is no such path. */
+/** Lists every file at or below a path, sorted by name. The list is empty if the path does not exist. */
 export function filesBelow(path: string): string[] {
   if (!existsSync(path)) return [];
   if (statSync(path).isFile()) return [path];

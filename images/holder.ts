@@ -5,33 +5,33 @@ import { join } from "node:path";
 import { run } from "../sandbox/run";
 
 /**
- * Compiles holder.c for each architecture and keeps the result beside it, as text, for the supervisor: so who
- * builds Porpoise needs no compiler, let alone one for another processor. Run it after a change of holder.c
- * (`apt-get install gcc gcc-aarch64-linux-gnu`).
+ * Compiles holder.c for each architecture and stores the results in holder.json for the supervisor, so that
+ * building Porpoise needs no compiler or cross-compiler. Run this script after changing holder.c (`apt-get
+ * install gcc gcc-aarch64-linux-gnu`).
  */
 
 const ROOT = join(__dirname, "..");
 const FOLDER = "agent/supervisor";
 
-/** By the names that Node.js gives to architectures. */
+/** The compiler and its architecture-specific flags, keyed by `process.arch`. */
 const TARGETS = {
   x64: { compiler: "gcc", own: ["-fcf-protection=none"] },
   arm64: { compiler: "aarch64-linux-gnu-gcc", own: [] },
 } as const;
 
-/** As agent/supervisor/holder.json has it. */
+/** The contents of agent/supervisor/holder.json. */
 export interface CompiledHolder {
   /** SHA-256 of holder.c. */
   readonly source: string;
-  /** Another version may make other bytes. */
+  /** The gcc version. Another version may produce different bytes. */
   readonly gcc: string;
-  /** In base64. */
+  /** The compiled libraries, in base64. */
   readonly libraries: Readonly<Record<keyof typeof TARGETS, string>>;
 }
 
 /**
- * Makes `holder.so` in `directory`, without any library: it is loaded into whatever mysqld there is. @throws
- * gcc's errors
+ * Compiles `holder.so` into `directory`. It links to no library, because it must load into any mysqld.
+ * @throws with gcc's error output.
  */
 export async function compileHolder(
   root: string,

@@ -11,13 +11,13 @@ import {
 import { join } from "node:path";
 
 /**
- * The init container of a MySQL pod: brings Node.js and our two bundles into a volume which the
- * engine's container mounts, since that image is its maker's. Each file appears whole or not at
- * all: an older agent may be running. The Job of a backup names what it needs: node and backup.js.
+ * The init container of a MySQL pod. It copies Node.js, the supervisor and the agent into a volume that the
+ * MySQL container mounts, because that container runs the upstream image. Each file is replaced atomically,
+ * because an older agent may be running. A backup Job passes its own file list: node and backup.js.
  */
 const FILES = ["node", "supervisor.js", "agent.js"];
 
-/** Copies the files from beside this script into `target`, node first: nothing starts before it is there. */
+/** Copies the files from `source` into `target`. Node.js goes first, because nothing can start without it. */
 export function install(source: string, target: string, files: readonly string[] = FILES): void {
   mkdirSync(target, { recursive: true });
   for (const file of files) {
@@ -31,8 +31,8 @@ export function install(source: string, target: string, files: readonly string[]
 const PIECE_BYTES = 4 * 2 ** 20;
 
 /**
- * Each piece reaches the disk before the next. The end of a container flushes the node's file system, and
- * commits on the same disk would wait for all of Node.js at once.
+ * Syncs each chunk before writing the next. A container's exit flushes the node's file system, so commits on
+ * the same disk would otherwise wait for the whole Node.js binary to be written.
  */
 function copyInPieces(source: string, target: string): void {
   const [from, to] = [openSync(source, "r"), openSync(target, "w")];

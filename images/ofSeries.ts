@@ -1,6 +1,6 @@
 /**
- * Images of MySQL's other series for the sandbox, where theirs cannot be pulled: what mysqld needs of
- * conda-forge's build, over the stand-in for the official image of 9.7.
+ * Builds images of other MySQL series for the sandbox, which cannot pull them. Each adds conda-forge's build
+ * of MySQL as a layer over the stand-in for the official 9.7 image.
  */
 import { chmodSync, cpSync, existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -11,10 +11,10 @@ import { packLayer, writeImage, writeTar } from "./pack";
 
 const PLACE = "opt/mysql";
 const USED = ["bin/mysqld", "bin/mysql", "bin/mysqldump", "lib", "share/mysql"];
-/** Where the image below has its own. */
+/** The executables of the base layer that are replaced by links. */
 const PROGRAMS = ["usr/sbin/mysqld", "usr/bin/mysql", "usr/bin/mysqldump"];
 
-/** Its archive, made once; the sandbox has to be up. */
+/** Builds the image if it is not cached, and returns the path of its archive. The sandbox must be running. */
 export async function seriesImage(series: string): Promise<string> {
   const built = condaMysql(series, cacheDir());
   const dir = join(cacheDir(), "series", basename(built));

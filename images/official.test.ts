@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { replaceText } from "./official";
 
-test("a path in a program gives way to one that is no longer; the program keeps its size", () => {
+test("replaces a path in a binary with a shorter one without changing the binary's size", () => {
   const program = Buffer.from("\x7fELF\0/usr/lib/mysql/plugin\0next\0/usr/lib/mysql/plugin/x\0");
   const changed = replaceText(program, "/usr/lib/mysql/plugin", "/lib64/mysql/plugin");
   expect(changed.toString()).toBe("\x7fELF\0/lib64/mysql/plugin\0\0\0next\0/usr/lib/mysql/plugin/x\0");

@@ -14,12 +14,13 @@ import { run } from "../sandbox/run";
 import { packLayer, writeImage, type ImageConfig } from "./pack";
 
 /**
- * A stand-in for the official image `mysql:9.7`, where that one cannot be pulled: the programs of our engine
- * image in the layout of docker-library/mysql, 9.7/Dockerfile.oracle. What that image lacks is not here
- * either, so that whatever needs it fails. glibc is Debian's: images/elf.test.ts looks at the other one.
+ * A stand-in for the official `mysql:9.7` image, for machines that cannot pull it. It has the binaries of
+ * Porpoise's MySQL image in the layout of docker-library/mysql, 9.7/Dockerfile.oracle. Files that the
+ * official image lacks are removed, so that anything that needs them fails. The stand-in uses Debian's glibc;
+ * images/elf.test.ts checks compatibility with Oracle Linux's.
  */
 
-/** Of Oracle Linux 9 slim with what the Dockerfile adds: no `ps`, `hostname`, `which`, `tar`, `perl`. */
+/** The commands in the official image. It has no `ps`, `hostname`, `which`, `tar` or `perl`. */
 const TOOLS = new Set(
   `bash sh sed grep egrep fgrep awk mawk find xargs openssl getent ldd locale iconv
   mysqld mysql mysqladmin mysqldump my_print_defaults
@@ -39,7 +40,10 @@ const ABSENT = [
   "usr/lib/x86_64-linux-gnu/perl-base",
 ];
 
-/** Compiled into Debian's programs. The new one is no longer, and leads to /usr/lib64/mysql/plugin. */
+/**
+ * The plugin directory that is compiled into Debian's binaries, and its replacement. The replacement must not
+ * be longer, and resolves to /usr/lib64/mysql/plugin.
+ */
 const PLUGINS = { debian: "/usr/lib/mysql/plugin", official: "/lib64/mysql/plugin" } as const;
 
 const MY_CNF = `[mysqld]
@@ -57,7 +61,7 @@ socket=/var/run/mysqld/mysqld.sock
 !includedir /etc/mysql/conf.d/
 `;
 
-/** Porpoise's pods never run it. */
+/** Porpoise's pods must never run the image's entrypoint. */
 const ENTRYPOINT = "#!/usr/bin/env bash\necho 'the entrypoint of the image was run' >&2\nexit 1\n";
 
 const CONFIG: ImageConfig = {
@@ -72,7 +76,7 @@ const CONFIG: ImageConfig = {
   volumes: ["/var/lib/mysql"],
 };
 
-/** Builds the stand-in in `dir` from the layer of the engine image; returns its OCI layout. */
+/** Builds the stand-in in `dir` from the MySQL image's layer, and returns its OCI layout. */
 export async function buildOfficial(dir: string, engineLayer: string): Promise<string> {
   const root = join(dir, "root");
   await unpackLayer(engineLayer, root);
@@ -82,13 +86,13 @@ export async function buildOfficial(dir: string, engineLayer: string): Promise<s
   return writeImage(join(dir, "oci"), CONFIG, { ship: [layer] });
 }
 
-/** A root file system from the layer of an image that has one. */
+/** Unpacks the layer of a single-layer image as a root file system. */
 export async function unpackLayer(layer: string, root: string): Promise<void> {
   mkdirSync(root, { recursive: true });
   await run("tar", ["-C", root, "-xf", layer], { timeoutMs: 300_000 });
 }
 
-/** Changes the engine's root file system into one as the official image has it. */
+/** Rearranges the MySQL image's root file system to match the official image. */
 export function layOutAsOfficial(root: string): void {
   const at = (path: string): string => join(root, path);
   const write = (path: string, text: string, mode = 0o644): void => {
@@ -118,7 +122,8 @@ export function layOutAsOfficial(root: string): void {
 }
 
 /**
- * A text of a compiled program, wherever it ends there. @throws when it is not there, or the new is longer
+ * Replaces every NUL-terminated occurrence of a string in a binary.
+ * @throws if the string is not found, or the replacement is longer.
  */
 export function replaceText(program: Buffer, from: string, to: string): Buffer {
   const [old, fresh] = [Buffer.from(`${from}\0`), Buffer.alloc(from.length + 1)];

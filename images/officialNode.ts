@@ -6,8 +6,8 @@ import { NODE } from "./node";
 import { packLayer, writeImage } from "./pack";
 
 /**
- * Stands in for the official `node:24-slim`, which the sandbox cannot pull: its Debian, its Node.js where
- * that image has it, its user, and nothing of ours.
+ * A stand-in for the official `node:24-slim` image, which the sandbox cannot pull. It has the same Debian
+ * release, Node.js path and user, and no Porpoise files.
  */
 const SLIM = {
   suite: "bookworm",
@@ -16,13 +16,13 @@ const SLIM = {
   users: [{ name: "node", id: 1000 }],
 } as const;
 
-/** Builds it in `dir`; returns its OCI layout. A minute and the network. */
+/** Builds the stand-in in `dir` and returns its OCI layout. Needs the network and takes about a minute. */
 export async function buildOfficialNode(dir: string): Promise<string> {
   const root = join(dir, "root");
   await extractDebian(root, SLIM);
   mkdirSync(join(root, "usr/local/bin"), { recursive: true });
   copyFileSync(NODE, join(root, "usr/local/bin/node"));
-  // That record is of our images.
+  // Only Porpoise's own images contain this package list.
   rmSync(join(root, "usr/share/porpoise"), { recursive: true, force: true });
   const layer = await packLayer(root, join(dir, "layer.tar"));
   rmSync(root, { recursive: true, force: true });

@@ -23,7 +23,7 @@ function tree(name: string, files: Record<string, string>): string {
 const sha256 = (file: string): string =>
   `sha256:${createHash("sha256").update(readFileSync(file)).digest("hex")}`;
 
-test("a layer's digest is that of its file, and the same files give the same layer", async () => {
+test("a layer's digest matches its file, and identical files produce identical layers", async () => {
   const first = await packLayer(tree("a", { x: "1", y: "2" }), join(dir, "a.tar"));
   const again = await packLayer(tree("b", { y: "2", x: "1" }), join(dir, "b.tar"));
   const other = await packLayer(tree("c", { x: "1", y: "3" }), join(dir, "c.tar"));
@@ -33,7 +33,7 @@ test("a layer's digest is that of its file, and the same files give the same lay
   expect(other.digest).not.toBe(first.digest);
 });
 
-test("an image's documents name each other by digest and containerd by annotation", () => {
+test("OCI documents refer to each other by digest and carry containerd's image name annotation", () => {
   const layers = [
     { digest: "sha256:aa", size: 10 },
     { digest: "sha256:bb", size: 20 },
@@ -49,22 +49,22 @@ test("an image's documents name each other by digest and containerd by annotatio
   });
 });
 
-test("an image has the documents and its layers", async () => {
+test("an OCI layout contains the configuration, the manifest and the layers", async () => {
   const layer = await packLayer(tree("top", { agent: "1" }), join(dir, "top.tar"));
   const layout = await writeImage(join(dir, "oci"), { name: "localhost/x:1" }, { ship: [layer] });
   const blobs = readdirSync(join(layout, "blobs/sha256"));
-  expect(blobs).toHaveLength(3); // Configuration, manifest, the one layer.
+  expect(blobs).toHaveLength(3); // The configuration, the manifest and one layer.
   expect(blobs).toContain(layer.digest.replace("sha256:", ""));
 });
 
-test("package versions come from file names, epochs included", () => {
+test("parses Debian package versions, including epochs, from file names", () => {
   const listing = "mysql-server-core_9.7.4-2_amd64.deb\nlock\nlibc6_2%3a2.42-1_amd64.deb\n";
   expect(parsePackages(listing)).toEqual(["libc6 2:2.42-1", "mysql-server-core 9.7.4-2"]);
   expect(mysqlVersion(parsePackages(listing))).toBe("9.7.4");
   expect(() => mysqlVersion(["libc6 2.42"])).toThrow("no mysql-server-core");
 });
 
-test("the init container's script replaces every file whole and makes it executable", () => {
+test("the init container replaces existing files and copies only the listed ones", () => {
   const source = tree("porpoise", {
     node: "new",
     "supervisor.js": "s",
@@ -79,7 +79,7 @@ test("the init container's script replaces every file whole and makes it executa
   expect(readFileSync(join(target, "node"), "utf8")).toBe("new");
 });
 
-test("a file of many pieces is installed as it was", () => {
+test("the init container copies a file that spans several chunks unchanged", () => {
   const [source, target] = [join(dir, "large"), join(dir, "its volume")];
   const content = randomBytes(9 * 2 ** 20 + 1);
   mkdirSync(source);
@@ -88,7 +88,7 @@ test("a file of many pieces is installed as it was", () => {
   expect(readFileSync(join(target, "node")).equals(content)).toBe(true);
 });
 
-test("the base image changes with a package that it ships, not with a tool", () => {
+test("the base image's inputs include runtime packages but not development tools", () => {
   const packages = {
     "": { version: "0.1.0" },
     "node_modules/mysql2": { version: "3.24.6" },
@@ -101,7 +101,7 @@ test("the base image changes with a package that it ships, not with a tool", () 
   ]);
 });
 
-test("old lists of packages are taken where the machine's apt takes them, and nowhere else", () => {
+test("accepts expired package lists only if the host's apt accepts them", () => {
   for (const told of [undefined, "", "true", "yes"]) expect(validityOptions(told)).toEqual([]);
   for (const told of ["false", "no\n"])
     expect(validityOptions(told)).toEqual(['--aptopt=Acquire::Check-Valid-Until "false"']);

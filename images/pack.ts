@@ -15,12 +15,10 @@ import { run } from "../sandbox/run";
 import type { Architecture } from "./architecture";
 
 /**
- * Packs directories as an OCI image without a container engine. A layer is a plain tar: not compressed, since
- * it only goes to the next directory, and with fixed times and order, so that the same files give the same
- * digest.
+ * Packs directories into an OCI image without a container engine. Layers are uncompressed, because they are
+ * only copied locally. Timestamps and file order are fixed, so the same files produce the same digest.
  */
 
-/** A layer on disk, or one that the receiver is known to have already. */
 export interface Layer {
   readonly digest: string;
   readonly size: number;
@@ -29,7 +27,7 @@ export interface Layer {
 
 export interface ImageConfig {
   readonly name: string;
-  /** Default amd64. */
+  /** Defaults to amd64. */
   readonly architecture?: Architecture;
   readonly env?: readonly string[];
   readonly user?: string;
@@ -47,20 +45,19 @@ export const MEDIA = {
   layer: "application/vnd.oci.image.layer.v1.tar",
 } as const;
 
-/** A file named by its content. */
+/** A content-addressed file. */
 interface Blob {
   readonly digest: string;
   readonly size: number;
   readonly content: string;
 }
 
-/** Hash and size of a text as a blob. */
 export function blob(content: string): Blob {
   const digest = `sha256:${createHash("sha256").update(content).digest("hex")}`;
   return { digest, size: Buffer.byteLength(content), content };
 }
 
-/** The three documents of an image: configuration, manifest, index. Pure; layers go in the order given. */
+/** Builds an image's configuration, manifest and index. Layers keep the given order. */
 export function describeImage(config: ImageConfig, layers: readonly Pick<Layer, "digest" | "size">[]) {
   const image = blob(
     JSON.stringify({
@@ -99,13 +96,13 @@ export function describeImage(config: ImageConfig, layers: readonly Pick<Layer, 
   return { image, manifest, index };
 }
 
-/** Options of `tar`, by which the same files give the same bytes. */
+/** Flags that make `tar` produce the same bytes from the same files. */
 export const REPRODUCIBLE = [
   ...["--sort=name", "--mtime=@0", "--numeric-owner", "--format=posix"],
   "--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime",
 ] as const;
 
-/** Packs a directory as a layer file; makes it only when the file is not there. */
+/** Packs a directory into a layer file, unless that file already exists. */
 export async function packLayer(dir: string, file: string): Promise<Layer> {
   if (!existsSync(`${file}.json`)) {
     mkdirSync(dirname(file), { recursive: true });
@@ -125,7 +122,7 @@ export async function packLayer(dir: string, file: string): Promise<Layer> {
   return { ...(JSON.parse(readFileSync(`${file}.json`, "utf8")) as { digest: string; size: number }), file };
 }
 
-/** Writes an OCI layout directory; the layers are hard links. */
+/** Writes an OCI layout directory with hard links to the layers in `ship`. */
 export async function writeImage(
   dir: string,
   config: ImageConfig,
@@ -145,7 +142,6 @@ export async function writeImage(
   return dir;
 }
 
-/** Labels of the image whose layout that is. */
 export function labelsOf(layout: string): Readonly<Record<string, string>> {
   const read = <T>(file: string): T => JSON.parse(readFileSync(join(layout, file), "utf8")) as T;
   const blobOf = <T>(digest = ""): T => read(`blobs/sha256/${digest.replace("sha256:", "")}`);
@@ -159,11 +155,11 @@ async function linkOrCopy(from: string, to: string): Promise<void> {
   try {
     linkSync(from, to);
   } catch {
-    await run("cp", [from, to], { timeoutMs: 300_000 }); // Another file system.
+    await run("cp", [from, to], { timeoutMs: 300_000 }); // Hard links cannot cross file systems.
   }
 }
 
-/** The layout as one tar, as `ctr images import` wants it; the same for the same layout. */
+/** Writes a layout as a reproducible tar archive for `ctr images import`. */
 export async function writeTar(layout: string, file: string): Promise<string> {
   await run("tar", [...REPRODUCIBLE, "-C", layout, "-cf", file, "."], { timeoutMs: 600_000 });
   return file;

@@ -12,7 +12,7 @@ afterEach(() => rmSync(dir, { recursive: true }));
 
 const files = { "agent.js": Buffer.from("run()\n"), "library.so": Buffer.from([0, 10, 255, 0]) };
 
-/** As the kubelet shows the ConfigMaps to the init container, which then does its work. */
+/** Lays out the ConfigMaps as the kubelet would mount them, and runs the init container's command. */
 function unpack(all: PackedPrograms, withNode = false) {
   const [from, to] = [join(dir, "packages"), join(dir, "bin")];
   [from, to].forEach((folder) => mkdirSync(folder, { recursive: true }));
@@ -25,7 +25,7 @@ function unpack(all: PackedPrograms, withNode = false) {
   return { ...spawnSync(process.execPath, args, { encoding: "utf8" }), to };
 }
 
-test("what is packed comes out of its pieces as it was, and can be run", () => {
+test("a package that spans several ConfigMaps unpacks to identical, executable files", () => {
   const all = packed("agent", files, 20);
   expect(all.pieces).toBeGreaterThan(2);
   const { to, stderr } = unpack(all);
@@ -35,12 +35,12 @@ test("what is packed comes out of its pieces as it was, and can be run", () => {
   expect(statSync(join(to, "library.so")).mode & 0o777).toBe(0o755);
 });
 
-test("the Node.js of the container's image comes along where it is asked for", () => {
+test("unpacking also copies the image's Node.js binary when requested", () => {
   const { to } = unpack(packed("agent", files), true);
   expect(readFileSync(join(to, "node")).equals(readFileSync(process.execPath))).toBe(true);
 });
 
-test("a ConfigMap that somebody has changed is refused: its program never runs", () => {
+test("unpacking rejects a modified ConfigMap and writes no files", () => {
   const all = packed("agent", files);
   const other = packed("agent", { ...files, "agent.js": Buffer.from("steal()\n") });
   const { to, status, stderr } = unpack({ ...all, contents: other.contents });
@@ -49,7 +49,7 @@ test("a ConfigMap that somebody has changed is refused: its program never runs",
   expect(readdirSync(to)).toEqual([]);
 });
 
-test("the same sources give the same objects, others give others", () => {
+test("a package's ConfigMap names change only when its content changes", () => {
   const names = (content: string) =>
     piecesOf(packed("agent", { a: Buffer.from(content) })).map(({ configMap }) => configMap);
   expect(names("1")).toEqual(names("1"));
@@ -60,7 +60,7 @@ test("the same sources give the same objects, others give others", () => {
   ]);
 });
 
-test("nobody changes such an object", () => {
+test("a package's ConfigMaps are immutable and labelled", () => {
   const [piece] = piecesOf({ name: "agent", digest: "ab".repeat(32), pieces: 1 });
   if (!piece) throw new Error("no piece");
   expect(packageConfigMap(piece, { data: "eA==", namespace: "retail" })).toEqual({

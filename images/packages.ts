@@ -7,8 +7,8 @@ import { bundle } from "./bundle";
 import { bundleStandalone } from "./standalone";
 
 /**
- * Our programs, packed for ConfigMaps (api/wire/packages.ts): the same for the same sources. Run by itself it
- * writes those of the checkout.
+ * Packs Porpoise's bundles reproducibly for ConfigMaps (api/wire/packages.ts). When run as a script, it
+ * writes the checkout's packages to dist/.
  */
 
 const ROOT = join(__dirname, "..");
@@ -16,12 +16,12 @@ const PROGRAMS = join(ROOT, "dist/agent");
 const MODULE = "pepr-porpoise.js";
 export const PACKAGES_FILE = join(ROOT, "dist/packages.json");
 
-/** A ConfigMap may have 1 MiB, and its name and labels count. */
+/** A ConfigMap is limited to 1 MiB, including its name and labels. */
 const PIECE_BYTES = 700 * 1_024;
 
 const FILES: Readonly<Record<PackageName, readonly string[]>> = {
   module: [MODULE],
-  // The supervisor first: nothing starts before all are there, but one reads them in this order.
+  // Files are read in this order, although nothing starts until all of them are unpacked.
   agent: ["supervisor.js", "agent.js"],
   backup: ["backup.js", "metrics.js", "guide.js", "import.sed"],
 };
@@ -31,7 +31,7 @@ export interface PackedPrograms extends ProgramPackage {
   readonly contents: readonly string[];
 }
 
-/** Packs files by their names; the form is that which UNPACK reads. */
+/** Compresses files, keyed by name, into the format that the init container's unpack script reads. */
 export function packed(
   name: PackageName,
   files: Readonly<Record<string, Buffer>>,
@@ -39,11 +39,11 @@ export function packed(
 ): PackedPrograms {
   const list = Object.entries(files).map(([file, content]) => [file, content.length]);
   const plain = Buffer.concat([Buffer.from(`${JSON.stringify(list)}\n`), ...Object.values(files)]);
-  // A tenth smaller than gzip; the best quality would take half a minute for another tenth.
+  // This is 10% smaller than gzip. The highest quality would save another 10% but take half a minute.
   const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
   const whole = brotliCompressSync(plain, { params });
   const pieces = Math.ceil(whole.length / pieceBytes);
-  // By their names they are put in order again.
+  // The chunks are reassembled in the order of their names, so their numbers must have one digit.
   if (pieces > 10) throw new Error(`package ${name}: ${pieces} pieces; more than 10 have no order`);
   const contents = Array.from({ length: pieces }, (_, at) =>
     whole.subarray(at * pieceBytes, (at + 1) * pieceBytes).toString("base64"),
@@ -51,7 +51,7 @@ export function packed(
   return { name, digest: createHash("sha256").update(whole).digest("hex"), pieces, contents };
 }
 
-/** Bundles and packs all programs of the checkout. @throws on what does not build */
+/** Bundles and packs all programs of the checkout. @throws if a build fails. */
 async function packPrograms(): Promise<void> {
   const standalone = join(ROOT, "dist/standalone", MODULE);
   const [missing] = await Promise.all([bundle(), bundleStandalone(ROOT, standalone)]);

@@ -4,7 +4,7 @@ import { IMAGES } from "../sandbox/config";
 import { run } from "../sandbox/run";
 import { packLayer, writeImage } from "./pack";
 
-/** Builds the image that holds a pod's namespaces from one C file. */
+/** Builds the pause image, whose process holds a pod's namespaces, from pause.c. */
 export async function buildPause(dir: string): Promise<string> {
   const root = join(dir, "root");
   mkdirSync(root, { recursive: true });

@@ -23,7 +23,7 @@ interface Entry {
   readonly platform?: { readonly architecture: string };
 }
 
-test("one archive has an image for each processor, and what they share once", async () => {
+test("a multi-platform archive has one image per architecture and stores shared layers once", async () => {
   const shared = await layer("shared");
   const layouts: string[] = [];
   for (const architecture of ["amd64", "arm64"] as const) {

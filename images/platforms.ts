@@ -15,8 +15,8 @@ import { createGzip } from "node:zlib";
 import { blob, MEDIA, writeTar } from "./pack";
 
 /**
- * One image for several processors, as an OCI archive: an index names the image of each, and whoever pulls it
- * gets his own. The layers are compressed, and those that are the same for all are there once.
+ * Writes a multi-platform image as an OCI archive, with an index that lists one image per architecture.
+ * Layers are compressed, and shared layers are stored once.
  */
 
 interface Descriptor {
@@ -33,7 +33,7 @@ interface ImageManifest {
 const pathOf = (layout: string, digest: string): string =>
   join(layout, "blobs", "sha256", digest.replace("sha256:", ""));
 
-/** Writes `file` from one OCI layout for each processor. Its folder takes as much again for a while. */
+/** Writes `file` from one OCI layout per architecture. Temporarily needs twice the archive's size on disk. */
 export async function writePlatforms(file: string, name: string, layouts: readonly string[]): Promise<void> {
   const target = `${file}.layout`;
   rmSync(target, { recursive: true, force: true });

@@ -9,27 +9,26 @@ import { bundle } from "./bundle";
 import { packLayer, writeImage, type Layer } from "./pack";
 
 /**
- * Our image: controller and webhooks (Pepr's module under /app) and what the init container of a MySQL pod
- * copies (/porpoise). Three layers change seldom and are built once; the fourth is a few megabytes of
- * bundles.
+ * The Porpoise image contains the controller and webhooks (the Pepr module, in /app) and the files that a
+ * MySQL pod's init container copies (in /porpoise). Three layers change rarely and are cached. The fourth
+ * holds a few megabytes of bundles.
  */
 
-/** Of `dist/agent`. */
+/** The files that are copied from `dist/agent`. */
 const PROGRAMS = [
   ...["agent.js", "supervisor.js", "install.js", "backup.js", "metrics.js", "guide.js"],
   "import.sed",
 ];
 
-/** Where the built Pepr module lies. */
 const MODULE = join(CHECKOUT, "dist/pepr-porpoise.js");
 
 export interface Built {
   readonly layout: string;
-  /** Sources that did not exist, so that their bundles are not in the image. */
+  /** Entry points that do not exist, and whose bundles are therefore missing from the image. */
   readonly missing: readonly string[];
 }
 
-/** Builds our image over a base that was built in `base`. */
+/** Builds the Porpoise image on top of the base image in the directory `base`. */
 export async function buildPorpoise(
   dir: string,
   { base, architecture }: { readonly base: string; readonly architecture: Architecture },
@@ -54,25 +53,27 @@ export async function buildPorpoise(
   return { layout: await writeImage(join(dir, "oci"), config, layers), missing };
 }
 
-/** The layers of a base image; it was built under another name than it has now. */
+/**
+ * Reads a base image's layers and corrects their paths, because the directory was renamed after the build.
+ */
 function baseLayers(dir: string): Layer[] {
   const layers = JSON.parse(readFileSync(join(dir, "layers.json"), "utf8")) as Layer[];
   return layers.map((layer) => ({ ...layer, file: join(dir, basename(layer.file)) }));
 }
 
-/** Our version, which is also the image's tag. */
+/** Reads the version from package.json. It is also the image tag. */
 export const version = (): string =>
   (JSON.parse(readFileSync(join(CHECKOUT, "package.json"), "utf8")) as { version: string }).version;
 
 /**
- * Runs `npm run build` when a source of the module is newer than the last one. False when there is no module
- * yet.
+ * Runs `npm run build` if a module source is newer than the last build. Returns false if pepr.ts does not
+ * exist.
  */
 export async function buildModule(): Promise<boolean> {
   if (!existsSync(join(CHECKOUT, "pepr.ts"))) return false;
   if (existsSync(MODULE) && statSync(MODULE).mtimeMs > newestSource()) return true;
   rmSync(MODULE, { force: true });
-  // Checks the outputs, and writes dist/porpoise.yaml, which names this very bundle.
+  // The script checks its outputs and writes dist/porpoise.yaml, which refers to this exact bundle.
   const output = await run("npx", ["tsx", "scripts/build.ts"], { cwd: CHECKOUT, timeoutMs: 400_000 });
   if (!existsSync(MODULE)) throw new Error(`npm run build made no dist/pepr-porpoise.js:\n${output}`);
   return true;

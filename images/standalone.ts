@@ -2,11 +2,13 @@ import { createRequire } from "node:module";
 import { build, type Plugin } from "esbuild";
 
 /**
- * The module with all that it needs of Pepr's runtime, in one file: for a Node.js that has no packages beside
- * it. `pepr build` leaves them out (scripts/build.ts).
+ * Bundles the module and the parts of Pepr's runtime that it needs into one file, which runs without
+ * node_modules. `pepr build` leaves those packages out (scripts/build.ts).
  */
 
-/** Of what these export the module uses little: a file of theirs that nobody asks for does nothing. */
+/**
+ * The module uses little of these packages. Their files have no side effects, so unused ones can be dropped.
+ */
 const SPARING = /node_modules\/(@kubernetes\/client-node|kubernetes-fluent-client)\//;
 const FOLLOWED = "followed";
 
@@ -22,7 +24,7 @@ const withoutUnused: Plugin = {
   },
 };
 
-/** What kube/fluentClient.ts looks for in a folder of packages is in the bundle. */
+/** Bundles the files that kube/fluentClient.ts otherwise loads from node_modules at run time. */
 const withFluentClient: Plugin = {
   name: "with the fluent client's own",
   setup({ onLoad }) {
@@ -38,8 +40,8 @@ const withFluentClient: Plugin = {
 };
 
 /**
- * Tables of Chinese, Japanese and Korean encodings, a quarter of a bundle. Whoever speaks UTF-8 alone, to the
- * API server or to our own mysqld, never reads them.
+ * Omits the Chinese, Japanese and Korean encoding tables, which make up a quarter of a bundle. Programs that
+ * use only UTF-8 with the API server and mysqld never read them.
  */
 export const withoutTables: Plugin = {
   name: "without tables",
@@ -50,12 +52,12 @@ export const withoutTables: Plugin = {
 };
 
 /**
- * The first process of a container gets no signal that it does not ask for: until the module listens, and
- * when it has stopped to, SIGTERM ends it all the same.
+ * A container's first process ignores signals for which it has no handler. This handler exits on SIGTERM
+ * before the module has added its own handler, and after the module has removed it.
  */
 const ENDS = `process.on("SIGTERM", () => process.listenerCount("SIGTERM") === 1 && process.exit(143));`;
 
-/** Bundles the checkout's module into the file `target`. @throws on one that does not build. */
+/** Bundles the checkout's module into the file `target`. @throws if the build fails. */
 export async function bundleStandalone(root: string, target: string): Promise<void> {
   await build({
     ...{ absWorkingDir: root, entryPoints: ["pepr.ts"], outfile: target, bundle: true },

@@ -1,28 +1,29 @@
-/** Where the quickstart runs. */
+/** Selects and describes the Kubernetes cluster in which the quickstart runs. */
 import { resolve } from "node:path";
 import type { ClusterRef } from "../testkit/cluster/read";
 import type { Fault } from "../testkit/faults/incident";
 import { paths } from "../sandbox/config";
 
-/** One loss of the primary. */
+/** A fault that the quickstart injects into the primary. */
 export interface PrimaryLoss {
-  /** Its row in out/quickstart.json. */
+  /** The name of the scenario's row in out/quickstart.json. */
   readonly row: string;
   readonly title: string;
   readonly fault: Fault;
 }
 
-/** A Kubernetes in which Porpoise is installed and the clients can run. */
+/** A Kubernetes cluster in which Porpoise is installed and the clients can run. */
 export interface QuickstartCluster {
   readonly cluster: ClusterRef;
-  /** For the cluster to be Ready. */
+  /** How long to wait for the MySQLCluster to become Ready. */
   readonly readyMs: number;
   readonly losses: readonly PrimaryLoss[];
 }
 
 /**
- * The KUBECONFIG of the cluster that is meant; undefined = the sandbox. The sandbox's own, which its shell
- * has set, means the sandbox, unless an image is named: that is installed then, and nothing is built.
+ * Returns the KUBECONFIG of the user's own cluster, or undefined to use the sandbox. The sandbox's
+ * KUBECONFIG, which its shell sets, selects the sandbox unless PORPOISE_IMAGE is set. In that case the image
+ * is installed as in any other cluster, and nothing is built.
  */
 export function existingKubeconfig(
   environment: Readonly<Record<string, string | undefined>>,

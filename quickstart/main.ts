@@ -1,6 +1,7 @@
 /**
- * `make quickstart`: to a primary that fails over by itself, on this machine from nothing. Figures go to
- * out/quickstart.json. In a cluster that KUBECONFIG names `porpoise quickstart` shows it.
+ * `make quickstart`: starts the sandbox, creates a cluster and demonstrates automatic failover. Measurements
+ * go to out/quickstart.json. If KUBECONFIG points to another cluster, it runs `porpoise quickstart` there
+ * instead.
  */
 import { applyExample, EXAMPLE } from "../testkit/cluster/create";
 import { awaitHealthy, readCluster } from "../testkit/cluster/read";

@@ -1,5 +1,6 @@
 /**
- * `make mysql`: a mysql client in a pod of the cluster, at the primary's Service, as the application's user.
+ * `make sandbox-mysql`: runs the mysql client in one of the cluster's pods, and connects to the primary's
+ * Service as the application user.
  */
 import { spawnSync } from "node:child_process";
 import { LABEL } from "../api/kinds/labels";

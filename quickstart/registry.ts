@@ -1,6 +1,6 @@
 /**
- * PORPOISE_REGISTRY=host/path: the images are built here and pushed there, for a cluster whose nodes reach no
- * public registry. Images that are named by PORPOISE_IMAGE or PORPOISE_MYSQL_IMAGE are taken as they are.
+ * With PORPOISE_REGISTRY=host/path, builds the images locally and pushes them to that registry, for nodes
+ * that cannot reach a public one. Images given by PORPOISE_IMAGE or PORPOISE_MYSQL_IMAGE are used unchanged.
  */
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -16,17 +16,19 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface Push {
   readonly part: "porpoise" | "engine";
-  /** As the nodes know it. */
+  /** The reference by which the nodes pull the image. */
   readonly image: string;
-  /** What Porpoise's settings call it: of MySQL the repository, whose tag is the series. */
+  /**
+   * The value for Porpoise's image setting. For MySQL it is the repository, because the series is the tag.
+   */
   readonly setting: string;
 }
 
 const SAVE = { porpoise: savePorpoise, engine: saveEngine } as const;
-/** Half a gigabyte on a slow line. */
+/** Allows for half a gigabyte over a slow connection. */
 const TRANSFER_MS = 1_800_000;
 
-/** What is to be pushed; nothing where no registry is named. Pure. @throws Refusal */
+/** Lists the images to push, which is none if no registry is set. @throws UserFacingError */
 export function pushesOf(environment: Environment, release: string): readonly Push[] {
   const registry = (environment["PORPOISE_REGISTRY"] ?? "").replace(/\/+$/, "");
   if (registry === "") return [];
@@ -40,14 +42,14 @@ export function pushesOf(environment: Environment, release: string): readonly Pu
   return all.filter(({ part }) => !environment[PART_IMAGES[part].variable]);
 }
 
-/** As with Docker, a registry on this machine may speak plain HTTP. Pure. */
+/** As in Docker, a registry on localhost may use plain HTTP. */
 export function pushCommand(image: string, file: string): readonly string[] {
   const isHere = /^(localhost|127\.[\d.]+)[:/]/.test(image);
   const plain = isHere ? ["--dest-tls-verify=false"] : [];
   return ["copy", ...plain, `oci-archive:${file}`, `docker://${image}`];
 }
 
-/** Builds and pushes them, and names them to whoever installs. @throws with the words of `skopeo` */
+/** Builds and pushes the images, and sets their variables in `environment`. @throws with skopeo's error. */
 export async function pushImages(environment: NodeJS.ProcessEnv): Promise<void> {
   const release = (await run("git", ["rev-parse", "--short", "HEAD"], { cwd: CHECKOUT })).trim();
   const pushes = pushesOf(environment, release);
