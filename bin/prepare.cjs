@@ -4,7 +4,7 @@
 "use strict";
 const { existsSync } = require("node:fs");
 const { join } = require("node:path");
-const builder = join(__dirname, "..", "scripts", "package.ts");
+const builder = join(__dirname, "../scripts/package.ts");
 const { npm_package_resolved: packed, npm_command: command } = process.env;
 if (packed && command !== "exec" && existsSync(builder)) {
   if (!existsSync(join(__dirname, "..", "node_modules", "tsx"))) {

@@ -46,7 +46,8 @@ function optionsOfRelease(state: string): Promise<string[]> {
 async function debianArchive(): Promise<string> {
   const sites = (await run("apt-get", ["indextargets", "--format", "$(SITE)"])).split("\n");
   const archive = sites.find((site) => site !== "" && !site.includes("security"));
-  if (archive === undefined) throw new Error("apt has no Debian archive on this machine");
+  if (archive === undefined)
+    throw new Error("no Debian mirror is configured on this machine; add one to apt's sources");
   return archive;
 }
 

@@ -98,7 +98,7 @@ export async function bundleOne(
 
 if (require.main === module) {
   void bundle().then((missing) => {
-    for (const source of missing) console.error(`not there yet: ${source}`);
+    for (const source of missing) console.error(`entry point ${source} does not exist`);
     process.exitCode = missing.length > 0 ? 1 : 0;
   });
 }

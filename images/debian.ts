@@ -114,7 +114,8 @@ function linkUsr(dir: string, loader: string): void {
     mkdirSync(join(dir, target), { recursive: true });
     if (!exists(path)) symlinkSync(target, path);
   }
-  if (!existsSync(join(dir, loader))) throw new Error(`${dir} has no ${loader}`);
+  if (!existsSync(join(dir, loader)))
+    throw new Error(`the root file system ${dir} is missing the dynamic loader ${loader}`);
 }
 
 function exists(path: string): boolean {

@@ -26,5 +26,5 @@ test("reports libraries and symbol versions that Oracle Linux 9 lacks, and rejec
     versions: ["GLIBC_2.34", "GLIBC_2.38", "GLIBCXX_3.4.9", "GLIBCXX_3.4.30", "OPENSSL_3.0.0"],
   };
   expect(lacking(needs)).toEqual(["libatomic.so.1", "GLIBC_2.38", "GLIBCXX_3.4.30", "OPENSSL_3.0.0"]);
-  expect(() => elfNeeds(Buffer.from("#!/bin/sh\n"))).toThrow("no little-endian ELF");
+  expect(() => elfNeeds(Buffer.from("#!/bin/sh\n"))).toThrow("not a 64-bit little-endian ELF");
 });

@@ -24,7 +24,7 @@ interface Section {
 /** @throws Error unless the file is a 64-bit little-endian ELF file. */
 export function elfNeeds(file: Buffer): ElfNeeds {
   if (file.readUInt32BE(0) !== 0x7f454c46 || file.readUInt16BE(4) !== 0x0201)
-    throw new Error("this is no little-endian ELF file of 64 bits");
+    throw new Error("the file is not a 64-bit little-endian ELF file");
   const sections = sectionsOf(file);
   const textOf = ({ texts }: Section, at: number): string => {
     const content = sections[texts]?.content ?? Buffer.alloc(0);

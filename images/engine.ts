@@ -62,9 +62,10 @@ export async function buildEngine(dir: string, architecture: Architecture = "amd
   const root = join(dir, "root");
   const versions = await extractDebian(root, ENGINE, architecture);
   const missing = REQUIRED.filter((file) => !existsSync(join(root, file)));
-  if (missing.length > 0) throw new Error(`the engine image lacks ${missing.join(", ")}`);
+  if (missing.length > 0) throw new Error(`the MySQL image is missing ${missing.join(", ")}`);
   const version = mysqlVersion(versions);
-  if (!version.startsWith(SERIES)) throw new Error(`Debian now has MySQL ${version}; wanted ${SERIES}x`);
+  if (!version.startsWith(SERIES))
+    throw new Error(`Debian now ships MySQL ${version}, but the image needs ${SERIES}x`);
   mkdirSync(join(root, "porpoise"), { recursive: true });
   for (const place of ["run/mysqld", "var/lib/mysql", "var/lib/mysql-files"]) own(join(root, place));
   const layer = await packLayer(root, join(dir, "layer.tar"));

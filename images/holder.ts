@@ -11,7 +11,8 @@ import { run } from "../sandbox/run";
  */
 
 const ROOT = join(__dirname, "..");
-const FOLDER = "agent/supervisor";
+const SOURCE_FILE = "agent/supervisor/holder.c";
+const OUTPUT_FILE = "agent/supervisor/holder.json";
 
 /** The compiler and its architecture-specific flags, keyed by `process.arch`. */
 const TARGETS = {
@@ -45,7 +46,7 @@ export async function compileHolder(
   const strict = ["-O2", "-Wall", "-Wextra", "-Werror", "-s"];
   const small = ["-Wl,-z,noexecstack,-z,noseparate-code,-z,norelro,--build-id=none", "-fno-ident"];
   const output = ["-shared", "-fPIC", "-o", file];
-  await run(compiler, [...strict, ...bare, ...own, ...small, ...output, join(root, FOLDER, "holder.c")]);
+  await run(compiler, [...strict, ...bare, ...own, ...small, ...output, join(root, SOURCE_FILE)]);
   return readFileSync(file);
 }
 
@@ -53,7 +54,7 @@ export const gccVersion = async (): Promise<string> => (await run("gcc", ["-dump
 
 export const sourceDigest = (): string =>
   createHash("sha256")
-    .update(readFileSync(join(ROOT, FOLDER, "holder.c")))
+    .update(readFileSync(join(ROOT, SOURCE_FILE)))
     .digest("hex");
 
 async function main(): Promise<void> {
@@ -66,7 +67,7 @@ async function main(): Promise<void> {
     libraries: { x64: await made("x64"), arm64: await made("arm64") },
   };
   rmSync(directory, { recursive: true });
-  writeFileSync(join(ROOT, FOLDER, "holder.json"), `${JSON.stringify(compiled, undefined, 2)}\n`);
+  writeFileSync(join(ROOT, OUTPUT_FILE), `${JSON.stringify(compiled, undefined, 2)}\n`);
 }
 
 if (require.main === module) void main();

@@ -30,8 +30,11 @@ export async function bringNode(architecture: Architecture, file: string): Promi
   else await unpackNode(file);
   const needs = elfNeeds(readFileSync(file));
   const isRight = needs.architecture === ARCHITECTURES[architecture].node;
-  const lacks = isRight ? lacking(needs) : [`the processor ${needs.architecture}`];
-  if (lacks.length > 0) throw new Error(`Node.js for ${architecture} asks for ${lacks.join(", ")}`);
+  const lacks = isRight ? lacking(needs) : [`the ${needs.architecture} architecture`];
+  if (lacks.length > 0)
+    throw new Error(
+      `Node.js for ${architecture} cannot run in the official MySQL image: it requires ${lacks.join(", ")}`,
+    );
 }
 
 async function unpackNode(file: string): Promise<void> {
@@ -40,7 +43,7 @@ async function unpackNode(file: string): Promise<void> {
   const packed = await run("npm", ["pack", "--json", ARM64.package], { cwd: folder, timeoutMs: 600_000 });
   const [found] = JSON.parse(packed) as readonly { integrity: string; filename: string }[];
   if (found?.integrity !== ARM64.integrity)
-    throw new Error(`${ARM64.package} is another one than before: ${found?.integrity}`);
+    throw new Error(`${ARM64.package} failed its integrity check: got ${found?.integrity}`);
   await run("tar", ["-C", folder, "-xf", join(folder, found.filename)], { timeoutMs: 300_000 });
   copyFileSync(join(folder, "package/bin/node"), file);
   rmSync(folder, { recursive: true });

@@ -127,11 +127,11 @@ export function layOutAsOfficial(root: string): void {
  */
 export function replaceText(program: Buffer, from: string, to: string): Buffer {
   const [old, fresh] = [Buffer.from(`${from}\0`), Buffer.alloc(from.length + 1)];
-  if (to.length > from.length) throw new Error(`${to} has no room in place of ${from}`);
+  if (to.length > from.length) throw new Error(`the replacement ${to} is longer than ${from}`);
   fresh.write(to);
   const changed = Buffer.from(program);
   let at = changed.indexOf(old);
-  if (at < 0) throw new Error(`the program does not name ${from}`);
+  if (at < 0) throw new Error(`the binary does not contain ${from}`);
   for (; at >= 0; at = changed.indexOf(old, at)) fresh.copy(changed, at);
   return changed;
 }

@@ -62,7 +62,7 @@ test("a package's ConfigMap names change only when its content changes", () => {
 
 test("a package's ConfigMaps are immutable and labelled", () => {
   const [piece] = piecesOf({ name: "agent", digest: "ab".repeat(32), pieces: 1 });
-  if (!piece) throw new Error("no piece");
+  if (!piece) throw new Error("the package has no ConfigMap");
   expect(packageConfigMap(piece, { data: "eA==", namespace: "retail" })).toEqual({
     ...{ apiVersion: "v1", kind: "ConfigMap", immutable: true, binaryData: { "agent-0": "eA==" } },
     metadata: {

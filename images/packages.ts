@@ -44,7 +44,8 @@ export function packed(
   const whole = brotliCompressSync(plain, { params });
   const pieces = Math.ceil(whole.length / pieceBytes);
   // The chunks are reassembled in the order of their names, so their numbers must have one digit.
-  if (pieces > 10) throw new Error(`package ${name}: ${pieces} pieces; more than 10 have no order`);
+  if (pieces > 10)
+    throw new Error(`package ${name} needs ${pieces} ConfigMaps, but at most 10 are supported`);
   const contents = Array.from({ length: pieces }, (_, at) =>
     whole.subarray(at * pieceBytes, (at + 1) * pieceBytes).toString("base64"),
   );
@@ -55,7 +56,7 @@ export function packed(
 async function packPrograms(): Promise<void> {
   const standalone = join(ROOT, "dist/standalone", MODULE);
   const [missing] = await Promise.all([bundle(), bundleStandalone(ROOT, standalone)]);
-  if (missing.length > 0) throw new Error(`no sources of ${missing.join(", ")}`);
+  if (missing.length > 0) throw new Error(`missing entry points: ${missing.join(", ")}`);
   const pathOf = (file: string): string => (file === MODULE ? standalone : join(PROGRAMS, file));
   const all = Object.entries(FILES).map(([name, files]) =>
     packed(name as PackageName, Object.fromEntries(files.map((file) => [file, readFileSync(pathOf(file))]))),

@@ -75,7 +75,7 @@ export async function buildModule(): Promise<boolean> {
   rmSync(MODULE, { force: true });
   // The script checks its outputs and writes dist/porpoise.yaml, which refers to this exact bundle.
   const output = await run("npx", ["tsx", "scripts/build.ts"], { cwd: CHECKOUT, timeoutMs: 400_000 });
-  if (!existsSync(MODULE)) throw new Error(`npm run build made no dist/pepr-porpoise.js:\n${output}`);
+  if (!existsSync(MODULE)) throw new Error(`npm run build did not produce dist/pepr-porpoise.js:\n${output}`);
   return true;
 }
 

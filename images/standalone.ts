@@ -26,7 +26,7 @@ const withoutUnused: Plugin = {
 
 /** Bundles the files that kube/fluentClient.ts otherwise loads from node_modules at run time. */
 const withFluentClient: Plugin = {
-  name: "with the fluent client's own",
+  name: "inline the fluent client",
   setup({ onLoad }) {
     onLoad({ filter: /kube\/fluentClient\.ts$/ }, ({ path }) => {
       const client = createRequire(createRequire(path).resolve("kubernetes-fluent-client"));

@@ -36,7 +36,9 @@ async function main(): Promise<void> {
 
 async function demonstrate(target: QuickstartCluster): Promise<void> {
   await bringUp(target);
-  const writers = await step("8 clients commit through Service shop", () => Writers.start(target.cluster));
+  const writers = await step("8 clients are writing through Service shop", () =>
+    Writers.start(target.cluster),
+  );
   const incidents: [PrimaryLoss, Incident][] = [];
   try {
     console.log();
@@ -54,7 +56,7 @@ async function bringUp({ cluster, readyMs }: QuickstartCluster): Promise<void> {
   const existed = (await readCluster(cluster).catch(() => undefined)) !== undefined;
   const from = Date.now();
   await applyExample(cluster.namespace);
-  done(existed ? "cluster shop is there already" : `kubectl apply -f ${EXAMPLE}`);
+  done(existed ? "cluster shop already exists" : `kubectl apply -f ${EXAMPLE}`);
   const tell = progressPrinter((line) => note(dim(line)));
   const view = await awaitHealthy(cluster, { deadlineMs: readyMs, onView: tell });
   const { name, term } = primaryOf(view) ?? {};
@@ -67,8 +69,14 @@ async function lose(
   writers: Writers,
 ): Promise<Incident> {
   const one = await incident(cluster, writers, fault);
-  if (!one.outage) throw new Error(`${title}: no client wrote before, or none after it`);
-  done(`${title}: ${one.before.primary} -> ${one.after.primary}, ${comebackText(one)}`, one.wholeAfterMs);
+  if (!one.outage)
+    throw new Error(
+      `${title}: cannot measure the downtime, because clients did not commit both before and after the fault`,
+    );
+  done(
+    `${title}: ${one.before.primary} -> ${one.after.primary}; the old primary rejoined ${comebackText(one)}`,
+    one.wholeAfterMs,
+  );
   return one;
 }
 
@@ -88,10 +96,10 @@ async function judge(
     falseFailovers: incidents.reduce((sum, [, one]) => sum + one.furtherElections, 0),
     faults: incidents.length,
   });
-  if (!isGood(judged)) throw new Error(`${verdictText(judged)} (the clients' log: ${writers.log})`);
+  if (!isGood(judged)) throw new Error(`${verdictText(judged)} (client log: ${writers.log})`);
   writers.forget();
   done(verdictText(judged));
-  done(`figures: ${path}`);
+  done(`measurements saved to ${path}`);
 }
 
 main().catch((cause: unknown) => {

@@ -21,7 +21,10 @@ async function main(): Promise<void> {
   const selector = `${LABEL.cluster}=${cluster}`;
   const pods = await kubectl(["-n", namespace, "get", "pods", "-l", selector, "-o", "name"]);
   const pod = pods.trim().split("\n")[0];
-  if (!pod) throw new Error(`there is no pod of a cluster ${cluster} in namespace ${namespace}`);
+  if (!pod)
+    throw new Error(
+      `cluster ${cluster} has no pods in namespace ${namespace}; select another with C=name and NS=namespace`,
+    );
   const host = names.service(cluster);
   const client = `MYSQL_PWD="${secret("password")}" exec mysql --default-character-set=utf8mb4 -h ${host} -u "${secret("username")}" "${secret("database")}"`;
   const tty = process.stdin.isTTY ? ["-it"] : ["-i"];

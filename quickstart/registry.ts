@@ -33,7 +33,7 @@ export function pushesOf(environment: Environment, release: string): readonly Pu
   const registry = (environment["PORPOISE_REGISTRY"] ?? "").replace(/\/+$/, "");
   if (registry === "") return [];
   if (registry.includes("://"))
-    throw new Refusal(`PORPOISE_REGISTRY is host/path, without https://; got ${registry}`);
+    throw new Refusal(`PORPOISE_REGISTRY must be host/path, without https://; got ${registry}`);
   const [ours, engine] = [`${registry}/porpoise:${release}`, `${registry}/mysql`];
   const all: readonly Push[] = [
     { part: "porpoise", image: ours, setting: ours },
@@ -55,10 +55,12 @@ export async function pushImages(environment: NodeJS.ProcessEnv): Promise<void> 
   const pushes = pushesOf(environment, release);
   if (pushes.length === 0) return;
   if (process.getuid?.() !== 0)
-    throw new Refusal("Images are built by root, on Debian: sudo -E make quickstart, or name images.");
+    throw new Refusal(
+      "Building images requires root on Debian. Run sudo -E make quickstart, or set PORPOISE_IMAGE and PORPOISE_MYSQL_IMAGE.",
+    );
   await requirePackages();
   await run("skopeo", ["--version"]).catch(() => {
-    throw new Refusal("skopeo, which pushes the images, is not on the PATH: apt-get install skopeo");
+    throw new Refusal("Pushing images requires skopeo on the PATH. Install it with: apt-get install skopeo");
   });
   mkdirSync(join(CHECKOUT, "dist"), { recursive: true });
   for (const { part, image, setting } of pushes) {
