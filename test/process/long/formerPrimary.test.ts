@@ -57,7 +57,7 @@ test("a former primary resumes serving reads automatically when no clients arriv
   const isOffline = async () =>
     Number((await former.sql("SELECT @@offline_mode offline"))[0]?.["offline"]) === 1;
   expect((await former.ask("POST", "/v1/transfer", { reason: "a test" })).status).toBe(200);
-  await waitUntil("it closes", isOffline);
+  await waitUntil("offline_mode to be enabled", isOffline);
   const from = performance.now();
   await waitUntil("offline_mode to be disabled", async () => !(await isOffline()));
   console.log(`closed to readers for ${Math.round(performance.now() - from)} ms`);
