@@ -1,13 +1,11 @@
-/**
- * The quickstart on this machine: everything is done only where it is not done yet, so a second run is quick.
- */
+/** Prepares the sandbox for the quickstart. Completed steps are skipped, so a second run is quick. */
 import { FAULTS } from "../testkit/faults/incident";
 import { install } from "../testkit/cluster/install";
 import { step } from "../testkit/command/terminal";
 import { requirePrivileges } from "../sandbox/apt";
 import type { QuickstartCluster } from "./cluster";
 
-/** Images are on the nodes: what is left is mysqld's own initialisation. */
+/** The nodes already have the images, so this only has to cover mysqld's initialisation. */
 const READY_MS = 180_000;
 
 export async function sandboxCluster(): Promise<QuickstartCluster> {

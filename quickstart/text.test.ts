@@ -12,7 +12,7 @@ const one: Incident = {
   furtherElections: 0,
 };
 
-test("a row says what the clients saw and who is primary now", () => {
+test("a failover row shows the downtime, the new primary and the new term", () => {
   expect(incidentRow("SIGKILL", one)).toEqual([
     "SIGKILL",
     "812 ms",
@@ -22,7 +22,7 @@ test("a row says what the clients saw and who is primary now", () => {
   ]);
 });
 
-test("how it came back", () => {
+test("describes how the old primary rejoined and which transactions it discarded", () => {
   expect(comebackText({ comeback: { how: "kept" } })).toBe("with all its data");
   expect(comebackText({ comeback: { how: "clone" } })).toBe("cloned anew");
   expect(comebackText({ comeback: { how: "clone", gtids: "a:7" } })).toBe(
@@ -30,6 +30,6 @@ test("how it came back", () => {
   );
 });
 
-test("the next steps show the cluster as it is", () => {
+test("the quickstart's next steps include the cluster's current status", () => {
   expect(nextSteps("NAME\nshop\n")).toContain("    shop");
 });

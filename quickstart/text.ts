@@ -1,4 +1,4 @@
-/** What the quickstart says. Pure. */
+/** Formats the quickstart's output. */
 import type { Incident } from "../testkit/faults/incident";
 import { seconds } from "../testkit/command/terminal";
 
@@ -10,7 +10,7 @@ export const HEAD = [
   "the former primary came back",
 ] as const;
 
-/** One line of the table; the GTIDs stand in the lines above it. */
+/** Formats one table row. It omits the GTIDs, which were already printed above the table. */
 export function incidentRow(title: string, one: Incident): string[] {
   const { before, after, outage } = one;
   return [
@@ -22,7 +22,7 @@ export function incidentRow(title: string, one: Incident): string[] {
   ];
 }
 
-/** How the former primary came back. */
+/** Describes how the old primary rejoined the cluster. */
 export function comebackText({ comeback: { how, gtids } }: Pick<Incident, "comeback">): string {
   const tail = gtids === undefined ? "" : ` (never acknowledged: ${gtids})`;
   switch (how) {
@@ -35,7 +35,7 @@ export function comebackText({ comeback: { how, gtids } }: Pick<Incident, "comeb
   }
 }
 
-/** How to go on; `columns` is what `kubectl get mysqlcluster` printed. */
+/** Formats the closing hints. `columns` is the output of `kubectl get mysqlcluster`. */
 export function nextSteps(columns: string): string[] {
   const shown = columns
     .trimEnd()

@@ -1,4 +1,4 @@
-/** DNS and volumes: CoreDNS and a provisioner of directories as processes next to the API server. */
+/** Runs CoreDNS and the volume provisioner as processes alongside the API server. */
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { loginsAlone } from "../cli/plugin/loginsAlone";
@@ -10,10 +10,13 @@ import { corefile } from "./render";
 import { put, run, startDaemon, until } from "./run";
 
 const PROVISIONER = "porpoise.dev/directories";
-/** Size of each node's file system for the class `limited`; sparse, so it costs only what is written. */
+/**
+ * Size of each node's file system for the `limited` class. The file is sparse, so only written data uses
+ * disk.
+ */
 const LIMITED_SIZE = "4G";
 
-/** Starts CoreDNS and gives it its Service, whose endpoint is the control plane's address. */
+/** Starts CoreDNS and creates its Service, whose endpoint is the control plane's address. */
 export async function startDns(): Promise<void> {
   const config = join(paths().config, "Corefile");
   put(config, corefile(pki.kubeconfig("addons")));
@@ -45,8 +48,8 @@ function dnsManifests(): object[] {
 }
 
 /**
- * Starts the provisioner. Class `standard` (default) keeps volumes in the node's directory on the machine's
- * disk, without a limit of size; class `limited` on a small file system of the node, which a test may fill.
+ * Starts the provisioner. The default class, `standard`, stores volumes on the host's disk without a size
+ * limit. The `limited` class stores them on a small file system per node, which tests can fill.
  */
 export async function startStorage(): Promise<void> {
   for (const node of NODES) await mountLimited(node.name);
@@ -73,7 +76,7 @@ export async function startStorage(): Promise<void> {
 
 const dnsQuery = [`kubernetes.default.svc.${NETWORK.domain}`, CONTROL_PLANE.ip];
 
-/** A loop-mounted file system of its own: a full one does not affect the machine. */
+/** Mounts a separate file system on a loop device, so that filling it does not affect the host. */
 async function mountLimited(node: string): Promise<void> {
   const dir = paths().node(node);
   const image = join(dir, "limited.ext4");
@@ -85,7 +88,7 @@ async function mountLimited(node: string): Promise<void> {
   await run("mount", ["-o", "loop", image, mount]);
 }
 
-/** StorageClass and node → the directory of its volumes. */
+/** Returns the volume directory for each StorageClass and node. */
 function places(): object {
   const everyNode = (directory: string) =>
     Object.fromEntries(NODES.map(({ name }) => [name, join(paths().node(name), directory)]));

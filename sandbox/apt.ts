@@ -1,9 +1,9 @@
-/** The Debian packages that the sandbox needs. */
+/** Checks and installs the host prerequisites of the sandbox and of image builds. */
 import { existsSync } from "node:fs";
 import { step } from "./log";
 import { Refusal, run, trySync } from "./run";
 
-/** A program or file that the sandbox needs and the Debian package that brings it. */
+/** A required file and the Debian package that provides it. */
 export interface Requirement {
   readonly file: string;
   readonly package: string;
@@ -26,14 +26,14 @@ const REQUIREMENTS: readonly Requirement[] = [
   { file: "/usr/bin/openssl", package: "openssl" },
 ];
 
-/** The packages to install, given which files exist. `more`: of something that only some tests need. */
+/** Lists the packages whose files do not exist. `extra` adds requirements that only some tests have. */
 export const missingPackages = (
   exists: (file: string) => boolean,
   more: readonly Requirement[] = [],
 ): string[] =>
   [...REQUIREMENTS, ...more].filter((needed) => !exists(needed.file)).map((needed) => needed.package);
 
-/** @throws Refusal when this process may not make network namespaces and mounts. */
+/** @throws UserFacingError if this process cannot create network namespaces and mounts. */
 export function requirePrivileges(): void {
   const capable = process.getuid?.() === 0 && trySync("unshare", ["--net", "--mount", "true"]) !== undefined;
   if (!capable) {
@@ -43,9 +43,7 @@ export function requirePrivileges(): void {
   }
 }
 
-/**
- * Installs the Debian packages that are missing. @throws Refusal in one sentence when that cannot be done.
- */
+/** @throws UserFacingError if packages are missing and this process cannot install them. */
 export async function requirePackages(more: readonly Requirement[] = []): Promise<void> {
   const missing = missingPackages(existsSync, more);
   if (missing.length === 0) return;
@@ -62,7 +60,7 @@ export async function requirePackages(more: readonly Requirement[] = []): Promis
   });
 }
 
-/** The sandbox runs its own containerds; the package's service would only use memory. */
+/** The sandbox runs its own containerd processes, so the package's service would only waste memory. */
 function stopSystemContainerd(): void {
   if (existsSync("/run/systemd/system")) trySync("systemctl", ["disable", "--now", "containerd.service"]);
 }

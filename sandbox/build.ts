@@ -23,23 +23,23 @@ import { say, step } from "./log";
 import { askedVersion, moduleOf, OTHER_PROGRAMS } from "./otherKubernetes";
 import { put, Refusal, run, trySync } from "./run";
 
-/** A program built from a folder of `go/`, and the names it goes by. */
+/** A program that is built from a folder in `go/`. */
 interface Part {
   readonly name: string;
-  /** Shown while it is built. */
+  /** The name shown in progress messages. */
   readonly title: string;
-  /** Go package; several have a space between them, and become a program each. */
+  /** Go packages, separated by spaces. Each becomes one binary. */
   readonly source: string;
-  /** The text of go.mod, for a part that has no folder. */
+  /** The text of go.mod, for a program that has no folder. */
   readonly goMod?: string;
   readonly ldflags?: readonly string[];
-  /** Folder of `go/`; default: the name. */
+  /** The folder in `go/`. Defaults to the name. */
   readonly folder?: string;
-  /** The folder's file of modules; default: go.mod. */
+  /** The module file in that folder. Defaults to go.mod. */
   readonly goModFile?: string;
-  /** Links to the program, which behaves by the name that it is called by. */
+  /** Names of links to the binary, which selects its behaviour by the name that it is called by. */
   readonly names?: readonly string[];
-  /** Text of one of its modules that is kept beside the program. */
+  /** A folder from one of the program's modules that is copied next to the binary. */
   readonly kept?: { readonly module: string; readonly folder: string };
 }
 
@@ -53,7 +53,7 @@ const kubernetesVersion = (version: string, released: Readonly<Record<string, st
   ]);
 };
 
-/** All of the sandbox's cluster in one program: what its parts share is compiled and linked once. */
+/** All cluster components in one binary, so that their shared code is compiled and linked once. */
 const CLUSTER: Part = {
   name: "cluster",
   title: "Kubernetes",
@@ -86,13 +86,13 @@ function origin(): KubernetesOrigin {
   });
 }
 
-/** Programs that Debian has in a compatible version: a tenth less to compile. */
+/** Programs that Debian has in a compatible version. Using them saves a tenth of the compile time. */
 const READY_MADE: Readonly<Record<string, Package>> = {
   etcd: { name: "etcd-server", version: "3.5.16-4" },
   kubectl: { name: "kubectl", version: "1.32.3+ds-2" },
 };
 
-/** Kubernetes' own programs of another version, where one is asked for. */
+/** Returns the build of the Kubernetes version that `KUBERNETES` requests, if any. */
 function otherPart(): Part | undefined {
   const version = askedVersion(KUBERNETES);
   if (version === undefined) return undefined;
@@ -105,7 +105,7 @@ function otherPart(): Part | undefined {
   };
 }
 
-/** Tools for tests, built when one needs them. */
+/** Test tools, which are built on first use. */
 const TOOLS: readonly Part[] = [
   { name: "helm", title: "Helm", source: "helm.sh/helm/v3/cmd/helm" },
   {
@@ -143,7 +143,7 @@ const TOOLS: readonly Part[] = [
 
 const sources = ({ name, folder = name }: Part): string => join(__dirname, "go", folder);
 
-/** A hash of all that a part is built from. */
+/** Hashes all inputs of a program's build. */
 function keyOf(part: Part): string {
   const hash = createHash("sha256").update(JSON.stringify(part, ["name", "source", "ldflags", "names"]));
   if (part.goMod !== undefined) hash.update(part.goMod);
@@ -155,7 +155,10 @@ function keyOf(part: Part): string {
 
 const binDir = (part: Part): string => join(cacheDir(), "bin", keyOf(part));
 
-/** Builds what the cache lacks; the first time in minutes. @throws Refusal without a usable Go. */
+/**
+ * Provides the binaries that are not cached, which can take minutes. @throws UserFacingError without a usable
+ * Go.
+ */
 export async function buildBinaries(): Promise<void> {
   const other = otherPart();
   await Promise.all([provideKubernetes(), fetchReadyMade()]);
@@ -179,7 +182,8 @@ async function provideKubernetes(): Promise<void> {
 }
 
 /**
- * Path of a tool's program; builds it when the cache has none (minutes). @throws Refusal without a usable Go.
+ * Returns the path of a tool's binary. Builds it first if it is not cached, which takes minutes.
+ * @throws UserFacingError without a usable Go.
  */
 export async function buildTool(name: string): Promise<string> {
   const part = TOOLS.find((one) => one.name === name);
@@ -220,7 +224,7 @@ async function buildPart(part: Part): Promise<void> {
   });
 }
 
-/** Removes a folder in the background: gigabytes, for which others would wait minutes. */
+/** Deleting gigabytes takes minutes, so this renames the directory and deletes it in a background process. */
 export function forget(work: string): void {
   if (!existsSync(work)) return;
   const old = `${work}.${process.pid}`;
@@ -264,7 +268,7 @@ async function compile(part: Part, work: string): Promise<void> {
 
 const PROGRAMS: readonly string[] = [...(CLUSTER.names ?? []), ...Object.keys(READY_MADE)];
 
-/** Where a program of the cluster lies in the cache. @throws when there is none of this name. */
+/** Returns the cache path of a cluster component's binary. @throws if the name is unknown. */
 export function binaryOf(name: string): string {
   if (!PROGRAMS.includes(name)) throw new Error(`the sandbox has no ${name}`);
   const other = otherPart();

@@ -1,4 +1,4 @@
-/** cert-manager's own controllers, for tests that need them: no part of the sandbox that `up` starts. */
+/** Runs cert-manager's controllers for the tests that need them. `up` does not start them. */
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { buildTool } from "./build";
@@ -9,15 +9,15 @@ import { daemonPid } from "./processes";
 import { startDaemon, until } from "./run";
 
 const NAME = "cert-manager";
-/** Where the Secrets of ClusterIssuers are. */
+/** The namespace that holds the Secrets of ClusterIssuers. */
 export const ISSUERS_NAMESPACE = NAME;
 
-/** Builds it, the first time in minutes, and starts it; one that runs stays. */
+/** Starts cert-manager unless it is running. The first call builds it, which takes minutes. */
 export async function startCertManager(): Promise<void> {
   const program = await buildTool(NAME);
   if (daemonPid(NAME) !== undefined) return;
   const crds = definitionsBeside(program);
-  // Server-side: one of them is too long for the annotation that `apply` makes otherwise.
+  // One CRD is too large for the annotation that a client-side apply adds.
   await kubectl(["apply", "--server-side", ...crds]);
   await kubectl(["wait", "--for=condition=Established", "--timeout=30s", ...crds]);
   await applyManifests([{ apiVersion: "v1", kind: "Namespace", metadata: { name: ISSUERS_NAMESPACE } }]);
@@ -28,7 +28,7 @@ export async function startCertManager(): Promise<void> {
   });
 }
 
-/** Ends it, and takes away its kinds with all that there is of them: as if nobody had installed it. */
+/** Stops cert-manager and deletes its CRDs and their objects. */
 export async function removeCertManager(): Promise<void> {
   const crds = definitionsBeside(await buildTool(NAME));
   await kubectl(["delete", "--ignore-not-found", ...crds], { timeoutMs: 120_000 });

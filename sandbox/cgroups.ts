@@ -1,6 +1,6 @@
 /**
- * Each node's pods live below a cgroup of their own, so that a node can be counted and killed as a whole. For
- * the CPU alone they stay in the common one, see `runcScript` (render.ts).
+ * Each node's pods run under one cgroup, so that the node's processes can be listed and killed together. For
+ * the CPU controller only, they stay in the root cgroup: see `renderRuncWrapper` in render.ts.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ function hierarchies(): string[] {
     .filter((path) => existsSync(join(path, "cgroup.procs")));
 }
 
-/** Makes a node's cgroup in every hierarchy. */
+/** Creates a node's cgroup in every hierarchy. */
 export function createCgroup(name: string): void {
   for (const hierarchy of hierarchies()) {
     const dir = join(hierarchy, name);
@@ -41,14 +41,14 @@ function delegate(): void {
     try {
       writeFileSync(join(ROOT, "cgroup.subtree_control"), `+${controller}`);
     } catch {
-      continue; // A controller that is bound elsewhere; kubelet says so if it is one that it needs.
+      continue; // The controller is bound elsewhere. The kubelet reports an error if it needs it.
     }
   }
 }
 
 const CGROUPS: readonly string[] = NODES.map((node) => node.netns);
 
-/** Removes our cgroups, deepest first; no process may be in them. */
+/** Removes the sandbox's cgroups, deepest first. They must contain no processes. */
 export function removeCgroups(): void {
   for (const hierarchy of hierarchies()) {
     for (const name of CGROUPS) removeTree(join(hierarchy, name));
@@ -63,10 +63,9 @@ function removeTree(dir: string): void {
   try {
     rmdirSync(dir);
   } catch {
-    return; // A process is still dying in it; the caller looks again.
+    return; // A process in the cgroup is still exiting. The caller retries.
   }
 }
 
-/** The sandbox's cgroups that still exist. */
 export const leftoverCgroups = (): string[] =>
   hierarchies().flatMap((dir) => CGROUPS.map((name) => join(dir, name)).filter((path) => existsSync(path)));

@@ -1,14 +1,14 @@
 /**
- * Where the sandbox lives: addresses, names and directories. Everything else derives from these.
+ * The sandbox's addresses, names and directories.
  *
- * A node is a network namespace on one bridge; all nodes share the kernel and the file system, so every
- * path of a node carries its name.
+ * Each node is a network namespace on one bridge. All nodes share the kernel and the file system, so every
+ * node path includes the node's name.
  */
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { readImages } from "../api/mysql/images";
 
-/** One Kubernetes node: its name in the API, its network namespace and the host's end of its cable. */
+/** A Kubernetes node. `netns` is its network namespace, and `link` is the host's end of its veth pair. */
 export interface Node {
   readonly name: string;
   readonly netns: string;
@@ -33,14 +33,14 @@ const node = (index: number): Node => ({
 
 export const NODES: readonly Node[] = [node(1), node(2), node(3)];
 
-/** The control plane's namespace: etcd, API server, controllers, DNS, and the tests' client processes. */
+/** The network namespace of etcd, the API server, the controllers, DNS and the tests' clients. */
 export const CONTROL_PLANE = { netns: "pp-cp", link: "v-cp", ip: "10.99.0.1", ipv6: "fd99::1" } as const;
 
 export const NETWORK = {
   bridge: "pp0",
   host: "10.99.0.254",
   prefix: 24,
-  /** Pods and Services have IPv6 too; whoever does not ask for it gets IPv4. */
+  /** The cluster is dual-stack, with IPv4 as the default. */
   host6: "fd99::fe",
   prefix6: 64,
   pods: "10.244.0.0/16",
@@ -57,16 +57,18 @@ export const API_SERVER = `https://${CONTROL_PLANE.ip}:6443`;
 /** The checkout whose sandbox this is. */
 export const CHECKOUT = resolve(__dirname, "..");
 
-/** The state of a running sandbox; ignored by git, removed by `down`. */
+/** The state directory is ignored by git and removed by `down`. */
 export const stateDir = (checkout: string = CHECKOUT): string => join(checkout, ".sandbox");
 
-/** Sockets and mounts: a socket's path may have 107 characters, so not below the checkout. */
+/**
+ * Holds sockets and mounts. It is outside the checkout because socket paths are limited to 107 characters.
+ */
 export const RUN_DIR = "/run/porpoise";
 
-/** Names the checkout that holds the machine's one sandbox. */
+/** Records which checkout owns the machine's only sandbox. */
 export const LOCK_FILE = "/run/porpoise-sandbox.json";
 
-/** Held while some process brings a sandbox up or takes it down. */
+/** Held while a process starts or removes the sandbox. */
 export const TURN_FILE = "/run/porpoise-sandbox.turn";
 
 /** What every checkout shares and is expensive to build: binaries, image layers, the golden store. */
@@ -88,10 +90,9 @@ export const paths = (checkout: string = CHECKOUT) => {
   };
 };
 
-/** The containerd socket of a node. */
 export const containerdSocket = (nodeName: string): string => join(RUN_DIR, nodeName, "containerd.sock");
 
-/** Finds a node by its name in the API or by that of its namespace. @throws when there is none. */
+/** Finds a node by its Kubernetes name or its network namespace. @throws if there is no such node. */
 export function nodeNamed(name: string): Node {
   const found = NODES.find((candidate) => candidate.name === name || candidate.netns === name);
   if (!found)

@@ -1,4 +1,7 @@
-/** Pods as containerd and the kernel know them, so that faults work while the API server is stopped. */
+/**
+ * Finds pods through containerd and the kernel, so that fault injection works while the API server is
+ * stopped.
+ */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { containerdSocket, NODES, type Node } from "./config";
@@ -6,7 +9,6 @@ import { podRef } from "./kube";
 import { processOf, type Process } from "./processes";
 import { run } from "./run";
 
-/** A running pod: its node, the pid of its pause process and those of its containers. */
 export interface PodOnNode {
   readonly node: Node;
   readonly pausePid: number;
@@ -16,7 +18,7 @@ export interface PodOnNode {
 const ctr = (node: Node, args: readonly string[]): Promise<string> =>
   run("ctr", ["-a", containerdSocket(node.name), "-n", "k8s.io", ...args], { timeoutMs: 20_000 });
 
-/** Finds the running containers of a pod on whichever node has them. @throws when none runs. */
+/** Searches all nodes for a pod's running containers. @throws if the pod is not running. */
 export async function findPod(pod: string): Promise<PodOnNode> {
   for (const node of NODES) {
     const found = await findOn(node, pod);
@@ -36,7 +38,7 @@ async function findOn(node: Node, pod: string): Promise<PodOnNode | undefined> {
     ids("container"),
     runningTasks(node),
   ]);
-  // Older sandboxes of a pod of the same name stay until they are collected; only one has a task.
+  // Pod sandboxes of earlier pods with this name remain until garbage collection. Only one has a task.
   const pausePid = sandboxes.map((id) => tasks.get(id)).find((pid) => pid !== undefined);
   if (pausePid === undefined) return undefined;
   return { node, pausePid, containerIds: containers.filter((id) => tasks.has(id)) };
@@ -48,14 +50,14 @@ async function runningTasks(node: Node): Promise<Map<string, number>> {
   return parseTasks(await ctr(node, ["tasks", "list"]));
 }
 
-/** Container id → pid, of the running ones, out of `ctr tasks list`. */
+/** Maps the IDs of running containers to their PIDs, from the output of `ctr tasks list`. */
 export function parseTasks(table: string): Map<string, number> {
   const rows = lines(table).map((line) => line.trim().split(/\s+/));
   const running = rows.filter(([, , state]) => state === "RUNNING");
   return new Map(running.map(([id = "", pid]) => [id, Number(pid)]));
 }
 
-/** All processes of a pod's containers, without its pause. */
+/** Lists the processes in a pod's containers, except the pause process. */
 export function processesOf(pod: PodOnNode): Process[] {
   return pod.containerIds.flatMap((id) => {
     const dir = containerCgroup(pod.node, id);
@@ -63,7 +65,7 @@ export function processesOf(pod: PodOnNode): Process[] {
   });
 }
 
-/** A container's cgroup: memory's in v1, the only one in v2. */
+/** Finds a container's memory cgroup (v1) or unified cgroup (v2). */
 function containerCgroup(node: Node, id: string): string | undefined {
   const root = existsSync("/sys/fs/cgroup/cgroup.controllers") ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory";
   return findDirectory(join(root, node.netns), id, 6);

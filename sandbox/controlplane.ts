@@ -1,4 +1,4 @@
-/** etcd, the API server, its controllers and a kube-proxy, as plain processes in the namespace pp-cp. */
+/** Runs etcd, the API server, the controllers and kube-proxy as processes in the network namespace pp-cp. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { CONTROL_PLANE, NETWORK, NODES, paths } from "./config";
@@ -11,10 +11,10 @@ const bin = (name: string): string => join(paths().bin, name);
 const start = (name: string, command: readonly string[]) =>
   startDaemon({ name, netns: CONTROL_PLANE.netns, command });
 
-/** Starts etcd and the API server and waits until it is ready; returns the API server's pid. */
+/** Starts etcd and the API server, waits for readiness and returns the API server's PID. */
 export async function startApiServer(): Promise<number> {
   mkdirSync(paths().etcd, { recursive: true, mode: 0o700 });
-  // No fsync: this cluster need not survive a power cut, and etcd would slow down everything else.
+  // The sandbox need not survive a power cut, and etcd's fsync calls would slow down everything else.
   start("etcd", [bin("etcd"), "--data-dir", paths().etcd, "--unsafe-no-fsync", "--log-level=warn"]);
   const server = start("kube-apiserver", apiServerCommand());
   const ready = inNetns(CONTROL_PLANE.netns, [bin("kubectl"), ...readyz]);
@@ -38,11 +38,11 @@ function apiServerCommand(): string[] {
   ];
 }
 
-/** The flags of every API server, of the sandbox and of tests; the certificate is `apiserver` of `files`. */
+/** Builds the flags that the sandbox's and the tests' API servers share. `files` must include `apiserver`. */
 export function apiServerFlags(where: {
   readonly ip: string;
   readonly port: number;
-  /** URL. */
+  /** The URL of etcd. */
   readonly etcd: string;
   readonly files: PkiFiles;
 }): string[] {
@@ -59,7 +59,8 @@ export function apiServerFlags(where: {
     `--service-account-key-file=${files.cert("service-account")}`,
     `--service-account-signing-key-file=${files.key("service-account")}`,
     "--authorization-mode=Node,RBAC",
-    // The second is OpenShift's: who makes an object another's owner must be allowed to delete the first.
+    // OpenShift enables the second plugin: setting an object's owner requires permission to delete the
+    // object.
     "--enable-admission-plugins=NodeRestriction,OwnerReferencesPermissionEnforcement",
     "--allow-privileged=true",
     "--profiling=false",
@@ -67,8 +68,8 @@ export function apiServerFlags(where: {
 }
 
 /**
- * Starts the controllers, the scheduler, and the kube-proxy by which webhooks and test clients reach
- * Services.
+ * Starts the controller manager, the scheduler, and the kube-proxy through which the API server and test
+ * clients reach Services.
  */
 export function startControllers(): void {
   start("kube-controller-manager", [
@@ -91,7 +92,7 @@ export function startControllers(): void {
     "--kube-api-qps=300",
     "--kube-api-burst=600",
   ]);
-  // It borrows a node's name: without an existing Node it waits 30 s, and the first webhook call hangs.
+  // kube-proxy uses a node's name. Without an existing Node it waits 30 s, and the first webhook call hangs.
   startKubeProxy(CONTROL_PLANE.netns, NODES[0]?.name ?? "");
 }
 
@@ -107,7 +108,6 @@ export function startKubeProxy(netns: string, hostname: string): void {
   });
 }
 
-/** True when the API server answers that it is ready. */
 export async function apiReady(): Promise<boolean> {
   return kubectl(["get", "--raw", "/readyz"], { timeoutMs: 5_000 }).then(
     (answer) => answer.trim() === "ok",

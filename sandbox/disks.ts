@@ -1,7 +1,6 @@
 /**
- * Volumes as cloud disks are: they grow online, and snapshots are taken of them. Kubernetes' own CSI
- * controllers and a driver of ours (`go/csi`), for tests that need them: no part of the sandbox that `up`
- * starts.
+ * Provides volumes that behave like cloud disks, with online expansion and snapshots. It runs the Kubernetes
+ * CSI controllers and the driver in `go/csi` for the tests that need them. `up` does not start them.
  */
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -15,24 +14,27 @@ import { startDaemon, until } from "./run";
 
 const DRIVER = "disks.porpoise.dev";
 
-/** StorageClasses, all of the one driver. A volume has at least 300 Mi. */
+/** The driver's StorageClasses. The minimum volume size is 300 Mi. */
 export const DISKS = {
-  /** Volumes that grow online, and of which snapshots are taken in use. */
+  /** Supports online expansion and snapshots of mounted volumes. */
   growing: "disks",
   /** `allowVolumeExpansion: false`. */
   fixed: "disks-fixed",
-  /** Says that it expands volumes; above 1 Gi the driver answers with an error. New ones may be larger. */
+  /** Advertises expansion, but the driver rejects expansion beyond 1 Gi. New volumes can be larger. */
   capped: "disks-capped",
-  /** Takes a snapshot only of a volume that no pod has mounted. */
+  /** Rejects snapshots of mounted volumes. */
   detachedSnapshots: "disks-detached-snapshots",
 } as const;
 
-/** The VolumeSnapshotClass of all of them. */
+/** The VolumeSnapshotClass for all of the driver's StorageClasses. */
 export const SNAPSHOT_CLASS = "disks";
 
 const NAME = "csi";
 
-/** Builds it, the first time in minutes, starts it and waits until every node can mount; one that runs stays. */
+/**
+ * Starts the driver unless it is running, and waits until every node can mount its volumes. The first call
+ * builds it, which takes minutes.
+ */
 export async function startDisks(): Promise<void> {
   await requirePackages([{ file: "/usr/sbin/mkfs.xfs", package: "xfsprogs" }]);
   const program = await buildTool(NAME);
@@ -47,7 +49,7 @@ export async function startDisks(): Promise<void> {
       program,
       `--name=${DRIVER}`,
       `--kubeconfig=${pki.kubeconfig("addons")}`,
-      // Below the state directory, where `down` finds mounts and loop devices.
+      // `down` looks for mounts and loop devices under the state directory.
       `--directory=${join(paths().state, "disks")}`,
       `--sockets=${join(RUN_DIR, "csi")}`,
       `--nodes=${JSON.stringify(Object.fromEntries(kubelets))}`,
@@ -56,7 +58,6 @@ export async function startDisks(): Promise<void> {
   await until("volumes on every node", 60_000, everyNodeKnowsIt);
 }
 
-/** The kinds of snapshots. */
 async function addKinds(beside: string): Promise<void> {
   const folder = join(beside, "config/crd");
   const files = readdirSync(folder).filter((file) => file.startsWith("snapshot.storage.k8s.io_"));

@@ -9,8 +9,8 @@ import { anyProcess, processOf, sandboxProcesses } from "./processes";
 import { trySync, until } from "./run";
 
 /**
- * Removes a sandbox, complete or not, of this checkout or of a dead one. It looks at the machine and not at
- * records of an earlier run. Kubelets end first, since they would restart what is killed.
+ * Removes a complete or partial sandbox of the given checkout. It inspects the machine instead of trusting
+ * records from an earlier run. Kubelets are killed first, because they would restart the containers.
  */
 export async function removeSandbox(
   checkout: string = CHECKOUT,
@@ -48,12 +48,12 @@ function kill(which: (pid: number) => boolean): void {
     try {
       process.kill(pid, "SIGKILL");
     } catch {
-      continue; // It has ended meanwhile.
+      continue; // The process has already exited.
     }
   }
 }
 
-/** Mount points below our directories, deepest first. */
+/** Lists the mount points under the sandbox's directories, deepest first. */
 function ourMounts(checkout: string): string[] {
   const prefixes = [`${stateDir(checkout)}/`, `${RUN_DIR}/`];
   return readFileSync("/proc/self/mounts", "utf8")
@@ -63,7 +63,9 @@ function ourMounts(checkout: string): string[] {
     .sort((a, b) => b.length - a.length);
 }
 
-/** A driver that was killed amid a snapshot leaves its volume frozen, and a frozen one keeps its loop device. */
+/**
+ * A CSI driver that is killed during a snapshot leaves the volume frozen, which keeps its loop device busy.
+ */
 function thawDisks(checkout: string): void {
   const xfs = readFileSync("/proc/self/mounts", "utf8")
     .split("\n")
@@ -72,7 +74,7 @@ function thawDisks(checkout: string): void {
     if (xfs.some((line) => line.includes(` ${mount} `))) trySync("fsfreeze", ["--unfreeze", mount]);
 }
 
-/** Loop devices whose file lies in our state; after a lazy unmount they may linger. */
+/** Lists loop devices that are backed by files in the state directory. They can outlive a lazy unmount. */
 function ourLoops(checkout: string): string[] {
   const list = trySync("losetup", ["--list", "--noheadings", "--output", "NAME,BACK-FILE"]) ?? "";
   return list
@@ -100,14 +102,15 @@ function removeFiles(checkout: string, keepLogs: boolean): void {
 }
 
 /**
- * Shims and runc keep sockets here without an owner's name: all are the sandbox's when no containerd runs.
+ * Shims and runc leave sockets that do not identify their owner. If no other container runtime is running,
+ * they all belong to the sandbox.
  */
 function removeRuntimeState(): void {
   if (!anyProcess("containerd") && !anyProcess("dockerd"))
     rmSync("/run/containerd", { recursive: true, force: true });
 }
 
-/** libcni notes every attachment in a directory of the machine; ours carry our network's name. */
+/** libcni records every attachment on the host. The sandbox's records start with its network's name. */
 function removeCniResults(): void {
   const dir = "/var/lib/cni/results";
   if (!existsSync(dir)) return;
@@ -116,7 +119,7 @@ function removeCniResults(): void {
   }
 }
 
-/** What is left of a sandbox on the machine, in words; empty after a successful `down`. */
+/** Describes what remains of a sandbox on the machine. The list is empty after a successful `down`. */
 export function leftovers(checkout: string = CHECKOUT): string[] {
   const links = [NETWORK.bridge, CONTROL_PLANE.link, ...NODES.map((node) => node.link)];
   const spaces = [CONTROL_PLANE.netns, ...NODES.map((node) => node.netns)];

@@ -1,4 +1,4 @@
-/** `make fault`: the faults that the tests inject, by hand. */
+/** `make sandbox-fault`: injects the tests' faults from the command line. */
 import { say } from "./log";
 import {
   thawInPod,
@@ -45,7 +45,7 @@ export const FAULT_USAGE = Object.keys(FAULTS)
   .map((usage, index) => `${index === 0 ? "" : " ".repeat(10)}${usage}`)
   .join("\n");
 
-/** Runs one fault. @throws Refusal for an unknown name or too few arguments. */
+/** Injects one fault. @throws UserFacingError for an unknown name or too few arguments. */
 export async function runFault([name, ...args]: readonly string[]): Promise<void> {
   const usage = Object.keys(FAULTS).find((text) => text.split(" ")[0] === name);
   if (usage === undefined) throw new Refusal(`faults:\n${Object.keys(FAULTS).join("\n")}`);

@@ -4,7 +4,7 @@ import { parseTasks } from "./containers";
 import { cutRules, isProcess } from "./faults";
 import { podRef } from "./kube";
 
-describe("which process a fault means", () => {
+describe("matching a fault's target process by name", () => {
   const node = (script: string) => ({
     comm: "node",
     cmdline: ["/porpoise/node", "--max-old-space-size=64", script],
@@ -22,13 +22,13 @@ describe("which process a fault means", () => {
   });
 });
 
-describe("a cut", () => {
-  test("inwards from one peer touches only what comes from it", () => {
+describe("a pod's network partition", () => {
+  test("drops only incoming traffic from the given peer", () => {
     expect(cutRules("in", "10.244.1.7")).toEqual([
       ["INPUT", "!", "-i", "lo", "-s", "10.244.1.7", "-j", "DROP"],
     ]);
   });
-  test("both ways spares the loopback, over which agent and mysqld talk", () => {
+  test("exempts loopback traffic in both directions, so that the agent can reach mysqld", () => {
     expect(cutRules("both")).toEqual([
       ["INPUT", "!", "-i", "lo", "-j", "DROP"],
       ["OUTPUT", "!", "-o", "lo", "-j", "DROP"],
@@ -36,12 +36,12 @@ describe("a cut", () => {
   });
 });
 
-test("only running tasks count as a pod's", () => {
+test("ignores containerd tasks that are not running", () => {
   const table = "TASK    PID      STATUS    \nabc     4711     RUNNING\ndef     4712     STOPPED\n";
   expect(parseTasks(table)).toEqual(new Map([["abc", 4711]]));
 });
 
-test("a pod without a namespace is in default", () => {
+test("a pod reference without a namespace uses the default namespace", () => {
   expect(podRef("c-0-0")).toEqual({ namespace: "default", name: "c-0-0" });
   expect(podRef("team/c-0-0")).toEqual({ namespace: "team", name: "c-0-0" });
 });

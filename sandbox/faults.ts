@@ -1,7 +1,7 @@
 /**
- * Faults of the sandbox's cluster, and how they end. Each is in effect when its function returns. A pod is
- * `name` (in the namespace default) or `namespace/name`. testkit/faults/names.ts has the names by which tests
- * and reports call them.
+ * Injects and reverts faults in the sandbox. Each fault is in effect when its function returns. Pods are
+ * given as `name` (in the default namespace) or `namespace/name`. testkit/faults/names.ts defines the fault
+ * names that tests and reports use.
  */
 import { appendFileSync, existsSync, rmSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -11,26 +11,22 @@ import { kubectl, podIp, podRef } from "./kube";
 import { daemonPid, type Process } from "./processes";
 import { Refusal, run } from "./run";
 
-/** The processes of a MySQL pod. */
 export const PROCESSES = ["mysqld", "agent", "supervisor"] as const;
 export type ProcessKind = (typeof PROCESSES)[number];
 
-/** Those by what they are; any other word is a process name as in /proc/PID/comm. */
+/** One of a MySQL pod's processes, or any process name from /proc/PID/comm. */
 export type ProcessName = ProcessKind | (string & {});
 
-/** The processes that got the signal, and when (epoch, ms). */
+/** The processes that received a signal, and the time in epoch milliseconds. */
 export interface Hit {
   readonly pids: readonly number[];
   readonly at: number;
 }
 
-/**
- * Whether a process is the one meant by a name. Agent and supervisor are Node.js processes: their script
- * tells.
- */
+/** The agent and the supervisor are both Node.js processes, so they are identified by their script. */
 export function isProcess(process: Pick<Process, "comm" | "cmdline">, name: ProcessName): boolean {
   if (name === "agent" || name === "supervisor") {
-    // An agent on trial runs from agent.next.js (agent/supervisor/protocol.ts).
+    // During a canary update, the agent runs from agent.next.js (agent/supervisor/protocol.ts).
     const script = new RegExp(`(^|/)${name}(\\.next)?\\.js$`);
     return process.cmdline.slice(0, 8).some((word) => script.test(word));
   }
@@ -54,20 +50,18 @@ function signalAll(found: PodOnNode, what: { pod: string; name: ProcessName; sig
   return { pids: hit.map(({ pid }) => pid), at };
 }
 
-/** Freezes a process (SIGSTOP): it keeps its connections and does not answer. */
+/** Freezes a process with SIGSTOP. It keeps its connections open but stops responding. */
 export const freezeInPod = (pod: string, name: ProcessName): Promise<Hit> => killInPod(pod, name, "SIGSTOP");
 
-/** Lets a frozen process continue. */
 export const thawInPod = (pod: string, name: ProcessName): Promise<Hit> => killInPod(pod, name, "SIGCONT");
 
-/** The processes of a pod's containers, for assertions. */
 export async function podProcesses(pod: string): Promise<Process[]> {
   return processesOf(await findPod(pod));
 }
 
 /**
- * Deletes a pod through the API, as an eviction would; does not wait for its end. `graceSeconds` 0 is at
- * once.
+ * Deletes a pod through the API, as an eviction would, without waiting for it to terminate. A `graceSeconds`
+ * of 0 forces immediate deletion.
  */
 export async function deletePod(pod: string, options: { graceSeconds?: number } = {}): Promise<void> {
   const { namespace, name } = podRef(pod);
@@ -77,27 +71,25 @@ export async function deletePod(pod: string, options: { graceSeconds?: number } 
   await kubectl(["-n", namespace, "delete", "pod", name, "--wait=false", ...args]);
 }
 
-/** Takes a node off the network without closing a connection. Its pods run, and reach each other. */
+/** Disconnects a node without closing any connection. Its pods keep running and can reach each other. */
 export async function nodeDown(node: string): Promise<void> {
-  // The host's end: inside the namespace the routes would go and connections would fail at once.
+  // Use the host's end. Taking down the node's end would remove its routes and fail connections immediately.
   await run("ip", ["link", "set", nodeNamed(node).link, "down"]);
 }
 
-/** Brings a node back. */
 export async function nodeUp(node: string): Promise<void> {
   await run("ip", ["link", "set", nodeNamed(node).link, "up"]);
 }
 
 /**
- * Evicts all pods of a node, or those of a label selector, as an administrator does before maintenance. Waits
- * for what disruption budgets delay.
+ * Evicts a node's pods, or only those that match a label selector. Waits for evictions that disruption
+ * budgets delay.
  */
 export async function drainNode(node: string, selector = ""): Promise<void> {
   const args = ["--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=120s"];
   await kubectl(["drain", node, `--pod-selector=${selector}`, ...args], { timeoutMs: 130_000 });
 }
 
-/** Allows pods on a drained node again. */
 export async function uncordonNode(node: string): Promise<void> {
   await kubectl(["uncordon", node]);
 }
@@ -105,11 +97,15 @@ export async function uncordonNode(node: string): Promise<void> {
 export interface Cut {
   /** "in": nothing reaches the pod; "out": nothing leaves it. */
   readonly direction: "both" | "in" | "out";
-  /** Only the traffic with this pod or address; absent: with everybody, kubelet's probes included. */
+  /**
+   * Limits the partition to this pod or address. By default it drops all traffic, including kubelet probes.
+   */
   readonly peer?: string;
 }
 
-/** Drops a pod's traffic, that of open connections too. Cuts add up until `healPod`. */
+/**
+ * Drops a pod's traffic, including that of open connections. Partitions accumulate until `healPodPartitions`.
+ */
 export async function cutPod(pod: string, cut: Cut): Promise<void> {
   const { pausePid } = await findPod(pod);
   const peer = cut.peer === undefined ? undefined : await address(cut.peer);
@@ -117,7 +113,8 @@ export async function cutPod(pod: string, cut: Cut): Promise<void> {
 }
 
 /**
- * The rules of a cut, as iptables takes them after -I. The loopback still works: mysqld and agent share it.
+ * Builds the arguments that follow `iptables -I`. Loopback traffic is exempt, because the agent uses it to
+ * reach mysqld.
  */
 export function cutRules(direction: Cut["direction"], peer?: string): string[][] {
   const incoming = ["INPUT", "!", "-i", "lo", ...(peer === undefined ? [] : ["-s", peer]), "-j", "DROP"];
@@ -127,7 +124,6 @@ export function cutRules(direction: Cut["direction"], peer?: string): string[][]
   return [incoming, outgoing];
 }
 
-/** Ends every cut of a pod. */
 export async function healPod(pod: string): Promise<void> {
   const { pausePid } = await findPod(pod);
   await inPod(pausePid, ["iptables", "-w", "-F"]);
@@ -137,16 +133,16 @@ const isAddress = (text: string): boolean => /^\d+\.\d+\.\d+\.\d+(\/\d+)?$/.test
 
 const address = (peer: string): Promise<string> => (isAddress(peer) ? Promise.resolve(peer) : podIp(peer));
 
-// The pause's namespace outlives every restart of a container.
+// The pause process's network namespace survives container restarts.
 const inPod = (pausePid: number, command: readonly string[]): Promise<string> =>
   run("nsenter", [`--net=/proc/${pausePid}/ns/net`, "--", ...command]);
 
 const FILLER = ".porpoise-fill";
 
 /**
- * Fills the file system under a path of a pod, leaving `leaveBytes` (default 0). Only volumes with a file
- * system of their own: the storage class `limited`, or an emptyDir in memory. @throws Refusal for the
- * machine's disk.
+ * Fills the file system at a path in a pod, leaving `leaveBytes` free. The volume must have its own file
+ * system: the `limited` StorageClass or an in-memory emptyDir.
+ * @throws UserFacingError if the path is on the host's disk.
  */
 export async function fillVolume(pod: string, path: string, leaveBytes = 0): Promise<number> {
   const dir = await insidePod(pod, path);
@@ -156,9 +152,9 @@ export async function fillVolume(pod: string, path: string, leaveBytes = 0): Pro
   const file = join(dir, FILLER);
   const { bavail, bsize } = statfsSync(dir);
   const bytes = Math.max(0, Number(bavail) * Number(bsize) - leaveBytes);
-  // Other writers take some of it meanwhile, and so does the file system.
+  // Leave a margin for concurrent writers and for file system metadata.
   const sure = leaveBytes > 0 ? bytes : bytes - LAST_BYTES;
-  // Allocated, not written: on the sparse file beneath it costs no disk.
+  // Allocating instead of writing uses no space in the underlying sparse file.
   if (sure > 0) await run("fallocate", ["-l", String(sure), file]);
   if (leaveBytes === 0) fillUp(file);
   return bytes;
@@ -166,7 +162,6 @@ export async function fillVolume(pod: string, path: string, leaveBytes = 0): Pro
 
 const LAST_BYTES = 4 * 2 ** 20;
 
-/** Appends until the file system takes no more. */
 function fillUp(file: string): void {
   const block = Buffer.alloc(4_096);
   try {
@@ -178,13 +173,14 @@ function fillUp(file: string): void {
   throw new Error(`${file}: there is room again and again`);
 }
 
-/** Frees the space. */
+/** Frees the space that `fillVolume` took. */
 export async function emptyVolume(pod: string, path: string): Promise<void> {
   rmSync(join(await insidePod(pod, path), FILLER), { force: true });
 }
 
 /**
- * A directory of a pod as a path on this machine; valid as long as the process through which it was found.
+ * Returns the host path of a directory in a pod. The path goes through one of the pod's processes, and is
+ * valid only while that process runs.
  */
 export async function insidePod(pod: string, path: string): Promise<string> {
   for (const { pid } of processesOf(await findPod(pod))) {
@@ -200,8 +196,7 @@ function signalApi(signal: NodeJS.Signals): void {
   process.kill(pid, signal);
 }
 
-/** Freezes the API server: connections stay open, and it does not answer. */
+/** Freezes the API server. It keeps its connections open but stops responding. */
 export const freezeApi = (): void => signalApi("SIGSTOP");
 
-/** Lets the API server continue. */
 export const thawApi = (): void => signalApi("SIGCONT");

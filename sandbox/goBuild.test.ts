@@ -8,6 +8,6 @@ test.each([
   [0.5, 300_000, "50 % compiled, about 5 min left"],
   [0.9, 300_000, "90 % compiled, about 40 s left"],
   [1, 300_000, "100 % compiled, about 0 s left"],
-])("of %d after %d ms: %s", (share, elapsedMs, text) => {
+])('formats compile progress %d after %d ms as "%s"', (share, elapsedMs, text) => {
   expect(progressText(share, elapsedMs)).toBe(text);
 });

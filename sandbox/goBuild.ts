@@ -7,12 +7,12 @@ import { createInterface } from "node:readline";
 import { heartbeat } from "./log";
 
 export interface GoBuild {
-  /** Shown with the progress. */
+  /** The name shown in progress messages. */
   readonly name: string;
   readonly dir: string;
-  /** The packages of the programs. */
+  /** The main package of each program. */
   readonly packages: readonly string[];
-  /** A file, or for several programs a folder. */
+  /** A file, or a directory if there are several programs. */
   readonly output: string;
   readonly ldflags: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -30,7 +30,7 @@ export async function goBuild(build: GoBuild): Promise<void> {
   let compiled = 0;
   const stop = heartbeat(build.name, () => `: ${progressText(compiled / total, Date.now() - from)}`);
   const ldflags = ["-s", "-w", ...build.ldflags].join(" ");
-  // No debug information is kept, so the compiler need not make any.
+  // The linker strips debug information, so the compiler need not generate it.
   const args = [
     "-v",
     ...parallel(),
@@ -42,7 +42,7 @@ export async function goBuild(build: GoBuild): Promise<void> {
     build.output,
   ];
   try {
-    // With -v it names each package that it begins to compile.
+    // With -v, Go prints each package as it starts to compile it.
     await go(["build", ...args, ...build.packages], build, {
       onError: (line) => (compiled += sizes.get(line) ?? 0),
     });
@@ -51,10 +51,10 @@ export async function goBuild(build: GoBuild): Promise<void> {
   }
 }
 
-/** One compiler more than there are cores: each waits for the disk now and then. */
+/** Runs one more compiler than there are cores, because each sometimes waits for the disk. */
 const parallel = (): string[] => ["-p", String(availableParallelism() + 1)];
 
-/** `43 %, about 4 min left`; the first few percent say nothing of the rest. Pure. */
+/** Formats progress such as `43 % compiled, about 4 min left`. Below 5%, an estimate would be unreliable. */
 export function progressText(share: number, elapsedMs: number): string {
   const percent = `${Math.floor(share * 100)} %`;
   if (share < 0.05) return `${percent} compiled`;
@@ -64,9 +64,7 @@ export function progressText(share: number, elapsedMs: number): string {
   return `${percent} compiled, about ${left} left`;
 }
 
-/**
- * Every package that goes into the program, with the bytes of its sources; downloads what is missing of them.
- */
+/** Returns the source size in bytes of every package in the program, and downloads missing modules. */
 async function sourceSizes(build: GoBuild): Promise<ReadonlyMap<string, number>> {
   let modules = 0;
   const stop = heartbeat(build.name, () => `: downloading the sources, ${modules} modules so far`);
@@ -93,7 +91,7 @@ interface Lines {
   readonly onError: (line: string) => void;
 }
 
-/** How much of what the compiler said last is worth showing when it fails. */
+/** The number of trailing output lines to show when the compiler fails. */
 const LAST_LINES = 20;
 
 function go(args: readonly string[], { dir, env, name }: GoBuild, lines: Lines): Promise<void> {

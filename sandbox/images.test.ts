@@ -1,4 +1,4 @@
-/** What `sandbox/main.ts save` writes, from a cache that holds a small image under the engine's name. */
+/** Tests `sandbox/main.ts save` against a cache in which a small image stands in for the MySQL image. */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -22,7 +22,7 @@ afterEach(() => {
 
 const sha256 = (content: Buffer): string => `sha256:${createHash("sha256").update(content).digest("hex")}`;
 
-test("an OCI archive of one image with every blob that it names: what skopeo copies to a registry", async () => {
+test("saving the MySQL image writes a complete OCI archive and warns about an untested patch release", async () => {
   const image = builtDir("mysql");
   mkdirSync(join(dir, "root"), { recursive: true });
   writeFileSync(join(dir, "root", "mysqld"), "an engine");
@@ -59,7 +59,7 @@ test("an OCI archive of one image with every blob that it names: what skopeo cop
 test.each([
   ["no file", []],
   ["an image that is none", ["x.tar", "nginx"]],
-])("save with %s says what it takes", (_what, args) => {
+])("save with %s prints its usage", (_what, args) => {
   const command = ["--import", "tsx", "sandbox/main.ts", "save", ...args];
   const { status, stderr } = spawnSync(process.execPath, command, { cwd: CHECKOUT, encoding: "utf8" });
   expect(status).toBe(1);

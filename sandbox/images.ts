@@ -1,4 +1,7 @@
-/** The images of the nodes: a golden store for those that seldom change, an import for Porpoise's. */
+/**
+ * Builds and caches images. Nodes get rarely changing images from the golden store, and Porpoise's image by
+ * import.
+ */
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -42,7 +45,7 @@ const recipes = (): Recipe[] => [
   { name: "node", key: hashOf("officialNode.ts", "debian.ts"), build: buildOfficialNode },
 ];
 
-/** For clusters elsewhere: no node of the sandbox runs them. */
+/** These images are for other clusters. The sandbox's nodes do not run them. */
 const foreignRecipes = (): Recipe[] => [
   { name: "mysql-arm64", key: hashOf("engine.ts", "debian.ts"), build: (dir) => buildEngine(dir, "arm64") },
   { name: "base-arm64", key: baseKey(), build: (dir) => buildBase(dir, "arm64") },
@@ -51,12 +54,12 @@ const foreignRecipes = (): Recipe[] => [
 const recipeNamed = (what: "mysql" | "base", architecture: Architecture): string =>
   architecture === "amd64" ? what : `${what}-${architecture}`;
 
-/** Beside a layout, by extractDebian. */
+/** The package list that `extractDebianRoot` writes next to the layout. */
 const PACKAGES = "root.packages";
 
 const dirOf = (recipe: Recipe): string => join(cacheDir(), "images", `${recipe.name}-${recipe.key}`);
 
-/** What the nodes have from the start: images that anybody can pull, or their stand-ins; none of Porpoise's. */
+/** Nodes start with only public images or their stand-ins, and none of Porpoise's. */
 const onNodes = (): Recipe[] => recipes().filter(({ name }) => ["pause", "official", "node"].includes(name));
 
 function goldenDir(): string {
@@ -65,7 +68,8 @@ function goldenDir(): string {
 }
 
 /**
- * Builds the images and the golden store where they are missing; returns the store. A minute or two at first.
+ * Builds the images and the golden store unless they are cached, and returns the store's directory. The first
+ * call takes a minute or two.
  */
 export async function buildImages(): Promise<string> {
   const golden = goldenDir();
@@ -79,10 +83,10 @@ export async function buildImages(): Promise<string> {
   });
 }
 
-/** One image may be made from another, which is built once. */
+/** Ensures that an image is built only once when another image depends on it. */
 const inTheMaking = new Map<string, Promise<void>>();
 
-/** Builds the image where it is missing; returns its folder. */
+/** Builds an image unless it is cached, and returns its directory. */
 async function make(recipe: Recipe): Promise<string> {
   const dir = dirOf(recipe);
   if (existsSync(dir)) return dir;
@@ -105,7 +109,10 @@ async function buildImage(recipe: Recipe, dir: string): Promise<void> {
   renameSync(staging, dir);
 }
 
-/** Old images and stores have a gigabyte each and are rebuilt in a minute; some stay for other checkouts. */
+/**
+ * Outdated images and stores take a gigabyte each and rebuild in a minute. A few are kept for other
+ * checkouts.
+ */
 const KEPT_FORMER = { images: 4, golden: 2 } as const;
 
 function forgetOld(): void {
@@ -120,7 +127,7 @@ function forgetOld(): void {
   }
 }
 
-/** Builds our image from this checkout and imports it into every node, for an installation that names it. */
+/** Builds the Porpoise image from this checkout and imports it into every node. */
 export async function loadPorpoise(): Promise<void> {
   const file = join(paths().state, "image.tar");
   await step("image porpoise", () => savePorpoise(file));
@@ -129,8 +136,8 @@ export async function loadPorpoise(): Promise<void> {
 }
 
 /**
- * Writes our image with all its layers to a file, for a registry or another cluster; builds what is missing
- * of it.
+ * Builds the Porpoise image and writes it with all its layers to an archive, for a registry or another
+ * cluster.
  */
 export async function savePorpoise(file: string, architecture: Architecture = "amd64"): Promise<void> {
   const dir = join(paths().state, "image-full");
@@ -141,13 +148,12 @@ export async function savePorpoise(file: string, architecture: Architecture = "a
   rmSync(dir, { recursive: true, force: true });
 }
 
-/** An image that a release offers: its layout, and the Debian packages in it, as their files are named. */
+/** A release image's OCI layout, and the file names of the Debian packages in it. */
 interface ReleasedImage {
   readonly layout: string;
   readonly packages: string;
 }
 
-/** Builds our image in `dir`. */
 export async function releasedPorpoise(dir: string, architecture: Architecture): Promise<ReleasedImage> {
   const base = await built(recipeNamed("base", architecture));
   const { layout } = await buildPorpoise(dir, { base, architecture });
@@ -164,8 +170,8 @@ export async function releasedEngine(
 }
 
 /**
- * The same with the engine's image, of MySQL. Debian keeps one patch only; prints when it is not the tested
- * one.
+ * Writes the MySQL image to an archive. Debian keeps only one patch release, so this prints a warning if it
+ * is not the tested one.
  */
 export async function saveEngine(file: string, architecture: Architecture = "amd64"): Promise<void> {
   const layout = join(await built(recipeNamed("mysql", architecture)), "oci");
@@ -182,17 +188,17 @@ function recipeOf(name: string): Recipe {
   return recipe;
 }
 
-/** Where an image lies once it is built; its OCI layout is `oci` in there. */
+/** Returns an image's cache directory. Its OCI layout is in the subdirectory `oci`. */
 export const builtDir = (name: string): string => dirOf(recipeOf(name));
 
-/** Builds this image alone where it is missing: to save it needs no nodes and no store. */
+/** Builds only this image, unless it is cached. Saving an image needs neither nodes nor the golden store. */
 async function built(name: string): Promise<string> {
   if (!existsSync(builtDir(name)))
     await exclusively(join(cacheDir(), "images.lock"), () => make(recipeOf(name)));
   return builtDir(name);
 }
 
-/** The root file system of an image that has one layer, for tests without a container. Made once. */
+/** Unpacks and caches the root file system of a single-layer image, for tests that run without containers. */
 export async function rootOf(name: "mysql" | "mysql-arm64" | "official"): Promise<string> {
   const dir = await built(name);
   const root = join(dir, "root");
@@ -203,7 +209,9 @@ export async function rootOf(name: "mysql" | "mysql-arm64" | "official"): Promis
   return root;
 }
 
-/** Imports an OCI tar into every node's containerd. @throws Refusal when there is no such file. */
+/**
+ * Imports an OCI archive into every node's containerd. @throws UserFacingError if the file does not exist.
+ */
 export async function loadTar(file: string): Promise<void> {
   if (!existsSync(file)) throw new Refusal(`There is no image file ${file}.`);
   await step(`loaded into ${NODES.length} nodes`, () =>
@@ -217,7 +225,7 @@ export async function loadTar(file: string): Promise<void> {
   );
 }
 
-/** Another name for an image that the nodes have, as if somebody had published the same one again. */
+/** Adds another name to an image that the nodes already have. */
 export async function nameAgain(image: string, name: string): Promise<void> {
   await Promise.all(
     NODES.map((node) =>

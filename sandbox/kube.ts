@@ -1,10 +1,10 @@
-/** kubectl and client processes for the sandbox's cluster, or for another one. */
+/** Runs kubectl and client processes against the sandbox or another cluster. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { paths } from "./config";
 import { inNetns, run, type RunOptions } from "./run";
 
-/** How a cluster is administered: the program kubectl, and its KUBECONFIG. */
+/** The kubectl binary and the KUBECONFIG with which to administer a cluster. */
 export interface Admin {
   readonly kubectl: string;
   readonly kubeconfig: string;
@@ -12,11 +12,11 @@ export interface Admin {
 
 let other: Admin | undefined;
 
-/** The sandbox's, unless `administer` named another cluster. */
+/** Returns the sandbox, unless `setKubectlTarget` selected another cluster. */
 export const admin = (): Admin =>
   other ?? { kubectl: join(paths().bin, "kubectl"), kubeconfig: paths().kubeconfig };
 
-/** From now on this process talks to that cluster. */
+/** Directs all later kubectl calls of this process to the given cluster. */
 export function administer(cluster: Admin): void {
   other = cluster;
 }
@@ -28,7 +28,7 @@ export function kubectl(args: readonly string[], options: RunOptions = {}): Prom
   return run(admin().kubectl, args, { ...options, env: { ...environment(), ...options.env } });
 }
 
-/** As `kubectl`, with `-o json`, parsed. The caller names the shape. */
+/** Runs kubectl with `-o json` and parses the output. The type is not checked. */
 export async function kubectlJson<T>(args: readonly string[], options: RunOptions = {}): Promise<T> {
   return JSON.parse(await kubectl([...args, "-o", "json"], options)) as T;
 }
@@ -45,13 +45,13 @@ export function applyManifests(
   return kubectl(["apply", "-f", "-"], { ...options, input });
 }
 
-/** A pod's name as tests write it: `name` in the namespace default, or `namespace/name`. */
+/** Parses `name` (in the default namespace) or `namespace/name`. */
 export function podRef(pod: string): { namespace: string; name: string } {
   const [first = "", second] = pod.split("/");
   return second === undefined ? { namespace: "default", name: first } : { namespace: first, name: second };
 }
 
-/** The node on which a pod runs. @throws when the pod is unknown or not scheduled. */
+/** @throws if the pod does not exist or is not scheduled. */
 export async function podNode(pod: string): Promise<string> {
   const { namespace, name } = podRef(pod);
   const node = await kubectl(["-n", namespace, "get", "pod", name, "-o", "jsonpath={.spec.nodeName}"]);
@@ -59,7 +59,7 @@ export async function podNode(pod: string): Promise<string> {
   return node;
 }
 
-/** The address of a pod. @throws when it has none yet. */
+/** @throws if the pod has no IP address yet. */
 export async function podIp(pod: string): Promise<string> {
   const { namespace, name } = podRef(pod);
   const ip = await kubectl(["-n", namespace, "get", "pod", name, "-o", "jsonpath={.status.podIP}"]);
@@ -67,7 +67,7 @@ export async function podIp(pod: string): Promise<string> {
   return ip;
 }
 
-/** Starts a command in a pod; its standard input, output and errors are the child's. */
+/** Starts a command in a pod. The returned process carries the command's standard streams. */
 export function execInPod(pod: string, container: string, command: readonly string[]): ChildProcess {
   const { namespace, name } = podRef(pod);
   const args = ["-n", namespace, "exec", "-i", name, "-c", container, "--", ...command];
@@ -77,13 +77,13 @@ export function execInPod(pod: string, container: string, command: readonly stri
 export interface NetnsOptions {
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
-  /** Default "pipe" for all three. */
+  /** Applies to all three streams. Defaults to "pipe". */
   readonly stdio?: "pipe" | "inherit";
 }
 
 /**
- * Starts a client process in a namespace, with KUBECONFIG set. In `pp-cp` it reaches Services by their
- * address and pods by theirs, as a process of a cluster would; DNS names need the server 10.96.0.10.
+ * Starts a client process in a network namespace, with KUBECONFIG set. From `pp-cp` it can reach Service and
+ * pod addresses, as a process in a cluster would. To resolve names, it must use the DNS server 10.96.0.10.
  */
 export function inNamespace(
   netns: string,
@@ -98,7 +98,7 @@ export function inNamespace(
   });
 }
 
-/** As `inNamespace`, to its end; returns the standard output. */
+/** Like `spawnInNetns`, but waits for the command and returns its standard output. */
 export function runInNamespace(
   netns: string,
   command: readonly string[],

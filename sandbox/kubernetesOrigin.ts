@@ -11,7 +11,7 @@ interface OriginFacts {
   readonly hasMicromamba: boolean;
 }
 
-/** Chooses the origin that needs the least work. @throws Refusal if the requested origin cannot be used. */
+/** Chooses the origin that needs the least work. @throws UserFacingError if the requested one is unusable. */
 export function chooseOrigin({ requested = "", cached, hasMicromamba }: OriginFacts): KubernetesOrigin {
   if (!["", "conda", "source"].includes(requested))
     throw new Refusal(`KUBERNETES_FROM must be conda or source; got ${JSON.stringify(requested)}.`);
