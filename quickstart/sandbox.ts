@@ -16,8 +16,8 @@ export async function sandboxCluster(): Promise<QuickstartCluster> {
     readyMs: READY_MS,
     losses: [
       loss("mysqld-sigkill", "SIGKILL to the primary's mysqld"),
-      loss("pod-deleted", "the primary's pod deleted"),
-      loss("node-lost", "the primary's node off the network"),
+      loss("pod-deleted", "primary's pod deleted"),
+      loss("node-lost", "primary's node disconnected"),
     ],
   };
 }

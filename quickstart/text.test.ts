@@ -18,15 +18,15 @@ test("a failover row shows the downtime, the new primary and the new term", () =
     "812 ms",
     "shop-0 -> shop-1",
     "1 -> 2",
-    "rewound, 4.3 s after the fault",
+    "after a rewind, 4.3 s after the fault",
   ]);
 });
 
 test("describes how the old primary rejoined and which transactions it discarded", () => {
   expect(comebackText({ comeback: { how: "kept" } })).toBe("with all its data");
-  expect(comebackText({ comeback: { how: "clone" } })).toBe("cloned anew");
+  expect(comebackText({ comeback: { how: "clone" } })).toBe("after a new clone");
   expect(comebackText({ comeback: { how: "clone", gtids: "a:7" } })).toBe(
-    "cloned anew (never acknowledged: a:7)",
+    "after a new clone (discarded unacknowledged transactions: a:7)",
   );
 });
 

@@ -2,13 +2,7 @@
 import type { Incident } from "../testkit/faults/incident";
 import { seconds } from "../testkit/command/terminal";
 
-export const HEAD = [
-  "fault",
-  "last OK -> first OK",
-  "primary",
-  "term",
-  "the former primary came back",
-] as const;
+export const HEAD = ["fault", "write downtime", "primary", "term", "old primary rejoined"] as const;
 
 /** Formats one table row. It omits the GTIDs, which were already printed above the table. */
 export function incidentRow(title: string, one: Incident): string[] {
@@ -24,14 +18,14 @@ export function incidentRow(title: string, one: Incident): string[] {
 
 /** Describes how the old primary rejoined the cluster. */
 export function comebackText({ comeback: { how, gtids } }: Pick<Incident, "comeback">): string {
-  const tail = gtids === undefined ? "" : ` (never acknowledged: ${gtids})`;
+  const tail = gtids === undefined ? "" : ` (discarded unacknowledged transactions: ${gtids})`;
   switch (how) {
     case "kept":
       return "with all its data";
     case "rewind":
-      return `rewound${tail}`;
+      return `after a rewind${tail}`;
     case "clone":
-      return `cloned anew${tail}`;
+      return `after a new clone${tail}`;
   }
 }
 
@@ -43,22 +37,22 @@ export function nextSteps(columns: string): string[] {
     .map((line) => `    ${line}`);
   return [
     "",
-    "The cluster runs on:",
+    "The cluster is still running:",
     "",
     ...shown,
     "",
     "Connect:",
-    "    make mysql                       a mysql client at the primary, as the application's user",
-    "    make shell                       a shell with kubectl and kubectl porpoise",
+    "    make sandbox-mysql               connect to the primary as the application user",
+    "    make sandbox-shell               open a shell with kubectl and kubectl porpoise",
     "",
-    "Try next, in make shell:",
-    "    kubectl get mysql -w             in a second terminal: watch what follows",
-    "    kubectl delete pod shop-0-0      hand-over, then the pod comes back",
-    "    make fault                       more faults by hand: freeze, cut off, stop the API server",
-    "    kubectl apply --dry-run=server -f examples/production.yaml    what a change would do",
+    "Try next, in that shell:",
+    "    kubectl get mysql -w             watch the cluster from a second terminal",
+    "    kubectl delete pod shop-0-0      restart a pod; a primary switches over first",
+    "    make sandbox-fault               list more faults: freezes, partitions, API server outages",
+    "    kubectl apply --dry-run=server -f examples/production.yaml    preview a change",
     "",
-    "    make failover N=20               20 times SIGKILL, with percentiles",
-    "    make sandbox-down                take everything away",
+    "    make bench-failover-quick N=20   kill the primary 20 times and report downtime percentiles",
+    "    make sandbox-down                remove the sandbox and everything in it",
     "",
   ];
 }

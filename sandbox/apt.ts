@@ -38,7 +38,7 @@ export function requirePrivileges(): void {
   const capable = process.getuid?.() === 0 && trySync("unshare", ["--net", "--mount", "true"]) !== undefined;
   if (!capable) {
     throw new Refusal(
-      "The sandbox makes network namespaces, mounts and cgroups: run it as root with CAP_SYS_ADMIN and CAP_NET_ADMIN.",
+      "The sandbox creates network namespaces, mounts and cgroups: run it as root with CAP_SYS_ADMIN and CAP_NET_ADMIN.",
     );
   }
 }
@@ -49,7 +49,7 @@ export async function requirePackages(more: readonly Requirement[] = []): Promis
   if (missing.length === 0) return;
   const list = missing.join(" ");
   if (process.getuid?.() !== 0 || !existsSync("/usr/bin/apt-get")) {
-    throw new Refusal(`Missing on this machine: ${list}; install them (Debian: apt-get install ${list}).`);
+    throw new Refusal(`Required packages are missing. On Debian, install them with: apt-get install ${list}`);
   }
   await step(`installed ${list}`, async () => {
     const env = { DEBIAN_FRONTEND: "noninteractive" };

@@ -110,13 +110,13 @@ const TOOLS: readonly Part[] = [
   { name: "helm", title: "Helm", source: "helm.sh/helm/v3/cmd/helm" },
   {
     name: "schemas-newest",
-    title: "the newest Kubernetes' check of schemas",
+    title: "the CRD validator of the newest Kubernetes version",
     source: ".",
     folder: "schemas",
   },
   {
     name: "schemas-oldest",
-    title: "the oldest Kubernetes' check of schemas",
+    title: "the CRD validator of the oldest Kubernetes version",
     source: ".",
     folder: "schemas",
     goModFile: "oldest.mod",
@@ -135,7 +135,7 @@ const TOOLS: readonly Part[] = [
   },
   {
     name: "csi",
-    title: "volumes that grow and take snapshots",
+    title: "the CSI driver",
     source: ".",
     kept: { module: "github.com/kubernetes-csi/external-snapshotter/client/v8", folder: "config/crd" },
   },
@@ -187,7 +187,8 @@ async function provideKubernetes(): Promise<void> {
  */
 export async function buildTool(name: string): Promise<string> {
   const part = TOOLS.find((one) => one.name === name);
-  if (!part) throw new Error(`no tool ${name}; there are ${TOOLS.map((one) => one.name).join(", ")}`);
+  if (!part)
+    throw new Error(`unknown tool ${name}; the tools are ${TOOLS.map((one) => one.name).join(", ")}`);
   await buildPart(part);
   return join(binDir(part), name);
 }
@@ -217,7 +218,7 @@ async function buildPart(part: Part): Promise<void> {
     if (existsSync(binDir(part))) return;
     const work = join(cacheDir(), "go-build");
     try {
-      await step(`built ${part.title} from Go modules, once for this machine`, () => compile(part, work));
+      await step(`built ${part.title} from Go modules and cached it`, () => compile(part, work));
     } finally {
       forget(work);
     }
@@ -270,7 +271,7 @@ const PROGRAMS: readonly string[] = [...(CLUSTER.names ?? []), ...Object.keys(RE
 
 /** Returns the cache path of a cluster component's binary. @throws if the name is unknown. */
 export function binaryOf(name: string): string {
-  if (!PROGRAMS.includes(name)) throw new Error(`the sandbox has no ${name}`);
+  if (!PROGRAMS.includes(name)) throw new Error(`the sandbox has no binary named ${name}`);
   const other = otherPart();
   if (other !== undefined && OTHER_PROGRAMS.some((one) => one === name)) return join(binDir(other), name);
   if (name !== "etcd" && origin() === "conda") return join(prebuiltDir(), "bin", name);

@@ -35,12 +35,12 @@ export async function removeCertManager(): Promise<void> {
   const pid = daemonPid(NAME);
   if (pid === undefined) return;
   process.kill(pid, "SIGTERM");
-  await until("cert-manager's end", 30_000, () => daemonPid(NAME) === undefined);
+  await until("cert-manager to exit", 30_000, () => daemonPid(NAME) === undefined);
 }
 
 function definitionsBeside(program: string): string[] {
   const folder = join(dirname(program), "deploy/crds");
-  if (!existsSync(folder)) throw new Error(`${folder} is gone: delete ${dirname(program)} to have it built`);
+  if (!existsSync(folder)) throw new Error(`${folder} is missing; delete ${dirname(program)} to rebuild it`);
   const files = readdirSync(folder).filter((file) => file.endsWith(".yaml"));
   return files.flatMap((file) => ["-f", join(folder, file)]);
 }

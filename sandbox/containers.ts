@@ -24,7 +24,7 @@ export async function findPod(pod: string): Promise<PodOnNode> {
     const found = await findOn(node, pod);
     if (found) return found;
   }
-  throw new Error(`pod ${pod} runs on no node`);
+  throw new Error(`pod ${pod} is not running on any node`);
 }
 
 async function findOn(node: Node, pod: string): Promise<PodOnNode | undefined> {

@@ -18,8 +18,8 @@ export async function startApiServer(): Promise<number> {
   start("etcd", [bin("etcd"), "--data-dir", paths().etcd, "--unsafe-no-fsync", "--log-level=warn"]);
   const server = start("kube-apiserver", apiServerCommand());
   const ready = inNetns(CONTROL_PLANE.netns, [bin("kubectl"), ...readyz]);
-  await until("API server ready", 90_000, async () => {
-    if (server.exitCode !== null) throw new Error(`kube-apiserver ended with ${server.exitCode}`);
+  await until("the API server to become ready", 90_000, async () => {
+    if (server.exitCode !== null) throw new Error(`kube-apiserver exited with code ${server.exitCode}`);
     await run(ready[0] ?? "", ready.slice(1), { timeoutMs: 5_000 });
     return true;
   });

@@ -55,7 +55,7 @@ export async function startDisks(): Promise<void> {
       `--nodes=${JSON.stringify(Object.fromEntries(kubelets))}`,
     ],
   });
-  await until("volumes on every node", 60_000, everyNodeKnowsIt);
+  await until("the CSI driver to register on every node", 60_000, everyNodeKnowsIt);
 }
 
 async function addKinds(beside: string): Promise<void> {

@@ -16,7 +16,7 @@ export async function removeSandbox(
   checkout: string = CHECKOUT,
   options = { keepLogs: false },
 ): Promise<void> {
-  await step("  processes ended", endProcesses);
+  await step("  processes stopped", endProcesses);
   await step("  mounts removed", () => {
     thawDisks(checkout);
     for (const mount of ourMounts(checkout)) trySync("umount", ["-l", mount]);
@@ -29,14 +29,14 @@ export async function removeSandbox(
 
 async function endProcesses(): Promise<void> {
   kill((pid) => processOf(pid)?.comm === "kubelet");
-  await until("all processes ended", 60_000, () => {
+  await until("all sandbox processes to exit", 60_000, () => {
     kill(() => true);
     return sandboxProcesses().length === 0;
   });
 }
 
 async function endCgroups(): Promise<void> {
-  await until("all cgroups removed", 30_000, () => {
+  await until("all sandbox cgroups to be removed", 30_000, () => {
     removeCgroups();
     return leftoverCgroups().length === 0;
   });

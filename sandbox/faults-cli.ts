@@ -31,7 +31,7 @@ const FAULTS: Record<string, Fault> = {
   "node-down NODE": ([node = ""]) => nodeDown(node),
   "node-up NODE": ([node = ""]) => nodeUp(node),
   "cut POD both|in|out [PEER]": ([pod = "", direction = "", peer]) => {
-    if (!isDirection(direction)) throw new Refusal(`a cut is both, in or out; got ${direction}`);
+    if (!isDirection(direction)) throw new Refusal(`the direction must be both, in or out; got ${direction}`);
     return cutPod(pod, { direction, peer });
   },
   "heal POD": ([pod = ""]) => healPod(pod),
@@ -48,7 +48,7 @@ export const FAULT_USAGE = Object.keys(FAULTS)
 /** Injects one fault. @throws UserFacingError for an unknown name or too few arguments. */
 export async function runFault([name, ...args]: readonly string[]): Promise<void> {
   const usage = Object.keys(FAULTS).find((text) => text.split(" ")[0] === name);
-  if (usage === undefined) throw new Refusal(`faults:\n${Object.keys(FAULTS).join("\n")}`);
+  if (usage === undefined) throw new Refusal(`Available faults:\n${Object.keys(FAULTS).join("\n")}`);
   const required = usage
     .split(" ")
     .slice(1)

@@ -147,7 +147,9 @@ const FILLER = ".porpoise-fill";
 export async function fillVolume(pod: string, path: string, leaveBytes = 0): Promise<number> {
   const dir = await insidePod(pod, path);
   if (statSync(dir).dev === statSync(paths().state).dev) {
-    throw new Refusal(`${path} of ${pod} lies on this machine's own disk: use the storage class limited.`);
+    throw new Refusal(
+      `Cannot fill ${path} in pod ${pod}, because it is on this machine's own disk: use the storage class limited.`,
+    );
   }
   const file = join(dir, FILLER);
   const { bavail, bsize } = statfsSync(dir);
@@ -170,7 +172,7 @@ function fillUp(file: string): void {
     if ((error as NodeJS.ErrnoException).code === "ENOSPC") return;
     throw error;
   }
-  throw new Error(`${file}: there is room again and again`);
+  throw new Error(`failed to fill the volume with ${file}: space keeps becoming free`);
 }
 
 /** Frees the space that `fillVolume` took. */
@@ -192,7 +194,7 @@ export async function insidePod(pod: string, path: string): Promise<string> {
 
 function signalApi(signal: NodeJS.Signals): void {
   const pid = daemonPid("kube-apiserver");
-  if (pid === undefined) throw new Error("the API server does not run");
+  if (pid === undefined) throw new Error("the sandbox's API server is not running");
   process.kill(pid, signal);
 }
 

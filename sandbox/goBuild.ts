@@ -67,7 +67,7 @@ export function progressText(share: number, elapsedMs: number): string {
 /** Returns the source size in bytes of every package in the program, and downloads missing modules. */
 async function sourceSizes(build: GoBuild): Promise<ReadonlyMap<string, number>> {
   let modules = 0;
-  const stop = heartbeat(build.name, () => `: downloading the sources, ${modules} modules so far`);
+  const stop = heartbeat(build.name, () => `: downloading the sources (modules so far: ${modules})`);
   const format = '{{.ImportPath}}|{{.Dir}}|{{join .GoFiles "|"}}';
   const sizes = new Map<string, number>();
   const onOutput = (line: string): void => {
@@ -114,7 +114,7 @@ function go(args: readonly string[], { dir, env, name }: GoBuild, lines: Lines):
     child.on("close", (code, signal) =>
       code === 0
         ? done()
-        : fail(new Error(`go ${args[0]} of ${name} ended with ${signal ?? code}:\n${last.join("\n")}`)),
+        : fail(new Error(`go ${args[0]} for ${name} exited with ${signal ?? code}:\n${last.join("\n")}`)),
     );
   });
 }

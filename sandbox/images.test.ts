@@ -58,12 +58,10 @@ test("saving the MySQL image writes a complete OCI archive and warns about an un
 
 test.each([
   ["no file", []],
-  ["an image that is none", ["x.tar", "nginx"]],
+  ["an unknown image", ["x.tar", "nginx"]],
 ])("save with %s prints its usage", (_what, args) => {
   const command = ["--import", "tsx", "sandbox/main.ts", "save", ...args];
   const { status, stderr } = spawnSync(process.execPath, command, { cwd: CHECKOUT, encoding: "utf8" });
   expect(status).toBe(1);
-  expect(stderr).toContain(
-    "save needs the name of the file to write, and after it nothing, porpoise or mysql.",
-  );
+  expect(stderr).toContain("Usage: save <image.tar> [porpoise|mysql [arm64]]");
 });

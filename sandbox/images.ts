@@ -29,25 +29,29 @@ interface Recipe {
 
 const hashOf = (...files: string[]): string => {
   const hash = createHash("sha256");
-  for (const file of files) hash.update(readFileSync(join(CHECKOUT, "images", file)));
+  for (const file of files) hash.update(readFileSync(join(CHECKOUT, file)));
   return hash.digest("hex").slice(0, 12);
 };
 
 const recipes = (): Recipe[] => [
-  { name: "pause", key: hashOf("pause.c", "pause.ts"), build: buildPause },
-  { name: "mysql", key: hashOf("engine.ts", "debian.ts"), build: buildEngine },
+  { name: "pause", key: hashOf("images/pause.c", "images/pause.ts"), build: buildPause },
+  { name: "mysql", key: hashOf("images/engine.ts", "images/debian.ts"), build: buildEngine },
   {
     name: "official",
-    key: hashOf("official.ts", "engine.ts", "debian.ts"),
+    key: hashOf("images/official.ts", "images/engine.ts", "images/debian.ts"),
     build: async (dir) => buildOfficial(dir, join(await make(recipeOf("mysql")), "layer.tar")),
   },
   { name: "base", key: baseKey(), build: buildBase },
-  { name: "node", key: hashOf("officialNode.ts", "debian.ts"), build: buildOfficialNode },
+  { name: "node", key: hashOf("images/officialNode.ts", "images/debian.ts"), build: buildOfficialNode },
 ];
 
 /** These images are for other clusters. The sandbox's nodes do not run them. */
 const foreignRecipes = (): Recipe[] => [
-  { name: "mysql-arm64", key: hashOf("engine.ts", "debian.ts"), build: (dir) => buildEngine(dir, "arm64") },
+  {
+    name: "mysql-arm64",
+    key: hashOf("images/engine.ts", "images/debian.ts"),
+    build: (dir) => buildEngine(dir, "arm64"),
+  },
   { name: "base-arm64", key: baseKey(), build: (dir) => buildBase(dir, "arm64") },
 ];
 
@@ -143,7 +147,7 @@ export async function savePorpoise(file: string, architecture: Architecture = "a
   const dir = join(paths().state, "image-full");
   const base = await built(recipeNamed("base", architecture));
   const { layout, missing } = await buildPorpoise(dir, { base, architecture });
-  for (const source of missing) say(`  not in the image, since it does not exist yet: ${source}`);
+  for (const source of missing) say(`  left ${source} out of the image because the file does not exist`);
   await writeTar(layout, file);
   rmSync(dir, { recursive: true, force: true });
 }
@@ -184,7 +188,7 @@ export async function saveEngine(file: string, architecture: Architecture = "amd
 
 function recipeOf(name: string): Recipe {
   const recipe = [...recipes(), ...foreignRecipes()].find((one) => one.name === name);
-  if (!recipe) throw new Error(`no recipe for an image ${name}`);
+  if (!recipe) throw new Error(`there is no recipe for the image ${name}`);
   return recipe;
 }
 
@@ -213,7 +217,7 @@ export async function rootOf(name: "mysql" | "mysql-arm64" | "official"): Promis
  * Imports an OCI archive into every node's containerd. @throws UserFacingError if the file does not exist.
  */
 export async function loadTar(file: string): Promise<void> {
-  if (!existsSync(file)) throw new Refusal(`There is no image file ${file}.`);
+  if (!existsSync(file)) throw new Refusal(`The image archive ${file} does not exist.`);
   await step(`loaded into ${NODES.length} nodes`, () =>
     Promise.all(
       NODES.map((node) =>
