@@ -1,6 +1,6 @@
 /**
- * A MySQL of somebody else's is moved in under writers, as docs/migration.md tells it: by the real Job, link
- * and agent. `FROM=8.4,9.7-plain` takes other series; `-plain` is without GTIDs.
+ * Migrates an external MySQL server under write load as described in docs/migration.md, with the real Job,
+ * link and agent. `FROM=8.4,9.7-plain` selects other series, where `-plain` means without GTIDs.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -28,18 +28,18 @@ import { OutsideMysql } from "../outsideServer";
 
 const PORTS = { outside: 29_571, link: 29_572 };
 const LIMIT_MS = 120_000;
-/** Between two rows: what the source committed one by one is applied so, and on full cores that is slow. */
+/** The pause between rows. Serial commits are applied serially, which is slow on a busy machine. */
 const PAUSE_MS = 300;
 
 const DATABASES = ["app", "shop"];
 
-/** The copy compares the types within, too. */
+/** The initial copy also compares the types inside JSON documents. */
 const TYPED_JSON = [
   "CREATE TABLE documents (j JSON)",
   "INSERT INTO documents VALUES (JSON_OBJECT('größe', 1.50, 'at', DATE'2020-01-01', 'bytes', x'deadbeef', 'ü', '🐬'))",
 ];
 
-/** What no text of a dump tells. */
+/** Queries for details that the text of a dump does not show. */
 const EXACT = [
   "SELECT id, c4 * 1e0 f FROM app.types ORDER BY id",
   "SELECT n, f * 1e0 f FROM app.keyless ORDER BY 1, 2",
@@ -66,7 +66,7 @@ const WITH_GTIDS = [
   ...["OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"].map((mode) => `SET GLOBAL gtid_mode=${mode}`),
 ];
 
-/** What GTIDs forbid, on MySQL 5.7 at least; and a file of the log without a transaction. */
+/** Statements that GTID mode forbids, at least on MySQL 5.7, followed by an empty binary log file. */
 const ONLY_WITHOUT = [
   ...["BEGIN", "CREATE TEMPORARY TABLE scratch (id INT)", "INSERT INTO later (id) VALUES (3)"],
   ...["DROP TEMPORARY TABLE scratch", "COMMIT", "FLUSH BINARY LOGS", "FLUSH BINARY LOGS"],
@@ -74,7 +74,7 @@ const ONLY_WITHOUT = [
 
 const ORIGINS = (process.env["FROM"] ?? "5.7,5.7-plain,8.0,8.0-plain,mariadb").split(",");
 
-describe.each(ORIGINS)("from %s", (origin) => {
+describe.each(ORIGINS)("migration from %s", (origin) => {
   const series = origin.replace("-plain", "");
   const isPlain = origin !== series;
   const directory = mkdtempSync(join(tmpdir(), "move-in-"));
@@ -105,10 +105,10 @@ describe.each(ORIGINS)("from %s", (origin) => {
     return readSiteAnswer(body);
   }
 
-  /** With all that is there now. */
+  /** Waits until the cluster has applied everything that the source has committed. */
   async function caughtUp(): Promise<void> {
     const hasAll = async (): Promise<boolean> => {
-      // Each time: without GTIDs a link that has just started cannot tell the numbers yet.
+      // Query on every attempt: without GTIDs, a newly started link cannot number the transactions yet.
       const { outside: there } = await order({ do: "ask", check: false });
       const { status, missing } = await order({ do: "await", gtids: there?.gtids ?? "", forMs: 2_000 });
       if (status.isCurrent !== true || missing > 0) throw new Error(JSON.stringify({ status, missing }));
@@ -117,7 +117,7 @@ describe.each(ORIGINS)("from %s", (origin) => {
     await waitUntil("it follows", hasAll, LIMIT_MS);
   }
 
-  /** An application that knows both addresses, and tries the other after each error. */
+  /** Simulates an application that knows both addresses and switches after each error. */
   async function write(label: string): Promise<void> {
     let connection: Connection | undefined;
     for (let [count, isHere] = [0, false]; isWriting; count++, await sleep(PAUSE_MS)) {
@@ -160,7 +160,7 @@ describe.each(ORIGINS)("from %s", (origin) => {
       ...SHOP,
       ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...TABLES],
       ...(isOld ? [] : TYPED_JSON),
-      // Without a key, a row that came twice would be there twice.
+      // Without a primary key, a row that is replicated twice shows up as a duplicate.
       "CREATE TABLE ids (id VARCHAR(60))",
       "CREATE USER clerk@localhost",
       "GRANT INSERT ON app.* TO clerk@localhost",
@@ -186,11 +186,11 @@ describe.each(ORIGINS)("from %s", (origin) => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test("a server that is not trusted is not read", async () => {
+  test("rejects a source with an untrusted certificate", async () => {
     expect(await copy({ ca: undefined })).toMatch(/^localhost:\d+ cannot be read: .*certificate/);
   });
 
-  test("what stands in the way is told at once, with statements that mend it", async () => {
+  test("reports all blockers together, with statements that fix them", async () => {
     const error = (await copy()) ?? "";
     expect(error).toMatch(/The account lacks rights.+Only InnoDB/);
     expect(error.includes("binlog_format is MIXED")).toBe(series === "mariadb");
@@ -201,8 +201,8 @@ describe.each(ORIGINS)("from %s", (origin) => {
     if (isOld) writeFileSync(join(source.outside.account, "password-api"), "Api-old-1");
   });
 
-  test("it is copied under writers, and followed through changes of all kinds and the end of a mysqld here", async () => {
-    // With it the whole server is locked; without, as on a managed one, its tables.
+  test("copies under write load and keeps replicating through DDL, DML and a crash of the target's mysqld", async () => {
+    // With RELOAD the copy takes a global read lock. Without it, as on a managed service, it locks tables.
     if (series === "5.7") await outside.run(["GRANT RELOAD ON *.* TO mover"]);
     writing = Promise.all(["a", "b"].map(write));
     await waitUntil("the first writes", () => acks.length > 10);
@@ -240,12 +240,12 @@ describe.each(ORIGINS)("from %s", (origin) => {
       ...["CREATE VIEW stays.v AS SELECT 1", "CREATE EVENT stays.e ON SCHEDULE EVERY 1 DAY DO DO 0"],
       ...["USE stays", "CREATE TRIGGER g BEFORE INSERT ON u FOR EACH ROW DO 0", "DROP TRIGGER g"],
       ...["DROP PROCEDURE p", "CREATE DATABASE also", "USE shop"],
-      // With GTIDs MySQL 5.7 refuses it.
+      // MySQL 5.7 rejects this statement in GTID mode.
       ...(origin === "5.7" ? [] : ["CREATE TABLE selected AS SELECT id, name FROM later"]),
       ...(isPlain ? ONLY_WITHOUT : []),
     ]);
     await caughtUp();
-    // The link keeps nothing: it goes on in the midst of a file.
+    // The link is stateless, so it has to resume in the middle of a file.
     link.child.kill("SIGKILL");
     await link.ended.catch(() => undefined);
     link = startLinkOf(cluster, PORTS.link, source);
@@ -258,7 +258,7 @@ describe.each(ORIGINS)("from %s", (origin) => {
     expect(acks.filter(({ isHere }) => isHere)).toEqual([]);
   }, 600_000);
 
-  test("the databases and the account that were named came along, without rights that pass the fence", async () => {
+  test("migrates only the selected databases and account, without privileges that bypass fencing", async () => {
     const primary = await leader();
     expect(await primary.sql("SHOW DATABASES WHERE `Database` IN ('stays', 'also')")).toEqual([]);
     const login = { host: primary.host, port: MEMBER.mysql, user: "api", password: "Api-old-1" };
@@ -281,7 +281,7 @@ describe.each(ORIGINS)("from %s", (origin) => {
     }
   }
 
-  test("all rows are compared while clients write; a FLOAT that differs in its last bit is found", async () => {
+  test("verifies all rows under write load and detects a one-bit FLOAT difference", async () => {
     const unlogged = (value: number) => [
       "SET sql_log_bin=0",
       `UPDATE app.floats SET f = ${value} WHERE id = 1500`,
@@ -301,16 +301,16 @@ describe.each(ORIGINS)("from %s", (origin) => {
     await outside.run(unlogged(16_777_215));
   }, 600_000);
 
-  test("it takes the writes when the other is closed, and not before: every row is there once, to the bit", async () => {
+  test("cuts over only once the source is read-only, with every row present exactly once", async () => {
     const { outside: checked } = await order({ do: "ask", check: true });
     expect(checked).toMatchObject({ obstacles: [], isWritable: true });
     const { status, outside: open } = await order({ do: "cutOver", forMs: 60_000 });
     expect([status.phase, open?.open]).toEqual(["follows", expect.stringContaining(close)]);
     const before = acks.length;
-    await waitUntil("more writes there", () => acks.length > before + 30);
+    await waitUntil("more writes on the source", () => acks.length > before + 30);
     expect(acks.filter(({ isHere }) => isHere)).toEqual([]);
     await outside.run([close]);
-    await waitUntil("writes here", () => acks.filter(({ isHere }) => isHere).length > 10);
+    await waitUntil("writes on the cluster", () => acks.filter(({ isHere }) => isHere).length > 10);
     isWriting = false;
     await writing;
     const gapMs =
@@ -326,28 +326,31 @@ describe.each(ORIGINS)("from %s", (origin) => {
     expect(await everything(app)).toEqual(await everything(await outside.connect()));
   }, 600_000);
 
-  test.runIf(!isOld)("the old server follows the cluster, by the statements of the page", async () => {
-    const primary = await leader();
-    for (const statement of [
-      "CREATE USER back IDENTIFIED BY 'Back-1'",
-      "GRANT REPLICATION SLAVE ON *.* TO back",
-    ])
-      await primary.sql(statement);
-    const [{ gtids } = {}] = await primary.sql("SELECT gtids FROM porpoise.site WHERE how = 'taken'");
-    const page = readFileSync(join(__dirname, "../../../docs/migration.md"), "utf8");
-    const [, text = ""] = /## Rolling back a migration\n[^]*?```sql\n([^]*?)```/.exec(page) ?? [];
-    const ours = text.replace("<set>", String(gtids)).replace("<password>", "Back-1");
-    const where = `'${primary.host}', SOURCE_PORT=${MEMBER.mysql}`;
-    if (isPlain) await outside.run(WITH_GTIDS);
-    await outside.run(ours.replace("'shop.example.com'", where).split(";\n").filter(Boolean));
-    await primary.sql("INSERT INTO app.ids VALUES ('after')");
-    const old = await outside.connect();
-    const hasIt = async (): Promise<boolean> => {
-      const [[status]] = await old.query<RowDataPacket[]>("SHOW REPLICA STATUS");
-      const [rows] = await old.query<RowDataPacket[]>("SELECT 1 FROM app.ids WHERE id = 'after'");
-      if (rows.length === 0) throw new Error(`${status?.["Last_IO_Error"]} ${status?.["Last_SQL_Error"]}`);
-      return true;
-    };
-    await waitUntil("the old server has it", hasIt).finally(() => old.destroy());
-  });
+  test.runIf(!isOld)(
+    "supports reverse replication to the old server with the documented statements",
+    async () => {
+      const primary = await leader();
+      for (const statement of [
+        "CREATE USER back IDENTIFIED BY 'Back-1'",
+        "GRANT REPLICATION SLAVE ON *.* TO back",
+      ])
+        await primary.sql(statement);
+      const [{ gtids } = {}] = await primary.sql("SELECT gtids FROM porpoise.site WHERE how = 'taken'");
+      const page = readFileSync(join(__dirname, "../../../docs/migration.md"), "utf8");
+      const [, text = ""] = /## Rolling back a migration\n[^]*?```sql\n([^]*?)```/.exec(page) ?? [];
+      const ours = text.replace("<set>", String(gtids)).replace("<password>", "Back-1");
+      const where = `'${primary.host}', SOURCE_PORT=${MEMBER.mysql}`;
+      if (isPlain) await outside.run(WITH_GTIDS);
+      await outside.run(ours.replace("'shop.example.com'", where).split(";\n").filter(Boolean));
+      await primary.sql("INSERT INTO app.ids VALUES ('after')");
+      const old = await outside.connect();
+      const hasIt = async (): Promise<boolean> => {
+        const [[status]] = await old.query<RowDataPacket[]>("SHOW REPLICA STATUS");
+        const [rows] = await old.query<RowDataPacket[]>("SELECT 1 FROM app.ids WHERE id = 'after'");
+        if (rows.length === 0) throw new Error(`${status?.["Last_IO_Error"]} ${status?.["Last_SQL_Error"]}`);
+        return true;
+      };
+      await waitUntil("the old server has it", hasIt).finally(() => old.destroy());
+    },
+  );
 });

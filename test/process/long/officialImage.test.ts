@@ -1,6 +1,6 @@
 /**
- * Clusters on the official MySQL image as it is: supervisors, agents, mysqlds and the programs of Jobs run in
- * the file system of its stand-in (images/official.ts), read-only, as the user of our pods.
+ * Runs supervisors, agents, mysqld and Jobs in a stand-in for the unmodified official MySQL image
+ * (images/official.ts), with a read-only file system and the pods' user.
  */
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -36,7 +36,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Whoever makes a Job's pod gives it its folders, and no program: `mysqld` is what the image has. */
+/** Runs a Job with only its directories mounted, so that it uses the image's `mysqld`. */
 function run(command: string, config: object): Promise<Ended> {
   mkdirSync(join(cluster.directory, "tmp"), { recursive: true });
   giveToPods(cluster.directory);
@@ -44,7 +44,7 @@ function run(command: string, config: object): Promise<Ended> {
   return startJob(cluster.directory, command, { ...config, mysqld: undefined }, { leading }).ended;
 }
 
-test("a killed primary is followed by another, and an empty member copies its data", async () => {
+test("fails over and clones an empty member on the official image", async () => {
   const primary = await cluster.settled();
   const { term } = await primary.status();
   const killed = async (): Promise<void> => void process.kill(await primary.mysqldPid(), "SIGKILL");
@@ -54,7 +54,7 @@ test("a killed primary is followed by another, and an empty member copies its da
   expect(await verdict(cluster, next, writers)).toEqual(CLEAN);
 
   await primary.wipe();
-  await cluster.putIntent({}, [primary]); // As the controller tells every agent it sees.
+  await cluster.putIntent({}, [primary]); // The controller sends the intent to every agent that it sees.
   await cluster.configured(
     cluster.instances.map(({ name }) => name),
     300_000,
@@ -62,7 +62,7 @@ test("a killed primary is followed by another, and an empty member copies its da
   expect(await verdict(cluster, await cluster.settled({ limitMs: 300_000 }), writers)).toEqual(CLEAN);
 }, 900_000);
 
-test("a backup, its archive, and a new cluster from a moment after it", async () => {
+test("backs up, archives and restores to a point in time on the official image", async () => {
   const primary = await cluster.settled({ limitMs: 300_000 });
   const config = backupConfig(cluster, primary, { store: store(), uid: "11111111" });
   expect(await run("backup", config)).toMatchObject({ code: 0, result: { path: expect.any(String) } });

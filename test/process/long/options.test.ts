@@ -1,4 +1,4 @@
-/** What admission says of a value in my.cnf is what a real mysqld says of it. */
+/** Admission must accept the same my.cnf values as a real mysqld. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,7 +18,7 @@ beforeAll(() => {
 }, 120_000);
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** What mysqld would not start with, or would quietly take for something else. */
+/** Matches mysqld's output for a value that it rejects or silently adjusts. */
 const COMPLAINT =
   /adjusted to|was not recognized|Error while setting|Unknown suffix|Invalid decimal|unknown variable/;
 
@@ -87,11 +87,11 @@ test.each<[string, string]>([
   ["thread_handling", "one-thread-per-connection"],
   ["thread_handling", "pool"],
   ["max_conections", "5"],
-])("%s = %s", (name, value) => {
+])("admission and mysqld agree on %s = %s", (name, value) => {
   expect([name, value, takenByAdmission(name, value)]).toEqual([name, value, takenByServer(name, value)]);
 });
 
-test("every default of the server is a value that admission takes", () => {
+test("admission accepts every MySQL default value", () => {
   const { stdout } = run("--verbose", "--help");
   const table = stdout.split(/^-{20,} -+$/m)[1] ?? "";
   const defaults = [...table.matchAll(/^([a-z][a-z0-9-]*) +(\S.*)$/gm)].map(
@@ -109,7 +109,7 @@ test("every default of the server is a value that admission takes", () => {
   const refused = judged.filter(
     ({ option, value }) => !OVERRULED.includes(option) && !takenByAdmission(option, value),
   );
-  // Its default is beyond the memory of the sample, which admission rightly refuses.
+  // The default buffer pool exceeds the sample cluster's memory, so admission is right to reject it.
   expect(refused.filter(({ option }) => option !== "innodb_buffer_pool_size")).toEqual([]);
   expect(judged.length).toBeGreaterThan(optionNames(TESTED_SERIES).length / 2);
 });

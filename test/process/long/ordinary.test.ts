@@ -1,6 +1,6 @@
 /**
- * Options that an ordinary my.cnf or a security policy has: no cluster stops by them, created with them or
- * given them later.
+ * Options from a typical my.cnf or security policy must not break a cluster, whether set at creation or
+ * later.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../../../agent/mysqld/connect";
@@ -9,7 +9,7 @@ import { PATIENT } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 import { prepareTable } from "../writers";
 
-/** Each of them alone stopped the agents' sessions, or could. */
+/** Each of these options has broken the agent's sessions, or could. */
 const SESSIONS = {
   autocommit: "OFF",
   completion_type: "RELEASE",
@@ -44,7 +44,7 @@ async function failOver(): Promise<Instance> {
   return cluster.settled({ above: term });
 }
 
-/** As the agents do: a session that begins with these options answers little. */
+/** Connects as the agent does, because few queries work in a session that inherits these options. */
 async function ask(instance: Instance, sql: string): Promise<unknown> {
   const { username: user, password } = ACCOUNTS.system;
   const connection = await connect({ socketPath: `${instance.directory}/run/mysqld.sock`, user, password });
@@ -52,7 +52,7 @@ async function ask(instance: Instance, sql: string): Promise<unknown> {
   return rows;
 }
 
-test("a cluster that is made with them has its primary in the first term, and the next ones after it", async () => {
+test("a cluster with restrictive session and password options elects each primary at the first attempt", async () => {
   const primary = await cluster.settled();
   expect((await primary.status()).term).toBe(1);
   await cluster.putIntent({ initialised: true });
@@ -62,7 +62,7 @@ test("a cluster that is made with them has its primary in the first term, and th
   expect((await last.status()).term).toBe(3);
 });
 
-test("they hold for people: the zone by its name, the policies, and no transaction that commits by itself", async () => {
+test("the named time zone, password policies and autocommit=OFF apply to users", async () => {
   const primary = await cluster.settled();
   const read =
     "SELECT @@global.time_zone zone, @@global.autocommit auto, @@global.default_password_lifetime days, @@global.max_user_connections each_one";
@@ -74,7 +74,7 @@ test("they hold for people: the zone by its name, the policies, and no transacti
   expect(await ask(primary, accounts)).toEqual([]);
 });
 
-test("a zone that MySQL does not know, and an option that mysqld does not start with, take no member away", async () => {
+test("a member stays available and reports an option that mysqld cannot start with", async () => {
   const primary = await cluster.settled();
   const replica = cluster.instances.find((each) => each !== primary);
   if (replica === undefined) throw new Error("no replica");
@@ -84,6 +84,6 @@ test("a zone that MySQL does not know, and an option that mysqld does not start 
   await cluster.settled();
   const refused = async (): Promise<Readonly<Record<string, string>>> =>
     (await replica.status()).options?.refused ?? {};
-  await waitUntil("it is told", async () => "innodb_page_size" in (await refused()));
+  await waitUntil("the rejected option to be reported", async () => "innodb_page_size" in (await refused()));
   expect((await refused())["innodb_page_size"]).toMatch(/mysqld ended while starting: .*page size/i);
 });

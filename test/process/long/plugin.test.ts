@@ -1,4 +1,4 @@
-/** What `kubectl porpoise` makes is taken by a real API server and by admission, which says what it will do. */
+/** A real API server and the admission webhooks must accept the resources that `kubectl porpoise` creates. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
   kubeOf,
@@ -31,7 +31,7 @@ afterAll(async () => {
   await api?.stop();
 });
 
-/** A whole cluster, as its controller would tell of it. */
+/** Creates a cluster with the status that the controller reports when it is healthy. */
 async function prepare(): Promise<void> {
   const kube = kubeOf(api.kubeconfig);
   const store = async (object: KubeObject & { readonly status?: object }): Promise<void> => {
@@ -61,17 +61,17 @@ async function prepare(): Promise<void> {
   await store(WEB_USER);
 }
 
-/** They undo what nobody has done here. */
+/** These commands need a stopped cluster or a fenced member, which the fixture does not have. */
 const undoes = ([verb = ""]: readonly string[]): boolean => ["start", "unfence"].includes(verb);
 const taken = ACT_LINES.filter((line) => !undoes(line)).map((line) => [line.join(" "), line] as const);
 
-test.each(taken)("%s", async (_, line) => {
+test.each(taken)("admission accepts kubectl porpoise %s", async (_, line) => {
   const { out, err, code } = await type(...line, "-n", "retail", "--dry-run");
   expect([err.includes("error:") && err, code]).toEqual([false, 0]);
   expect(out).toContain("metadata:\n");
 });
 
-test("a refusal is printed as it is", async () => {
+test("the plugin prints an admission error unchanged", async () => {
   const { err, code } = await type("start", "shop", "-n", "retail");
   expect(err).toContain("spec.type: shop is not stopped; got start. Use restart to restart it.");
   expect(code).toBe(1);

@@ -1,6 +1,6 @@
 /**
- * Accounts as a former release has made them, under policies for people's passwords: they have expired, and
- * no agent is let in any more.
+ * System accounts created by an earlier release are subject to password policies, so they can expire and lock
+ * the agent out.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { BOOT_MS, CLUSTER, Lab, SECRETS, type Member } from "../mysqld";
@@ -9,7 +9,7 @@ import { sleep, waitUntil } from "../../../testkit/waits";
 let lab: Lab;
 let member: Member;
 
-/** As CREATE USER made them without any terms, two days ago. */
+/** Resets the accounts to the CREATE USER defaults, with passwords that are two days old. */
 const AS_BEFORE = [
   "ALTER USER porpoise@localhost, porpoise_repl@'%' WITH MAX_USER_CONNECTIONS 0 PASSWORD EXPIRE DEFAULT PASSWORD HISTORY DEFAULT PASSWORD REUSE INTERVAL DEFAULT PASSWORD REQUIRE CURRENT DEFAULT",
   "UPDATE mysql.user SET password_last_changed = NOW() - INTERVAL 2 DAY",
@@ -34,12 +34,12 @@ async function lead(term: number): Promise<void> {
   await member.run(term, { verb: "open" });
 }
 
-/** A leader that has just opened may yet be at its accounts. */
+/** Expires the system accounts once the new primary has finished updating them. */
 async function expire(): Promise<void> {
   await waitUntil("its accounts", () =>
     member.logged.some((line) => /^account made .*porpoise"}/.test(line)),
   );
-  await waitUntil("they have expired", async () => {
+  await waitUntil("the passwords to expire", async () => {
     const connection = await member.connect(SECRETS.system, true);
     for (const statement of ["SET sql_log_bin=0", ...AS_BEFORE]) await connection.query(statement);
     connection.destroy();
@@ -56,19 +56,19 @@ const EXEMPT = [
   { name: "porpoise_repl", days: 0, limited: 1 },
 ];
 
-test("the leader exempts them while they work, for all members", async () => {
+test("the primary exempts system accounts from password policies before they expire", async () => {
   await member.sql("SET GLOBAL super_read_only=OFF");
   await member.sql(
     "ALTER USER porpoise@localhost, porpoise_repl@'%' WITH MAX_USER_CONNECTIONS 0 PASSWORD EXPIRE DEFAULT",
   );
   await lead(1);
   await waitUntil(
-    "the terms",
+    "the exemption",
     async () => JSON.stringify(await member.sql(terms)) === JSON.stringify(EXEMPT),
   );
 });
 
-test("those that have expired are mended at the next start of mysqld", async () => {
+test("expired system accounts are repaired when mysqld next starts", async () => {
   await expire();
   const from = member.events.length;
   process.kill(Number(member.mysql.snapshot().pid), "SIGKILL");
@@ -80,7 +80,7 @@ test("those that have expired are mended at the next start of mysqld", async () 
   await lead(2);
 });
 
-test("a new agent that a running mysqld does not let in starts it anew", async () => {
+test("a new agent restarts a running mysqld that rejects its expired password", async () => {
   await expire();
   await member.attach();
   expect(await member.run(3, { verb: "fence" })).toMatchObject({ killed: true });
@@ -88,7 +88,7 @@ test("a new agent that a running mysqld does not let in starts it anew", async (
   expect(await member.sql(terms)).toEqual(EXEMPT);
 });
 
-test("passwords of Secrets are taken under any policy, also one that was used before", async () => {
+test("passwords from Secrets bypass password strength and history policies", async () => {
   await lead(4);
   await member.sql("SET GLOBAL password_history=5");
   await member.sql("INSTALL COMPONENT 'file://component_validate_password'");

@@ -1,7 +1,7 @@
 /**
- * Ten faults that users of proxies have met elsewhere, each as a test by name. The pod is of type router:
- * HAProxy has ports 3306, 3307 and 3309 of it, MySQL Router 3308. ProxySQL's side of them is in
- * proxy/proxysql and capabilities/proxy.
+ * Tests ten problems that users have met with other MySQL proxies. The pod has type `router`: HAProxy serves
+ * ports 3306, 3307 and 3309, and MySQL Router serves 3308. The ProxySQL equivalents are in proxy/proxysql and
+ * capabilities/proxy.
  */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -51,14 +51,14 @@ afterAll(async () => {
   if (process.env["KEEP"] === undefined) await rm(started.directory, { recursive: true });
 });
 
-/** As the application, unless `other` says something else. */
+/** Logs in as the application, unless `other` overrides that. */
 function login(port: number, other: ConnectionOptions = {}): Promise<Connection> {
   const { username: user, password, database } = ACCOUNTS.app;
   const ssl = { rejectUnauthorized: false };
   return createConnection({ host: pod.host, port, user, password, database, ssl, ...other });
 }
 
-/** The first value that each statement answers in one connection, or the number of its error. */
+/** Runs the statements on one connection and returns each one's first value or error number. */
 async function told(port: number, ...statements: readonly string[]): Promise<readonly unknown[]> {
   const connection = await login(port, { multipleStatements: true });
   const answers: unknown[] = [];
@@ -82,14 +82,14 @@ async function killed(program: ChildProcess | undefined): Promise<void> {
   await once(program, "exit");
 }
 
-/** Of the same cluster, but no member is where it looks. */
+/** Starts a proxy for the same cluster that can reach no member. */
 const lonely = (last: number): Promise<ProxyPod> =>
   startProxy(started, cluster, {
     ...{ host: `127.0.${NET}.${last}`, hosts: [`127.0.${NET}.99`] },
     proxy: { type: "router" },
   });
 
-test("a proxy is ready without a primary: its clients wait, are then turned away, and it stays ready", async () => {
+test("a proxy without a primary stays ready while it queues and then rejects clients", async () => {
   const alone = await lonely(101);
   await ready(alone);
   const waiting = enter(alone.host, "write");
@@ -102,7 +102,7 @@ test("a proxy is ready without a primary: its clients wait, are then turned away
   expect(await alone.isReady()).toBe(true);
 });
 
-test("a Router registers nowhere: it starts again and again under one name, with or without a cluster", async () => {
+test("MySQL Router needs no metadata registration and restarts with or without a cluster", async () => {
   for (const one of [await lonely(102), pod])
     for (let start = 0; start < 3; start += 1) {
       await ready(one);
@@ -113,7 +113,7 @@ test("a Router registers nowhere: it starts again and again under one name, with
   expect(await primary.sql("SHOW DATABASES LIKE '%metadata%'")).toEqual([]);
 });
 
-test("a change of only the timeouts counts, and a wrong line is refused by its number", async () => {
+test("applies a timeout-only proxy configuration and reports an invalid line by number", async () => {
   const own = await startProxy(started, cluster, {
     ...{ host: `127.0.${NET}.103`, proxy: { config: "timeout client 1s" } },
   });
@@ -130,7 +130,7 @@ test("a change of only the timeouts counts, and a wrong line is refused by its n
   );
 });
 
-test("a proxy that cannot look at the members does not take them for read-only: writes go on", async () => {
+test("a proxy keeps routing writes while its sidecar cannot poll the members", async () => {
   pod.guide.kill("SIGSTOP");
   for (const port of [write, split]) expect(await told(port, WRITE)).toEqual(["done"]);
   await killed(pod.guide);
@@ -140,7 +140,7 @@ test("a proxy that cannot look at the members does not take them for read-only: 
   await splitWrites();
 });
 
-test("a changed password does not make its account vanish: both get in while MySQL takes both", async () => {
+test("a proxy accepts both passwords during a rotation", async () => {
   const logIn = async (port: number, password: string): Promise<void> =>
     (await login(port, { user: "changed", password, database: "" })).destroy();
   await primary.sql("CREATE USER changed@'%' IDENTIFIED BY 'one'");
@@ -153,7 +153,7 @@ test("a changed password does not make its account vanish: both get in while MyS
   }
 });
 
-test("a new account needs no rules of its own: the port says where its reads and writes go", async () => {
+test("a proxy routes a new account by port, without per-account rules", async () => {
   await primary.sql("CREATE USER fresh@'%' IDENTIFIED BY 'one'");
   const hasIt = async (one: Instance): Promise<boolean> =>
     (await one.sql("SELECT 1 FROM mysql.user WHERE user = 'fresh'")).length === 1;
@@ -167,7 +167,7 @@ test("a new account needs no rules of its own: the port says where its reads and
   expect([await isOnPrimary(read), await isOnPrimary(split)]).toEqual([false, false]);
 });
 
-test("reads are split off only at the port that asks for it, and temporary tables are found at both", async () => {
+test("only the split port splits reads, and session state works on both writable ports", async () => {
   const connection = await login(write);
   expect(await memberBehind(cluster, connection)).toBe(primary.name);
   connection.destroy();
@@ -194,7 +194,7 @@ test("with autocommit off, a transaction that begins with a read stays on the pr
   connection.destroy();
 });
 
-test("a driver that begins its transactions with two statements in one is refused only where it asks to share", async () => {
+test("only the split port rejects a multi-statement transaction start", async () => {
   const both = "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; START TRANSACTION";
   expect([await told(write, both), await told(read, both), await told(split, both)]).toEqual([
     ...[["done"], ["done"], [4501]],
@@ -202,11 +202,11 @@ test("a driver that begins its transactions with two statements in one is refuse
 });
 
 test(
-  "a member that closes in order gets no more clients: its agent says so first, and waits for the answer",
+  "a member notifies the proxies and waits for them before a planned shutdown or switchover",
   async () => {
     const replica = cluster.instances.find((one) => one !== primary) ?? primary;
     await replica.terminate();
-    // No check of HAProxy's own leads to this state.
+    // HAProxy's own health checks never set the drain state.
     const servers = serversIn(await order(pod.folder, ["show servers state"]));
     expect(servers.filter(({ group, name }) => group === "read" && name === replica.name)).toMatchObject([
       { state: "drain" },
@@ -221,7 +221,7 @@ test(
     let route = await ask();
     const transfer = primary.ask("POST", "/v1/transfer", { reason: "a test" });
     while (route.leads) route = await ask(route.tag);
-    // It has been told, and has not answered yet.
+    // The simulated proxy has been notified but has not confirmed yet.
     await client.query(WRITE);
     ask(route.tag).catch(() => undefined);
     expect((await transfer).status).toBe(200);

@@ -1,4 +1,7 @@
-/** spec.proxy.type proxysql on real members, where somebody has its program: `PROXYSQL=path`. */
+/**
+ * Tests `spec.proxy.type: proxysql` with real members. Runs only if `PROXYSQL` is the path of a ProxySQL
+ * binary.
+ */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -39,7 +42,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
   });
 
   test(
-    "it starts beside MySQL, and leads to the first primary by itself",
+    "starts alongside MySQL and routes to the first primary automatically",
     async () => {
       await proxysqlReady(pod);
       primary = await opened(cluster);
@@ -49,7 +52,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
     2 * SLOW_MS,
   );
 
-  test("port 3308 splits by statement, and a transaction stays on the primary", async () => {
+  test("splits statements on port 3308 and keeps a transaction on the primary", async () => {
     const connection = await connected(through(PROXY_PORTS.split));
     expect(await memberBehind(cluster, connection)).not.toBe(primary.name);
     for (const begin of ["START TRANSACTION", "BEGIN"]) {
@@ -61,12 +64,12 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
     connection.destroy();
   });
 
-  test("a new account has the rules of the ports at once", async () => {
+  test("applies the port routing rules to a new account", async () => {
     await primary.sql("CREATE USER fresh@'%' IDENTIFIED BY 'one'");
     await pod.tell([APP, { name: "fresh", passwords: ["one"] }]);
     const login = (port: number, password = "one"): Promise<Connection> =>
       createConnection({ ...through(port), user: "fresh", password });
-    await waitUntil("it gets in", async () => {
+    await waitUntil("the new account to reach a replica", async () => {
       const connection = await login(PROXY_PORTS.read).catch(() => undefined);
       const name = connection && (await memberBehind(cluster, connection).catch(() => undefined));
       connection?.destroy();
@@ -74,15 +77,15 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
     });
   });
 
-  test("either program begins anew, and who is known gets in at once", async () => {
+  test("rejects no known account after ProxySQL or its sidecar restarts", async () => {
     pod.guide.kill("SIGKILL");
     expect(await whoAnswers(cluster, through(PROXY_PORTS.write))).toBe(primary.name);
     pod.startGuide();
     await proxysqlReady(pod);
     pod.proxysql.kill("SIGKILL");
-    await waitUntil("it is gone", async () => !(await pod.isReady()));
+    await waitUntil("ProxySQL to exit", async () => !(await pod.isReady()));
     pod.startProxysql();
-    await waitUntil("it leads to the primary again", async () => {
+    await waitUntil("ProxySQL to route to the primary again", async () => {
       const name = await whoAnswers(cluster, through(PROXY_PORTS.write)).catch((error: unknown) => {
         expect(String(error)).not.toMatch(/denied/);
         return undefined;
@@ -92,7 +95,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
   });
 
   test(
-    "a switchover costs clients who are between two statements no error",
+    "causes no errors for clients that are between statements during a switchover",
     async () => {
       for (let round = 0; round < ROUNDS; round += 1) {
         primary = await cluster.settled({ limitMs: SLOW_MS });
@@ -112,7 +115,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
   );
 
   test(
-    "SIGKILL of the primary's mysqld: nobody is led to a member that does not lead",
+    "misroutes no write when the primary's mysqld is killed",
     async () => {
       for (let round = 0; round < ROUNDS; round += 1) {
         primary = await cluster.settled({ limitMs: SLOW_MS });
@@ -131,7 +134,7 @@ describe.runIf(PROXYSQL !== undefined)("ProxySQL", () => {
   );
 
   test(
-    "337 connections at every port: none is on a wrong member after a failover",
+    "leaves none of 337 connections per port on the wrong member after a failover",
     () => crowdFailsOver(cluster, pod.host, doorsOf("proxysql")),
     2 * SLOW_MS,
   );

@@ -1,6 +1,6 @@
 /**
- * A namespace with a ResourceQuota on all four, and with a LimitRange, on a real API server with Kubernetes'
- * own controllers: who names both limits gets pods, and whoever does not is told by the cluster what is
+ * Tests a LimitRange, and a ResourceQuota on CPU and memory requests and limits, with a real API server and
+ * Kubernetes' controllers. A cluster that sets both limits gets pods. Otherwise its status reports what is
  * missing.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -36,7 +36,7 @@ const object = (what: string, namespace: string, name: string, spec: object): Ku
   return { apiVersion, kind, metadata: { name, namespace }, spec } as KubeObject;
 };
 
-/** A namespace with that limit, in force. */
+/** Creates a namespace with the quota or limit range and waits until it takes effect. */
 async function team(namespace: string, kind: "ResourceQuota" | "LimitRange", spec: object): Promise<void> {
   await kube.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   await kube.apply(object(`v1 ${kind}`, namespace, "all", spec));
@@ -62,30 +62,34 @@ async function stalled(namespace: string): Promise<string> {
   return `${found?.status} ${found?.reason} ${found?.message}`;
 }
 
-test("requests and limits under a quota on all four: the pods come", async () => {
+test("creates pods under a ResourceQuota when requests and limits are set", async () => {
   await team("limited", "ResourceQuota", { hard: HARD });
   await apply("limited", both);
   await waitUntil("three pods", async () => (await pods("limited")).join() === ALL.join(), 30_000);
 });
 
-test("a limit is missing: Stalled says which, in Kubernetes' words; once it is named the pods come", async () => {
+test("the Stalled condition names a missing limit, and pods are created once it is set", async () => {
   await team("lacking", "ResourceQuota", { hard: HARD });
   await apply("lacking", { limits: { memory: "1Gi" } });
   const says = "forbidden: failed quota: all: must specify limits.cpu for: mysql. Set it in spec.resources;";
-  await waitUntil("its words", async () => (await stalled("lacking")).includes(says), 30_000);
+  await waitUntil("the Stalled message", async () => (await stalled("lacking")).includes(says), 30_000);
   expect(await stalled("lacking")).toMatch(
     /^True QuotaExceeded Kubernetes makes no pod of shop-0, shop-1, shop-2: pods "shop-0-0" is forbidden/,
   );
   await apply("lacking", both);
   await waitUntil("three pods", async () => (await pods("lacking")).join() === ALL.join(), 60_000);
-  await waitUntil("nothing in the way", async () => (await stalled("lacking")).startsWith("False"), 30_000);
+  await waitUntil(
+    "the Stalled condition to clear",
+    async () => (await stalled("lacking")).startsWith("False"),
+    30_000,
+  );
 });
 
-test("a quota that is too small, and a LimitRange: said as they are", async () => {
+test("the Stalled condition reports an exceeded ResourceQuota and a LimitRange violation", async () => {
   await team("small", "ResourceQuota", { hard: { ...HARD, "limits.cpu": "2" } });
   await apply("small", both);
   await waitUntil(
-    "the quota's words",
+    "the ResourceQuota error",
     async () => /exceeded quota: all.*Raise/.test(await stalled("small")),
     30_000,
   );
@@ -94,7 +98,7 @@ test("a quota that is too small, and a LimitRange: said as they are", async () =
   });
   await apply("ranged", both);
   const words = /^True Forbidden .*maximum cpu usage per Container is 800m, but limit is 1/;
-  await waitUntil("the range's words", async () => words.test(await stalled("ranged")), 30_000);
+  await waitUntil("the LimitRange error", async () => words.test(await stalled("ranged")), 30_000);
   await apply("ranged", { requests: { cpu: "500m" } });
   await waitUntil("three pods", async () => (await pods("ranged")).join() === ALL.join(), 60_000);
 });

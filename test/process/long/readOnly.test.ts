@@ -1,4 +1,4 @@
-/** `spec.readOnly`: clients read and do not write, root neither; the agents write on, and so do replicas. */
+/** With `spec.readOnly`, clients including root can only read, while the agents' writes still replicate. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { waitUntil } from "../../../testkit/waits";
 import { firstTerm } from "../firstTerm";
@@ -26,19 +26,19 @@ async function write(account: (typeof SECRETS)["app"], byRoot = false): Promise<
   }
 }
 
-test("a leader of a read-only cluster opens for readers; its own writes reach the replica", async () => {
+test("the primary of a read-only cluster rejects client writes and replicates the agent's writes", async () => {
   a.mysql.setReadOnly(true);
-  await firstTerm(a, [b]); // The accounts are made, each with its acknowledgement.
+  await firstTerm(a, [b]); // Creates the accounts, which the replica must acknowledge.
   await expect(write(SECRETS.app)).rejects.toThrow(/read-only/);
   await expect(write(SECRETS.root, true)).rejects.toThrow(/read-only/);
   await waitUntil("the status", () => a.mysql.snapshot().refusesWrites === true);
   expect(a.mysql.snapshot()).toMatchObject({ readOnly: false, offline: false });
 });
 
-test("another word changes nothing while it leads; the next time that it takes over, clients write", async () => {
+test("clearing readOnly takes effect at the next promotion", async () => {
   a.mysql.setReadOnly(false);
   await expect(write(SECRETS.app)).rejects.toThrow(/read-only/);
-  // As in a handover. Without it a fence has 90 ms (I7), and kills mysqld on a busy machine.
+  // Quiesce as in a switchover. Otherwise fencing has only 90 ms (I7) and kills mysqld on a busy machine.
   await a.run(1, { verb: "quiesce" });
   expect(await a.run(2, { verb: "fence" })).toEqual({ type: "fenced", term: 2, killed: false });
   const toFollow = { leader: a.id, leaderUuid: await a.uuid(), clusterId: CLUSTER };

@@ -1,6 +1,6 @@
 /**
- * A mysqld that wrote its redo log without checksums, as a former release let it: a crash loses no commit,
- * neither after its agent was renewed nor after the option was removed.
+ * An earlier release allowed redo log checksums to be disabled. A crash must lose no commit after the agent
+ * is upgraded or the option is removed.
  */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
@@ -13,10 +13,10 @@ import { waitUntil } from "../../../testkit/waits";
 let cluster: Cluster;
 afterEach(() => cluster.close());
 
-/** A table of its own: a recovery that ends too early forgets it whole. */
+/** Uses a new table, which disappears entirely if crash recovery stops too early. */
 async function writeWithout(only: Instance, table: string): Promise<void> {
   await only.sql("SET GLOBAL innodb_log_checksums=OFF");
-  // A quiet mysqld would soon write its pages by itself.
+  // An idle mysqld would otherwise flush the pages soon.
   await only.sql("SET GLOBAL innodb_idle_flush_pct=0");
   await only.sql(`CREATE TABLE porpoise.${table} (id INT PRIMARY KEY)`);
   await only.sql(`INSERT INTO porpoise.${table} VALUES (1), (2)`);
@@ -31,13 +31,13 @@ async function crash(only: Instance): Promise<void> {
 const isOn = async (only: Instance): Promise<boolean> =>
   JSON.stringify(await only.sql("SELECT @@innodb_log_checksums checked")) === '[{"checked":1}]';
 
-/** The agent notes it as soon as a recovery can do without what has no checksums. */
+/** The agent removes the option once crash recovery no longer needs redo records without checksums. */
 const isWritten = async (only: Instance): Promise<boolean> =>
   !(await readFile(join(only.directory, "data/mysql.cnf"), "utf8")).includes("innodb_log_checksums");
 
 const rowsIn = (only: Instance, table: string) => only.sql(`SELECT COUNT(*) n FROM porpoise.${table}`);
 
-test("a renewed agent switches them on: no commit is lost at any moment, and mysqld is not restarted", async () => {
+test("an upgraded agent enables redo log checksums without a restart, and later crashes lose no commit", async () => {
   cluster = await Cluster.start({ net: 48, members: 1, template: true, ...PATIENT });
   const only = await cluster.settled();
   await cluster.putIntent({ initialised: true });
@@ -58,7 +58,7 @@ test("a renewed agent switches them on: no commit is lost at any moment, and mys
   expect(await rowsIn(only, "before")).toEqual([{ n: 4 }]);
 });
 
-test("removed from my.cnf, and a crash at once: mysqld reads what it wrote, and has checksums afterwards", async () => {
+test("a crash just after removing innodb_log_checksums=OFF loses no commit", async () => {
   const config = { innodb_log_checksums: "OFF" };
   cluster = await Cluster.start({ net: 48, members: 1, template: true, config, ...PATIENT });
   const only = await cluster.settled();

@@ -1,7 +1,6 @@
 /**
- * A member whose new volume holds a backup of its cluster (MySQLOperation rebuild, from: backup): it joins as
- * a new member and gets only what came since. Where the binary logs no longer reach back to the backup, it
- * copies after all.
+ * A member rebuilt from a backup (MySQLOperation rebuild, from: backup) joins as a new member and replicates
+ * only later transactions. It falls back to a clone if the binary logs no longer reach the backup.
  */
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -32,7 +31,7 @@ afterAll(() => cluster.close());
 const store = () => ({ kind: "directory", path: join(cluster.directory, "store") }) as const;
 const clones = async () => (await cluster.events()).filter((event) => event.startsWith("Cloned"));
 
-/** Clients write while this is done, and a little before and after it. */
+/** Writes before, during and after the action. */
 async function underWriters(doing: () => Promise<void>): Promise<void> {
   const writer = new Writer(cluster, `w${writers.length}`, 50);
   const more = async (): Promise<void> => {
@@ -46,7 +45,7 @@ async function underWriters(doing: () => Promise<void>): Promise<void> {
   writers.push(writer);
 }
 
-/** It votes under its new identity, the former one has left, and all serve. */
+/** Waits until the member's new identity has replaced the old one as a voter and all members are ready. */
 async function whole(): Promise<Instance> {
   await waitUntil(
     `the vote of the new ${member.name}`,
@@ -61,7 +60,7 @@ async function whole(): Promise<Instance> {
   return cluster.settled({ limitMs: 300_000 });
 }
 
-/** The pod is away; a Job fills the new volume; the pod comes back. */
+/** Stops the pod, restores the backup onto a new volume and starts the pod again. */
 async function refill(): Promise<void> {
   await member.end();
   const data = join(member.directory, "data");
@@ -75,14 +74,14 @@ async function refill(): Promise<void> {
   });
 }
 
-test("gets only what came since, under writers; identity, accounts and rows are right", async () => {
+test("a member rebuilt from a backup catches up without a clone, with a new identity and current accounts", async () => {
   const before = await member.status();
   const config = backupConfig(cluster, member, { store: store(), uid: "11111111" });
   await underWriters(async () => {
     expect(await startJob(cluster.directory, "backup", config).ended).toMatchObject({ code: 0 });
   });
   ({ path } = config);
-  // A password that the backup does not know.
+  // Change a password after the backup.
   await writeFile(join(cluster.directory, "secrets/root/password"), "another-root");
   await underWriters(refill);
   const primary = await whole();
@@ -94,14 +93,14 @@ test("gets only what came since, under writers; identity, accounts and rows are 
   expect(await member.sql(ACCOUNTS)).toEqual(await primary.sql(ACCOUNTS));
 }, 900_000);
 
-test("binary logs that begin after the backup: the primary says so, and the member copies", async () => {
+test("a member rebuilt from a backup is cloned if the required binary logs are purged", async () => {
   const primary = await cluster.settled();
   for (const instance of cluster.instances) {
     await instance.sql("FLUSH BINARY LOGS");
     const logs = await instance.sql("SHOW BINARY LOGS");
     await instance.sql(`PURGE BINARY LOGS TO '${String(logs.at(-1)?.["Log_name"])}'`);
   }
-  await waitUntil("the primary tells what it has purged", async () => {
+  await waitUntil("the primary to report purged GTIDs", async () => {
     const { purged = "" } = await primary.status();
     return purged !== "";
   });

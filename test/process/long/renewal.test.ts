@@ -1,4 +1,7 @@
-/** A new agent in a running pod: mysqld is not touched, a leader hands over first, a bad bundle gives way. */
+/**
+ * Tests replacing the agent in a running pod: mysqld keeps running, a primary switches over first, and a
+ * faulty bundle is rolled back.
+ */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import * as path from "node:path";
@@ -29,7 +32,7 @@ async function follower(): Promise<Instance> {
   return found;
 }
 
-/** Waits for an agent of that bundle that is not the process it was. */
+/** Waits for a new agent process that runs the bundle. */
 async function runs(instance: Instance, sha256: string, before: number): Promise<void> {
   const holds = async (): Promise<boolean> => {
     const status = await instance.status().catch(() => undefined);
@@ -38,10 +41,10 @@ async function runs(instance: Instance, sha256: string, before: number): Promise
   await waitUntil(`${instance.name} runs the bundle`, holds);
 }
 
-/** Sends a bundle, again for as long as the one before it is on trial. */
+/** Sends a bundle, retrying while the previous one is still being verified. */
 async function send(instance: Instance, text: string, sha256 = shaOf(text)): Promise<[number, string]> {
   let answer: [number, string] = [0, ""];
-  await waitUntil("no bundle is on trial", async () => {
+  await waitUntil("the previous bundle to be verified", async () => {
     const { status, body } = await instance.renew(text, sha256);
     answer = [status, body];
     return !body.includes("on trial");
@@ -49,7 +52,7 @@ async function send(instance: Instance, text: string, sha256 = shaOf(text)): Pro
   return answer;
 }
 
-test("a follower's agent is renewed while its mysqld serves on; the bundle takes the old one's place", async () => {
+test("upgrades a replica's agent and installs the bundle without restarting mysqld", async () => {
   const instance = await follower();
   const next = `${bundle}\n// renewed once\n`;
   const [agent, mysqld] = [await instance.agentPid(), await instance.mysqldPid()];
@@ -60,14 +63,17 @@ test("a follower's agent is renewed while its mysqld serves on; the bundle takes
   const status = await instance.status();
   expect([status.pid?.mysqld, status.term]).toEqual([mysqld, term]);
   const proven = path.join(instance.bin, "agent.js");
-  await waitUntil("the bundle is proven", async () => shaOf(await readFile(proven, "utf8")) === shaOf(next));
+  await waitUntil(
+    "the bundle to be installed",
+    async () => shaOf(await readFile(proven, "utf8")) === shaOf(next),
+  );
   expect(JSON.parse((await instance.renew(next, shaOf(next))).body)).toEqual({
     sha256: shaOf(next),
     restarts: false,
   });
 });
 
-test("the leader's agent hands over first, loses nothing, and its mysqld is not restarted", async () => {
+test("upgrades the primary's agent after a switchover, without data loss or a mysqld restart", async () => {
   const primary = await cluster.settled();
   const { term } = await primary.status();
   const [agent, mysqld] = [await primary.agentPid(), await primary.mysqldPid()];
@@ -79,7 +85,7 @@ test("the leader's agent hands over first, loses nothing, and its mysqld is not 
   expect(answer).toMatchObject({ sha256: shaOf(next), restarts: true });
   await runs(primary, shaOf(next), agent);
   const after = writer.acks.length;
-  await waitUntil("writes go on", () => writer.acks.length > after + 20);
+  await waitUntil("writes to resume", () => writer.acks.length > after + 20);
   await writer.stop();
   const leader = await cluster.settled({ above: term });
   expect(leader.name).toBe(answer.transferredTo);
@@ -87,7 +93,7 @@ test("the leader's agent hands over first, loses nothing, and its mysqld is not 
   expect(await verdict(cluster, leader, [writer])).toEqual(CLEAN);
 });
 
-test("another SHA-256 and a bundle that does not start are refused; the agent runs on", async () => {
+test("rejects a bundle that has the wrong SHA-256 or cannot start, and keeps the agent running", async () => {
   const instance = await follower();
   const agent = await instance.agentPid();
   expect(await send(instance, bundle, shaOf("something else"))).toEqual([
@@ -102,7 +108,7 @@ test("another SHA-256 and a bundle that does not start are refused; the agent ru
   expect(await instance.agentPid()).toBe(agent);
 });
 
-test("a bundle that ends after it was taken gives way to the one before it, which says why", async () => {
+test("rolls back an accepted bundle that keeps exiting, and reports why", async () => {
   const instance = await follower();
   const { bundle: before, pid } = await instance.status();
   const dying =
@@ -120,7 +126,7 @@ test("a bundle that ends after it was taken gives way to the one before it, whic
   expect(status.pid?.mysqld).toBe(pid?.mysqld);
 });
 
-test("alone, with nobody to hand over to: the agent is renewed, mysqld is not restarted and opens again", async () => {
+test("upgrades a single instance's agent and resumes writes without restarting mysqld", async () => {
   const alone = await Cluster.start({ net: 16, members: 1, template: true, ...PATIENT });
   try {
     const only = await alone.settled();
@@ -130,7 +136,10 @@ test("alone, with nobody to hand over to: the agent is renewed, mysqld is not re
     expect(await send(only, next)).toEqual([200, JSON.stringify({ sha256: shaOf(next), restarts: true })]);
     await runs(only, shaOf(next), agent);
     await alone.settled({ above: term });
-    await waitUntil("mysqld is looked at", async () => (await only.status()).pid?.mysqld !== undefined);
+    await waitUntil(
+      "the agent to report mysqld's PID",
+      async () => (await only.status()).pid?.mysqld !== undefined,
+    );
     expect(await only.mysqldPid()).toBe(mysqld);
   } finally {
     await alone.close();
