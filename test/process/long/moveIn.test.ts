@@ -114,7 +114,7 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
       if (status.isCurrent !== true || missing > 0) throw new Error(JSON.stringify({ status, missing }));
       return true;
     };
-    await waitUntil("it follows", hasAll, LIMIT_MS);
+    await waitUntil("the cluster to catch up", hasAll, LIMIT_MS);
   }
 
   /** Simulates an application that knows both addresses and switches after each error. */
@@ -315,7 +315,7 @@ describe.each(ORIGINS)("migration from %s", (origin) => {
     await writing;
     const gapMs =
       (acks.find(({ isHere }) => isHere)?.at ?? 0) - (acks.filter(({ isHere }) => !isHere).at(-1)?.at ?? 0);
-    console.log(`from ${origin}: ${acks.length} rows of writers, ${Math.round(gapMs)} ms without`);
+    console.log(`from ${origin}: ${acks.length} rows written, ${Math.round(gapMs)} ms of downtime`);
 
     const app = await (await leader()).connect();
     const [rows] = await app.query<RowDataPacket[]>("SELECT id FROM app.ids");
