@@ -18,16 +18,16 @@ test.each([
   { name: "we held it and crashed", holder: held, checkout: "/a", alive: false, verdict: "ours" },
   { name: "another checkout runs", holder: held, checkout: "/b", alive: true, verdict: "refused" },
   { name: "another checkout crashed", holder: held, checkout: "/b", alive: false, verdict: "stale" },
-])("$name: $verdict", ({ holder, checkout, alive, verdict }) => {
+])("the sandbox lock is $verdict when $name", ({ holder, checkout, alive, verdict }) => {
   expect(decideLock(holder, { checkout, alive })).toBe(verdict);
 });
 
-test("a pid that was given to another process does not count as alive", () => {
+test("a process does not count as alive when its PID has been reused", () => {
   expect(isAlive(process.pid, processStart(process.pid))).toBe(true);
   expect(isAlive(process.pid, "1")).toBe(false);
 });
 
-test("two that ask for the same lock run one after the other", async () => {
+test("two tasks that need the same file lock run one after the other", async () => {
   const file = join(dir, "both.lock");
   const trace: string[] = [];
   const work = (name: string) =>
@@ -47,7 +47,7 @@ test("a lock whose holder died is taken over", async () => {
   expect(await exclusively(file, () => Promise.resolve("done"))).toBe("done");
 });
 
-test("who works in a checkout is found: this very test does, in none beside it", () => {
+test("finds the processes that run in a checkout, but not in a directory with the same prefix", () => {
   expect(usersOf(CHECKOUT)).toContain(process.pid);
   expect(usersOf(`${CHECKOUT}-other`)).toEqual([]);
 });

@@ -1,4 +1,7 @@
-/** Locks between processes: the machine has one sandbox, and one process at a time makes a thing. */
+/**
+ * File locks between processes. They allow one sandbox per machine, and one build of each cached artefact at
+ * a time.
+ */
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -7,7 +10,6 @@ import { say } from "./log";
 import { isAlive, processStart } from "./processes";
 import { Refusal } from "./run";
 
-/** The holder of a lock. */
 export interface Holder {
   readonly checkout: string;
   readonly pid: number;
@@ -15,7 +17,7 @@ export interface Holder {
   readonly start?: string;
 }
 
-/** The holder of a lock; undefined when there is none or the file is incomplete. */
+/** Returns undefined if the lock is free or its file is incomplete. */
 export function holder(file: string = LOCK_FILE): Holder | undefined {
   try {
     return JSON.parse(readFileSync(file, "utf8")) as Holder;
@@ -26,7 +28,6 @@ export function holder(file: string = LOCK_FILE): Holder | undefined {
 
 export const holderAlive = (held: Holder): boolean => isAlive(held.pid, held.start);
 
-/** What to do when the machine's sandbox lock exists. Pure. */
 export function decideLock(
   held: Holder | undefined,
   facts: { readonly checkout: string; readonly alive: boolean },
@@ -37,7 +38,8 @@ export function decideLock(
 }
 
 /**
- * @throws Refusal when another checkout's sandbox runs. Returns the checkout of a dead one, to be cleaned.
+ * Returns the checkout of a crashed sandbox that needs cleaning up, if there is one.
+ * @throws UserFacingError if another checkout's sandbox is running.
  */
 export function checkMachine(): string | undefined {
   const held = holder();
@@ -51,7 +53,7 @@ export function checkMachine(): string | undefined {
   return verdict === "stale" ? held?.checkout : undefined;
 }
 
-/** Takes the machine's sandbox for this checkout; it is dead when the process `pid` has ended. */
+/** Claims the machine's sandbox for this checkout. The claim becomes stale when the process `pid` exits. */
 export function takeMachine(pid: number): void {
   const record: Holder = { checkout: CHECKOUT, pid, start: processStart(pid) };
   const file = openSync(LOCK_FILE, "w", 0o644);
@@ -61,7 +63,7 @@ export function takeMachine(pid: number): void {
 
 export const releaseMachine = (): void => rmSync(LOCK_FILE, { force: true });
 
-/** Runs `work` while no other process does so under the same lock file; waits while another one does. */
+/** Waits for the lock, runs `work` and releases the lock. */
 export async function exclusively<T>(file: string, work: () => Promise<T>): Promise<T> {
   mkdirSync(dirname(file), { recursive: true });
   let told = false;

@@ -1,4 +1,4 @@
-/** Prints progress: one line a step, with its time. */
+/** Prints progress, with one timed line per step. */
 
 const started = Date.now();
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
@@ -21,7 +21,7 @@ export async function step<T>(name: string, work: () => Promise<T> | T): Promise
   }
 }
 
-/** For a step that takes minutes: prints every 15 s that it still runs. Stop it by calling the result. */
+/** Prints a progress line every 15 s during a long step. Returns a function that stops it. */
 export function heartbeat(name: string, detail: () => string = () => ""): () => void {
   const from = Date.now();
   const timer = setInterval(() => say(`  … ${name}, ${seconds(Date.now() - from)}${detail()}`), 15_000);

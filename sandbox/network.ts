@@ -1,4 +1,7 @@
-/** The cables: one bridge on the host, one veth pair per namespace, a route per pod subnet everywhere. */
+/**
+ * The sandbox's network has one bridge on the host, one veth pair per namespace, and routes to every pod
+ * subnet.
+ */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CONTROL_PLANE, NETWORK, NODES, RUN_DIR } from "./config";
@@ -13,7 +16,7 @@ interface End {
 
 const ENDS: readonly End[] = [CONTROL_PLANE, ...NODES];
 
-/** Lays all cables. Needs root, and that nothing is left of an older sandbox. */
+/** Requires root, and that any earlier sandbox has been removed completely. */
 export function createNetwork(): void {
   const { bridge, host, prefix, host6, prefix6 } = NETWORK;
   runSync("ip", ["link", "add", bridge, "type", "bridge"]);
@@ -29,7 +32,7 @@ export function createNetwork(): void {
 }
 
 const IP_FORWARD = "/proc/sys/net/ipv4/ip_forward";
-/** What the machine's two settings were before, so that `down` can put them back. */
+/** Stores the host's original forwarding settings, so that `down` can restore them. */
 const BEFORE = join(RUN_DIR, "host.json");
 
 interface HostSettings {
@@ -42,7 +45,7 @@ function openForwarding(): void {
   const before: HostSettings = { ipForward: readFileSync(IP_FORWARD, "utf8").trim(), forwardPolicy };
   put(BEFORE, JSON.stringify(before));
   writeFileSync(IP_FORWARD, "1");
-  // Bridged frames pass iptables where br_netfilter is loaded, and a machine with Docker drops them there.
+  // With br_netfilter loaded, bridged frames pass through iptables, where a host with Docker drops them.
   runSync("iptables", ["-P", "FORWARD", "ACCEPT"]);
 }
 
@@ -62,7 +65,7 @@ function connect(end: End): void {
   inside("addr", "add", `${end.ip}/${NETWORK.prefix}`, "dev", "eth0");
   inside("link", "set", "eth0", "up");
   inside("addr", "add", `${end.ipv6}/${NETWORK.prefix6}`, "dev", "eth0", "nodad");
-  // A service's address is turned into a pod's only after a route was found for it: hence a default route.
+  // A Service address is translated only after a route to it is found, so a default route is needed.
   inside("route", "add", "default", "via", NETWORK.host);
   inside("-6", "route", "add", "default", "via", NETWORK.host6);
   for (const node of NODES.filter(({ netns }) => netns !== end.netns)) {
@@ -76,7 +79,7 @@ function sysctls(netns: string): void {
   const settings: Record<string, string> = {
     "net/ipv4/ip_forward": "1",
     "net/ipv6/conf/all/forwarding": "1",
-    // Without it the answer of a pod on the same node would bypass the translation of a service's address.
+    // Without this, replies from a pod on the same node would bypass Service address translation.
     "net/bridge/bridge-nf-call-iptables": "1",
     "net/bridge/bridge-nf-call-ip6tables": "1",
   };
@@ -85,7 +88,7 @@ function sysctls(netns: string): void {
   }
 }
 
-/** Removes all cables that exist. */
+/** Removes whichever links and namespaces exist. */
 export function removeNetwork(): void {
   for (const end of ENDS) {
     if (existsSync(`/sys/class/net/${end.link}`)) trySync("ip", ["link", "del", end.link]);

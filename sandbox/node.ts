@@ -1,4 +1,6 @@
-/** One node: a containerd with its own root, a kubelet, a kube-proxy, all inside the node's namespace. */
+/**
+ * Starts a node: containerd with its own root, a kubelet and kube-proxy, all in the node's network namespace.
+ */
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { createCgroup } from "./cgroups";
@@ -8,12 +10,12 @@ import { pki } from "./pki";
 import { cniConfig, containerdConfig, kubeletConfig, runcScript } from "./render";
 import { put, run, startDaemon, until } from "./run";
 
-/** Copies the golden image store into the node by hard links; only the databases become own files. */
+/** Hard-links the golden image store into a node. Only the databases are really copied. */
 export async function copyStore(golden: string, node: Node): Promise<void> {
   const root = join(paths().node(node.name), "containerd");
   mkdirSync(root, { recursive: true });
   const from = `${golden}/.`;
-  // Another file system allows no hard links; then the copy costs time and 1 GB.
+  // Hard links cannot cross file systems. The fallback copy is slower and takes 1 GB.
   await run("cp", ["-al", from, root]).catch(() => run("cp", ["-a", from, root], { timeoutMs: 300_000 }));
   for (const file of databases(root)) {
     const source = join(golden, file);
@@ -21,7 +23,10 @@ export async function copyStore(golden: string, node: Node): Promise<void> {
   }
 }
 
-/** The databases below a containerd root, relative to it: the only files that containerd changes in place. */
+/**
+ * Lists the databases, relative to a containerd root. They are the only files that containerd modifies in
+ * place.
+ */
 function databases(root: string): string[] {
   return readdirSync(root).flatMap((plugin) =>
     readdirSync(join(root, plugin))
@@ -30,7 +35,7 @@ function databases(root: string): string[] {
   );
 }
 
-/** Starts containerd; needs the node's namespace and store. */
+/** The node's network namespace and image store must already exist. */
 export async function startContainerd(node: Node): Promise<void> {
   const dir = paths().node(node.name);
   const socket = containerdSocket(node.name);
@@ -51,7 +56,7 @@ export async function startContainerd(node: Node): Promise<void> {
   await until(`containerd of ${node.name}`, 30_000, () => existsSync(socket));
 }
 
-/** Starts kubelet and kube-proxy; needs the API server. */
+/** Starts the kubelet and kube-proxy. The API server must be running. */
 export function startKubelet(node: Node): void {
   const dir = paths().node(node.name);
   createCgroup(node.netns);

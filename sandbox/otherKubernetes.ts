@@ -1,11 +1,11 @@
 /**
- * Another Kubernetes than the sandbox's own, to try the oldest one that is named: `KUBERNETES=1.30.14`. Its
- * programs are built one by one, from a module that is written here; etcd, DNS and volumes stay the
- * sandbox's.
+ * Supports another Kubernetes version, such as `KUBERNETES=1.30.14`, to test the oldest supported release.
+ * Its components are built separately from a generated Go module. etcd, DNS and the provisioner do not
+ * change.
  */
 import { Refusal } from "./run";
 
-/** The programs that replace the sandbox's, as Kubernetes names them. */
+/** The binaries that another Kubernetes version replaces. */
 export const OTHER_PROGRAMS = [
   "kube-apiserver",
   "kube-controller-manager",
@@ -16,7 +16,7 @@ export const OTHER_PROGRAMS = [
 ] as const;
 
 /**
- * The version that the environment asks for; undefined = the sandbox's own. @throws Refusal for what is none.
+ * Returns the requested version, or undefined for the default. @throws UserFacingError if it is malformed.
  */
 export function askedVersion(own: string, asked = process.env["KUBERNETES"] ?? ""): string | undefined {
   const version = asked.trim().replace(/^v/, "");
@@ -26,8 +26,8 @@ export function askedVersion(own: string, asked = process.env["KUBERNETES"] ?? "
 }
 
 /**
- * Modules that Kubernetes requires at v0.0.0 and releases beside itself; one that a version lacks does no
- * harm.
+ * Modules that Kubernetes requires at v0.0.0 and publishes separately. Listing a module that a version does
+ * not have is harmless.
  */
 const STAGING = [
   "api apiextensions-apiserver apimachinery apiserver cli-runtime client-go cloud-provider cluster-bootstrap",
@@ -37,7 +37,6 @@ const STAGING = [
   "sample-apiserver sample-cli-plugin sample-controller",
 ].flatMap((line) => line.split(" "));
 
-/** The text of its go.mod. Pure. */
 export function moduleOf(version: string): string {
   const released = `v0.${version.slice(2)}`;
   const replace = STAGING.map((name) => `\tk8s.io/${name} => k8s.io/${name} ${released}`);

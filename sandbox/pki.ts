@@ -1,10 +1,10 @@
 /**
- * The cluster's certificates and kubeconfigs, new at each `up` and valid for a year; also for
- * testkit/apiserver.
+ * Creates the cluster's certificates and kubeconfigs at each `up`. They are valid for a year.
+ * testkit/apiserver uses this module too.
  */
 import { webcrypto } from "node:crypto";
 import { join } from "node:path";
-import "reflect-metadata"; // x509 throws without it.
+import "reflect-metadata"; // @peculiar/x509 throws without this import.
 import * as x509 from "@peculiar/x509";
 import { API_SERVER, CONTROL_PLANE, NETWORK, NODES, paths } from "./config";
 import { put } from "./run";
@@ -48,24 +48,21 @@ const LEAVES: readonly Leaf[] = [
   ...NODES.map((node) => ({ file: node.name, cn: `system:node:${node.name}`, group: "system:nodes" })),
 ];
 
-/** Where the files of a pki lie. */
 export interface PkiFiles {
   readonly cert: (name: string) => string;
   readonly key: (name: string) => string;
   readonly kubeconfig: (name: string) => string;
 }
 
-/** Files below a pki directory. */
 export const pkiIn = (directory: string): PkiFiles => ({
   cert: (name) => join(directory, `${name}.crt`),
   key: (name) => join(directory, `${name}.key`),
   kubeconfig: (name) => join(directory, `${name}.kubeconfig`),
 });
 
-/** Files below the sandbox's pki directory. */
 export const pki = pkiIn(paths().pki);
 
-/** Makes the authority, every certificate, and a kubeconfig for each client; writes the administrator's. */
+/** Creates the CA, all certificates and all kubeconfigs, including the administrator's. */
 export async function createPki(): Promise<void> {
   const ca = await makePki(pki, LEAVES, API_SERVER);
   const admin = LEAVES.find((leaf) => leaf.file === "admin");
@@ -73,7 +70,8 @@ export async function createPki(): Promise<void> {
 }
 
 /**
- * An authority, its leaves, the key of service accounts, and a kubeconfig for `server` (URL) for each client.
+ * Writes a CA, its leaf certificates, the service account key, and a kubeconfig per client that points to the
+ * URL `server`.
  */
 export async function makePki(files: PkiFiles, leaves: readonly Leaf[], server: string): Promise<KeyPair> {
   x509.cryptoProvider.set(webcrypto);
@@ -160,13 +158,13 @@ async function kubeconfig(ca: KeyPair, user: string, client: KeyPair, server = A
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
-/** A kubeconfig for one client certificate; everything is inside, so the file can be copied anywhere. */
+/** Renders a self-contained kubeconfig for one client certificate, so the file can be copied anywhere. */
 export function renderKubeconfig(client: {
   user: string;
   ca: string;
   cert: string;
   key: string;
-  /** URL; default: the sandbox's. */
+  /** The API server's URL. Defaults to the sandbox's. */
   server?: string;
 }): string {
   const { server = API_SERVER } = client;

@@ -1,4 +1,4 @@
-/** The processes of this machine, and which of them belong to a sandbox; read from /proc. */
+/** Reads the host's processes from /proc, and identifies those that belong to a sandbox. */
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { CONTROL_PLANE, NODES, paths } from "./config";
@@ -14,27 +14,28 @@ function read(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8");
   } catch {
-    return undefined; // Gone meanwhile.
+    return undefined; // The process has exited.
   }
 }
 
 /**
- * Start time in clock ticks since boot: with the pid it names a process for ever, since pids are used again.
+ * Returns the start time in clock ticks since boot. PIDs are reused, so only both values together identify a
+ * process.
  */
 export function processStart(pid: number): string | undefined {
   const stat = read(`/proc/${pid}/stat`);
-  // The command's name is in parentheses and may contain anything; field 22 counts from after it.
+  // The start time is field 22. Count from after the command name, which can contain any character.
   return stat?.slice(stat.lastIndexOf(")") + 2).split(" ")[19];
 }
 
-/** True while the very process runs that a pid file names (a zombie is not running). */
+/** Checks that the process with this PID and start time is running and is not a zombie. */
 export function isAlive(pid: number, start: string | undefined): boolean {
   const stat = read(`/proc/${pid}/stat`);
   if (stat === undefined || stat.charAt(stat.lastIndexOf(")") + 2) === "Z") return false;
   return start === undefined || processStart(pid) === start;
 }
 
-/** Reads one process. Absent when it is gone. */
+/** Returns undefined if the process has exited. */
 export function processOf(pid: number): Process | undefined {
   const comm = read(`/proc/${pid}/comm`);
   const cmdline = read(`/proc/${pid}/cmdline`);
@@ -42,7 +43,7 @@ export function processOf(pid: number): Process | undefined {
   return { pid, comm: comm.trim(), cmdline: cmdline.split("\0").slice(0, -1) };
 }
 
-/** The pid of a daemon of the sandbox, if it still runs. */
+/** Returns the PID of a sandbox daemon, if it is still running. */
 export function daemonPid(name: string, checkout?: string): number | undefined {
   const text = read(join(paths(checkout).pids, `${name}.json`));
   if (text === undefined) return undefined;
@@ -64,13 +65,12 @@ function netnsIds(): Map<number, string> {
   return ids;
 }
 
-/** True when some process on the machine has this name. */
 export const anyProcess = (comm: string): boolean =>
   allPids().some((pid) => isAlive(pid, undefined) && processOf(pid)?.comm === comm);
 
 /**
- * Every process of a sandbox on this machine, also those of other checkouts: inside its namespaces (daemons,
- * shims, test clients) and those in its cgroups (containers, which have namespaces of their own).
+ * Lists the sandbox processes of any checkout. Daemons, shims and test clients are found by network
+ * namespace. Containers have their own namespaces, so they are found by cgroup.
  */
 export function sandboxProcesses(): { pid: number; netns: string }[] {
   const ids = netnsIds();
@@ -96,8 +96,8 @@ function cgroupOf(pid: number): string | undefined {
 }
 
 /**
- * Node.js processes that work in a checkout (tests, benchmarks, builds): not those of its sandbox, not
- * shells.
+ * Lists the Node.js processes that run in a checkout, such as tests, benchmarks and builds. Shells and the
+ * sandbox's own processes are excluded.
  */
 export function usersOf(checkout: string): number[] {
   const ours = new Set(sandboxProcesses().map(({ pid }) => pid));
@@ -116,6 +116,6 @@ function workingDirectory(pid: number): string | undefined {
   try {
     return readlinkSync(`/proc/${pid}/cwd`);
   } catch {
-    return undefined; // Gone meanwhile.
+    return undefined; // The process has exited.
   }
 }

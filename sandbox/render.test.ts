@@ -6,12 +6,11 @@ import { afterAll, describe, expect, test } from "vitest";
 import { nodeNamed, NODES } from "./config";
 import { cniConfig, containerdConfig, corefile, kubeletConfig, kubeProxyConfig, runcScript } from "./render";
 
-// Run `npx vitest run --project unit sandbox -u` after a change, and commit it only if you understand each
-// line.
+// Update the golden files with `npx vitest run --project unit sandbox -u`, and review every changed line.
 const golden = (name: string): string => join(__dirname, "testdata", name);
 const node = nodeNamed("node2");
 
-test("containerd's configuration", async () => {
+test("the containerd configuration matches its golden file", async () => {
   const text = containerdConfig({
     root: "/state/nodes/node2/containerd",
     state: "/run/porpoise/node2/containerd",
@@ -23,11 +22,11 @@ test("containerd's configuration", async () => {
   await expect(text).toMatchFileSnapshot(golden("containerd.toml"));
 });
 
-describe("runc, and out of the CPU's group", () => {
+describe("the runc wrapper", () => {
   const dir = mkdtempSync(join(tmpdir(), "porpoise-runc-"));
   const at = (name: string): string => join(dir, name);
   const created = ["--root", "/run/a b", "create", "--pid-file", at("pid"), "id"];
-  /** A runc that says what it was told, and ends as it is told. */
+  /** Runs the wrapper around a fake runc that prints its arguments and exits with `code`. */
   const run = (
     args: readonly string[],
     code = 0,
@@ -41,11 +40,11 @@ describe("runc, and out of the CPU's group", () => {
   };
   afterAll(() => rmSync(dir, { recursive: true }));
 
-  test("a new container's process is moved; words and end are runc's", () => {
+  test("moves a new container out of its CPU cgroup and passes arguments and exit code through", () => {
     expect(run(created)).toEqual({ status: 0, stdout: `${created.join(" ")}\n`, moved: "4711" });
   });
 
-  test("nothing is moved by other words, after a failure, or where the group counts use", () => {
+  test("moves nothing for other subcommands, after a failure, or if the cgroup does CPU accounting", () => {
     expect(run(["state", "id"])).toMatchObject({ status: 0, moved: "" });
     expect(run(created, 3)).toMatchObject({ status: 3, moved: "" });
     writeFileSync(at("cpuacct.usage"), "");
@@ -53,21 +52,21 @@ describe("runc, and out of the CPU's group", () => {
   });
 });
 
-test("a node's pod network", async () => {
+test("the CNI configuration matches its golden file", async () => {
   await expect(cniConfig(node, "/run/porpoise/node2/cni")).toMatchFileSnapshot(golden("cni.conflist"));
 });
 
-test("kubelet's configuration", async () => {
+test("the kubelet configuration matches its golden file", async () => {
   const where = { clientCa: "/pki/ca.crt", socket: "/run/c.sock", dir: "/state/nodes/node2" };
   await expect(kubeletConfig(node, where)).toMatchFileSnapshot(golden("kubelet.json"));
 });
 
-test("kube-proxy's configuration, with production's sync period", async () => {
+test("the kube-proxy configuration with the production sync period matches its golden file", async () => {
   const options = { hostname: "node2", kubeconfig: "/pki/kube-proxy.kubeconfig", minSync: "1s" };
   await expect(kubeProxyConfig(options)).toMatchFileSnapshot(golden("kube-proxy.json"));
 });
 
-test("CoreDNS's configuration", async () => {
+test("the CoreDNS configuration matches its golden file", async () => {
   await expect(corefile("/pki/addons.kubeconfig")).toMatchFileSnapshot(golden("Corefile"));
 });
 
@@ -77,7 +76,7 @@ test("nodes have disjoint names, addresses and pod networks", () => {
   }
 });
 
-test("a node is found by its name in the API and by its namespace, and by nothing else", () => {
+test("finds a node by its name or network namespace, and rejects unknown names", () => {
   expect(nodeNamed("pp-node3")).toBe(nodeNamed("node3"));
   expect(() => nodeNamed("node4")).toThrow("no node node4 in the sandbox; it has node1, node2, node3");
 });

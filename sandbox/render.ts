@@ -1,9 +1,9 @@
-/** The configuration files of the cluster's processes, as text. Pure; golden files test them. */
+/** Renders the configuration files of the cluster's components. Golden files test the output. */
 import { NETWORK, type Node } from "./config";
 
 const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 
-/** containerd 1.6 on a machine where the kernel is shared and some capabilities are missing. */
+/** Configures containerd 1.6 for a host with a shared kernel and some missing capabilities. */
 export function containerdConfig(where: {
   root: string;
   state: string;
@@ -42,15 +42,14 @@ disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.tracing.proc
 }
 
 /**
- * runc, which then takes the container out of the CPU's group that it was given. Three nodes on two cores are
- * six levels of groups that share them, and the scheduler (Linux 6.18) was seen to leave a core to one group
- * for 0.37 s, whatever waited: agents lost their majority without a fault. Real nodes have their cores for
- * themselves. Where the CPU's groups also count its use, or are all of a container's (cgroup v2), they are
- * left alone.
+ * Renders a runc wrapper that moves each new container out of its CPU cgroup. With three nodes on two cores,
+ * six levels of cgroups share the cores, and the scheduler (Linux 6.18) was seen to give a core to one cgroup
+ * for 0.37 s while others waited. Agents then lost their quorum without any fault. Real nodes do not share
+ * cores. Containers are not moved if the CPU cgroup also does accounting, or is their only cgroup (v2).
  *
- * What remains is the kernel's own group for each session, one a container. Without it
- * (`sched_autogroup_enabled=0`) agents wait for a core a tenth as often, but replicas get less than the
- * primary with its many threads, and fell 16 s behind.
+ * The kernel's autogroup for each session, and so for each container, remains. Without it
+ * (`sched_autogroup_enabled=0`), agents waited for a core a tenth as often, but replicas got less CPU than
+ * the primary with its many threads, and lagged by 16 s.
  */
 export const runcScript = (runc = "/usr/sbin/runc", group = "/sys/fs/cgroup/cpu"): string => `#!/bin/sh
 for word in "$@"; do
@@ -63,7 +62,9 @@ ${runc} "$@" || exit
 exit 0
 `;
 
-/** The pods' network of one node: a bridge inside the node's namespace, addresses from its own subnet. */
+/**
+ * Configures a node's pod network: a bridge in the node's namespace, with addresses from the node's subnet.
+ */
 export function cniConfig(node: Node, dataDir: string): string {
   return json({
     cniVersion: "0.4.0",
@@ -87,7 +88,7 @@ export function cniConfig(node: Node, dataDir: string): string {
   });
 }
 
-/** kubelet in a namespace of a shared machine: own cgroup root, no claim on the machine as a whole. */
+/** Configures a kubelet that shares its host. It has its own cgroup root and enforces no host-wide limits. */
 export function kubeletConfig(node: Node, where: { clientCa: string; socket: string; dir: string }): string {
   return json({
     apiVersion: "kubelet.config.k8s.io/v1beta1",
@@ -113,7 +114,7 @@ export function kubeletConfig(node: Node, where: { clientCa: string; socket: str
     volumePluginDir: `${where.dir}/volume-plugins`,
     registerNode: true,
     serializeImagePulls: false,
-    // Three nodes see one disk: its fill level is the machine's affair, and images are hard links anyway.
+    // Image garbage collection is off: the nodes share the host's disk, and their images are hard links.
     imageGCHighThresholdPercent: 100,
     evictionHard: {
       "memory.available": "100Mi",
@@ -125,8 +126,8 @@ export function kubeletConfig(node: Node, where: { clientCa: string; socket: str
 }
 
 /**
- * kube-proxy. With `minSync` "1s", production's default, a second change within a second waits for up to one.
- * "0s" is no other value than the default (`/configz` says so).
+ * With the production default `minSync` of "1s", a change that closely follows another is delayed by up to a
+ * second. kube-proxy treats "0s" as the default, as `/configz` shows.
  */
 export function kubeProxyConfig(options: { hostname: string; kubeconfig: string; minSync: string }): string {
   return json({
@@ -144,7 +145,7 @@ export function kubeProxyConfig(options: { hostname: string; kubeconfig: string;
   });
 }
 
-/** CoreDNS. A ttl of 1 s, since tests look at what happens within seconds. */
+/** Configures CoreDNS with a TTL of 1 s, because tests observe changes within seconds. */
 export function corefile(kubeconfig: string): string {
   return `.:53 {
     errors

@@ -1,4 +1,4 @@
-/** Runs commands and long-lived processes. */
+/** Helpers for scripts: running commands, polling and writing files. */
 import { execFile, execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -6,13 +6,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CHECKOUT, paths } from "./config";
 import { processStart } from "./processes";
 
-/** A problem that the user can solve: printed as one sentence, without a stack. */
+/** An error that the user can fix. It is printed without a stack trace. */
 export class Refusal extends Error {}
 
 export interface RunOptions {
   /** Written to the command's standard input. */
   readonly input?: string;
-  /** Default 60,000. */
+  /** Defaults to 60,000. */
   readonly timeoutMs?: number;
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
@@ -20,7 +20,7 @@ export interface RunOptions {
 
 const MAX_OUTPUT_BYTES = 256 * 1024 * 1024;
 
-/** Runs a command to its end and returns its standard output. @throws with standard error in the message. */
+/** Runs a command and returns its standard output. @throws with its standard error in the message. */
 export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
   return new Promise((done, fail) => {
     const child = execFile(
@@ -39,17 +39,17 @@ export function run(command: string, args: readonly string[], options: RunOption
         fail(new Error(`${command} ${args.slice(0, 6).join(" ")}: ${why}`, { cause: error }));
       },
     );
-    child.stdin?.on("error", () => undefined); // A command that reads no input may be gone before it is written.
+    child.stdin?.on("error", () => undefined); // The command may exit before its input is written.
     child.stdin?.end(options.input ?? "");
   });
 }
 
-/** As `run`, but waits; for short commands where order matters more than time. */
+/** Runs a short command synchronously and returns its standard output. */
 export function runSync(command: string, args: readonly string[]): string {
   return execFileSync(command, [...args], { encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
 }
 
-/** As `runSync`, but a failure is an answer: undefined. */
+/** Like `runHostCommandSync`, but returns undefined if the command fails. */
 export function trySync(command: string, args: readonly string[]): string | undefined {
   try {
     return runSync(command, args);
@@ -58,9 +58,9 @@ export function trySync(command: string, args: readonly string[]): string | unde
   }
 }
 
-/** The command line that runs `command` inside a network namespace, as the same process id. */
+/** Builds a command line that runs `command` in a network namespace without changing its PID. */
 export function inNetns(netns: string, command: readonly string[]): string[] {
-  // Not `ip netns exec`: it would make a mount namespace, and mounts must be shared between the nodes.
+  // `ip netns exec` would also create a mount namespace, but the nodes must share their mounts.
   return ["nsenter", `--net=/run/netns/${netns}`, "--", ...command];
 }
 
@@ -85,7 +85,7 @@ export function startDaemon(daemon: Daemon): ChildProcess {
     env: { ...process.env, ...daemon.env },
   });
   closeSync(log);
-  child.on("error", () => undefined); // Shown by the readiness wait that follows, with the log's name.
+  child.on("error", () => undefined); // The caller's readiness check reports the failure.
   child.unref();
   if (child.pid !== undefined) {
     const record = { pid: child.pid, start: processStart(child.pid) };
@@ -116,7 +116,6 @@ export async function until(
   );
 }
 
-/** Writes a file and the directories above it. */
 export function put(path: string, content: string, mode = 0o644): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, content, { mode });

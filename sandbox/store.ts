@@ -6,8 +6,8 @@ import { writeTar } from "../images/pack";
 import { run, until } from "./run";
 
 /**
- * The golden store: a containerd root into which every seldom-changing image was imported and unpacked once.
- * A node gets it by hard links in under a second, where an import would take minutes and a gigabyte.
+ * Builds the golden store: a containerd root with all rarely changing images imported and unpacked. A node
+ * hard-links it in under a second, whereas an import would take minutes and a gigabyte.
  */
 export async function buildGolden(target: string, layouts: readonly string[]): Promise<void> {
   const work = mkdtempSync(join(tmpdir(), "porpoise-golden-"));
@@ -33,7 +33,7 @@ export async function buildGolden(target: string, layouts: readonly string[]): P
   renameSync(root, target);
 }
 
-/** Without the CRI plugin: it would look for a network and leave directories in the store. */
+/** The CRI plugin is disabled, because it would look for a network and leave directories in the store. */
 const goldenConfig = (root: string, work: string, socket: string): string => `version = 2
 root = "${root}"
 state = "${work}/state"

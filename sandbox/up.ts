@@ -1,4 +1,4 @@
-/** Brings the sandbox up, takes it down, and tells whether it is up. */
+/** Starts and stops the sandbox, and checks whether it is running. */
 import { existsSync, mkdirSync } from "node:fs";
 import { buildModule } from "../images/porpoise";
 import { requirePackages, requirePrivileges } from "./apt";
@@ -19,7 +19,7 @@ import { daemonPid, usersOf } from "./processes";
 import { until } from "./run";
 
 /**
- * Brings the sandbox up: builds what is missing, cleans what a crash left, starts everything, waits for it.
+ * Builds anything that is missing, cleans up after a crash, starts the sandbox and waits until it is ready.
  */
 export async function up(): Promise<void> {
   requirePrivileges();
@@ -32,9 +32,9 @@ async function bringUp(): Promise<void> {
     return;
   }
   const dead = checkMachine();
-  // Pepr's build takes 15 s after a change of a source: it runs while the rest is built.
+  // Pepr's build takes 15 s after a source change, so it runs concurrently with the other builds.
   const module = buildModule();
-  module.catch(() => undefined); // Awaited below; meanwhile something else may fail first.
+  module.catch(() => undefined); // The promise is awaited below, but another step may fail first.
   await build();
   if (dead !== undefined) await step(`cleaned up what ${dead} left`, () => removeSandbox(dead));
   if (holder() !== undefined || leftovers().length > 0 || existsSync(paths().state)) {
@@ -48,9 +48,9 @@ async function bringUp(): Promise<void> {
   );
 }
 
-/** Makes everything that the cache should hold. */
+/** Builds all binaries and images that are not cached. */
 export async function build(): Promise<void> {
-  // At once: the compiler waits for the network first, and images wait for the disk.
+  // The builds overlap well: the compiler first waits for the network, while images wait for the disk.
   await Promise.all([buildBinaries(), requirePackages().then(buildImages)]);
 }
 
@@ -61,7 +61,7 @@ async function start(): Promise<void> {
   await step("network", createNetwork);
   await step("certificates", createPki);
   const stores = Promise.all(NODES.map((node) => copyStore(golden, node).then(() => startContainerd(node))));
-  stores.catch(() => undefined); // Awaited below; meanwhile the API server may fail first.
+  stores.catch(() => undefined); // The promise is awaited below, but the API server may fail first.
   takeMachine(await step("API server", startApiServer));
   startControllers();
   await step("containerd", () => stores);
@@ -83,7 +83,6 @@ async function nodesReady(): Promise<boolean> {
   return states.length === NODES.length && states.every((state) => state === "True");
 }
 
-/** The processes without which the sandbox is not up. */
 export const DAEMONS = [
   "etcd",
   "kube-apiserver",
@@ -94,14 +93,14 @@ export const DAEMONS = [
   ...NODES.flatMap((node) => [`containerd-${node.name}`, `kubelet-${node.name}`]),
 ];
 
-/** True when the machine's sandbox is this checkout's and works. */
+/** Checks that this checkout owns the machine's sandbox and that the sandbox works. */
 export async function isUp(): Promise<boolean> {
   const held = holder();
   if (!held || held.checkout !== CHECKOUT || !holderAlive(held)) return false;
   if (!existsSync(paths().kubeconfig)) return false;
   if (!DAEMONS.every((name) => daemonPid(name) !== undefined)) return false;
-  thawApi(); // A test that was broken off may have left it frozen.
-  // A busy API server answers slowly; taken for dead, the user's cluster would be removed.
+  thawApi(); // An interrupted test may have left the API server frozen.
+  // Allow for a busy API server. Mistaking it for a dead one would remove the user's cluster.
   return until("API server", 20_000, apiReady).then(
     () => true,
     () => false,
@@ -109,9 +108,9 @@ export async function isUp(): Promise<boolean> {
 }
 
 /**
- * Removes the sandbox. `force` removes that of another checkout, too, for example for CI when somebody has
- * forgotten `down`.
- * @throws when something is left.
+ * Removes the sandbox. With `force`, it also removes another checkout's sandbox, for example a forgotten one
+ * that would block CI.
+ * @throws if any resource remains.
  */
 export async function down({ force = false } = {}): Promise<void> {
   requirePrivileges();
@@ -121,7 +120,7 @@ export async function down({ force = false } = {}): Promise<void> {
   });
 }
 
-/** Time for processes of the other checkout to end; a longer wait would block CI. */
+/** How long to wait for the other checkout's processes to exit. A longer wait would block CI. */
 const EVICTION_MS = 600_000;
 
 async function evict(): Promise<void> {

@@ -3,7 +3,7 @@ import { build } from "esbuild";
 import { expect, test } from "vitest";
 import { moduleSources, ROOT } from "./build";
 
-test("a change of anything that the module is made of makes it built anew", async () => {
+test("the source list that triggers a rebuild covers every file that the module imports", async () => {
   const { metafile } = await build({
     ...{ absWorkingDir: ROOT, entryPoints: ["pepr.ts"], outfile: "module.js" },
     ...{ bundle: true, packages: "external", platform: "node", write: false, metafile: true },

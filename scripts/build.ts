@@ -1,8 +1,8 @@
 /**
- * `npm run build`: the module, checked, and what installs it: dist/porpoise.yaml (everything that an
- * installation applies) and dist/porpoise-chart (the same for Helm). `pepr build` exits with 0 even when the
- * sources do not compile (docs/design/pepr.md, Builds). It writes no manifests then: they are looked for, and
- * its output is shown.
+ * `npm run build`: builds the module, the installation manifest dist/porpoise.yaml and the equivalent Helm
+ * chart dist/porpoise-chart. `pepr build` exits with 0 even if the sources do not compile
+ * (docs/design/pepr.md, Builds). It writes no manifests in that case, so this script checks for them and
+ * shows Pepr's output.
  */
 import { spawnSync } from "node:child_process";
 import {
@@ -29,14 +29,14 @@ import { fail } from "./fail";
 export const ROOT = join(__dirname, "..");
 const DIST = join(ROOT, "dist");
 const OUTPUTS = { bundle: "pepr-porpoise.js", generated: "pepr-module-porpoise.yaml" } as const;
-/** What `pepr build` wrote: everything else is made from it, for the options at hand. */
+/** The output of `pepr build`, from which the manifests for any options are derived. */
 const GENERATED_FILE = join(DIST, "pepr-build.yaml");
 const BUNDLE_FILE = join(DIST, OUTPUTS.bundle);
-/** What the image was built with, where it was built here. */
+/** The agent bundle in the image, if the image was built in this checkout. */
 const AGENT_BUNDLE = join(DIST, "agent", "agent.js");
 export const INSTALL_FILE = join(DIST, "porpoise.yaml");
 const CHART_DIRECTORY = join(DIST, "porpoise-chart");
-/** Half a minute on an idle machine. */
+/** A build takes half a minute on an idle machine. */
 const BUILD_TIMEOUT_MS = 900_000;
 /** What the module is made of. */
 const SOURCES = [
@@ -55,16 +55,15 @@ const SOURCES = [
 /** What the programs of pods are made of besides. */
 const PROGRAM_SOURCES = ["agent", "backup", "keyring", "metrics", "proxy", "images", "examples/import.sed"];
 
-/** Pepr's own command; `npx pepr` is ours (pepr.ts). */
+/** Pepr's real command line. `npx pepr` runs the wrapper in scripts/pepr.ts instead. */
 export const peprCli = join("node_modules", "pepr", "dist", "cli.js");
 
-/** What the environment asks for (install/options.ts). */
 export const options = (): InstallOptions => readOptions(process.env);
 
-/** Builds and writes everything to dist/. @throws with the compiler's or Pepr's words. */
+/** Builds everything into dist/. @throws with the compiler's or Pepr's output. */
 export function build(): Manifest[] {
-  // A directory of its own, since several builds may run at once; inside the checkout, where Pepr finds its
-  // packages.
+  // Each build has its own directory, because several can run concurrently. The directory is inside the
+  // checkout, so that Pepr finds its packages.
   const directory = join(DIST, `.build-${process.pid}`);
   mkdirSync(directory, { recursive: true });
   try {
@@ -79,13 +78,13 @@ export function build(): Manifest[] {
   return manifests;
 }
 
-/** What was built last, for these options; built now when it never was. */
+/** Returns the last build's manifests for these options. Runs a build if there has been none. */
 export function builtManifests(wanted: InstallOptions): Manifest[] {
   if (!existsSync(GENERATED_FILE) || !existsSync(BUNDLE_FILE)) return build();
   return manifestsOf(builtParts(), wanted);
 }
 
-/** All that no option decides, as it was built last. */
+/** Loads the outputs of the last build that do not depend on installation options. */
 export const builtParts = (): Parts => ({
   generated: loadAll(readFileSync(GENERATED_FILE, "utf8")).filter(Boolean) as Manifest[],
   crds: readCrds(),
@@ -95,7 +94,7 @@ export const builtParts = (): Parts => ({
   ...(existsSync(AGENT_BUNDLE) && { agent: revisionOf(readFileSync(AGENT_BUNDLE, "utf8")) }),
 });
 
-/** All programs as they are now; made anew when a source of theirs has changed. */
+/** Loads the packed bundles, and first repacks them if a source has changed. */
 function packedPrograms(): readonly PackedPrograms[] {
   const sources = PROGRAM_SOURCES.flatMap((path) => filesBelow(join(ROOT, path)));
   if (!isNewer(PACKAGES_FILE, [...moduleSources(), ...sources]))
@@ -103,7 +102,6 @@ function packedPrograms(): readonly PackedPrograms[] {
   return JSON.parse(readFileSync(PACKAGES_FILE, "utf8")) as readonly PackedPrograms[];
 }
 
-/** True when no source is newer than the build. */
 export function isBuilt(): boolean {
   return [GENERATED_FILE, INSTALL_FILE].every(existsSync) && isNewer(BUNDLE_FILE, moduleSources());
 }
@@ -117,7 +115,7 @@ export function moduleSources(): readonly string[] {
   return files.filter((file) => !file.endsWith(".test.ts"));
 }
 
-/** Checks what Pepr wrote, and puts it into dist/. */
+/** Checks that Pepr wrote its outputs, and moves them into dist/. */
 function collect(directory: string, output: string): void {
   const [bundle, generated] = [join(directory, OUTPUTS.bundle), join(directory, OUTPUTS.generated)];
   const absent = [bundle, generated].filter((file) => !existsSync(file));
@@ -126,14 +124,14 @@ function collect(directory: string, output: string): void {
   renameSync(bundle, BUNDLE_FILE);
 }
 
-/** Renames the finished file into place: others may read it meanwhile. */
+/** Other processes may read the file while it is being replaced. */
 function replace(file: string, text: string): void {
   const fresh = `${file}.${process.pid}`;
   writeFileSync(fresh, text);
   renameSync(fresh, file);
 }
 
-/** Our kinds, by file name. */
+/** Reads Porpoise's CRDs, sorted by file name. */
 export function readCrds(): Manifest[] {
   const directory = join(ROOT, "crds");
   const files = readdirSync(directory).filter((file) => file.endsWith(".yaml"));

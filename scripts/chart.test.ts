@@ -1,4 +1,4 @@
-/** The chart's own decisions; what Helm makes of it: test/installation/chart.test.ts. */
+/** Tests chart generation. test/installation/chart.test.ts tests the chart with Helm. */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ const manifestsFor: ManifestsFor = (wanted) =>
     options: wanted,
   });
 
-/** The chart's text, but for what is written by hand. */
+/** Writes the chart and returns the text of its generated templates. */
 function written(name: string): string {
   const chart = join(directory, name);
   writeChart(chart, manifestsFor, config);
@@ -35,7 +35,7 @@ function written(name: string): string {
     .join("");
 }
 
-test("values.yaml tells of each image, and of what an empty value means", () => {
+test("values.yaml documents each image and its default", () => {
   const values = readFileSync(join(__dirname, "..", "charts", "porpoise", "values.yaml"), "utf8");
   for (const { value, standard } of Object.values(PART_IMAGES)) {
     expect(values).toMatch(new RegExp(`^${value}:`, "m"));
@@ -43,14 +43,14 @@ test("values.yaml tells of each image, and of what an empty value means", () => 
   }
 });
 
-test("the environment of whoever builds it is not in the chart", () => {
+test("the build's environment variables do not affect the chart", () => {
   const before = written("before");
   vi.stubEnv("PORPOISE_MYSQL_IMAGE", "registry.example/mysql");
   vi.stubEnv("PORPOISE_CLUSTER_DOMAIN", "k8s.example");
   vi.stubEnv("PORPOISE_NAMESPACES", "retail");
   vi.stubEnv("PORPOISE_IMAGE", "registry.example/porpoise:7");
   vi.stubEnv("PORPOISE_API_SERVER_PORTS", "16443");
-  expect(options().mysqlImage).toBe("registry.example/mysql"); // The environment does decide the plain manifest.
+  expect(options().mysqlImage).toBe("registry.example/mysql"); // The variables do affect the plain manifest.
   expect(written("after")).toBe(before);
   expect(before).not.toContain("PORPOISE_MYSQL_IMAGE");
 });

@@ -1,7 +1,7 @@
 /**
- * dist/porpoise-chart: Helm's form of the installation. The objects are those of installManifests, so that
- * there is no second truth; here each place that a value decides is replaced by a template's expression. What
- * is written by hand (values, their schema, helpers, notes) is charts/porpoise.
+ * Generates the Helm chart dist/porpoise-chart. It starts from the objects of `buildInstallManifests`, so
+ * that there is one source of truth, and replaces each configurable field with a template expression. The
+ * static parts (values, their schema, helpers and notes) are in charts/porpoise.
  */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ import { readOptions } from "./install/options";
 import type { DeploymentSpec } from "./install/workloads";
 
 const SOURCES = join(__dirname, "..", "charts", "porpoise");
-/** Not crds/: Helm never updates what is there. */
+/** The CRDs are not in crds/, because Helm never upgrades the files in that directory. */
 const KINDS = "kinds";
 const SCHEMA = "values.schema.json";
 
@@ -31,13 +31,12 @@ export interface ChartInput {
   readonly pepr: Rbac;
 }
 
-/** The installation for these options. */
 export type ManifestsFor = (options: InstallOptions) => readonly Manifest[];
 
 /**
- * Writes the chart, of the manifests for the default options whatever the environment says: values alone
- * decide. What whoever builds has exported would otherwise stand in the templates for everybody, and twice
- * where a value says it.
+ * Writes the chart from the manifests for the default options, so that only Helm values configure it.
+ * Otherwise the build's environment variables would end up in the templates, and duplicate any matching
+ * value.
  */
 export function writeChart(directory: string, manifestsFor: ManifestsFor, input: ChartInput): void {
   const of = (image: string) => manifestsFor(readOptions({ PORPOISE_IMAGE: image }));
@@ -56,13 +55,13 @@ export function writeChart(directory: string, manifestsFor: ManifestsFor, input:
   rmSync(fresh, { recursive: true });
 }
 
-/** The installation with an image of one's own, and without one: they differ in the Deployments. */
+/** The manifests with and without a Porpoise image. Their Deployments differ. */
 interface Forms {
   readonly manifests: readonly Manifest[];
   readonly imageless: readonly Manifest[];
 }
 
-/** Path in the chart → text, of everything that is made from the manifests. Pure. */
+/** Returns the text of each generated file, keyed by its path in the chart. */
 export function chartFiles({ manifests, imageless }: Forms, { pepr }: ChartInput): Record<string, string> {
   const of = (...kinds: string[]) => manifests.filter(({ kind }) => kinds.includes(kind));
   const crds = of("CustomResourceDefinition");
@@ -94,8 +93,8 @@ export function chartFiles({ manifests, imageless }: Forms, { pepr }: ChartInput
 }
 
 /**
- * Helm keeps all that it applies in one Secret, which is too small for the programs: they are applied before.
- * Without a cluster to ask (`helm template`) nothing is looked up.
+ * Helm stores a release in one Secret, which is too small for the bundles, so the user must apply them first.
+ * The check is skipped when there is no cluster to query, as with `helm template`.
  */
 function requirePackages(manifests: readonly Manifest[]): string {
   const [first] = manifests.filter(({ kind }) => kind === "ConfigMap");
@@ -106,10 +105,10 @@ function requirePackages(manifests: readonly Manifest[]): string {
   return `{{- if and (lookup "v1" "Namespace" "" "kube-system") (not (${isThere})) }}{{ fail "${said}" }}{{ end }}\n`;
 }
 
-/** The image of controller and webhooks is a value of several parts, which charts/porpoise puts together. */
+/** Excludes the Porpoise image, whose value has several fields that charts/porpoise combines. */
 const OTHER_IMAGES = Object.values(PART_IMAGES).filter(({ value }) => value !== PART_IMAGES.porpoise.value);
 
-/** Environment that names the images of a cluster's parts, as far as the values do. */
+/** A template helper that sets an environment variable for each image that the values specify. */
 const IMAGE_HELPER = `{{- define "porpoise.images" -}}
 ${OTHER_IMAGES.map(
   ({ variable, value }) => `{{- with .Values.${value} }}
@@ -120,7 +119,7 @@ ${OTHER_IMAGES.map(
 ).join("")}{{- end }}
 `;
 
-/** The schema of the values, with those of the images. */
+/** Adds the image settings to the values schema. */
 function withImages(text: string): string {
   const schema = JSON.parse(text) as { readonly properties: object };
   const images = Object.fromEntries(OTHER_IMAGES.map(({ value }) => [value, { type: "string" }]));
@@ -135,11 +134,11 @@ const KIND_TEMPLATE = `{{- if .Values.crds.install }}
 {{- end }}
 `;
 
-/** A scalar that a template writes. */
+/** Marks a scalar that a template expression produces. */
 const value = (expression: string): string => `@@{{ ${expression} }}@@`;
-/** A block (list or map) that a template writes below its key. */
+/** Marks a list or map that a template expression produces under its key. */
 const block = (expression: string): string => `@@block ${expression}@@`;
-/** The same, without the key when it is empty. */
+/** Marks a value whose key is omitted when the value is empty. */
 const optional = (expression: string): string => `@@optional ${expression}@@`;
 
 interface Webhook {
@@ -167,13 +166,13 @@ interface PolicySpec {
 
 const hasPort = ({ ports }: PolicyRule, wanted: number): boolean => ports.some(({ port }) => port === wanted);
 
-/** Agents are in the namespaces that Porpoise looks after. */
+/** Agents run in the namespaces that Porpoise watches. */
 const watchedPeer = (peer: object): object => ({
   ...peer,
   namespaceSelector: block('include "porpoise.agentNamespaces" .'),
 });
 
-/** The API server is whom one may reach at any address, but for DNS. */
+/** The API server's egress rule is the only one, apart from DNS, that has no destination. */
 function policyTemplate(manifest: Manifest): Manifest {
   const spec = manifest["spec"] as PolicySpec;
   const egress = spec.egress.map((rule) => {
@@ -191,7 +190,7 @@ interface QuotaSpec {
   readonly scopeSelector: { readonly matchExpressions: readonly object[] };
 }
 
-/** For the classes that the values name. */
+/** Applies the quota to the priority classes that the values specify. */
 function quotaTemplate(manifest: Manifest): Manifest {
   const spec = manifest["spec"] as QuotaSpec;
   const values = block('include "porpoise.priorityClasses" .');
@@ -249,7 +248,7 @@ function deploymentTemplate(manifest: Manifest): Manifest {
   return { ...manifest, spec: { ...spec, replicas, template: { ...template, spec: pod } } };
 }
 
-/** Both forms of each account's roles. */
+/** Renders both the cluster-wide and the per-namespace roles of each ServiceAccount. */
 function accountTemplate(rbac: Rbac): string {
   const each = value(".");
   const isEach = ({ metadata }: Manifest) => metadata.namespace === each;
@@ -286,7 +285,7 @@ function yaml(manifest: Manifest): string {
 }
 
 /**
- * From marks to expressions. A text that Helm would take for one of its own must not be among the rest. Pure.
+ * Replaces markers with template expressions. @throws if other text looks like a template expression to Helm.
  */
 export function templated(text: string): string {
   const marked = /'?@@(?:\{\{ (?<scalar>.*?) \}\}|(?<form>block|optional) (?<body>.*?))@@'?/;
@@ -306,11 +305,11 @@ export function templated(text: string): string {
 function expression(line: string, found: RegExpExecArray): string {
   const { scalar, form, body = "" } = found.groups ?? {};
   const before = line.slice(0, found.index);
-  // A list's dash is part of how deep its content lies.
+  // For a list item, this is the column of its dash.
   const depth = before.search(/\S|$/);
   if (scalar !== undefined) {
     const isNumber = /\.(replicas|port)$/.test(scalar);
-    // js-yaml doubles single quotes; none of ours has one.
+    // js-yaml doubles single quotes, but none of these expressions contains one.
     return `${before}{{ ${scalar}${isNumber ? "" : " | quote"} }}${line.slice(found.index + found[0].length)}`;
   }
   const isItem = before.trim() === "-";
@@ -322,6 +321,6 @@ function expression(line: string, found: RegExpExecArray): string {
   }
   if (isItem && body.includes("watched")) return `${before}{{ ${body} | nindent ${depth + 2} | trim }}`;
   if (isItem) return `${" ".repeat(depth)}{{- ${body} | nindent ${depth} }}`;
-  // Of a key that follows a dash, the dash is depth too.
+  // If the key follows a list dash, the dash counts as indentation.
   return `${before.trimEnd()}\n{{ ${body} | trim | indent ${before.search(/[^\s-]/) + 2} }}`;
 }

@@ -1,8 +1,9 @@
 /**
- * `npm run generate`: makes api/generated/ and docs/api.md from crds/*.yaml, which define our kinds, and from
- * the time zones; the rules in package.json and docs/rbac.md from the rights that the code declares;
- * examples/monitoring/ from the alerts and dashboards in capabilities/monitoring/.
- * api/generated/generated.test.ts fails when they are out of date.
+ * `npm run generate` writes:
+ * - api/generated/ and docs/api.md, from crds/*.yaml and the time zone database;
+ * - the RBAC rules in package.json and docs/rbac.md, from the permissions that the code declares;
+ * - examples/monitoring/, from the alerts and dashboards in capabilities/monitoring/.
+ * api/generated/generated.test.ts fails if any of them is out of date.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -21,7 +22,7 @@ import { typesOf } from "./generate/types";
 
 const ROOT = path.join(__dirname, "..");
 
-/** Every generated file's path, relative to the checkout, with the text it should have. Writes nothing. */
+/** Returns the expected text of each generated file, keyed by its path in the checkout. Writes nothing. */
 export async function generated(): Promise<ReadonlyMap<string, string>> {
   const files = new Map<string, string>();
   const crds: Crd[] = [];
@@ -50,7 +51,7 @@ export async function generated(): Promise<ReadonlyMap<string, string>> {
   return files;
 }
 
-/** The cluster first, the others by name. */
+/** Puts MySQLCluster first and keeps the other kinds in order. */
 function inOrder(crds: readonly Crd[]): readonly Crd[] {
   const isCluster = ({ spec }: Crd): boolean => spec.names.kind === "MySQLCluster";
   return [...crds.filter(isCluster), ...crds.filter((crd) => !isCluster(crd))];

@@ -1,7 +1,4 @@
-/**
- * Makes Helm of its Go module when the machine's cache has none, and says where it is: for tests, and by
- * hand.
- */
+/** Builds Helm from its Go module unless it is cached, and prints the path of the binary. */
 import { buildTool } from "../sandbox/build";
 import { fail } from "./fail";
 

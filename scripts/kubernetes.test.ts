@@ -1,4 +1,4 @@
-/** The oldest Kubernetes is the same wherever it is named, and the one whose own check the schemas pass. */
+/** Checks that the docs, the chart and the CRD validator agree on the oldest supported Kubernetes version. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
@@ -12,20 +12,20 @@ test.each([
   ["charts/porpoise/Chart.yaml", /kubeVersion: ">=1\.(\d+)\.0-0"/g],
   // test/installation/schemas.test.ts
   ["sandbox/go/schemas/oldest.mod", /k8s\.io\/apiextensions-apiserver v0\.(\d+)\.0/g],
-])("%s", (path, pattern) => {
+])("%s names the oldest supported Kubernetes version", (path, pattern) => {
   const named = [...read(path).matchAll(pattern)].map(([, minor]) => Number(minor));
   expect(named).toEqual([OLDEST_MINOR]);
 });
 
 /**
- * Words of the rules' language: the oldest Kubernetes knows a field of that name as `__for__` alone, the
- * newest does, too.
+ * CEL's reserved words. The oldest supported Kubernetes accepts a field with such a name only in escaped
+ * form, such as `__for__`. The newest accepts that form too.
  */
 const RESERVED =
   /\.(as|break|const|continue|else|false|for|function|if|import|in|let|loop|namespace|null|package|return|true|var|void|while)\b/;
 
 test.each(readdirSync(join(__dirname, "../crds")))(
-  "no rule of %s names a field by a reserved word",
+  "no CEL rule in %s uses a reserved word as a field name",
   (file) => {
     const rules = [...read(`crds/${file}`).matchAll(/^\s*(?:- )?rule: (.*)$/gm)].map(([, rule]) => rule);
     expect(rules.filter((rule = "") => RESERVED.test(rule.replaceAll(/'[^']*'/g, "")))).toEqual([]);
@@ -33,7 +33,7 @@ test.each(readdirSync(join(__dirname, "../crds")))(
 );
 
 test.each(readdirSync(join(__dirname, "../crds")))(
-  "no comma in a description of %s has made a field of its rest",
+  "no description in %s is split into extra keys by an unquoted comma",
   (file) => {
     const empty: string[] = [];
     JSON.stringify(load(read(`crds/${file}`)), (key, value: unknown) => {
