@@ -13,10 +13,10 @@ afterAll(() => rmSync(dir, { recursive: true }));
 const held = { checkout: "/a", pid: 1 };
 
 test.each([
-  { name: "nobody holds it", holder: undefined, checkout: "/a", alive: false, verdict: "free" },
-  { name: "we hold it", holder: held, checkout: "/a", alive: true, verdict: "ours" },
-  { name: "we held it and crashed", holder: held, checkout: "/a", alive: false, verdict: "ours" },
-  { name: "another checkout runs", holder: held, checkout: "/b", alive: true, verdict: "refused" },
+  { name: "no checkout holds it", holder: undefined, checkout: "/a", alive: false, verdict: "free" },
+  { name: "this checkout holds it", holder: held, checkout: "/a", alive: true, verdict: "ours" },
+  { name: "this checkout held it and crashed", holder: held, checkout: "/a", alive: false, verdict: "ours" },
+  { name: "another checkout holds it", holder: held, checkout: "/b", alive: true, verdict: "refused" },
   { name: "another checkout crashed", holder: held, checkout: "/b", alive: false, verdict: "stale" },
 ])("the sandbox lock is $verdict when $name", ({ holder, checkout, alive, verdict }) => {
   expect(decideLock(holder, { checkout, alive })).toBe(verdict);

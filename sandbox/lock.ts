@@ -46,8 +46,8 @@ export function checkMachine(): string | undefined {
   const verdict = decideLock(held, { checkout: CHECKOUT, alive: held !== undefined && holderAlive(held) });
   if (verdict === "refused" && held) {
     throw new Refusal(
-      `The sandbox of this machine is held by the checkout ${held.checkout} (process ${held.pid}); ` +
-        `end it there with: npx tsx sandbox/main.ts down`,
+      `This machine's sandbox is held by the checkout ${held.checkout} (process ${held.pid}). ` +
+        "To remove it, run make sandbox-down in that checkout.",
     );
   }
   return verdict === "stale" ? held?.checkout : undefined;
@@ -73,7 +73,7 @@ export async function exclusively<T>(file: string, work: () => Promise<T>): Prom
       rmSync(file, { force: true });
       continue;
     }
-    if (!told && held) say(`waiting for ${held.checkout} (process ${held.pid}), which does the same now`);
+    if (!told && held) say(`waiting for process ${held.pid} in ${held.checkout} to release ${file}`);
     told = true;
     await sleep(500);
   }

@@ -18,25 +18,28 @@ import { Refusal } from "./run";
 import { build, DAEMONS, down, isUp, up } from "./up";
 
 const COMMANDS: Record<string, { readonly help: string; readonly run: (args: string[]) => Promise<void> }> = {
-  up: { help: "start the cluster; a no-op when it is up", run: up },
+  up: { help: "Start the sandbox, unless it is already running", run: up },
   down: {
-    help: "[--force]: take it away without a trace; by force that of another checkout, too",
+    help: "[--force]: Remove the sandbox. With --force, remove it even if another checkout owns it",
     run: (args) => down({ force: args.includes("--force") }),
   },
-  status: { help: "who holds it, which processes run, the nodes", run: status },
-  build: { help: "make all binaries and images, without starting anything", run: build },
-  load: { help: "[image.tar]: build our image, or take the file, and import it into the nodes", run: load },
+  status: { help: "Show the owning checkout, the processes and the nodes", run: status },
+  build: { help: "Build all binaries and images without starting the sandbox", run: build },
+  load: {
+    help: "[image.tar]: Import an image into the nodes. By default, build and import the Porpoise image",
+    run: load,
+  },
   save: {
-    help: "<image.tar> [porpoise|mysql [arm64]]: write our image, or MySQL's, with all its layers: for a registry or another cluster",
+    help: "<image.tar> [porpoise|mysql [arm64]]: Write an image to an OCI archive, for a registry or another cluster",
     run: save,
   },
-  shell: { help: "[command …]: a shell with KUBECONFIG and PATH set", run: shell },
+  shell: { help: "[command …]: Open a shell, or run a command, with KUBECONFIG and PATH set", run: shell },
   fault: { help: FAULT_USAGE, run: runFault },
 };
 
 async function status(): Promise<void> {
   const held = holder();
-  if (!held) return say(`down: nothing holds ${LOCK_FILE}`);
+  if (!held) return say(`the sandbox is not running (no process holds ${LOCK_FILE})`);
   say(`held by ${held.checkout} (process ${held.pid}, ${holderAlive(held) ? "alive" : "dead"})`);
   if (held.checkout !== CHECKOUT) return;
   for (const name of DAEMONS) {
@@ -44,7 +47,7 @@ async function status(): Promise<void> {
     say(`  ${name}: ${pid === undefined ? "NOT RUNNING" : `process ${pid}`}`);
   }
   if (!(await apiReady()))
-    return say("the API server does not answer; what is on the machine: " + leftovers().length);
+    return say(`the API server is not responding; sandbox resources on this machine: ${leftovers().length}`);
   console.log(await kubectl(["get", "nodes", "-o", "wide"]));
 }
 
@@ -61,11 +64,13 @@ const SAVED: Readonly<Record<string, (file: string, architecture?: Architecture)
 async function save([file, what = "porpoise", architecture = "amd64"]: string[]): Promise<void> {
   const write = SAVED[what];
   if (file === undefined || !write) {
-    const names = Object.keys(SAVED).join(" or ");
-    throw new Refusal(`save needs the name of the file to write, and after it nothing, ${names}.`);
+    const names = Object.keys(SAVED).join("|");
+    throw new Refusal(`Usage: save <image.tar> [${names} [arm64]]`);
   }
   if (!isArchitecture(architecture))
-    throw new Refusal(`Images are for ${Object.keys(ARCHITECTURES).join(" or ")}; got ${architecture}.`);
+    throw new Refusal(
+      `The architecture must be ${Object.keys(ARCHITECTURES).join(" or ")}; got ${architecture}.`,
+    );
   await requirePackages();
   await write(file, architecture);
 }
@@ -95,13 +100,13 @@ function linkCommands(): string {
 
 async function requireUp(): Promise<void> {
   if (!existsSync(paths().kubeconfig) || !(await isUp())) {
-    throw new Refusal("The sandbox of this checkout is not up; start it with: npx tsx sandbox/main.ts up");
+    throw new Refusal("This checkout's sandbox is not running. Start it with: make sandbox-up");
   }
 }
 
 function usage(): string {
   const lines = Object.entries(COMMANDS).map(([name, { help }]) => `  ${name.padEnd(7)} ${help}`);
-  return `A real Kubernetes of ${NODES.length} nodes on this machine.\nnpx tsx sandbox/main.ts <command>\n${lines.join("\n")}`;
+  return `Run a ${NODES.length}-node Kubernetes cluster on this machine.\n\nUsage: npx tsx sandbox/main.ts <command>\n\nCommands:\n${lines.join("\n")}`;
 }
 
 async function main([name = "", ...args]: string[]): Promise<void> {

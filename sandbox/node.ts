@@ -53,7 +53,7 @@ export async function startContainerd(node: Node): Promise<void> {
     netns: node.netns,
     command: ["/usr/bin/containerd", "--config", config],
   });
-  await until(`containerd of ${node.name}`, 30_000, () => existsSync(socket));
+  await until(`containerd to start on ${node.name}`, 30_000, () => existsSync(socket));
 }
 
 /** Starts the kubelet and kube-proxy. The API server must be running. */

@@ -22,7 +22,7 @@ export function askedVersion(own: string, asked = process.env["KUBERNETES"] ?? "
   const version = asked.trim().replace(/^v/, "");
   if (version === "" || version === own) return undefined;
   if (/^1\.\d+\.\d+$/.test(version)) return version;
-  throw new Refusal(`KUBERNETES is a version such as 1.30.14, got ${JSON.stringify(asked)}`);
+  throw new Refusal(`KUBERNETES must be a version such as 1.30.14; got ${JSON.stringify(asked)}`);
 }
 
 /**

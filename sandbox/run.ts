@@ -112,7 +112,7 @@ export async function until(
   }
   const why = last instanceof Error ? `: ${last.message}` : "";
   throw new Error(
-    `${what} not after ${deadlineMs / 1000} s${why} (logs: ${join(CHECKOUT, ".sandbox/logs")})`,
+    `timed out after ${deadlineMs / 1000} s waiting for ${what}${why} (logs: ${join(CHECKOUT, ".sandbox/logs")})`,
   );
 }
 

@@ -28,7 +28,7 @@ export async function up(): Promise<void> {
 
 async function bringUp(): Promise<void> {
   if (await isUp()) {
-    say(`the sandbox is up already; export KUBECONFIG=${paths().kubeconfig}`);
+    say(`the sandbox is already running; export KUBECONFIG=${paths().kubeconfig}`);
     return;
   }
   const dead = checkMachine();
@@ -36,15 +36,15 @@ async function bringUp(): Promise<void> {
   const module = buildModule();
   module.catch(() => undefined); // The promise is awaited below, but another step may fail first.
   await build();
-  if (dead !== undefined) await step(`cleaned up what ${dead} left`, () => removeSandbox(dead));
+  if (dead !== undefined) await step(`cleaned up the crashed sandbox of ${dead}`, () => removeSandbox(dead));
   if (holder() !== undefined || leftovers().length > 0 || existsSync(paths().state)) {
-    await step("cleaned up a former sandbox", () => removeSandbox(CHECKOUT, { keepLogs: true }));
+    await step("cleaned up the previous sandbox", () => removeSandbox(CHECKOUT, { keepLogs: true }));
   }
   takeMachine(process.pid);
   await start();
   await step("module built", () => module);
   say(
-    `up. export KUBECONFIG=${paths().kubeconfig} PATH=${paths().bin}:$PATH, or: npx tsx sandbox/main.ts shell`,
+    `the sandbox is running. To use it, run make sandbox-shell, or: export KUBECONFIG=${paths().kubeconfig} PATH=${paths().bin}:$PATH`,
   );
 }
 
@@ -70,8 +70,8 @@ async function start(): Promise<void> {
     await startDns();
     await startStorage();
   });
-  await step(`${NODES.length} nodes Ready`, () => until("all nodes Ready", 120_000, nodesReady));
-  await until("service account of the namespace default", 30_000, async () => {
+  await step(`${NODES.length} nodes Ready`, () => until("all nodes to become Ready", 120_000, nodesReady));
+  await until("the default ServiceAccount to be created", 30_000, async () => {
     await kubectl(["get", "serviceaccount", "default"]);
     return true;
   });
@@ -127,10 +127,12 @@ async function evict(): Promise<void> {
   const held = holder();
   if (!held || held.checkout === CHECKOUT) return;
   const users = (): number[] => usersOf(held.checkout);
-  if (users().length > 0) say(`waiting for ${held.checkout}: processes ${users().join(", ")} work there`);
-  const gone = until("the other checkout left alone", EVICTION_MS, () => users().length === 0);
-  await gone.catch(() => say(`they did not end in ${EVICTION_MS / 60_000} minutes`));
-  await step(`took away the sandbox of ${held.checkout}`, () => removeSandbox(held.checkout));
+  if (users().length > 0) say(`waiting for the processes in ${held.checkout} to exit: ${users().join(", ")}`);
+  const gone = until("the other checkout's processes to exit", EVICTION_MS, () => users().length === 0);
+  await gone.catch(() =>
+    say(`the processes did not exit within ${EVICTION_MS / 60_000} minutes; removing the sandbox anyway`),
+  );
+  await step(`removed the sandbox of ${held.checkout}`, () => removeSandbox(held.checkout));
   releaseMachine();
 }
 
@@ -140,5 +142,5 @@ async function takeDown(): Promise<void> {
   await step("sandbox removed", () => removeSandbox());
   releaseMachine();
   const left = leftovers();
-  if (left.length > 0) throw new Error(`left behind: ${left.join("; ")}`);
+  if (left.length > 0) throw new Error(`failed to remove parts of the sandbox: ${left.join("; ")}`);
 }

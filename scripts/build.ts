@@ -98,7 +98,7 @@ export const builtParts = (): Parts => ({
 function packedPrograms(): readonly PackedPrograms[] {
   const sources = PROGRAM_SOURCES.flatMap((path) => filesBelow(join(ROOT, path)));
   if (!isNewer(PACKAGES_FILE, [...moduleSources(), ...sources]))
-    run("packing the programs", ["--import", "tsx", "images/packages.ts"]);
+    run("packing the bundles", ["--import", "tsx", "images/packages.ts"]);
   return JSON.parse(readFileSync(PACKAGES_FILE, "utf8")) as readonly PackedPrograms[];
 }
 
@@ -119,7 +119,8 @@ export function moduleSources(): readonly string[] {
 function collect(directory: string, output: string): void {
   const [bundle, generated] = [join(directory, OUTPUTS.bundle), join(directory, OUTPUTS.generated)];
   const absent = [bundle, generated].filter((file) => !existsSync(file));
-  if (absent.length > 0) throw new Error(`pepr build made no ${absent.join(", ")}:\n${output.slice(-8_000)}`);
+  if (absent.length > 0)
+    throw new Error(`pepr build did not produce ${absent.join(", ")}:\n${output.slice(-8_000)}`);
   renameSync(generated, GENERATED_FILE);
   renameSync(bundle, BUNDLE_FILE);
 }
@@ -156,7 +157,7 @@ if (require.main === module) {
   try {
     const manifests = build();
     const { image, namespaces } = options();
-    const runsOn = image === "" ? "no image of ours" : `image ${image}`;
+    const runsOn = image === "" ? "bundles in ConfigMaps" : `image ${image}`;
     const where = namespaces.length > 0 ? `, for namespaces ${namespaces.join(", ")}` : "";
     console.log(`dist/porpoise.yaml: ${manifests.length} objects, ${runsOn}${where}; dist/porpoise-chart`);
   } catch (error) {

@@ -101,7 +101,7 @@ function requirePackages(manifests: readonly Manifest[]): string {
   if (!first) return "";
   const { name, namespace = "" } = first.metadata;
   const isThere = `lookup "v1" "ConfigMap" "${namespace}" "${name}"`;
-  const said = `no ConfigMap ${name} in ${namespace}: apply the programs of this release first (docs/install.md, Helm), or set image.repository`;
+  const said = `ConfigMap ${name} was not found in ${namespace}: apply the ConfigMaps of this release first (docs/install.md, Helm), or set image.repository`;
   return `{{- if and (lookup "v1" "Namespace" "" "kube-system") (not (${isThere})) }}{{ fail "${said}" }}{{ end }}\n`;
 }
 
@@ -294,7 +294,8 @@ export function templated(text: string): string {
     .map((line) => {
       const found = marked.exec(line);
       if (!found) {
-        if (line.includes("{{")) throw new Error(`a template's brace in a manifest: ${line}`);
+        if (line.includes("{{"))
+          throw new Error(`a manifest contains "{{", which Helm would treat as a template: ${line}`);
         return line;
       }
       return expression(line, found);
