@@ -1,7 +1,7 @@
 /**
- * Root loads another server's dump of all databases past every error (`mysql --force`): accounts and MySQL's
- * own tables for them are that server's then, or gone. They come back with the next start of mysqld; without
- * them nobody could lead any more. Replicas go on.
+ * Root loads another server's full dump with `mysql --force`, which replaces or drops the grant tables. The
+ * system accounts must be restored when mysqld next starts, because no member could become primary without
+ * them. Replication must continue.
  */
 import { copyFile, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -14,7 +14,9 @@ import { Cluster, connectApp, type Instance } from "../../../testkit/process/clu
 import { PATIENT } from "../../../testkit/process/options";
 import { waitUntil } from "../../../testkit/waits";
 
-/** As docs/dumps.md has it, without the filter and with --force, which the page warns of. */
+/**
+ * The command from docs/dumps.md, without its filter and with the --force flag that the page warns against.
+ */
 const forced = commandsOf("root", "dumps.md")
   .join("\n")
   .replace(/\| LC_ALL=C sed \S+ \S+/, "")
@@ -27,7 +29,7 @@ const logsIn = async (primary: Instance): Promise<boolean> => {
 };
 
 test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
-  "a cluster outlives the accounts of %s",
+  "a cluster recovers after a %s dump overwrites its accounts",
   async (name) => {
     const cluster = await Cluster.start({ net: 44, template: true, members: 1, ...PATIENT });
     const directory = await mkdtemp(join(tmpdir(), "replaced-"));
@@ -45,7 +47,7 @@ test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
       await cluster.settled({ above: term, limitMs: 180_000 });
       expect(await primary.sql(own)).toEqual([{ name: "porpoise" }, { name: "porpoise_repl" }]);
       await waitUntil("the application's account again", () => logsIn(primary));
-      // Another server's may do all there is.
+      // The imported root account had every privilege.
       const root = "SELECT super_priv super FROM mysql.user WHERE user = 'root'";
       await waitUntil("root", async () => JSON.stringify(await primary.sql(root)) === '[{"super":"N"}]');
     } finally {
@@ -59,7 +61,7 @@ test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
 const LOADED = "SELECT COUNT(*) loaded FROM information_schema.tables WHERE table_schema = 'shop'";
 
 test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
-  "replicas apply all of %s, and each member can lead afterwards",
+  "replicas apply a forced %s import, and repeated failovers work afterwards",
   async (name) => {
     const cluster = await Cluster.start({ net: 44, template: true, ...PATIENT });
     const directory = await mkdtemp(join(tmpdir(), "replaced-"));

@@ -1,6 +1,6 @@
 /**
- * An account with the replicas' name and a narrower host takes the place of theirs: it must not shut them out
- * for long.
+ * An account with the replication user's name and a more specific host shadows the real one. It must not lock
+ * replicas out for long.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { waitUntil } from "../../../testkit/waits";
@@ -25,27 +25,30 @@ const RIVAL = "CREATE USER 'porpoise_repl'@'127.%' IDENTIFIED BY 'x'";
 const rivals = (member: Member) =>
   member.sql("SELECT host FROM mysql.user WHERE user = 'porpoise_repl' AND host <> '%'");
 
-/** Where nobody would acknowledge it. */
+/** Creates the account without binary logging, because no replica could acknowledge it. */
 async function makeUnlogged(): Promise<void> {
   const connection = await leader.connect(SECRETS.system, true);
   for (const statement of ["SET SESSION sql_log_bin = 0", RIVAL]) await connection.query(statement);
   connection.destroy();
 }
 
-test("the leader drops one for all members", async () => {
+test("the primary drops an account that shadows the replication account on all members", async () => {
   await leader.sql(RIVAL);
-  await waitUntil("it is gone", async () => (await rivals(follower)).length === 0);
+  await waitUntil("the shadowing account to be dropped", async () => (await rivals(follower)).length === 0);
   expect(await rivals(leader)).toEqual([]);
 });
 
-test("also while no replica gets in, and no commit is acknowledged", async () => {
+test("the primary drops a shadowing account even while no replica can connect", async () => {
   await follower.run(1, { verb: "stopReceiver" });
   await makeUnlogged();
-  await waitUntil("it follows", async () => (await follower.tryRun(1, toFollow)).type === "followed");
+  await waitUntil(
+    "the replica to connect",
+    async () => (await follower.tryRun(1, toFollow)).type === "followed",
+  );
   await leader.sql("CREATE DATABASE acknowledged");
 });
 
-test("a new leader drops one before it needs replicas", async () => {
+test("a new primary drops a shadowing account before it needs acknowledgements", async () => {
   await leader.run(2, { verb: "fence" });
   await leader.sql("SET GLOBAL super_read_only = OFF");
   await makeUnlogged();

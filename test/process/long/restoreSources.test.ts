@@ -1,6 +1,6 @@
 /**
- * A failure at every step of the Jobs that restore a dump, a snapshot or a clone, or that load single databases,
- * on real mysqlds. Physical backups and the exchange of single databases are in restoreSteps.test.ts.
+ * Injects a failure at every step of the Jobs that restore a dump, a snapshot or a clone, or that load single
+ * databases. Physical backups and the database swap are covered by restoreStepRetries.test.ts.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -139,7 +139,7 @@ async function expectRestored(
   });
   expect(failed).toEqual(expect.arrayContaining([...steps]));
   expect(readdirSync(target.datadir)).not.toContain("leftover");
-  // The last step renames the note.
+  // The last step renames the marker file.
   renameSync(target.note, `${target.note}.tmp`);
   expect((await attempt({}, undisturbed)).accounts).toContain("joe@%");
   expect(existsSync(target.note)).toBe(true);
@@ -214,7 +214,7 @@ describe("a snapshot", () => {
     });
   });
 
-  test("is copied beside the data in use after a failure at every step", async () => {
+  test("is staged alongside the active data after a failure at every step", async () => {
     const config = { ...base, path, data: newFolder(), beside: true, snapshot: provision() };
     await expectRestored(config, ["during copying", "checking", "mysqld 3"], (programs, around) =>
       restore({ ...config, ...programs }, around),
@@ -222,7 +222,7 @@ describe("a snapshot", () => {
   });
 });
 
-describe("the load of single databases", () => {
+describe("loading single databases", () => {
   let service: Service;
   let login = "";
 

@@ -96,7 +96,7 @@ test.each([
   );
   expect(await readdir(target.datadir)).not.toContain("leftover");
 
-  // The last two steps are renames: first of the data, then of the note.
+  // The last two steps rename the data directory and then the marker file.
   for (const isDataRenamed of [false, true]) {
     await rename(target.note, `${target.note}.tmp`);
     if (!isDataRenamed) await rename(target.datadir, partialOf(target));
@@ -110,7 +110,7 @@ test.each([
   ]);
 });
 
-describe("single databases", () => {
+describe("swapping single databases", () => {
   const ID = "aaaaaaaa";
   const RESTORED = 1;
   const FORMER = 2;
@@ -179,7 +179,7 @@ describe("single databases", () => {
     }
   });
 
-  test("keeps privileges on routines when an interrupted exchange is given up", async () => {
+  test("keeps privileges on routines when an interrupted swap is abandoned", async () => {
     await load();
     await expect(run("take", (statement) => statement.startsWith("RENAME"))).rejects.toThrow("injected");
     await run("giveUp");

@@ -1,7 +1,4 @@
-/**
- * `kubectl rollout restart` of instances, by the real kubectl and Kubernetes' own StatefulSet controller; the
- * pods are played.
- */
+/** Tests `kubectl rollout restart` with the real kubectl and StatefulSet controller, and simulated pods. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { TestInstallation, clusterOf } from "../../../testkit/apiserver/installation";
 import type { KubeObject } from "../../../kube/objects";
@@ -20,13 +17,13 @@ beforeAll(async () => {
 
 afterAll(() => installation?.stop());
 
-/** UIDs by the pods' names. */
+/** Returns pod UIDs by name. */
 async function pods(): Promise<Readonly<Record<string, string | undefined>>> {
   const found = await installation.kube.list<KubeObject>({ apiVersion: "v1", kind: "Pod", namespace });
   return Object.fromEntries(found.map((pod) => [pod.metadata.name, pod.metadata.uid]));
 }
 
-test("of one replica: its pod is made anew, once, and no other", async () => {
+test("kubectl rollout restart recreates only the selected replica's pod, exactly once", async () => {
   const before = await pods();
   const [name, pod] = [`${metadata.name}-2`, `${metadata.name}-2-0`];
   await kubectl(installation.api.kubeconfig, ["-n", namespace, "rollout", "restart", `statefulset/${name}`]);
@@ -37,7 +34,7 @@ test("of one replica: its pod is made anew, once, and no other", async () => {
   await waitUntil("another pod", isNew, 60_000);
   await installation.untilReady(1, 60_000);
   const after = await pods();
-  // The controller looks at everything again within 30 s.
+  // The controller resyncs within 30 s.
   await sleep(35_000);
   expect(await pods()).toEqual(after);
   expect({ ...after, [pod]: before[pod] }).toEqual(before);

@@ -1,4 +1,4 @@
-/** `spec.rootAccess` on a cluster that runs: root from the network on every member, and shut out again. */
+/** Tests enabling and disabling remote root logins with `spec.rootAccess` on a running cluster. */
 import { connect } from "node:net";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -26,7 +26,7 @@ interface From {
   readonly password?: string;
 }
 
-/** As root over TCP; `from`: the client's address. @throws mysqld's refusal */
+/** Logs in as root over TCP from the address `from`. Throws if mysqld rejects the login. */
 async function login(at: Instance, { tls = true, from = "127.0.0.1", password }: From = {}) {
   const stream = connect({ host: at.host, port: PORTS.mysql, localAddress: from });
   const account = { user: ACCOUNTS.root.username, password: password ?? ACCOUNTS.root.password };
@@ -53,7 +53,7 @@ const everywhere = async (what: string, holds: (at: Instance) => Promise<boolean
   for (const at of cluster.instances) await waitUntil(`${at.name}: ${what}`, () => holds(at), 30_000);
 };
 
-test("local: root gets in from no network; remote: on every member, over TLS only", async () => {
+test("root can log in over the network only with rootAccess: remote, and only with TLS", async () => {
   expect(await isRefused(primary)).toBe(true);
   await cluster.putIntent({ remoteRoot: true });
   await everywhere("root gets in", async (at) => !(await isRefused(at)));
@@ -61,17 +61,17 @@ test("local: root gets in from no network; remote: on every member, over TLS onl
   const session = await login(primary);
   await session.query("CREATE USER made@'%'");
   await session.query("DROP USER made@'%'");
-  // A dump takes accounts to other clusters, which have a root of their own.
+  // Dumps omit remote root, because they may be loaded into clusters with their own root account.
   const dumped = await accountsOf((sql) => primary.sql(sql), { databases: [], isBare: false });
   expect(dumped.administrators).toEqual([ACCOUNTS.root.username]);
   expect(dumped.accounts).toMatch(/CREATE USER IF NOT EXISTS .root.@.localhost./);
   expect(dumped.accounts).not.toMatch(/.root.@.%./);
 });
 
-test("local again: the account and its connections are gone from every member, people's own stay", async () => {
+test("disabling remote root drops the account and its sessions but keeps user-created root accounts", async () => {
   await primary.sql("CREATE USER root@'127.0.0.77' IDENTIFIED BY 'mine'");
   await waitUntil(
-    "people's own account",
+    "the user-created account",
     async () => !(await isRefused(primary, { from: "127.0.0.77", password: "mine" })),
   );
   const own = await login(primary, { from: "127.0.0.77", password: "mine" });
@@ -87,7 +87,7 @@ test("local again: the account and its connections are gone from every member, p
   ]);
 });
 
-test("what root has defined from the network goes on without it", async () => {
+test("views defined by remote root keep working after remote access is disabled", async () => {
   await cluster.putIntent({ remoteRoot: true });
   await everywhere("root gets in", async (at) => !(await isRefused(at)));
   await (await login(primary)).query("CREATE VIEW app.seen AS SELECT 7 seven");
@@ -98,14 +98,14 @@ test("what root has defined from the network goes on without it", async () => {
   await primary.sql("DROP VIEW app.seen");
 });
 
-test("an account root@'%' that people made is neither taken over nor dropped, and that is told", async () => {
+test("reports a user-created root@'%' and neither adopts nor drops it", async () => {
   await primary.sql("DROP USER root@'%'");
   await primary.sql("CREATE USER root@'%' IDENTIFIED BY 'mine'");
   await cluster.putIntent({ remoteRoot: true });
-  await waitUntil("it is told", async () => (await primary.status()).isRootTaken === true);
+  await waitUntil("the conflict to be reported", async () => (await primary.status()).isRootTaken === true);
   expect(await isRefused(primary, { password: "mine" })).toBe(false);
   expect(await isRefused(primary)).toBe(true);
   await cluster.putIntent({ remoteRoot: undefined });
-  await waitUntil("it is told no longer", async () => (await primary.status()).isRootTaken === undefined);
+  await waitUntil("the conflict to clear", async () => (await primary.status()).isRootTaken === undefined);
   expect(await isRefused(primary, { password: "mine" })).toBe(false);
 });

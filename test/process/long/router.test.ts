@@ -1,6 +1,6 @@
 /**
- * spec.proxy.type router on real members: MySQL Router and HAProxy as Debian has them, and our program
- * beside them.
+ * Tests `spec.proxy.type: router` with real members, Debian's MySQL Router and HAProxy, and the proxy
+ * sidecar.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -26,7 +26,7 @@ let primary: Instance;
 let started: Started;
 let pod: ProxyPod;
 
-/** Router asks for passwords itself at port 3308, and drivers give them to nobody who does not encrypt. */
+/** Router needs the clear-text password on port 3308, and drivers send it only over TLS. */
 const through = (port: number): Door => ({
   ...{ host: pod.host, port },
   ...(port === PROXY_PORTS.split && { ssl: { rejectUnauthorized: false } }),
@@ -48,7 +48,7 @@ afterAll(async () => {
 });
 
 test(
-  "it starts beside MySQL, and leads to the first primary by itself",
+  "Router starts alongside MySQL and routes to the first primary automatically",
   async () => {
     cluster = await startCluster(63);
     pod = await startProxy(started, cluster, { host: "127.0.63.100", proxy: { type: "router" } });
@@ -60,7 +60,7 @@ test(
   2 * SLOW_MS,
 );
 
-test("port 3308: what reads goes to a replica, what writes to the primary, in one connection", async () => {
+test("Router splits one connection's reads and writes on port 3308", async () => {
   const connection = await split();
   await connection.query("INSERT INTO knocks VALUES ()");
   expect(await memberBehind(cluster, connection)).not.toBe(primary.name);
@@ -68,7 +68,7 @@ test("port 3308: what reads goes to a replica, what writes to the primary, in on
   connection.destroy();
 });
 
-test("port 3308: what a connection has written it reads", async () => {
+test("Router provides read-your-writes consistency on port 3308", async () => {
   const connection = await split();
   for (let round = 0; round < 100; round += 1) {
     const [{ insertId }] = await connection.query<ResultSetHeader>("INSERT INTO knocks VALUES ()");
@@ -77,7 +77,7 @@ test("port 3308: what a connection has written it reads", async () => {
   connection.destroy();
 });
 
-test("each program begins anew, and those who are connected at 3306 notice nothing", async () => {
+test("restarting Router or its sidecar does not affect connections on port 3306", async () => {
   const connection = await connected(through(PROXY_PORTS.write));
   const known = async (): Promise<boolean> => {
     const shared = await split().catch(() => undefined);
@@ -96,7 +96,7 @@ test("each program begins anew, and those who are connected at 3306 notice nothi
   connection.destroy();
 });
 
-/** Writers at both ports, in the same incident. */
+/** Writes through both ports during the same fault. */
 async function incidents(what: string, cause: () => Promise<void>): Promise<void> {
   for (let round = 0; round < ROUNDS; round += 1) {
     primary = await cluster.settled({ limitMs: SLOW_MS });
@@ -116,13 +116,13 @@ async function incidents(what: string, cause: () => Promise<void>): Promise<void
 }
 
 test(
-  "SIGKILL of the primary's mysqld: nobody is led to a member that does not lead",
+  "Router misroutes no write when the primary's mysqld is killed",
   () => incidents("SIGKILL", async () => void process.kill(await primary.mysqldPid(), "SIGKILL")),
   ROUNDS * SLOW_MS,
 );
 
 test(
-  "a switchover: the same",
+  "Router misroutes no write during a switchover",
   () =>
     incidents("switchover", async () => {
       const answer = await primary.ask("POST", "/v1/transfer", { reason: "a test" });
@@ -132,7 +132,7 @@ test(
 );
 
 test(
-  "337 connections at every port: none is on a wrong member after a failover",
+  "Router leaves none of 337 connections per port on the wrong member after a failover",
   () => crowdFailsOver(cluster, pod.host, doorsOf("router")),
   2 * SLOW_MS,
 );

@@ -1,4 +1,4 @@
-/** The cluster grows, shrinks and mends itself under writers: whole agents on real mysqlds. */
+/** Scales a cluster of real agents up and down, and replaces a member, under write load. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
 import { parseGtidSet } from "../../../api/mysql/gtid";
 import { Cluster } from "../../../testkit/process/cluster";
@@ -22,7 +22,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Each goes on from where the one before it ended. */
+/** Each test continues from the state that the previous one left. */
 let failed = false;
 beforeEach((context) => context.skip(failed, "one before it failed"));
 afterEach(({ task }) => {
@@ -38,7 +38,7 @@ async function written(more: number): Promise<void> {
 
 const all = (): string[] => cluster.instances.map(({ name }) => name);
 
-test("a learner and a delayed learner replicate and never acknowledge; the delayed one serves nobody", async () => {
+test("learners replicate without acknowledging, and a delayed learner serves no reads", async () => {
   const learner = await cluster.add({ role: "learner" });
   const late = await cluster.add({ role: "learner", delayMs: 3_600_000 });
   const primary = await cluster.settled({ ready: 5 });
@@ -54,7 +54,7 @@ test("a learner and a delayed learner replicate and never acknowledge; the delay
   ]);
   expect([await learner.probe("/replica"), await late.probe("/replica")]).toEqual([200, 503]);
   expect((await late.status()).phase).toMatch(/replicates from .*, 3600 s late on purpose/);
-  // All that was ever written is younger than the delay: received, and not one row of it applied.
+  // Every transaction is newer than the delay, so all are received and none is applied.
   await written(50);
   const [row] = await late.sql("SHOW REPLICA STATUS");
   expect(parseGtidSet(String(row?.["Retrieved_Gtid_Set"]).replace(/\s/g, "")).size).toBeGreaterThan(1);
@@ -64,7 +64,7 @@ test("a learner and a delayed learner replicate and never acknowledge; the delay
   await cluster.drop(late);
 });
 
-test("3 → 5: two empty volumes become voters, k is 2", async () => {
+test("scaling from 3 to 5 instances adds two voters and requires two acknowledgements", async () => {
   await cluster.add({ role: "voter" });
   await cluster.add({ role: "voter" });
   const { configuration } = await cluster.configured(all());
@@ -72,7 +72,7 @@ test("3 → 5: two empty volumes become voters, k is 2", async () => {
   await written(20);
 });
 
-test("I1: the primary of five dies; the four go on, and it comes back", async () => {
+test("I1: a five-instance cluster fails over and the former primary rejoins", async () => {
   const primary = await cluster.settled({ ready: 5 });
   const { term } = await primary.status();
   process.kill(await primary.mysqldPid(), "SIGKILL");
@@ -81,7 +81,7 @@ test("I1: the primary of five dies; the four go on, and it comes back", async ()
   await cluster.settled({ above: term, ready: 5 });
 });
 
-test("5 → 3: k is 1 again; those that left run on as what they are, nothing lost", async () => {
+test("scaling from 5 to 3 instances requires one acknowledgement again", async () => {
   const primary = await cluster.settled({ ready: 5 });
   const leaving = cluster.instances.filter((each) => each !== primary).slice(-2);
   await cluster.unwant(leaving.map(({ name }) => name));
@@ -92,14 +92,14 @@ test("5 → 3: k is 1 again; those that left run on as what they are, nothing lo
   await written(20);
 });
 
-test("a wiped volume is replaced by nobody's act: the old member leaves, the new one votes", async () => {
+test("a member with a wiped volume is replaced automatically", async () => {
   const primary = await cluster.settled({ ready: 3 });
   const before = await primary.status();
   const wiped = cluster.instances.find((each) => each !== primary);
   if (!wiped) throw new Error("no replica");
   const { memberId } = await wiped.status();
   await wiped.wipe();
-  await cluster.putIntent({}, [wiped]); // As the controller tells every agent it sees.
+  await cluster.putIntent({}, [wiped]); // The controller sends the intent to every agent that it sees.
   await waitUntil("the new member votes", async () => {
     const status = await primary.status().catch(() => undefined);
     const ids = status?.configuration?.voters.filter((id) => id.startsWith(`${wiped.name}.`)) ?? [];
@@ -109,12 +109,12 @@ test("a wiped volume is replaced by nobody's act: the old member leaves, the new
   await written(20);
 });
 
-test("4 → 3 with the removed one's agent gone and its receiver acknowledging on: it is shut out", async () => {
+test("scaling from 4 to 3 excludes a member whose agent is dead but whose mysqld still acknowledges", async () => {
   const fourth = await cluster.add({ role: "voter" });
   const primary = await cluster.settled({ ready: 4 });
   await cluster.configured(all());
   const supervisor = fourth.supervisor?.pid ?? 0;
-  process.kill(supervisor, "SIGSTOP"); // Or it would start another agent.
+  process.kill(supervisor, "SIGSTOP"); // Otherwise the supervisor would restart the agent.
   process.kill(await fourth.agentPid(), "SIGKILL");
   await cluster.unwant([fourth.name], [fourth]);
   const staying = cluster.instances.filter((each) => each !== fourth).map(({ name }) => name);
@@ -130,7 +130,7 @@ test("4 → 3 with the removed one's agent gone and its receiver acknowledging o
   await cluster.drop(fourth);
 });
 
-test("I1, I10: after all of it no acknowledged id is missing anywhere, and all checksums are equal", async () => {
+test("I1, I10: after scaling, every member has all acknowledged rows and equal checksums", async () => {
   const primary = await cluster.settled({ ready: 3 });
   await Promise.all(writers.map((writer) => writer.stop()));
   const acks = writers.reduce((sum, writer) => sum + writer.acks.length, 0);

@@ -1,4 +1,4 @@
-/** Scheduled events (CREATE EVENT) go on where the primary is, on two real mysqlds. */
+/** Scheduled events (CREATE EVENT) must keep running on whichever member is the primary. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Connection } from "mysql2/promise";
 import { BOOT_MS, CLUSTER, Lab, SECRETS, type Member } from "../mysqld";
@@ -27,7 +27,7 @@ interface Elected {
   readonly electedSet: string;
 }
 
-/** The promotion up to the barrier; `follower` acknowledges. */
+/** Runs a promotion up to the barrier, with `follower` acknowledging. */
 async function follow(leader: Member, follower: Member, elected: Elected): Promise<void> {
   const { term } = elected;
   await leader.run(term, { verb: "drain" });
@@ -43,7 +43,7 @@ async function open(leader: Member, term: number): Promise<void> {
   await leader.run(term, { verb: "open" });
 }
 
-/** A planned hand-over up to where the new primary could begin its barrier. */
+/** Runs a switchover up to the new primary's barrier. */
 async function handOver(from: Member, to: Member, term: number): Promise<void> {
   await from.run(term - 1, { verb: "quiesce" });
   const stopped = await to.run(term, { verb: "stopReceiver" });
@@ -54,12 +54,12 @@ async function handOver(from: Member, to: Member, term: number): Promise<void> {
 
 const insert = (what: string): string =>
   `INSERT INTO app.runs (what, server) VALUES ('${what}', @@server_id)`;
-/** Who ran it, run by run. */
+/** Returns the server ID of each run of the event. */
 async function runs(what: string): Promise<number[]> {
   const rows = await b.sql(`SELECT server FROM app.runs WHERE what = '${what}' ORDER BY id`);
   return rows.map(({ server }) => Number(server));
 }
-/** All that a user says of an event. */
+/** Reads every user-defined attribute of each event. */
 const said = (member: Member): Promise<Record<string, unknown>[]> =>
   member.sql(
     "SELECT event_schema, event_name, definer, time_zone, sql_mode, event_definition, event_type, execute_at, interval_value, interval_field, starts, ends, on_completion, created, event_comment, character_set_client, collation_connection, database_collation FROM information_schema.events ORDER BY event_name",
@@ -83,27 +83,30 @@ async function create(app: Connection): Promise<void> {
   await app.query(`CREATE EVENT once ${once} DO ${insert("once")}`);
 }
 
-/** The primary's agent has noted it, and the replica has the note. */
+/** Checks that the primary's agent has recorded the event's state and that the record has replicated. */
 const isNoted = (name: string, enabled: boolean) => async (): Promise<boolean> => {
   const rows = await b.sql(`SELECT enabled FROM porpoise.event WHERE name = '${name}'`);
   return rows[0]?.["enabled"] === Number(enabled);
 };
 
-test("after a hand-over events run on the new primary alone; what is off stays off, what has run once does", async () => {
+test("after a switchover, enabled events run only on the new primary, and disabled or completed events do not", async () => {
   const app = await a.connect(SECRETS.app);
   await app.query("USE app");
   await create(app);
   await waitUntil("the one that runs once", async () => (await runs("once")).length > 0);
   await app.query("ALTER EVENT off DISABLE");
-  // Until then it must be noted, and the first primary closed: else it runs there.
+  // The event must be recorded and the first primary fenced before it is due, or it would run there.
   await app.query(`CREATE EVENT due ON SCHEDULE AT NOW() + INTERVAL 15 SECOND DO ${insert("due")}`);
   const dueAt = performance.now() + 15_000;
-  await waitUntil("the notes", async () => (await isNoted("off", false)()) && (await isNoted("due", true)()));
+  await waitUntil(
+    "the events to be recorded",
+    async () => (await isNoted("off", false)()) && (await isNoted("due", true)()),
+  );
   app.destroy();
   const before = await said(a);
   await handOver(a, b, 2);
   const offs = (await runs("off")).length;
-  await sleep(dueAt + 1_000 - performance.now()); // Nobody leads by then.
+  await sleep(dueAt + 1_000 - performance.now()); // The event becomes due while there is no primary.
   await open(b, 2);
 
   await waitUntil("runs on the new primary", async () => (await runs("each")).includes(102));
@@ -120,7 +123,7 @@ test("after a hand-over events run on the new primary alone; what is off stays o
   expect(await runs("off")).toHaveLength(offs);
 });
 
-test("and back again", async () => {
+test("events return to the original primary after a second switchover", async () => {
   await waitUntil("the notes", isNoted("each `second`", true));
   await handOver(b, a, 3);
   await open(a, 3);
@@ -130,17 +133,17 @@ test("and back again", async () => {
   expect(await statuses(a)).toMatchObject({ "each `second`": "ENABLED", off: "DISABLED", once: "DISABLED" });
 });
 
-test("what was due before a primary opens waits for that: it would fail, and be dropped before the barrier", async () => {
+test("an event that is due during promotion waits until the primary is writable, instead of being dropped", async () => {
   await a.sql(`CREATE EVENT app.due ON SCHEDULE AT NOW() + INTERVAL 2 SECOND DO ${insert("late")}`);
   const from = a.events.length;
   process.kill(await a.pid(), "SIGKILL");
   await a.exited(from);
   await a.run(3, { verb: "startMysqld" }, BOOT_MS);
   await follow(a, b, { term: 4, electedSet: await a.executed() });
-  await a.sql("SET GLOBAL super_read_only=OFF"); // A barrier that is long in coming.
+  await a.sql("SET GLOBAL super_read_only=OFF"); // Simulates a slow barrier.
   await sleep(3_000);
   expect(await statuses(a)).toMatchObject({ due: "ENABLED" });
   await open(a, 4);
-  await waitUntil("it runs", async () => (await runs("late")).length > 0);
+  await waitUntil("the event to run", async () => (await runs("late")).length > 0);
   expect(await runs("late")).toEqual([101]);
 });

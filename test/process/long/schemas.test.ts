@@ -1,7 +1,6 @@
 /**
- * The tables of real applications, made by the application's account with the files of their Debian packages,
- * as their documentation says: `mysql DATABASE < FILE`. The packages are fetched; none of their files is in
- * this repository.
+ * Loads the schemas of real applications as the application account, with `mysql DATABASE < FILE` as their
+ * documentation specifies. The files come from downloaded Debian packages and are not in this repository.
  */
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -16,10 +15,10 @@ import { query } from "../../../testkit/process/query";
 import { waitUntil } from "../../../testkit/waits";
 
 interface Schema extends Package {
-  /** In this order. */
+  /** The SQL files, in load order. */
   readonly files: readonly string[];
   readonly tables: number;
-  /** Lines that ask for a right which no application has here (docs/drivers.md). */
+  /** Matches lines that need a privilege which application accounts do not have (docs/drivers.md). */
   readonly leaveOut?: RegExp;
 }
 
@@ -119,7 +118,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-/** As docs/connect.md has root do it. */
+/** Creates the database as root, as described in docs/connect.md. */
 async function makeDatabase(name: string): Promise<void> {
   await asRoot(`CREATE DATABASE ${name}`);
   await asRoot(`GRANT ALL ON ${name}.* TO app`);
@@ -130,7 +129,7 @@ function asRoot(statement: string): Promise<unknown> {
   return query({ socketPath: join(primary.directory, "run/mysqld.sock"), user, password }, statement);
 }
 
-/** What the client says of an error, with the line; "" when there was none. */
+/** Returns the client's error output, or "" on success. */
 function load(database: string, text: string): Promise<string> {
   const { username, password } = ACCOUNTS.app;
   writeFileSync(
@@ -138,7 +137,7 @@ function load(database: string, text: string): Promise<string> {
     `[client]\nhost=${primary.host}\nport=${PORTS.mysql}\nuser=${username}\npassword=${password}\nssl-mode=REQUIRED\n`,
   );
   return new Promise((done) => {
-    // With comments it does not know a DELIMITER that stands behind one (9.7.4).
+    // Without --skip-comments, the 9.7.4 client misses a DELIMITER that follows a comment.
     const command = [
       client,
       "mysql",
@@ -150,7 +149,7 @@ function load(database: string, text: string): Promise<string> {
     const child = execFile("chroot", command, (error, _, stderr) =>
       done(error === null ? "" : stderr.trim()),
     );
-    child.stdin?.on("error", () => undefined); // It ends at the first error.
+    child.stdin?.on("error", () => undefined); // The client exits at the first error.
     child.stdin?.end(text);
   });
 }
@@ -164,18 +163,21 @@ function read(file: string, leaveOut = /(?!)/): string {
     .join("\n");
 }
 
-test.each(SCHEMAS)("$name", async ({ name, version, files, tables, leaveOut }) => {
-  const { dir, version: found } = await unpacked({ name, version });
-  if (found !== version) console.log(`${name}: the archive has ${found}, no more ${version}`);
-  const database = name.replaceAll("-", "_");
-  await makeDatabase(database);
-  for (const file of files) expect(await load(database, read(join(dir, file), leaveOut)), file).toBe("");
-  const count = `SELECT COUNT(*) tables, SUM(engine <> 'InnoDB') others FROM information_schema.tables WHERE table_schema = '${database}'`;
-  const [made] = await primary.sql(count);
-  expect(made).toEqual({ tables: found === version ? tables : expect.any(Number), others: "0" });
-  for (const instance of cluster.instances)
-    await waitUntil(
-      `${database} on ${instance.name}`,
-      async () => JSON.stringify(await instance.sql(count)) === JSON.stringify([made]),
-    );
-});
+test.each(SCHEMAS)(
+  "the schema of $name loads and replicates",
+  async ({ name, version, files, tables, leaveOut }) => {
+    const { dir, version: found } = await unpacked({ name, version });
+    if (found !== version) console.log(`${name}: the archive has ${found}, no more ${version}`);
+    const database = name.replaceAll("-", "_");
+    await makeDatabase(database);
+    for (const file of files) expect(await load(database, read(join(dir, file), leaveOut)), file).toBe("");
+    const count = `SELECT COUNT(*) tables, SUM(engine <> 'InnoDB') others FROM information_schema.tables WHERE table_schema = '${database}'`;
+    const [made] = await primary.sql(count);
+    expect(made).toEqual({ tables: found === version ? tables : expect.any(Number), others: "0" });
+    for (const instance of cluster.instances)
+      await waitUntil(
+        `${database} on ${instance.name}`,
+        async () => JSON.stringify(await instance.sql(count)) === JSON.stringify([made]),
+      );
+  },
+);

@@ -1,6 +1,6 @@
 /**
- * The end of an open mysqld, and the ways of semi-sync: protocol.md, Acknowledgements. What CI asks of a
- * fence: ../fencing.test.ts.
+ * Tests semi-synchronous replication and stopping a writable mysqld (protocol.md, Acknowledgements). The
+ * fencing tests that run in CI are in test/process/fencing.test.ts.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Event } from "../../../agent/raft/types";
@@ -20,22 +20,22 @@ beforeEach(async () => {
 }, 300_000);
 afterEach(() => lab.close());
 
-test("a pod that ends: once it is fenced, mysqld ends by itself and is not killed", async () => {
+test("a fenced mysqld shuts down cleanly when its pod terminates", async () => {
   await a.run(2, { verb: "fence" });
-  await a.mysql.watchdog(false); // As the core does.
+  await a.mysql.watchdog(false); // The Raft core disarms the watchdog in the same way.
   await a.mysql.stop({ clean: true, limitMs: BOOT_MS });
-  await waitUntil("its end", () => a.logged.some((line) => /mysqld \d+ ended: /.test(line)));
+  await waitUntil("mysqld to exit", () => a.logged.some((line) => /mysqld \d+ ended: /.test(line)));
   expect(a.logged.join("\n")).toMatch(/mysqld \d+ ended: code 0/);
 });
 
-test("I2: stop never asks an open mysqld politely: SIGTERM would tell every waiter OK", async () => {
+test("I2: a writable mysqld is never stopped with SIGTERM, which would acknowledge waiting commits", async () => {
   const { answers, done } = await waiters(pair, [await a.connect(SECRETS.app), await a.connect(SECRETS.app)]);
   await a.mysql.stop({ clean: true, limitMs: 5_000 });
   await done;
   expect(answers).toEqual(["error", "error"]);
 });
 
-test("I5: a leader whose semi-sync has gone off does not open", async () => {
+test("I5: a primary does not become writable while semi-sync is disabled", async () => {
   await a.run(2, { verb: "fence" });
   await a.run(2, { verb: "arm", k: 1 });
   await a.sql("SET GLOBAL rpl_semi_sync_source_enabled=OFF");
@@ -44,8 +44,8 @@ test("I5: a leader whose semi-sync has gone off does not open", async () => {
   expect(await a.sql("SELECT @@read_only ro, @@offline_mode offline")).toEqual([{ ro: 1, offline: 1 }]);
 });
 
-test("a lost acknowledgement is nudged: the commit comes back though the ack never does", async () => {
-  // The receiver keeps what came; its acknowledgement is lost with the connection (mysql.md, Lost
+test("a nudge transaction releases a commit whose acknowledgement was lost", async () => {
+  // The replica keeps the transaction, but its acknowledgement is lost with the connection (mysql.md, Lost
   // acknowledgements).
   const client = await a.connect(SECRETS.app);
   await b.run(1, { verb: "stopReceiver" });
@@ -53,17 +53,17 @@ test("a lost acknowledgement is nudged: the commit comes back though the ack nev
   const commit = client.query("INSERT INTO app.t VALUES (1)").then(() => (answered = true));
   await sleep(200);
   expect(answered).toBe(false);
-  // Received without acknowledging, then acknowledging: nothing acknowledges the position itself any more.
+  // Receive the transaction with semi-sync off and then enable it, so its position is never acknowledged.
   await b.run(1, { ...pair.toFollow, acknowledge: false });
   await waitUntil("b has it", async () => (await b.sql("SELECT id FROM app.t")).length === 1);
   expect(answered).toBe(false);
   const started = performance.now();
   await b.run(1, pair.toFollow);
-  await commit; // No other write of the agent would free it: this leader has no probe.
+  await commit; // This primary has no write probe, so only the nudge can release the commit.
   console.log(`nudged after ${Math.round(performance.now() - started)} ms`);
 });
 
-test("I7: an armed mysqld dies when the agent stops beating, and not before", async () => {
+test("I7: the watchdog kills mysqld when the agent's heartbeat expires, and not earlier", async () => {
   lab = await replaced();
   const from = a.events.length;
   a.mysql.beat(performance.now() + 3_000);
@@ -76,7 +76,10 @@ test("I7: an armed mysqld dies when the agent stops beating, and not before", as
   expect(a.logged.join("\n")).toMatch(/watchdog: no beat/);
 });
 
-/** A lab with one closed member under a supervisor of a short grace: only beats count. */
+/**
+ * Replaces the lab with one fenced member whose supervisor has a short grace period, so only heartbeats keep
+ * it alive.
+ */
 async function replaced(): Promise<Lab> {
   await lab.close();
   const fresh = await Lab.open();
@@ -85,7 +88,7 @@ async function replaced(): Promise<Lab> {
   return fresh;
 }
 
-test("a superseded verb ends as failed and its statement is gone from the server", async () => {
+test("a superseded action fails, as do later actions of its term", async () => {
   await b.run(1, { verb: "stopReceiver" });
   const ending = a.tryRun(1, { verb: "mark", to: b.id, marker: `${CLUSTER.slice(0, -1)}e:1000001` });
   await waitUntil("the mark waits", async () =>
@@ -100,19 +103,19 @@ test("a superseded verb ends as failed and its statement is gone from the server
   expect(await a.tryRun(1, { verb: "open" })).toMatchObject({ type: "failed", verb: "open" });
 });
 
-test("a receiver that ended by itself is told, once", async () => {
+test("an unexpected receiver stop is reported once", async () => {
   const from = b.events.length;
-  await b.sql("STOP REPLICA IO_THREAD"); // Behind the port's back.
+  await b.sql("STOP REPLICA IO_THREAD"); // Bypasses the agent.
   const lost = (): unknown[] => b.events.slice(from).filter(({ type }) => type === "receiverLost");
   await waitUntil("receiverLost", () => lost().length > 0);
   await sleep(600);
   expect(lost()).toEqual([{ type: "receiverLost", term: 1, purged: false }]);
 });
 
-test("what the leader has purged is told as receiverLost, by follow or after it: only a clone helps", async () => {
+test("reports receiverLost when the primary has purged transactions that the replica needs", async () => {
   await b.run(1, { verb: "stopReceiver" });
   await a.run(1, { verb: "arm", k: 0 }); // So that a can write alone here.
-  // A dump ends when a write of it fails: until then its file is in use, and PURGE only warns.
+  // A dump thread exits only when a write fails. Until then its file is in use and PURGE only warns.
   await waitUntil("the end of the dump to b", async () => {
     const list = await a.sql("SHOW PROCESSLIST");
     return !list.some((row) => /Dump/.test(String(row["Command"])));
@@ -127,7 +130,7 @@ test("what the leader has purged is told as receiverLost, by follow or after it:
   });
   const from = b.events.length;
   b.mysql.start(1, pair.toFollow);
-  // Not `followed`: a receiver is connected before the leader refuses it what it asks for.
+  // Ignore `followed`, because the receiver connects before the primary rejects its request.
   const ends = ["diverged", "receiverLost", "failed"];
   const is = (event: Event): event is Event => ends.includes(event.type);
   expect(await b.event("the end of follow", is, { from })).toEqual({
@@ -137,7 +140,7 @@ test("what the leader has purged is told as receiverLost, by follow or after it:
   });
 });
 
-test("commits that wait too long are told as stalled", async () => {
+test("commits that wait too long are reported as stalled", async () => {
   const from = a.events.length; // A busy machine may have stalled before.
   const told = () => a.events.slice(from).filter(({ type }) => type === "stalled");
   const { done } = await waiters(pair, [await a.connect(SECRETS.app)]);
@@ -147,20 +150,20 @@ test("commits that wait too long are told as stalled", async () => {
   await done;
 });
 
-test("quiesce closes the gate and waits until no commit waits", async () => {
+test("quiesce disconnects clients and waits for pending commits", async () => {
   const client = await a.connect(SECRETS.app);
   const { answers, done } = await waiters(pair, [client]);
   const from = a.events.length;
   const quiesced = a.run(1, { verb: "quiesce" });
   await done;
-  expect(answers).toEqual(["error"]); // Cut, though its commit may still be acknowledged.
+  expect(answers).toEqual(["error"]); // Disconnected, although the commit may still succeed.
   await sleep(300);
   expect(a.events.slice(from).some(({ type }) => type === "quiesced")).toBe(false);
   await b.run(1, pair.toFollow);
   expect(await quiesced).toMatchObject({ type: "quiesced", executed: await a.executed() });
 });
 
-test("an agent that is restarted finds mysqld as it was", async () => {
+test("a restarted agent reattaches to the running mysqld", async () => {
   const pid = await a.pid();
   await a.attach();
   expect(await a.mysql.inspect()).toEqual({ mysqld: "running", writable: true, unsafeData: false });

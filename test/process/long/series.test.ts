@@ -1,6 +1,6 @@
 /**
- * From one series of MySQL to the next, on whole agents: the next one opens the data, one that skips a series
- * refuses them, says so, and leaves them as they are. It runs with `MYSQL=8.0`.
+ * Tests MySQL series upgrades with complete agents. The next series opens the data. Skipping a series is
+ * rejected and reported, and leaves the data unchanged. Runs only with `MYSQL=8.0`.
  */
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { CLEAN, prepareTable, underWriters, verdict } from "../writers";
 
 const [NEXT, SKIPPING] = ["8.4", "9.7"];
 const isOn = TESTED_SERIES === "8.0";
-/** A mysqld rewrites its own tables at its first start on older data: two minutes on a busy machine. */
+/** mysqld upgrades its system tables at first start, which takes two minutes on a busy machine. */
 const UPGRADE_MS = 500_000;
 
 let cluster: Cluster;
@@ -24,12 +24,12 @@ beforeAll(async () => {
 });
 afterAll(() => (isOn ? cluster.close() : undefined));
 
-/** A new pod of this instance, with another image. */
+/** Restarts the instance as if with another series' image. */
 async function restartOn(instance: Instance, series: string): Promise<void> {
   const { command, config } = mysqlPackage(series);
   const places = Object.entries(config).map(([name, value]) => `--${name}=${value}`);
   const script = join(cluster.directory, `mysqld-${series}.sh`);
-  // Behind --defaults-file, which must be first, and over what that says of the other package.
+  // These options follow --defaults-file, which must come first, and override the other package's paths.
   await writeFile(script, `#!/bin/sh\nfirst=$1; shift\nexec ${command} "$first" ${places.join(" ")} "$@"\n`);
   await chmod(script, 0o755);
   await instance.terminate();
@@ -41,76 +41,67 @@ async function restartOn(instance: Instance, series: string): Promise<void> {
 const replicaOf = (primary: Instance): Instance =>
   cluster.instances.find((each) => each !== primary) as Instance;
 
-test.runIf(isOn)(
-  "on 8.0: another leads after a SIGKILL, nothing is lost, and an emptied member is copied",
-  async () => {
-    const primary = await cluster.settled();
-    await cluster.putIntent({ initialised: true });
-    await prepareTable(cluster);
-    const { term } = await primary.status();
-    const pid = await primary.mysqldPid();
-    const { outage, writers } = await underWriters(cluster, "sigkill", async () => {
-      process.kill(pid, "SIGKILL");
-      await waitUntil("another primary", async () => (await cluster.endpoint())?.instance !== primary.name);
-    });
-    console.log(`8.0, mysqld SIGKILL: last OK -> first OK ${outage} ms`);
-    const next = await cluster.settled({ above: term });
-    expect(await verdict(cluster, next, writers)).toEqual(CLEAN);
-    // It cannot replay what its primary no longer has.
-    await next.sql("FLUSH BINARY LOGS");
-    await next.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
-    const emptied = replicaOf(next);
-    await emptied.wipe();
-    await cluster.putIntent({}, [emptied]);
-    await cluster.configured(
-      cluster.instances.map(({ name }) => name),
-      UPGRADE_MS,
-    );
-    await cluster.settled({ above: term, limitMs: UPGRADE_MS });
-    expect((await cluster.events()).join("\n")).toMatch(/^Cloned: /m);
-    for (const each of cluster.instances)
-      expect(await each.sql("SELECT @@version v, COUNT(*) > 0 has FROM app.ids")).toEqual([
-        { v: "8.0.33", has: 1 },
-      ]);
-  },
-);
+test.runIf(isOn)("MySQL 8.0 fails over without data loss and clones a wiped member", async () => {
+  const primary = await cluster.settled();
+  await cluster.putIntent({ initialised: true });
+  await prepareTable(cluster);
+  const { term } = await primary.status();
+  const pid = await primary.mysqldPid();
+  const { outage, writers } = await underWriters(cluster, "sigkill", async () => {
+    process.kill(pid, "SIGKILL");
+    await waitUntil("another primary", async () => (await cluster.endpoint())?.instance !== primary.name);
+  });
+  console.log(`8.0, mysqld SIGKILL: last OK -> first OK ${outage} ms`);
+  const next = await cluster.settled({ above: term });
+  expect(await verdict(cluster, next, writers)).toEqual(CLEAN);
+  // Purging the binary logs forces a clone.
+  await next.sql("FLUSH BINARY LOGS");
+  await next.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
+  const emptied = replicaOf(next);
+  await emptied.wipe();
+  await cluster.putIntent({}, [emptied]);
+  await cluster.configured(
+    cluster.instances.map(({ name }) => name),
+    UPGRADE_MS,
+  );
+  await cluster.settled({ above: term, limitMs: UPGRADE_MS });
+  expect((await cluster.events()).join("\n")).toMatch(/^Cloned: /m);
+  for (const each of cluster.instances)
+    expect(await each.sql("SELECT @@version v, COUNT(*) > 0 has FROM app.ids")).toEqual([
+      { v: "8.0.33", has: 1 },
+    ]);
+});
+
+test.runIf(isOn)("an 8.0 backup restores on 8.4, and 9.7 rejects it with the upgrade path", async () => {
+  const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
+  const made = backupConfig(cluster, replicaOf(await cluster.settled()), { store, uid: "11111111" });
+  expect(await startJob(cluster.directory, "backup", made).ended).toMatchObject({ code: 0 });
+  const restoreOn = (series: string): Promise<Ended> => {
+    const directory = join(cluster.directory, `restore-${series}`);
+    const what = { store, path: made.path, data: join(directory, "volume") };
+    const config = restoreConfig({ directory, install: mysqlPackage(series) }, what);
+    return startJob(directory, "restore", config).ended;
+  };
+  expect(await restoreOn(SKIPPING)).toEqual({
+    code: 1,
+    result: { error: expect.stringMatching(/MySQL skips no series\. Restore it into a cluster of 8\.4,/) },
+  });
+  expect(await restoreOn(NEXT)).toMatchObject({ code: 0, result: { path: made.path } });
+});
+
+test.runIf(isOn)("skipping a series fails, reports why and leaves the data unchanged", async () => {
+  const replica = replicaOf(await cluster.settled());
+  await restartOn(replica, SKIPPING);
+  const refused = async (): Promise<boolean> => /Cannot upgrade from/.test((await replica.status()).phase);
+  await waitUntil("the refusal", refused, UPGRADE_MS);
+  console.log((await replica.status()).phase);
+  await restartOn(replica, "8.0");
+  await cluster.settled({ limitMs: UPGRADE_MS });
+  expect(await replica.sql("SELECT @@version v")).toEqual([{ v: "8.0.33" }]);
+});
 
 test.runIf(isOn)(
-  "a backup of 8.0 is restored by the next series; the one behind it names the way",
-  async () => {
-    const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
-    const made = backupConfig(cluster, replicaOf(await cluster.settled()), { store, uid: "11111111" });
-    expect(await startJob(cluster.directory, "backup", made).ended).toMatchObject({ code: 0 });
-    const restoreOn = (series: string): Promise<Ended> => {
-      const directory = join(cluster.directory, `restore-${series}`);
-      const what = { store, path: made.path, data: join(directory, "volume") };
-      const config = restoreConfig({ directory, install: mysqlPackage(series) }, what);
-      return startJob(directory, "restore", config).ended;
-    };
-    expect(await restoreOn(SKIPPING)).toEqual({
-      code: 1,
-      result: { error: expect.stringMatching(/MySQL skips no series\. Restore it into a cluster of 8\.4,/) },
-    });
-    expect(await restoreOn(NEXT)).toMatchObject({ code: 0, result: { path: made.path } });
-  },
-);
-
-test.runIf(isOn)(
-  "over one series: mysqld refuses, the status says why, and the data are as they were",
-  async () => {
-    const replica = replicaOf(await cluster.settled());
-    await restartOn(replica, SKIPPING);
-    const refused = async (): Promise<boolean> => /Cannot upgrade from/.test((await replica.status()).phase);
-    await waitUntil("the refusal", refused, UPGRADE_MS);
-    console.log((await replica.status()).phase);
-    await restartOn(replica, "8.0");
-    await cluster.settled({ limitMs: UPGRADE_MS });
-    expect(await replica.sql("SELECT @@version v")).toEqual([{ v: "8.0.33" }]);
-  },
-);
-
-test.runIf(isOn)(
-  "to the next series, replicas first, under writers: nothing is lost, and all follow",
+  "a rolling upgrade from 8.0 to 8.4 under write load loses no data",
   async () => {
     const primary = await cluster.settled();
     const { term } = await primary.status();
@@ -121,7 +112,7 @@ test.runIf(isOn)(
         await cluster.settled({ limitMs: UPGRADE_MS });
       }
     };
-    // On two cores a replica that was away for a minute never catches up with writers that do not pause.
+    // On two cores, a replica that was down for a minute never catches up with unthrottled writers.
     const { outage, writers } = await underWriters(cluster, "series", upgrade, { pauseMs: 50 });
     console.log(`8.0 -> 8.4: last OK -> first OK ${outage} ms`);
     const next = await cluster.settled({ above: term });

@@ -1,6 +1,6 @@
 /**
- * The end of a pod that leads; and a mysqld that somebody else shuts down: `kill`, SHUTDOWN, the node's
- * service manager.
+ * Tests termination of the primary's pod, and an external shutdown of its mysqld by `kill`, SHUTDOWN or the
+ * node's service manager.
  */
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test("an open leader whose mysqld shuts down is killed before the shutdown ends, and hands over", async () => {
+test("a writable mysqld that starts shutting down is killed, and the cluster fails over", async () => {
   await cluster.settled();
   await cluster.putIntent({ initialised: true });
   const primary = await cluster.settled();
@@ -23,19 +23,19 @@ test("an open leader whose mysqld shuts down is killed before the shutdown ends,
   process.kill(pid, "SIGTERM");
   const next = await cluster.settled({ above: term });
   expect(next.name).not.toBe(primary.name);
-  // A shutdown takes 0.7 s and more, and gives OK to whoever still waits at 0.66 s (mysql.md, Waiting
-  // commits).
+  // A shutdown takes at least 0.7 s and returns OK for commits that are still waiting at 0.66 s (mysql.md,
+  // Waiting commits).
   const log = await readFile(primary.logFile, "utf8");
   expect(log).toContain("is shutting down: killing it");
   expect(log).toMatch(new RegExp(`mysqld ${pid} ended: (SIGKILL|dying)`));
 });
 
-test("clients that still come to a pod which hands over and ends are served by the next primary", async () => {
+test("a terminating former primary forwards late clients to the new primary", async () => {
   const ending = await cluster.settled();
   const { term } = await ending.status();
   const ended = ending.terminate();
   let servedBy: string | undefined;
-  await waitUntil("an answer by another primary at the address of the one that ends", async () => {
+  await waitUntil("the new primary to respond at the terminating pod's address", async () => {
     const connection = await ending.connect();
     try {
       const [rows] = await connection.query("SELECT @@report_host AS host, @@read_only AS closed");

@@ -1,7 +1,7 @@
 /**
- * Two clusters with the same data, by real agents, mysqlds and links: what one commits the other has, and the
- * writes go there and back under writers, through a restart of mysqld on either side. Each site has one member;
- * siteFailover.test.ts covers a failover between members.
+ * Replicates between two clusters with real agents, mysqld processes and links, and switches over and back
+ * under write load with a mysqld restart on each side. Each site has one member. siteFailover.test.ts covers
+ * failover within a site.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { containsGtid, parseGtidSet } from "../../../api/mysql/gtid";
@@ -12,7 +12,7 @@ import { executed } from "../checksums";
 import { IDS, TwoSites, type Site } from "../twoSites";
 import { outageMs, Writer } from "../writers";
 
-/** Between two rows: on full cores a follower applies no faster than unhindered writers write. */
+/** The pause between rows. On a busy machine the standby cannot keep up with unthrottled writers. */
 const PAUSE_MS = 100;
 
 const sites = new TwoSites(61);
@@ -25,7 +25,7 @@ afterAll(async () => {
   await sites.close();
 });
 
-test("the writes go there and back, through the end of a mysqld on each side: no acknowledged row is lost", async () => {
+test("switching sites and back loses no acknowledged row, despite a mysqld crash on each side", async () => {
   await sites.follows("b");
   writers = [1, 2].map(
     (each) => new Writer({ endpoint: () => sites.clusters[writing].endpoint() }, `w${each}`, PAUSE_MS),
@@ -59,11 +59,11 @@ test("the writes go there and back, through the end of a mysqld on each side: no
   expect(sums[0]).toEqual(sums[1]);
 }, 400_000);
 
-test("a former writer follows though the new one has lost the logs of what its agents wrote before", async () => {
+test("the former primary site replicates even if the new one has purged its agents' local transactions", async () => {
   const b = await sites.leader("b");
   const { order } = sites.orders("a");
   await sites.cut("a");
-  // After the controller has looked what is purged there.
+  // Purge the logs after the controller has checked the purged GTIDs.
   const writer: SiteLeader = {
     async order(request) {
       if (request.do === "close") {
@@ -82,7 +82,7 @@ test("a former writer follows though the new one has lost the logs of what its a
   await sites.follows("b");
 }, 400_000);
 
-test("a delayed follower holds back what has come, and executes it without the other when the delay ends", async () => {
+test("a delayed standby applies received transactions when the delay is removed, even without its source", async () => {
   const [a, b] = [await sites.leader("a"), await sites.leader("b")];
   const channel = async () => (await b.sql("SHOW REPLICA STATUS FOR CHANNEL 'site'"))[0] ?? {};
   const has = async (): Promise<boolean> =>
@@ -91,7 +91,7 @@ test("a delayed follower holds back what has come, and executes it without the o
   await waitUntil("the delay", async () => Number((await channel())["SQL_Delay"]) === 3_600);
   await a.sql("INSERT INTO app.ids VALUES ('late')");
   const all = parseGtidSet(await executed(a));
-  await waitUntil("it has come", async () => {
+  await waitUntil("the transaction to be received", async () => {
     const { Retrieved_Gtid_Set: came, Executed_Gtid_Set: done } = await channel();
     return containsGtid(parseGtidSet(`${String(came)},${String(done)}`), all);
   });
