@@ -56,7 +56,7 @@ afterAll(async () => {
 
 test.each([
   ["a new cluster's volume", false],
-  ["the folder beside the data in use", true],
+  ["the staging directory of an in-place restore", true],
 ])("fills %s completely after a failure at every step", async (_, beside) => {
   const data = await mkdtemp(join(directory, "volume-"));
   const config = {

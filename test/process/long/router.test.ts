@@ -87,11 +87,11 @@ test("restarting Router or its sidecar does not affect connections on port 3306"
   pod.guide.kill("SIGKILL");
   pod.startGuide();
   await ready(pod);
-  await waitUntil("3308 lets clients in", known);
+  await waitUntil("port 3308 to accept logins", known);
   pod.router?.kill("SIGKILL");
   await waitUntil("Router is gone", async () => !(await pod.isReady()));
   pod.startRouter();
-  await waitUntil("3308 lets clients in again", known);
+  await waitUntil("port 3308 to accept logins again", known);
   expect(await one(connection, "SELECT 1")).toBe(1);
   connection.destroy();
 });

@@ -24,7 +24,7 @@ afterAll(async () => {
 
 /** Each test continues from the state that the previous one left. */
 let failed = false;
-beforeEach((context) => context.skip(failed, "one before it failed"));
+beforeEach((context) => context.skip(failed, "an earlier test failed"));
 afterEach(({ task }) => {
   failed ||= task.result?.state === "fail";
 });

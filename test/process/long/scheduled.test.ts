@@ -124,7 +124,7 @@ test("after a switchover, enabled events run only on the new primary, and disabl
 });
 
 test("events return to the original primary after a second switchover", async () => {
-  await waitUntil("the notes", isNoted("each `second`", true));
+  await waitUntil("the event to be recorded", isNoted("each `second`", true));
   await handOver(b, a, 3);
   await open(a, 3);
   await waitUntil("runs on the first primary", async () => (await runs("each")).at(-1) === 101);

@@ -167,7 +167,8 @@ test.each(SCHEMAS)(
   "the schema of $name loads and replicates",
   async ({ name, version, files, tables, leaveOut }) => {
     const { dir, version: found } = await unpacked({ name, version });
-    if (found !== version) console.log(`${name}: the archive has ${found}, no more ${version}`);
+    if (found !== version)
+      console.log(`${name}: using version ${found}, because Debian no longer has ${version}`);
     const database = name.replaceAll("-", "_");
     await makeDatabase(database);
     for (const file of files) expect(await load(database, read(join(dir, file), leaveOut)), file).toBe("");

@@ -38,7 +38,7 @@ test("switching sites and back loses no acknowledged row, despite a mysqld crash
     await sites.moveTo(to);
     writing = to;
     await sites.follows(former);
-    console.log(`${to} takes the writes: ${outageMs(writers, since)} ms without`);
+    console.log(`switchover to site ${to}: ${outageMs(writers, since)} ms of downtime`);
     process.kill(await (await sites.leader(former)).mysqldPid(), "SIGKILL");
     await sites.follows(former);
   }
@@ -100,5 +100,5 @@ test("a delayed standby applies received transactions when the delay is removed,
   await sites.cut("b");
   await sites.until("b", ({ problem }) => problem !== undefined);
   await sites.clusters.b.putIntent({ site: sites.followedBy("b") });
-  await waitUntil("it is executed", has);
+  await waitUntil("the transaction to be applied", has);
 }, 400_000);
